@@ -4,10 +4,10 @@ import { setTimeout } from "node:timers/promises";
 import type { Clock, Random } from "../base/clock.ts";
 import { getErrorMessage } from "../base/error.ts";
 import type { ServerCertificate } from "../manager/api/http/tls-server.ts";
-import type { NodePort } from "../manager/api/port.ts";
-import { apiChain } from "../manager/ca/api-chain.ts";
+import type { NodeBackend } from "../manager/api/port.ts";
+import { getApiChain } from "../manager/ca/api-chain.ts";
 import type { ServerNames, SignedServerCertificate } from "../manager/ca/io/server-certificate.ts";
-import { renewalRetryMs, rootValidity } from "../manager/ca/renewal.ts";
+import { getRootValidity, renewalRetryMs } from "../manager/ca/renewal.ts";
 import { splitNames, unavailableReasons } from "../manager/io/api-relay.ts";
 import type { Credentials } from "../manager/io/trust.ts";
 import type { Cluster } from "../model/cluster/cluster.ts";
@@ -17,7 +17,7 @@ import type { IssuedServerCertificate, MemoryCredentials } from "./locked/memory
 import type { Logger } from "./log.ts";
 
 export interface ApiCertificateOptions {
-  readonly node: Pick<NodePort, "appliedRows" | "onCommit" | "settled" | "state"> & {
+  readonly node: Pick<NodeBackend, "appliedRows" | "onCommit" | "waitUntilSettled" | "state"> & {
     /** The node's credentials. Undefined outside a swarm. */
     readonly credentials: Credentials | undefined;
     readonly apiRelayTarget?: ApiRelayTarget | undefined;
@@ -102,7 +102,7 @@ export class ApiCertificate {
   /** Never rejects. */
   async #lookUp(): Promise<Lookup> {
     const { node, names } = this.#options;
-    await node.settled();
+    await node.waitUntilSettled();
     const { credentials } = node;
     const { nodeAddress = "", clusterId } = node.state();
     let subject: ServerNames = { names: [], addresses: [] };
@@ -130,7 +130,7 @@ export class ApiCertificate {
     if (this.#notice?.purpose === purpose) return this.#notice.certificate;
     const { clock, random } = this.#options;
     const { createNoticeCertificate } = await import("../manager/ca/io/certificate.ts");
-    const certificate = createNoticeCertificate(reason, { ...subject, validity: rootValidity(clock.now()) }, random);
+    const certificate = createNoticeCertificate(reason, { ...subject, validity: getRootValidity(clock.now()) }, random);
     this.#notice = { purpose, certificate };
     return certificate;
   }
@@ -141,7 +141,7 @@ export class ApiCertificate {
     credentials: Credentials,
   ): Promise<ServerCertificate> {
     const { clock, log, node } = this.#options;
-    const purpose = JSON.stringify([subject, getSigningRoot(cluster).certificate, apiChain(cluster)]);
+    const purpose = JSON.stringify([subject, getSigningRoot(cluster).certificate, getApiChain(cluster)]);
     const previous = this.#issued?.clusterId === cluster.id && this.#isValid(this.#issued) ? this.#issued : undefined;
     if (previous?.purpose === purpose && clock.now() < previous.renewAt) return previous;
     if (previous !== undefined && clock.monotonic() < this.#retry.at) return previous;

@@ -3,7 +3,7 @@ import { lstatSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { nameOfUnlockKey } from "../manager/ca/io/seal.ts";
+import { fingerprintUnlockKey } from "../manager/ca/io/seal.ts";
 import { createState } from "../manager/store/state.ts";
 import type { Cluster } from "../model/cluster/cluster.ts";
 import { defaultSwarmSpec } from "../model/parse/swarm-spec.ts";
@@ -104,7 +104,7 @@ async function waitUntilLocked(key: string, testNodes: readonly TestNode[]): Pro
   for (const testNode of testNodes) {
     await until(`${testNode.name} to be locked with another key`, async () => {
       const identity = await identityOf(testNode);
-      return isLocked(identity) && identity.locked.by === nameOfUnlockKey(key);
+      return isLocked(identity) && identity.locked.by === fingerprintUnlockKey(key);
     });
   }
 }
@@ -280,7 +280,7 @@ test("locks all running managers with a new key before showing it", async () => 
   const behind: string[] = [];
   for (let round = 0; round < 3; round += 1) {
     await update(first, { locks: true, rotates: true });
-    const name = nameOfUnlockKey(await keyOf(first));
+    const name = fingerprintUnlockKey(await keyOf(first));
     // Reads synchronously, to see the state that a power failure would leave.
     const others = testNodes.filter(({ stateDir }) => !readIfExists(statePaths(stateDir).identity).includes(name));
     behind.push(...others.map((testNode) => `${testNode.name} in round ${round}`));

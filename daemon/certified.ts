@@ -1,6 +1,6 @@
 import type { X509Certificate } from "node:crypto";
 import type { Instant } from "../base/clock.ts";
-import { identityOf } from "../manager/ca/identity.ts";
+import { parseIdentity } from "../manager/ca/identity.ts";
 
 const anyUsageOid = "2.5.29.37.0";
 const clientAuthOid = "1.3.6.1.5.5.7.3.2";
@@ -18,7 +18,7 @@ export function verifyClientCertificate(
   const { subject } = leaf.toLegacyObject();
   const usages = leaf.keyUsage as readonly string[] | undefined; // Undefined if the certificate does not restrict its usage.
   const isForClients = usages === undefined || usages.includes(clientAuthOid) || usages.includes(anyUsageOid);
-  if (!isForClients || !isValid(leaf, now) || identityOf(subject) !== undefined) return undefined;
+  if (!isForClients || !isValid(leaf, now) || parseIdentity(subject) !== undefined) return undefined;
   const isSigned = authorities.some(
     (authority) =>
       authority.ca && isValid(authority, now) && leaf.checkIssued(authority) && leaf.verify(authority.publicKey),

@@ -1,10 +1,10 @@
 import { assertPresent } from "../base/assert.ts";
 import type { InitRequest } from "../manager/api/port.ts";
-import { tlsOf } from "../manager/ca/io/certificate.ts";
-import { publicHalf } from "../manager/ca/io/key.ts";
-import { keyDigest } from "../manager/ca/io/shown-certificate.ts";
-import { joinTokenFor, secretBytes } from "../manager/ca/join-token.ts";
-import { unlockKeyBytes, unlockKeyFrom } from "../manager/ca/unlock-key.ts";
+import { describeTls } from "../manager/ca/io/certificate.ts";
+import { getPublicKey } from "../manager/ca/io/key.ts";
+import { hashPublicKey } from "../manager/ca/io/shown-certificate.ts";
+import { createJoinToken, secretBytes } from "../manager/ca/join-token.ts";
+import { formatUnlockKey, unlockKeyBytes } from "../manager/ca/unlock-key.ts";
 import type { SeedCommand } from "../model/cluster/command.ts";
 import type { Addresses } from "./address.ts";
 import type { Identity } from "./identity.ts";
@@ -17,13 +17,13 @@ const seedMs = 15_000;
 /** Creates a new swarm with this node as its only manager. */
 export async function createSwarm(request: InitRequest, addresses: Addresses, options: NodeOptions): Promise<Member> {
   const { clock, random } = options;
-  const { firstRoot } = await import("../manager/ca/io/prepare-root.ts");
+  const { prepareFirstRoot: firstRoot } = await import("../manager/ca/io/prepare-root.ts");
   const { config, root } = await firstRoot(request.spec.CAConfig, { clock, random, credentials: () => ({}) });
   const spec = { ...request.spec, CAConfig: config };
   const subject = { nodeId: newId<"node">(random), clusterId: newId<"cluster">(random), role: "manager" } as const;
   const raft = newRaftIdentity();
   const isLocked = request.spec.EncryptionConfig.AutoLockManagers;
-  const unlockKey = isLocked ? unlockKeyFrom(random.bytes(unlockKeyBytes)) : undefined;
+  const unlockKey = isLocked ? formatUnlockKey(random.bytes(unlockKeyBytes)) : undefined;
   const identity: Identity = {
     ...subject,
     ...(await signOwnCertificate(subject, { rootCa: root, spec }, options)),
@@ -47,7 +47,7 @@ async function buildSeedCommand(
   secret: { readonly root: SeedCommand["rootCa"]; readonly unlockKey: string | undefined },
   options: NodeOptions,
 ): Promise<SeedCommand> {
-  const token = (): string => joinTokenFor(secret.root.certificate, options.random.bytes(secretBytes));
+  const token = (): string => createJoinToken(secret.root.certificate, options.random.bytes(secretBytes));
   const { spec, defaultAddressPool, subnetSize, dataPathPort, availability } = request;
   return {
     kind: "seedCluster",
@@ -78,8 +78,8 @@ export async function describeFirstManager(
     dataPathAddress: identity.dataPathAddress,
     ...(description === undefined ? {} : { description }),
     issued: {
-      record: { issuedAt: clock.now(), keys: [keyDigest(publicHalf(identity.key))] },
-      tls: tlsOf(identity.root),
+      record: { issuedAt: clock.now(), keys: [hashPublicKey(getPublicKey(identity.key))] },
+      tls: describeTls(identity.root),
     },
     manager: { raftId: assertPresent(identity.raft, "a manager's Raft id").id, address: identity.advertiseAddress },
   };

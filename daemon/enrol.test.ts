@@ -3,9 +3,9 @@ import { afterEach, expect, test } from "vitest";
 import { asId } from "../base/id.ts";
 import { realClock, realRandom } from "../base/io/real.ts";
 import { createRoot, Issuer, type Root, signNode } from "../manager/ca/io/certificate.ts";
-import { newKey, publicHalf } from "../manager/ca/io/key.ts";
-import { publicKeyOf } from "../manager/ca/io/request.ts";
-import { joinTokenFor } from "../manager/ca/join-token.ts";
+import { generateKey, getPublicKey } from "../manager/ca/io/key.ts";
+import { readRequestKey } from "../manager/ca/io/request.ts";
+import { createJoinToken } from "../manager/ca/join-token.ts";
 import { ManagerListener } from "../manager/io/manager-listener.ts";
 import { Trust } from "../manager/io/trust.ts";
 import type { Role } from "../model/node/node.ts";
@@ -15,7 +15,7 @@ import { freePort } from "./test/world.ts";
 
 const now = realClock.now();
 const [genuine, forged] = [createRoot(now, realRandom), createRoot(now, realRandom)];
-const token = joinTokenFor(genuine.certificate, realRandom.bytes(16));
+const token = createJoinToken(genuine.certificate, realRandom.bytes(16));
 
 const listeners: ManagerListener[] = [];
 afterEach(() => {
@@ -69,7 +69,11 @@ async function startAuthority({
       connections.add(call.getPeer());
       const node = { nodeId: asId<"node">("new"), role: "worker", clusterId } as const;
       const validity = { notBefore: now + aheadMs - 60_000, notAfter: now + aheadMs + 60_000 };
-      const certificate = signNode(by, { ...node, publicKey: publicKeyOf(call.request.request), validity }, realRandom);
+      const certificate = signNode(
+        by,
+        { ...node, publicKey: readRequestKey(call.request.request), validity },
+        realRandom,
+      );
       reply(null, {
         ...node,
         certificate,
@@ -78,8 +82,8 @@ async function startAuthority({
       });
     },
   });
-  const key = newKey();
-  const node = { nodeId: asId<"node">("x"), clusterId, role, publicKey: publicHalf(key), validity } as const;
+  const key = generateKey();
+  const node = { nodeId: asId<"node">("x"), clusterId, role, publicKey: getPublicKey(key), validity } as const;
   const trust = new Trust({ certificate: signNode(by, node, realRandom) + chain, key, root: by.certificate });
   const address = `127.0.0.1:${await freePort()}`;
   listeners.push(await ManagerListener.open(address, trust, () => server));

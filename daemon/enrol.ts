@@ -2,8 +2,8 @@ import { X509Certificate } from "node:crypto";
 import { SkeinError } from "../base/error.ts";
 import { asId } from "../base/id.ts";
 import { realClock } from "../base/io/real.ts";
-import { newKey } from "../manager/ca/io/key.ts";
-import { parseJoinToken, rootDigest } from "../manager/ca/join-token.ts";
+import { generateKey } from "../manager/ca/io/key.ts";
+import { hashRoot, parseJoinToken } from "../manager/ca/join-token.ts";
 import { JoinConnection } from "../manager/io/join-connection.ts";
 import { callLeader, type LeaderCallSettings } from "../manager/io/rpc.ts";
 import { anonymousChannel, type Credentials, channelToManagers, type Trust } from "../manager/io/trust.ts";
@@ -50,7 +50,7 @@ export async function enroll(request: EnrollRequest): Promise<IssuedIdentity> {
     const root = await fetchRoot(connection, digest, signal);
     // Must run before the token is sent, because the peer has not been verified yet.
     connection.requireManagerOf(root);
-    const key = newKey();
+    const key = generateKey();
     const { createRequest } = await import("../manager/ca/io/request.ts");
     const issueRequest = {
       request: createRequest(key),
@@ -76,7 +76,7 @@ async function fetchRoot(connection: JoinConnection, digest: string, signal: Abo
       throw fromServiceError(error);
     });
   const root = certificate ?? "";
-  if (rootDigest(root) === digest) return root;
+  if (hashRoot(root) === digest) return root;
   throw new SkeinError("UNKNOWN", { reason: `remote CA does not match fingerprint. Expected: ${digest}` });
 }
 
@@ -129,7 +129,7 @@ export async function renew(trust: Trust, addresses: readonly string[], signal: 
 
 /** Requests a certificate for a new key, so that a leaked key is only useful until its certificate expires. */
 async function requestWithNewKey(settings: LeaderCallSettings): Promise<IssuedIdentity> {
-  const key = newKey();
+  const key = generateKey();
   const { createRequest } = await import("../manager/ca/io/request.ts");
   return validateIssued(await callLeader(authority.issue, { request: createRequest(key) }, settings), { key });
 }

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { realClock, realRandom } from "../base/io/real.ts";
 import { createRoot, signNode } from "../manager/ca/io/certificate.ts";
-import { publicHalf } from "../manager/ca/io/key.ts";
-import { validityOf } from "../manager/ca/io/validity.ts";
+import { getPublicKey } from "../manager/ca/io/key.ts";
+import { getValidity } from "../manager/ca/io/validity.ts";
 import { dayMs } from "../manager/ca/renewal.ts";
 import { readIdentity, writeIdentity } from "./identity.ts";
 import { useTestCluster } from "./test/new-worlds.ts";
@@ -37,13 +37,13 @@ async function stopAndExpire(testNode: TestNode, days: number): Promise<void> {
   if (identity === undefined) throw new Error("it is in a swarm");
   const now = realClock.now();
   const validity = { notBefore: now - (days + 90) * dayMs, notAfter: now - days * dayMs };
-  const certificate = signNode(root, { ...identity, publicKey: publicHalf(identity.key), validity }, realRandom);
+  const certificate = signNode(root, { ...identity, publicKey: getPublicKey(identity.key), validity }, realRandom);
   await writeIdentity(testNode.stateDir, { ...identity, certificate });
 }
 
 async function hasValidCertificate(testNode: TestNode): Promise<boolean> {
   const identity = await readIdentity(testNode.stateDir);
-  return identity !== undefined && validityOf(identity.certificate).notAfter > realClock.now();
+  return identity !== undefined && getValidity(identity.certificate).notAfter > realClock.now();
 }
 
 const stateOf = async (via: TestNode, id: string | undefined): Promise<string> =>

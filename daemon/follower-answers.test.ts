@@ -2,8 +2,8 @@ import { expect, test, vi } from "vitest";
 import { assertPresent } from "../base/assert.ts";
 import { SkeinError } from "../base/error.ts";
 import { realClock, realRandom } from "../base/io/real.ts";
-import { clusterRoutesWith } from "../manager/api/api.ts";
-import { bytesOf, type Call } from "../manager/api/call.ts";
+import { createClusterRoutes } from "../manager/api/api.ts";
+import { type Call, readBody } from "../manager/api/call.ts";
 import { createMatcher } from "../manager/api/http/match-route.ts";
 import { FakeEngine } from "../manager/api/test/fake-engine.ts";
 import { Manager } from "../manager/io/manager.ts";
@@ -17,7 +17,7 @@ useTestCluster((fresh) => {
   cluster = fresh;
 });
 
-const routes = clusterRoutesWith({ clock: realClock, random: realRandom }).filter(({ method }) => method === "GET");
+const routes = createClusterRoutes({ clock: realClock, random: realRandom }).filter(({ method }) => method === "GET");
 const matchRoute = createMatcher(routes);
 
 /** An example request path for each route, using the IDs of the test objects. */
@@ -208,7 +208,7 @@ async function getResponse({ node }: TestNode, url: string): Promise<object> {
     access.kind === "leader" ? route.handle(access.manager, call) : route.read === undefined ? handed() : own();
   try {
     const { status, headers, body } = await answer;
-    return { status, headers, text: (await bytesOf({ status, headers, body })).toString() };
+    return { status, headers, text: (await readBody({ status, headers, body })).toString() };
   } catch (error) {
     return { code: error.code, text: error.message };
   }

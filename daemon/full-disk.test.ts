@@ -4,7 +4,7 @@ import { mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import { assertPresent } from "../base/assert.ts";
-import { problemsOf } from "../manager/api/overview/problem.ts";
+import { findProblems } from "../manager/api/overview/problem.ts";
 import { useTestCluster } from "./test/new-worlds.ts";
 import { type TestCluster, type TestNode, until } from "./test/world.ts";
 
@@ -221,7 +221,7 @@ async function demote(asked: TestNode, testNode: TestNode) {
 }
 
 function problemIds({ node }: TestNode): readonly string[] {
-  return problemsOf(assertPresent(node.appliedRows(), "a manager's rows"), Date.now()).map(({ id }) => id);
+  return findProblems(assertPresent(node.appliedRows(), "a manager's rows"), Date.now()).map(({ id }) => id);
 }
 
 async function untilHealthy(asked: TestNode, testNode: TestNode): Promise<void> {

@@ -5,7 +5,7 @@ import { getErrorMessage } from "../base/error.ts";
 import type { ClusterId, NodeId } from "../base/id.ts";
 import { createDurableDirectory, syncDirectory } from "../base/io/durable-directory.ts";
 import { getTemporaryPath, replaceFile } from "../base/io/replace-file.ts";
-import { nameOfUnlockKey, seal, unseal } from "../manager/ca/io/seal.ts";
+import { fingerprintUnlockKey, seal, unseal } from "../manager/ca/io/seal.ts";
 import type { Role } from "../model/node/node.ts";
 import { memoryDirectory } from "./memory-folder.ts";
 
@@ -83,7 +83,7 @@ function toStoredIdentity(identity: Identity): Identity | LockedIdentity {
   if (identity.role === "worker" || unlockKey === undefined) return identity;
   const sealed: SealedFields = { key, ...(raft && { raft }), ...(lock && { lock }) };
   const locked = {
-    by: nameOfUnlockKey(unlockKey),
+    by: fingerprintUnlockKey(unlockKey),
     sealed: seal(JSON.stringify(sealed), unlockKey, "a manager's disk"),
   };
   return { ...publicFields, locked };

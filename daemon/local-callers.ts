@@ -1,18 +1,18 @@
 import { readFileSync } from "node:fs";
 import type { Server, Socket } from "node:net";
 import { hostname } from "node:os";
-import type { CallerOf } from "../manager/api/http/server.ts";
-import type { NodePort } from "../manager/api/port.ts";
+import type { Authenticator } from "../manager/api/http/server.ts";
+import type { NodeBackend } from "../manager/api/port.ts";
 import type { Caller } from "../model/cluster/access.ts";
 import { peerOf } from "../overlay-net/io/kernel/foreign.ts";
 
-type LocalNode = Pick<NodePort, "state" | "appliedRows">;
+type LocalNode = Pick<NodeBackend, "state" | "appliedRows">;
 
 /**
  * Identifies callers on the local socket. Anyone who can open the socket is an admin. The caller is named after the
  * Unix user, or after the service whose container mounts the socket.
  */
-export function createLocalAuthenticator(node: LocalNode): CallerOf {
+export function createLocalAuthenticator(node: LocalNode): Authenticator {
   const callers = new WeakMap<Socket, Caller>();
   const from = `socket on ${hostname()}`;
   return ({ socket }) => {

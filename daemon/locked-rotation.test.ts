@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { realClock, realRandom } from "../base/io/real.ts";
 import { createRoot, signNode } from "../manager/ca/io/certificate.ts";
-import { publicHalf } from "../manager/ca/io/key.ts";
-import { nameOfUnlockKey } from "../manager/ca/io/seal.ts";
-import { keyDigest } from "../manager/ca/io/shown-certificate.ts";
+import { getPublicKey } from "../manager/ca/io/key.ts";
+import { fingerprintUnlockKey } from "../manager/ca/io/seal.ts";
+import { hashPublicKey } from "../manager/ca/io/shown-certificate.ts";
 import { serveCa } from "../manager/ca/io/test/cfssl.ts";
 import { dayMs } from "../manager/ca/renewal.ts";
 import { isLocked, readIdentity, unlockIdentity, writeIdentity } from "./identity.ts";
@@ -61,7 +61,7 @@ async function waitUntilLocked(key: string, testNodes: readonly TestNode[]): Pro
   for (const { name, stateDir } of testNodes) {
     await until(`${name} to be locked with the key`, async () => {
       const identity = await readIdentity(stateDir);
-      return identity !== undefined && isLocked(identity) && identity.locked.by === nameOfUnlockKey(key);
+      return identity !== undefined && isLocked(identity) && identity.locked.by === fingerprintUnlockKey(key);
     });
   }
 }
@@ -72,7 +72,7 @@ async function expire({ stateDir }: TestNode, unlockKey: string): Promise<void> 
   const open = identity && isLocked(identity) ? unlockIdentity(identity, unlockKey) : undefined;
   if (open === undefined) throw new Error("it is locked with this key");
   const validity = { notBefore: realClock.now() - 190 * dayMs, notAfter: realClock.now() - 100 * dayMs };
-  const certificate = signNode(firstRoot, { ...open, publicKey: publicHalf(open.key), validity }, realRandom);
+  const certificate = signNode(firstRoot, { ...open, publicKey: getPublicKey(open.key), validity }, realRandom);
   await writeIdentity(stateDir, { ...open, certificate });
 }
 
@@ -101,7 +101,7 @@ test("unlocks with the new key and rejoins the quorum when the root CA and key w
   await waitUntilLocked(key, back);
 }, 60_000); // It takes a while for a node to be marked down.
 
-const ownKey = ({ node }: TestNode): string => keyDigest(publicHalf(node.credentials?.key ?? ""));
+const ownKey = ({ node }: TestNode): string => hashPublicKey(getPublicKey(node.credentials?.key ?? ""));
 const knownKeys = (via: TestNode, { node }: TestNode): readonly string[] | undefined =>
   [...(via.node.appliedRows()?.nodes() ?? [])].find(({ id }) => id === node.state().nodeId)?.certificate?.keys;
 

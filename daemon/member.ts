@@ -10,10 +10,10 @@ import type {
   Attachment,
   AttachmentRequest,
   CommitListener,
-  HandedRequest,
-  HandedResponse,
+  ForwardedRequest,
+  ForwardedResponse,
 } from "../manager/api/port.ts";
-import { hasSameKey, validityOf } from "../manager/ca/io/validity.ts";
+import { getValidity, hasSameKey } from "../manager/ca/io/validity.ts";
 import { renewalRetryMs, type Validity } from "../manager/ca/renewal.ts";
 import type { Manager } from "../manager/io/manager.ts";
 import { managerAddresses } from "../manager/io/manager-addresses.ts";
@@ -45,7 +45,7 @@ export interface MemberOptions {
   readonly random: Random;
   readonly startWorker: StartWorker;
   /** Handles a client's request that a follower has forwarded. */
-  readonly handle: (request: HandedRequest, signal: AbortSignal) => Promise<HandedResponse>;
+  readonly handle: (request: ForwardedRequest, signal: AbortSignal) => Promise<ForwardedResponse>;
   /** Called when a part has failed, so that the process must end. */
   readonly onFatal: (error: unknown) => void;
   /** Called after each entry that this node's manager has applied. */
@@ -117,14 +117,14 @@ export class Member {
   get isExpired(): boolean {
     const { certificate } = this.#identity;
     // Cached, because this is checked for every client request, and parsing a certificate takes long.
-    if (this.#validity?.certificate !== certificate) this.#validity = { certificate, ...validityOf(certificate) };
+    if (this.#validity?.certificate !== certificate) this.#validity = { certificate, ...getValidity(certificate) };
     const now = this.#options.clock.now();
     return this.#validity.notAfter < now || now < this.#validity.notBefore;
   }
 
   /** For people: what a certificate that is not valid means, and what to do. */
   get expiryMessage(): string {
-    const { notBefore, notAfter } = validityOf(this.#identity.certificate);
+    const { notBefore, notAfter } = getValidity(this.#identity.certificate);
     const [from, to] = [notBefore, notAfter].map((time) => new Date(time).toISOString().slice(0, 10));
     const why = this.#renewal.lastError;
     const asks = "This node is requesting a new certificate from the managers";
@@ -552,7 +552,7 @@ export class Member {
     const clocks = await detectClockSkew(this.#others(), this.#ended.signal);
     if (clocks !== undefined) throw new Error(clocks);
     const { signOwnCertificate: ownCertificate } = await import("./own-certificate.ts");
-    const former = { key, validity: validityOf(certificate) };
+    const former = { key, validity: getValidity(certificate) };
     const own = await ownCertificate({ nodeId, clusterId, role }, cluster, this.#options, former);
     await this.#take({ ...own, nodeId, clusterId, role, managers: [] });
     this.#options.log.warn("the manager's certificate was no longer valid; signed a replacement locally");

@@ -50,7 +50,7 @@ test("delays API requests until the stored identity has been read", async () => 
   const answer = expect(node.access(new AbortController().signal)).rejects.toThrow("Worker nodes can't be used");
   await node.resume();
   await answer;
-  await node.settled();
+  await node.waitUntilSettled();
   expect(node.state().local).toBe("active");
   await node.stop({ handOver: false });
 });

@@ -11,7 +11,7 @@ import type {
   CommitListener,
   InitRequest,
   JoinRequest,
-  NodePort,
+  NodeBackend,
   PresumedLeader,
   RestoreRequest,
   SwarmState,
@@ -56,7 +56,7 @@ type Membership =
   | { readonly kind: "member"; readonly member: Member; readonly ready: boolean };
 
 /** The local node, whether or not it is in a swarm. Creates, joins and leaves swarms. */
-export class SwarmNode implements NodePort {
+export class SwarmNode implements NodeBackend {
   readonly memory: MemoryCredentials;
   readonly #options: SwarmNodeOptions & NodeOptions;
   #membership: Membership = { kind: "outside" };
@@ -108,7 +108,7 @@ export class SwarmNode implements NodePort {
     this.#membership = { kind: "member", member, ready: true };
   }
 
-  settled(): Promise<void> {
+  waitUntilSettled(): Promise<void> {
     return this.#settled;
   }
 
@@ -282,7 +282,7 @@ export class SwarmNode implements NodePort {
     await this.#run(opened, () => containers.stop()).catch((error: unknown) => this.#failFatally(error));
   }
 
-  async lockedWith(unlockKey: string, signal: AbortSignal): Promise<void> {
+  async waitUntilLockedWith(unlockKey: string, signal: AbortSignal): Promise<void> {
     if (this.#membership.kind !== "member") throw new SkeinError("MANAGER_STARTING", {});
     const { member } = this.#membership;
     await member.waitUntilLocked(unlockKey, signal);
@@ -308,7 +308,7 @@ export class SwarmNode implements NodePort {
     return await this.#membership.member.attach(request, signal);
   }
 
-  async attachmentOf(container: StandaloneContainer, signal: AbortSignal): Promise<AttachedTask | undefined> {
+  async findAttachment(container: StandaloneContainer, signal: AbortSignal): Promise<AttachedTask | undefined> {
     await abortable(this.#resumed.promise, signal);
     if (this.#membership.kind !== "member") return undefined;
     return await this.#membership.member.attachmentOf(container, signal);
@@ -326,7 +326,7 @@ export class SwarmNode implements NodePort {
     if (this.#membership.kind === "member") await this.#membership.member.detach(id);
   }
 
-  engineOf(node: NodeId): Duplex {
+  connectToEngine(node: NodeId): Duplex {
     if (this.#membership.kind === "locked") throw new SkeinError("LOCKED", {});
     const manager = this.#membership.kind === "member" ? this.#membership.member.manager : undefined;
     if (manager === undefined) throw new SkeinError("NOT_MANAGER", {});

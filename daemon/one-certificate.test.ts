@@ -7,8 +7,8 @@ import type { Instant } from "../base/clock.ts";
 import { asId } from "../base/id.ts";
 import { realClock, realRandom } from "../base/io/real.ts";
 import { createRoot, signNode } from "../manager/ca/io/certificate.ts";
-import { publicKeyOf } from "../manager/ca/io/request.ts";
-import { dayMs, nodeValidity } from "../manager/ca/renewal.ts";
+import { readRequestKey } from "../manager/ca/io/request.ts";
+import { dayMs, getNodeValidity } from "../manager/ca/renewal.ts";
 import { ManagerListener } from "../manager/io/manager-listener.ts";
 import { Trust } from "../manager/io/trust.ts";
 import type { Role } from "../model/node/node.ts";
@@ -71,8 +71,8 @@ function issue(
   const { promise: isOver, resolve } = Promise.withResolvers();
   call.on("cancelled", resolve);
   const who = { nodeId: asId<"node">(from), clusterId, role: "worker" } as const;
-  const publicKey = publicKeyOf(call.request.request);
-  const certificate = signNode(root, { ...who, publicKey, validity: nodeValidity(realClock.now(), 0) }, realRandom);
+  const publicKey = readRequestKey(call.request.request);
+  const certificate = signNode(root, { ...who, publicKey, validity: getNodeValidity(realClock.now(), 0) }, realRandom);
   before({ from, shows: shown?.fingerprint256 ?? "", isOver }).then(
     () => reply(null, { ...who, certificate, rootCertificate: root.certificate, managers: [] }),
     () => undefined, // The test has finished.

@@ -1,5 +1,5 @@
-import { newKey } from "../manager/ca/io/key.ts";
-import { nodeValidity, type Validity } from "../manager/ca/renewal.ts";
+import { generateKey } from "../manager/ca/io/key.ts";
+import { getNodeValidity, type Validity } from "../manager/ca/renewal.ts";
 import type { Cluster } from "../model/cluster/cluster.ts";
 import type { Identity } from "./identity.ts";
 import type { NodeOptions } from "./start-member.ts";
@@ -16,14 +16,15 @@ export async function signOwnCertificate(
   { clock, random }: Pick<NodeOptions, "clock" | "random">,
   previous?: { readonly key: string; readonly validity: Validity },
 ): Promise<Pick<Identity, "certificate" | "key" | "root">> {
-  const [{ signerOf }, { createRequest }, { apiChain }, { getTrustedRoots: trustedRoots }] = await Promise.all([
-    import("../manager/ca/io/signer.ts"),
-    import("../manager/ca/io/request.ts"),
-    import("../manager/ca/api-chain.ts"),
-    import("../model/cluster/root-ca.ts"),
-  ]);
-  const key = previous?.key ?? newKey();
-  const fresh = nodeValidity(clock.now(), cluster.spec.CAConfig.NodeCertExpiry);
+  const [{ createSigner: signerOf }, { createRequest }, { getApiChain: apiChain }, { getTrustedRoots: trustedRoots }] =
+    await Promise.all([
+      import("../manager/ca/io/signer.ts"),
+      import("../manager/ca/io/request.ts"),
+      import("../manager/ca/api-chain.ts"),
+      import("../model/cluster/root-ca.ts"),
+    ]);
+  const key = previous?.key ?? generateKey();
+  const fresh = getNodeValidity(clock.now(), cluster.spec.CAConfig.NodeCertExpiry);
   // Keeps the old start time, so that a manager that was demoted while offline does not appear to have been promoted
   // again.
   const notBefore = Math.min(fresh.notBefore, previous?.validity.notBefore ?? fresh.notBefore);

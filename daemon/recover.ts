@@ -2,7 +2,7 @@ import { assertPresent } from "../base/assert.ts";
 import { SkeinError } from "../base/error.ts";
 import { familyOf } from "../base/ip/address.ts";
 import type { InitRequest } from "../manager/api/port.ts";
-import { validityOf } from "../manager/ca/io/validity.ts";
+import { getValidity } from "../manager/ca/io/validity.ts";
 import type { Manager } from "../manager/io/manager.ts";
 import type { Cluster } from "../model/cluster/cluster.ts";
 import { getHost } from "../model/network/host-port.ts";
@@ -48,7 +48,7 @@ export async function prepareRecovery(
   const formerIds = [...new Set([...(raft.formerIds ?? []), raft.id, ...members.map(({ id }) => id)])];
   // The certificate may have expired, because it cannot be renewed without quorum. The key is kept, because the
   // managers would not recognize a new key if this node later misses a CA rotation.
-  const previous = { key, validity: validityOf(certificate) };
+  const previous = { key, validity: getValidity(certificate) };
   return {
     addresses: { ...addressFieldsOf(addresses), managers: [addresses.advertise] },
     raft: { id: newRaftIdentity().id, formerIds },

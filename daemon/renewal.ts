@@ -1,8 +1,8 @@
 import type { Clock, Random } from "../base/clock.ts";
 import { getErrorMessage } from "../base/error.ts";
 import { wait } from "../base/io/wait.ts";
-import { validityOf } from "../manager/ca/io/validity.ts";
-import { renewAt, renewalRetryMs } from "../manager/ca/renewal.ts";
+import { getValidity } from "../manager/ca/io/validity.ts";
+import { getRenewalTime, renewalRetryMs } from "../manager/ca/renewal.ts";
 import type { TrustItem } from "../model/task/assignment.ts";
 import type { Identity } from "./identity.ts";
 import type { Logger } from "./log.ts";
@@ -83,7 +83,7 @@ export class RenewalScheduler {
         [this.#isRejected, this.#lastError, this.#renewedAt] = [false, undefined, this.#options.clock.monotonic()];
         // The leader's response is authoritative for the root CAs, unless an update arrived during the request.
         if (this.#desiredRoots === desiredRoots) this.#desiredRoots = { roots: identity().root, at: 0 };
-        log.info("renewed the node certificate", { until: validityOf(identity().certificate).notAfter });
+        log.info("renewed the node certificate", { until: getValidity(identity().certificate).notAfter });
         await wait(renewalIntervalMsMin, this.#options.signal);
       } catch (error) {
         this.#options.signal.throwIfAborted();
@@ -99,13 +99,13 @@ export class RenewalScheduler {
   #dueInMs(certificate: string, fraction: number): number {
     const { clock, identity } = this.#options;
     if (this.#isRejected || !this.#isCurrent(certificate)) return 0;
-    const regular = renewAt(validityOf(certificate), fraction) - clock.now();
+    const regular = getRenewalTime(getValidity(certificate), fraction) - clock.now();
     const hasDesiredRoots = this.#desiredRoots === undefined || this.#desiredRoots.roots === identity().root;
     return hasDesiredRoots ? regular : Math.min(regular, (this.#desiredRoots?.at ?? 0) - clock.monotonic());
   }
 
   #isCurrent(certificate: string): boolean {
-    const { notBefore, notAfter } = validityOf(certificate);
+    const { notBefore, notAfter } = getValidity(certificate);
     const now = this.#options.clock.now();
     return notBefore <= now && now <= notAfter;
   }

@@ -2,7 +2,7 @@ import { assertPresent } from "../base/assert.ts";
 import { getErrorMessage, SkeinError } from "../base/error.ts";
 import type { RestoreRequest } from "../manager/api/port.ts";
 import { execute } from "../manager/control/control.ts";
-import { isManager, predecessorOf, scheduledJobsOf } from "../manager/control/restore.ts";
+import { findPredecessor, isManager, listScheduledJobs } from "../manager/control/restore.ts";
 import { Store } from "../manager/io/store.ts";
 import { draftOf } from "../manager/store/draft.ts";
 import { apply, type State } from "../manager/store/state.ts";
@@ -106,7 +106,7 @@ function buildResult(
   }: { readonly request: RestoreRequest; readonly node: JoinCommand; readonly address: string },
 ): RestoreResult {
   const nodes = [...backup.nodes()];
-  const predecessor = predecessorOf(node, nodes);
+  const predecessor = findPredecessor(node, nodes);
   const cluster = assertPresent(backup.cluster(), "the cluster in the backup");
   return {
     NodeID: node.nodeId,
@@ -114,7 +114,7 @@ function buildResult(
     BackupCreatedAt: request.header.createdAt,
     Services: [...backup.services()].filter(({ removedAt, attachedTo }) => (removedAt ?? attachedTo) === undefined)
       .length,
-    SuspendedJobs: scheduledJobsOf(backup).map(({ spec }) => spec.Name),
+    SuspendedJobs: listScheduledJobs(backup).map(({ spec }) => spec.Name),
     Autolock: getActiveUnlockKeys(cluster).length > 0,
     IsKnownAddress: nodes.some(({ manager }) => manager?.address === address),
     OtherNodes: nodes.map((other) => ({

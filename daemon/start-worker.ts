@@ -133,7 +133,7 @@ export function createTlsReader(): (root: string) => Promise<Tls> {
   return async (root) => {
     if (known?.root === root) return known.tls;
     // Imported lazily, because it loads the DER parser.
-    const { tlsOf } = await import("../manager/ca/io/certificate.ts");
+    const { describeTls: tlsOf } = await import("../manager/ca/io/certificate.ts");
     known = { root, tls: tlsOf(root) };
     return known.tls;
   };

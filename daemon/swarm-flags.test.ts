@@ -7,7 +7,7 @@ import { type Outcome, skein } from "../cli/test/session.ts";
 import { FakeEngine } from "../manager/api/test/fake-engine.ts";
 import { createRoot } from "../manager/ca/io/certificate.ts";
 import { serveCa } from "../manager/ca/io/test/cfssl.ts";
-import { validityOf } from "../manager/ca/io/validity.ts";
+import { getValidity } from "../manager/ca/io/validity.ts";
 import { isLocked, readIdentity, statePaths } from "./identity.ts";
 import { useTestCluster } from "./test/new-worlds.ts";
 import { startSwarm } from "./test/rotation.ts";
@@ -221,7 +221,7 @@ test("recovery advertises a new --listen-addr, and applies a new --cert-expiry t
   const setup = await prepare("recovery");
   expect(await runWith("skein", setup, ["listen-addr", "cert-expiry"])).toMatchObject({ exitCode: 0 });
   expect(nodeOn(setup)?.manager?.address).toBe(`127.0.0.2:${setup.port}`);
-  const { notAfter } = validityOf((await identityOn(setup))?.certificate ?? "");
+  const { notAfter } = getValidity((await identityOn(setup))?.certificate ?? "");
   expect(notAfter).toBeLessThanOrEqual(realClock.now() + 48 * 3_600_000);
 });
 

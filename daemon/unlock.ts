@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { type ErrorCode, getErrorMessage, SkeinError } from "../base/error.ts";
 import { wait } from "../base/io/wait.ts";
-import { nameOfUnlockKey, proofOf, unseal } from "../manager/ca/io/seal.ts";
+import { createProof, fingerprintUnlockKey, unseal } from "../manager/ca/io/seal.ts";
 import { callOnce } from "../manager/io/rpc.ts";
 import { anonymousChannel } from "../manager/io/trust.ts";
 import type { skein } from "../proto/gen/skein.js";
@@ -34,7 +34,7 @@ export async function openIdentity(
   unlockKey: string,
   options: UnlockOptions,
 ): Promise<Identity> {
-  const name = nameOfUnlockKey(unlockKey);
+  const name = fingerprintUnlockKey(unlockKey);
   if (name === identity.locked.by) return decryptIdentity(identity, unlockKey);
   const responses = await fetchPreviousKey(identity, unlockKey, options);
   const [previousKey] = responses.flatMap(({ key = [] }) => key);
@@ -108,7 +108,7 @@ export async function waitForManagersToLock(identity: Identity, unlockKey: strin
     signal: AbortSignal.timeout(responseTimeoutMs),
     timeoutMs: responseTimeoutMs,
   };
-  const request = buildPreviousKeyRequest(nodeId, nameOfUnlockKey(unlockKey), unlockKey);
+  const request = buildPreviousKeyRequest(nodeId, fingerprintUnlockKey(unlockKey), unlockKey);
   const confirm = async (address: string): Promise<void> => {
     try {
       await wait(retryMs, settings.signal); // Also waits before the first attempt, because a rejection takes a second.
@@ -131,5 +131,5 @@ function buildPreviousKeyRequest(
   unlockKey: string,
 ): skein.v1.FormerKeyRequest.$Properties {
   const challenge = { nodeId, lockedBy, nonce: randomBytes(nonceBytes) };
-  return { ...challenge, proof: proofOf(unlockKey, challenge) };
+  return { ...challenge, proof: createProof(unlockKey, challenge) };
 }

@@ -6,8 +6,8 @@ import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
 import { realClock, realRandom } from "../base/io/real.ts";
 import { createRoot, signNode } from "../manager/ca/io/certificate.ts";
-import { publicKeyOf } from "../manager/ca/io/request.ts";
-import { nodeValidity } from "../manager/ca/renewal.ts";
+import { readRequestKey } from "../manager/ca/io/request.ts";
+import { getNodeValidity } from "../manager/ca/renewal.ts";
 import { ManagerListener } from "../manager/io/manager-listener.ts";
 import { Trust } from "../manager/io/trust.ts";
 import type { Role } from "../model/node/node.ts";
@@ -56,8 +56,8 @@ test("keeps a role update that arrives while a certificate for the previous role
         const who = { nodeId: asId<"node">("w1"), clusterId, role: "worker" } as const;
         const subject = {
           ...who,
-          publicKey: publicKeyOf(call.request.request),
-          validity: nodeValidity(realClock.now(), 0),
+          publicKey: readRequestKey(call.request.request),
+          validity: getNodeValidity(realClock.now(), 0),
         };
         const certificate = signNode(root, subject, realRandom);
         reply(null, { ...who, certificate, rootCertificate: root.certificate, managers: [] });

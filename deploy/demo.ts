@@ -1,14 +1,14 @@
 import { skein } from "./lab/cluster.ts";
 import type { Lab } from "./lab/lab.ts";
 import { type HostPlan, repositoryRoot } from "./lab/plan.ts";
-import { ask } from "./tools/unix-http.ts";
+import { tryGetJson } from "./tools/unix-http.ts";
 import { until } from "./tools/until.ts";
 
 const stack = "counter";
 const composeFile = `${repositoryRoot}/deploy/examples/counter/compose.yml`;
 const serviceCount = 3;
-const convergencePatienceMs = 90_000;
-const answerPatienceMs = 60_000;
+const convergenceTimeoutMs = 90_000;
+const responseTimeoutMs = 60_000;
 export const publishedPort = 8080;
 
 /** The subset of Docker's service list entry that the demo reads. */
@@ -30,20 +30,20 @@ export async function deployStack(manager: HostPlan): Promise<void> {
 }
 
 /** Resolves when all tasks of the stack are running. On timeout, the error lists the state of each service. */
-export async function untilConverged(manager: HostPlan, say: (words: string) => void): Promise<void> {
+export async function waitForConvergence(manager: HostPlan, reportProgress: (message: string) => void): Promise<void> {
   let services: readonly ServiceProgress[] = [];
   let states = "";
-  const progress = (): string => `${describe(services)} ${states}`;
-  const options = { what: "the stack to converge", timeoutMs: convergencePatienceMs, everyMs: 200, progress };
+  const progress = (): string => `${formatProgress(services)} ${states}`;
+  const options = { what: "the stack to converge", timeoutMs: convergenceTimeoutMs, everyMs: 200, progress };
   const wait = until(options, async () => {
-    services = await progressOf(manager);
-    states = await statesOf(manager);
-    say(describe(services));
+    services = await fetchProgress(manager);
+    states = await fetchTaskStates(manager);
+    reportProgress(formatProgress(services));
     return services.length >= serviceCount && services.every(isConverged);
   });
   await wait.catch(async (error: Error) => {
     const tasks = await skein(manager, ["stack", "ps", stack, "--no-trunc"]);
-    throw new Error(`${error.message} (${describe(services)})\n${tasks}`);
+    throw new Error(`${error.message} (${formatProgress(services)})\n${tasks}`);
   });
 }
 
@@ -51,22 +51,22 @@ export async function untilConverged(manager: HostPlan, say: (words: string) => 
  * Requests the page from the client host through each node, retrying until the node responds. Returns the last
  * response.
  */
-export async function untilAnswering(lab: Lab, say: (words: string) => void): Promise<string> {
+export async function waitForPublishedPort(lab: Lab, reportProgress: (message: string) => void): Promise<string> {
   let page = "";
   for (const [index, node] of lab.nodes.entries()) {
     const command = ["wget", "-q", "-T", "3", "-O", "-", `http://${node.address}:${publishedPort}/`];
-    const what = `port ${publishedPort} on ${node.name} to respond to the client`;
-    page = await until({ what, timeoutMs: answerPatienceMs, everyMs: 200 }, async () => {
+    const description = `port ${publishedPort} on ${node.name} to respond to the client`;
+    page = await until({ what: description, timeoutMs: responseTimeoutMs, everyMs: 200 }, async () => {
       const { code, stdout } = await lab.exec("client", command);
       return code === 0 && stdout;
     });
-    say(`port ${publishedPort} responds on ${index + 1} of ${lab.nodes.length} nodes`);
+    reportProgress(`port ${publishedPort} responds on ${index + 1} of ${lab.nodes.length} nodes`);
   }
   return page;
 }
 
 /** Returns the node, service and task tables printed by the skein CLI. */
-export async function tables(manager: HostPlan): Promise<string> {
+export async function formatStatusTables(manager: HostPlan): Promise<string> {
   const columns = "table {{.Name}}\t{{.Node}}\t{{.DesiredState}}\t{{.CurrentState}}\t{{.Error}}";
   const nodes = await skein(manager, ["node", "ls"]);
   const services = await skein(manager, ["service", "ls"]);
@@ -85,18 +85,18 @@ export function parseProgress(services: unknown): readonly ServiceProgress[] {
     .sort((left, right) => (left.name < right.name ? -1 : 1));
 }
 
-async function progressOf(manager: HostPlan): Promise<readonly ServiceProgress[]> {
+async function fetchProgress(manager: HostPlan): Promise<readonly ServiceProgress[]> {
   const filters = encodeURIComponent(JSON.stringify({ label: [`com.docker.stack.namespace=${stack}`] }));
   // Since API version 1.41 the service list contains the number of running tasks.
-  return parseProgress(await ask(manager.skeinSocket, `/v1.41/services?status=true&filters=${filters}`));
+  return parseProgress(await tryGetJson(manager.skeinSocket, `/v1.41/services?status=true&filters=${filters}`));
 }
 
 /**
  * Returns the task states. Any state change counts as progress, because each state can take a long time on a slow host.
  */
-async function statesOf(manager: HostPlan): Promise<string> {
+async function fetchTaskStates(manager: HostPlan): Promise<string> {
   // The cast follows Docker's API schema.
-  const tasks = ((await ask(manager.skeinSocket, "/tasks")) ?? []) as readonly { Status?: { State?: string } }[];
+  const tasks = ((await tryGetJson(manager.skeinSocket, "/tasks")) ?? []) as readonly { Status?: { State?: string } }[];
   return tasks.map(({ Status }) => Status?.State ?? "").join(" ");
 }
 
@@ -104,6 +104,6 @@ function isConverged(service: ServiceProgress): boolean {
   return service.desired > 0 && service.running === service.desired;
 }
 
-function describe(services: readonly ServiceProgress[]): string {
+function formatProgress(services: readonly ServiceProgress[]): string {
   return services.map(({ name, running, desired }) => `${name} ${running}/${desired}`).join(", ");
 }

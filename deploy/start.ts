@@ -1,9 +1,9 @@
-import { deployStack, publishedPort, tables, untilAnswering, untilConverged } from "./demo.ts";
-import { demoImages } from "./images/build.ts";
+import { deployStack, formatStatusTables, publishedPort, waitForConvergence, waitForPublishedPort } from "./demo.ts";
+import { buildDemoImages } from "./images/build.ts";
 import { Lab } from "./lab/lab.ts";
 import { defaultLab } from "./lab/plan.ts";
 import { SetupError, setUp } from "./setup/setup.ts";
-import { printedSteps } from "./tools/steps.ts";
+import { createStepPrinter } from "./tools/steps.ts";
 
 // npm start: sets up a fresh machine, starts a cluster of five nodes and deploys a stack, which it leaves running.
 
@@ -11,20 +11,20 @@ const size = { managers: 3, workers: 2, agents: true } as const;
 
 async function start(): Promise<void> {
   console.log("Skein: starting a five-node cluster with a demo stack on this machine\n");
-  const steps = printedSteps(process.stdout);
+  const steps = createStepPrinter(process.stdout);
   await setUp(steps);
   const lab = new Lab(defaultLab);
-  const images = await steps.step("demo images", demoImages);
+  const images = await steps.step("demo images", buildDemoImages);
   await lab.up({ ...size, images, steps });
   const manager = lab.host("m1");
   await steps.step("stack counter", () => deployStack(manager));
-  await steps.step("tasks", (say) => untilConverged(manager, say));
-  const page = await steps.step("published port", (say) => untilAnswering(lab, say));
-  console.log(`\n${await tables(manager)}\n`);
-  console.log(whatNext(lab, page));
+  await steps.step("tasks", (reportProgress) => waitForConvergence(manager, reportProgress));
+  const page = await steps.step("published port", (reportProgress) => waitForPublishedPort(lab, reportProgress));
+  console.log(`\n${await formatStatusTables(manager)}\n`);
+  console.log(formatNextSteps(lab, page));
 }
 
-function whatNext(lab: Lab, page: string): string {
+function formatNextSteps(lab: Lab, page: string): string {
   const addresses = lab.nodes.map((node) => `  ${node.name}  http://${node.address}:${publishedPort}`);
   const first = lab.host("m1");
   return [

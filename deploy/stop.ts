@@ -2,26 +2,26 @@ import { rmSync } from "node:fs";
 import { cacheDirectory } from "./images/cache.ts";
 import { Lab } from "./lab/lab.ts";
 import { defaultLab } from "./lab/plan.ts";
-import { labsHere, remainsOf } from "./lab/remains.ts";
-import { printedSteps } from "./tools/steps.ts";
+import { findLeftovers, listLabs } from "./lab/remains.ts";
+import { createStepPrinter } from "./tools/steps.ts";
 
 // npm stop: removes everything that npm start has started. With --purge, also the built images and downloads.
 
 async function stop(): Promise<void> {
   const lab = new Lab(defaultLab);
-  if (remainsOf(lab.name).length === 0) {
+  if (findLeftovers(lab.name).length === 0) {
     console.log("Nothing is running.");
   } else {
     if (process.getuid?.() !== 0) throw new Error("The lab was started by root. Run the command again as root (sudo).");
-    await printedSteps(process.stdout).step("lab down", async (say) => {
+    await createStepPrinter(process.stdout).step("lab down", async (reportProgress) => {
       await lab.down();
-      say("removed all processes, mounts, namespaces, cgroups and files");
+      reportProgress("removed all processes, mounts, namespaces, cgroups and files");
     });
   }
   if (process.argv.includes("--purge")) rmSync(cacheDirectory, { recursive: true, force: true });
-  const others = labsHere();
-  if (others.length > 0)
-    console.log(`Other labs were not removed: ${others.join(", ")} (run npm run lab -- --name NAME down)`);
+  const otherLabs = listLabs();
+  if (otherLabs.length > 0)
+    console.log(`Other labs were not removed: ${otherLabs.join(", ")} (run npm run lab -- --name NAME down)`);
 }
 
 try {

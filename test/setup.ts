@@ -1,6 +1,6 @@
 import { requirements } from "../deploy/setup/requirements.ts";
 import { setUp } from "../deploy/setup/setup.ts";
-import { printedSteps } from "../deploy/tools/steps.ts";
+import { createStepPrinter } from "../deploy/tools/steps.ts";
 
 /*
  * Installs the requirements of `npm test`: those of the lab, and the programs that tests use Skein with. The argument
@@ -22,5 +22,5 @@ const forAll = [
 ];
 const { qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild } = requirements;
 const forLong = process.argv.includes("long") ? [qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild] : [];
-await setUp(printedSteps(process.stdout), [...forAll, ...forLong]);
+await setUp(createStepPrinter(process.stdout), [...forAll, ...forLong]);
 console.log("everything is there");

@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
 import { isBackend } from "../../manager/assign/shared-items.ts";
-import { newKey } from "../../manager/ca/io/key.ts";
+import { generateKey } from "../../manager/ca/io/key.ts";
 import { createRequest } from "../../manager/ca/io/request.ts";
 import { callOnce } from "../../manager/io/rpc.ts";
 import { channelToManagers } from "../../manager/io/trust.ts";
@@ -90,7 +90,7 @@ test("does not exchange a locked manager's session certificate for a node certif
     credentials: channelToManagers(session),
     signal: AbortSignal.timeout(30_000),
   };
-  const renewal = { request: createRequest(newKey()) };
+  const renewal = { request: createRequest(generateKey()) };
   await expect(callOnce(authority.issue, renewal, call)).rejects.toThrow("a join token or a valid certificate");
   const reissue = { request: createRequest(session.key), expiredCertificate: session.certificate };
   await expect(callOnce(authority.issue, reissue, call)).rejects.toThrow("it is not a node certificate");

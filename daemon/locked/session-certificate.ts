@@ -2,10 +2,10 @@ import type { Clock, Random } from "../../base/clock.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
-import { apiChain } from "../../manager/ca/api-chain.ts";
-import { newKey } from "../../manager/ca/io/key.ts";
-import { validityOf } from "../../manager/ca/io/validity.ts";
-import { nodeValidity, renewAt, renewalRetryMs } from "../../manager/ca/renewal.ts";
+import { getApiChain } from "../../manager/ca/api-chain.ts";
+import { generateKey } from "../../manager/ca/io/key.ts";
+import { getValidity } from "../../manager/ca/io/validity.ts";
+import { getNodeValidity, getRenewalTime, renewalRetryMs } from "../../manager/ca/renewal.ts";
 import { Notifier } from "../../manager/io/notifier.ts";
 import type { Store } from "../../manager/io/store.ts";
 import type { Credentials } from "../../manager/io/trust.ts";
@@ -50,7 +50,7 @@ export async function maintainSessionCertificate(
       if (!memory.write("session", credentials))
         log.warn("/run is not a tmpfs: this manager will be marked down while it is locked");
       // Renewed early, because a locked manager cannot renew the certificate.
-      issued = { roots, renewAt: renewAt(validityOf(credentials.certificate), 0) };
+      issued = { roots, renewAt: getRenewalTime(getValidity(credentials.certificate), 0) };
     }
     return Math.max(issued.renewAt - clock.now(), renewalRetryMs(0));
   };
@@ -74,17 +74,17 @@ export async function maintainSessionCertificate(
 
 async function sign(cluster: Cluster, options: SessionCertificateOptions): Promise<Credentials> {
   // Imported lazily, because these modules load the DER parser.
-  const [{ signerOf }, { createRequest }] = await Promise.all([
+  const [{ createSigner: signerOf }, { createRequest }] = await Promise.all([
     import("../../manager/ca/io/signer.ts"),
     import("../../manager/ca/io/request.ts"),
   ]);
-  const key = newKey();
+  const key = generateKey();
   const certificate = await signerOf(cluster, options).sign({
     nodeId: options.nodeId,
     clusterId: cluster.id,
     role: "locked",
     request: createRequest(key),
-    validity: nodeValidity(options.clock.now(), cluster.spec.CAConfig.NodeCertExpiry),
+    validity: getNodeValidity(options.clock.now(), cluster.spec.CAConfig.NodeCertExpiry),
   });
-  return { certificate: `${certificate.trimEnd()}\n${apiChain(cluster)}`, key, root: getTrustedRoots(cluster) };
+  return { certificate: `${certificate.trimEnd()}\n${getApiChain(cluster)}`, key, root: getTrustedRoots(cluster) };
 }

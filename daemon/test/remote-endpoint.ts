@@ -11,8 +11,8 @@ import { FakeEndpoint } from "../../manager/api/test/fake-endpoint.ts";
 import { sample } from "../../manager/api/test/fake-manager.ts";
 import { FakeNode } from "../../manager/api/test/fake-node.ts";
 import { createRoot, signNode } from "../../manager/ca/io/certificate.ts";
-import { newKey, publicHalf } from "../../manager/ca/io/key.ts";
-import { nodeValidity } from "../../manager/ca/renewal.ts";
+import { generateKey, getPublicKey } from "../../manager/ca/io/key.ts";
+import { getNodeValidity } from "../../manager/ca/renewal.ts";
 import type { Credentials } from "../../manager/io/trust.ts";
 import type { Grant } from "../../model/cluster/access.ts";
 import { createLogger } from "../log.ts";
@@ -119,9 +119,9 @@ export class RemoteEndpoint {
   }
 
   #nodeCredentials(): Credentials {
-    const key = newKey();
+    const key = generateKey();
     const identity = { nodeId: asId<"node">("n1"), clusterId: asId<"cluster">("c1"), role: "worker" } as const;
-    const subject = { ...identity, publicKey: publicHalf(key), validity: nodeValidity(realClock.now(), 0) };
+    const subject = { ...identity, publicKey: getPublicKey(key), validity: getNodeValidity(realClock.now(), 0) };
     return { certificate: signNode(this.root, subject, realRandom), key, root: this.root.certificate };
   }
 }

@@ -8,12 +8,12 @@ import { run } from "../tools/command.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
 const version = "9.8.7-test";
-const folder = mkdtempSync(join(tmpdir(), "skein-build-"));
-const built = join(folder, "moved away");
+const directory = mkdtempSync(join(tmpdir(), "skein-build-"));
+const built = join(directory, "moved away");
 
 /** Builds a copy of the sources with a different version number. The build is removed afterwards. */
 beforeAll(async () => {
-  const sources = join(folder, "sources");
+  const sources = join(directory, "sources");
   const listed = await run(["git", "ls-files", "--cached", "--others", "--exclude-standard"], { directory: root });
   const tops = new Set(listed.stdout.split("\n").map((path) => path.split("/")[0] ?? ""));
   for (const name of tops) if (name !== "") cpSync(join(root, name), join(sources, name), { recursive: true });
@@ -28,26 +28,26 @@ beforeAll(async () => {
   rmSync(sources, { recursive: true });
 }, 120_000);
 
-afterAll(() => rmSync(folder, { recursive: true }));
+afterAll(() => rmSync(directory, { recursive: true }));
 
 /** Runs with the Node.js of the PATH, without any installed packages. */
-async function answer(program: string, ...words: readonly string[]): Promise<string> {
+async function runBuilt(program: string, ...words: readonly string[]): Promise<string> {
   const env = { PATH: `${dirname(process.execPath)}:/usr/bin:/bin` };
   return (await run([join(built, "bin", program), ...words], { env })).stdout;
 }
 
 test("skein and skeind print the version from package.json", async () => {
-  expect(await answer("skein", "--version")).toBe(`Skein version ${version}\n`);
-  expect(await answer("skeind", "--version")).toBe(`Skein version ${version}\n`);
+  expect(await runBuilt("skein", "--version")).toBe(`Skein version ${version}\n`);
+  expect(await runBuilt("skeind", "--version")).toBe(`Skein version ${version}\n`);
 });
 
 test("the built CLI runs without sources or node_modules", async () => {
   const stub = await startStub();
   try {
-    expect(await answer("skein", "--host", stub.host, "network", "ls", "-q")).toContain("netfront");
+    expect(await runBuilt("skein", "--host", stub.host, "network", "ls", "-q")).toContain("netfront");
     const both = ["version", "--format", "{{.Client.Version}} {{.Server.Version}}"];
-    expect(await answer("skein", "--host", stub.host, ...both)).toBe(`${version} 0.1.0\n`);
-    writeFileSync(join(folder, "compose.yaml"), "services: { web: { image: nginx } }");
+    expect(await runBuilt("skein", "--host", stub.host, ...both)).toBe(`${version} 0.1.0\n`);
+    writeFileSync(join(directory, "compose.yaml"), "services: { web: { image: nginx } }");
     const deploy = [
       "stack",
       "deploy",
@@ -55,10 +55,10 @@ test("the built CLI runs without sources or node_modules", async () => {
       "--resolve-image",
       "never",
       "-c",
-      join(folder, "compose.yaml"),
+      join(directory, "compose.yaml"),
       "shop",
     ];
-    await answer("skein", "--host", stub.host, ...deploy);
+    await runBuilt("skein", "--host", stub.host, ...deploy);
     expect(stub.writes().map(({ call }) => call)).toContain("POST /services/create");
   } finally {
     await stub.stop();
@@ -66,9 +66,9 @@ test("the built CLI runs without sources or node_modules", async () => {
 });
 
 test("a worker does not load Raft, and the CLI loads only the code for its subcommand", () => {
-  expect(loadedBy("daemon/start.cjs").filter((source) => source.startsWith("raft/"))).toEqual([]);
-  expect(loadedBy("manager/io/manager.cjs")).toContain("raft/io/raft-node.ts");
-  const start = loadedBy("cli/main.cjs");
+  expect(listLoadedSources("daemon/start.cjs").filter((source) => source.startsWith("raft/"))).toEqual([]);
+  expect(listLoadedSources("manager/io/manager.cjs")).toContain("raft/io/raft-node.ts");
+  const start = listLoadedSources("cli/main.cjs");
   expect(start).toContain("cli/run.ts");
   expect(start.filter((source) => /^node_modules|^cli\/(stack|compose)\//.test(source))).toEqual([]);
 });
@@ -80,11 +80,11 @@ test("bundles contain no characters that V8 would store in two bytes", () => {
 });
 
 /** Returns the source files in a bundle and in the bundles that it imports statically. */
-function loadedBy(file: string, seen = new Set<string>()): readonly string[] {
+function listLoadedSources(file: string, seen = new Set<string>()): readonly string[] {
   if (seen.has(file)) return [];
   seen.add(file);
   const text = readFileSync(join(built, file), "utf8");
   const own = [...text.matchAll(/^\/\/ (\S+\.[cm]?[jt]s)$/gm)].map(([, source = ""]) => source);
   const next = [...text.matchAll(/^(?:(?:const|let) \S+ = )?require\("(\.[^"]+)"\)/gm)].map(([, path = ""]) => path);
-  return [...own, ...next.flatMap((path) => loadedBy(join(dirname(file), path), seen))];
+  return [...own, ...next.flatMap((path) => listLoadedSources(join(dirname(file), path), seen))];
 }

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { demoImages } from "../images/build.ts";
+import { buildDemoImages } from "../images/build.ts";
 import { Lab } from "../lab/lab.ts";
 import { run } from "../tools/command.ts";
 import { until } from "../tools/until.ts";
@@ -13,30 +13,30 @@ import { until } from "../tools/until.ts";
  */
 
 const root = fileURLToPath(new URL("../../", import.meta.url)).replace(/\/$/, "");
-const folder = mkdtempSync(join(tmpdir(), "skein-install-"));
+const directory = mkdtempSync(join(tmpdir(), "skein-install-"));
 const { version } = JSON.parse(readFileSync(`${root}/package.json`, "utf8")) as { version: string }; // The cast follows npm's package.json format.
 /** Excludes the checkout's binaries from the PATH, so that npm runs with the host's Node.js. */
 const path = (process.env["PATH"] ?? "").split(":").filter((entry) => !entry.startsWith(root));
 const env = { PATH: path.join(":") };
 const lab = new Lab("e2einstall");
 /** Projects in which the packages are installed. */
-let skein: Installed;
-let raft: Installed;
+let skein: TestProject;
+let raft: TestProject;
 
-interface Installed {
+interface TestProject {
   readonly ofTarball: string;
   readonly ofGit: string;
 }
 
 // Installs in parallel, because most of the time is spent waiting.
 beforeAll(async () => {
-  const installing = Promise.all([installBoth("skein", root), installBoth("raft", `${root}/raft`)]);
-  await lab.up({ managers: 0, workers: 1, agents: false, images: await demoImages(() => {}) });
+  const installing = Promise.all([installTarballAndGit("skein", root), installTarballAndGit("raft", `${root}/raft`)]);
+  await lab.up({ managers: 0, workers: 1, agents: false, images: await buildDemoImages(() => {}) });
   [skein, raft] = await installing;
 }, 300_000);
 afterAll(async () => {
   await lab.down();
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 test("skeind installed from a tarball creates a swarm, and skein installed from a git URL deploys a stack to it", async () => {
@@ -57,7 +57,7 @@ test("skeind installed from a tarball creates a swarm, and skein installed from 
   const answer = async (...more: readonly string[]): Promise<string> =>
     (await run([`${skein.ofGit}/node_modules/.bin/skein`, "--host", `unix://${skeinSocket}`, ...more], { env })).stdout;
   await answer("swarm", "init", "--advertise-addr", address);
-  const compose = `${folder}/compose.yaml`;
+  const compose = `${directory}/compose.yaml`;
   writeFileSync(compose, "services: { web: { image: busybox, command: sleep 1000000, deploy: { replicas: 2 } } }");
   await answer("stack", "deploy", "--resolve-image", "never", "-c", compose, "shop");
   expect(await answer("service", "ls", "--format", "{{.Name}} {{.Replicas}}")).toBe("shop_web 2/2\n");
@@ -79,22 +79,25 @@ test("raft-ts installs standalone from its tarball and from a branch that contai
   }
 });
 
-async function installBoth(name: string, source: string): Promise<Installed> {
+async function installTarballAndGit(name: string, source: string): Promise<TestProject> {
   const [ofTarball, ofGit] = await Promise.all([
-    packed(source).then((tarball) => installed(`${name}-of-tarball`, tarball)),
-    repository(name, source).then((url) => installed(`${name}-of-git`, url)),
+    packTarball(source).then((tarball) => installInProject(`${name}-of-tarball`, tarball)),
+    createGitRepository(name, source).then((url) => installInProject(`${name}-of-git`, url)),
   ]);
   return { ofTarball, ofGit };
 }
 
-async function packed(source: string): Promise<string> {
-  const { stdout } = await run(["npm", "pack", "--silent", "--pack-destination", folder], { env, directory: source });
-  return join(folder, stdout.trim().split("\n").at(-1) ?? "");
+async function packTarball(source: string): Promise<string> {
+  const { stdout } = await run(["npm", "pack", "--silent", "--pack-destination", directory], {
+    env,
+    directory: source,
+  });
+  return join(directory, stdout.trim().split("\n").at(-1) ?? "");
 }
 
 /** Returns a git URL for the files in the working tree, including uncommitted files. */
-async function repository(name: string, source: string): Promise<string> {
-  const copy = join(folder, `${name}.git`);
+async function createGitRepository(name: string, source: string): Promise<string> {
+  const copy = join(directory, `${name}.git`);
   const listed = await run(["git", "ls-files", "--cached", "--others", "--exclude-standard"], { directory: source });
   const files = listed.stdout.split("\n").filter((file) => file !== "" && existsSync(join(source, file)));
   for (const file of files) cpSync(join(source, file), join(copy, file));
@@ -110,8 +113,8 @@ async function repository(name: string, source: string): Promise<string> {
 }
 
 /** Creates a project and installs the package in it with `npm install`. */
-async function installed(name: string, source: string): Promise<string> {
-  const project = join(folder, name);
+async function installInProject(name: string, source: string): Promise<string> {
+  const project = join(directory, name);
   mkdirSync(project);
   writeFileSync(`${project}/package.json`, JSON.stringify({ name, version: "1.0.0" }));
   await run(["npm", "install", "--no-audit", "--no-fund", source], { env, directory: project });

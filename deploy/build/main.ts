@@ -3,7 +3,7 @@ import { dirname, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type PreRenderedChunk, rolldown } from "rolldown";
 import { build as buildPages } from "vite";
-import { type Bundled, notices, packageFolders } from "./notices.ts";
+import { type BundledPackage, findPackageDirectories, formatNotices } from "./notices.ts";
 
 /*
  * npm run build: writes dist/skein, which contains everything that a host needs except Node.js. The npm and Debian
@@ -20,14 +20,14 @@ const scratch = `${target}-${process.pid}`;
 try {
   const bundled = new Set<string>();
   for (const program of ["cli", "daemon"]) for (const file of await bundle(program)) bundled.add(file);
-  for (const file of await pages()) bundled.add(file);
+  for (const file of await buildDashboard()) bundled.add(file);
   for (const name of ["apply-sysctl", "find-node", "skein", "skeind"]) copyScript(`bin/${name}`);
   // For `skeind --install-systemd`, at the same paths as in a clone.
   for (const path of ["deploy/systemd", "deploy/package/debian/sysctl.conf"]) {
     cpSync(`${root}/${path}`, `${scratch}/${path}`, { recursive: true });
   }
   cpSync(`${root}/LICENSE`, `${scratch}/LICENSE`);
-  writeFileSync(`${scratch}/THIRD-PARTY-LICENSES`, notices(packageFolders(bundled).map(readPackage)));
+  writeFileSync(`${scratch}/THIRD-PARTY-LICENSES`, formatNotices(findPackageDirectories(bundled).map(readPackage)));
   rmSync(target, { recursive: true, force: true });
   renameSync(scratch, target);
 } finally {
@@ -40,7 +40,7 @@ async function bundle(program: string): Promise<readonly string[]> {
     cwd: root,
     input: { main: `${program}/main.ts` },
     platform: "node",
-    plugins: [{ name: "own-maps", transform: { filter: { id: /\/(node_modules|gen)\// }, handler: withoutMap } }],
+    plugins: [{ name: "own-maps", transform: { filter: { id: /\/(node_modules|gen)\// }, handler: dropSourceMap } }],
     onLog: (_level, { message }) => {
       throw new Error(message);
     },
@@ -55,7 +55,7 @@ async function bundle(program: string): Promise<readonly string[]> {
     sourcemap: true,
     sourcemapExcludeSources: true,
     entryFileNames: `${program}/main.cjs`,
-    chunkFileNames: (chunk) => chunkName(program, chunk),
+    chunkFileNames: (chunk) => getChunkName(program, chunk),
     // V8 keeps source text in memory, and uses two bytes per character if any character is outside Latin-1.
     charset: "ascii",
     comments: { jsdoc: false },
@@ -65,7 +65,7 @@ async function bundle(program: string): Promise<readonly string[]> {
 }
 
 /** Builds the dashboard UI and returns the bundled source files. */
-async function pages(): Promise<readonly string[]> {
+async function buildDashboard(): Promise<readonly string[]> {
   const built = await buildPages({
     configFile: `${root}/web/vite.config.ts`,
     logLevel: "error",
@@ -76,12 +76,12 @@ async function pages(): Promise<readonly string[]> {
 }
 
 /** Drops the source maps of npm packages, which would be two thirds of all maps. */
-function withoutMap(code: string): { code: string; map: { mappings: "" } } {
+function dropSourceMap(code: string): { code: string; map: { mappings: "" } } {
   return { code, map: { mappings: "" } };
 }
 
 /** A dynamically imported module keeps its path, so that stack traces name it. */
-function chunkName(program: string, { facadeModuleId }: PreRenderedChunk): string {
+function getChunkName(program: string, { facadeModuleId }: PreRenderedChunk): string {
   if (facadeModuleId == null) return `${program}/shared/[name].cjs`;
   return `${relative(root, facadeModuleId).replace(/\.ts$/, "")}.cjs`;
 }
@@ -93,10 +93,10 @@ function copyScript(path: string): void {
   chmodSync(`${scratch}/${path}`, 0o755);
 }
 
-function readPackage(folder: string): Bundled {
-  const texts = readdirSync(folder).filter((name) => /^(licen[cs]e|notice|copying)/i.test(name));
+function readPackage(directory: string): BundledPackage {
+  const texts = readdirSync(directory).filter((name) => /^(licen[cs]e|notice|copying)/i.test(name));
   return {
-    manifest: readFileSync(`${folder}/package.json`, "utf8"),
-    licenses: texts.map((name) => readFileSync(`${folder}/${name}`, "utf8")),
+    manifest: readFileSync(`${directory}/package.json`, "utf8"),
+    licenses: texts.map((name) => readFileSync(`${directory}/${name}`, "utf8")),
   };
 }

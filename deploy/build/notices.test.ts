@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { notices, packageFolders } from "./notices.ts";
+import { findPackageDirectories, formatNotices } from "./notices.ts";
 
 test("lists the package of each bundled file without duplicates", () => {
   const files = ["/a/base/error.ts", "/a/node_modules/yaml/x.js", "/a/node_modules/yaml/y.js", "\0rolldown/runtime.js"];
   const nested = ["/a/node_modules/@grpc/grpc-js/build/z.js", "/a/node_modules/fastify/node_modules/semver/index.js"];
-  expect(packageFolders([...files, ...nested])).toEqual([
+  expect(findPackageDirectories([...files, ...nested])).toEqual([
     "/a/node_modules/@grpc/grpc-js",
     "/a/node_modules/fastify/node_modules/semver",
     "/a/node_modules/yaml",
@@ -13,12 +13,12 @@ test("lists the package of each bundled file without duplicates", () => {
 
 test("includes the license name and license texts of every package", () => {
   const manifest = (more: object): string => JSON.stringify({ name: "some", version: "1.2.3", ...more });
-  expect(notices([{ manifest: manifest({}), licenses: ["MIT License\n\nCopyright A\n", "Notice"] }])).toBe(
+  expect(formatNotices([{ manifest: manifest({}), licenses: ["MIT License\n\nCopyright A\n", "Notice"] }])).toBe(
     "some 1.2.3\n\nMIT License\n\nCopyright A\n\nNotice\n",
   );
   const named = { manifest: manifest({ license: "MIT", author: { name: "B" } }), licenses: [] };
-  expect(notices([named, named])).toMatch(/^some 1\.2\.3\n\nLicense: MIT\nCopyright \(c\) B\n\n-+\n\nsome/);
-  expect(() => notices([{ manifest: manifest({}), licenses: [] }])).toThrow(
+  expect(formatNotices([named, named])).toMatch(/^some 1\.2\.3\n\nLicense: MIT\nCopyright \(c\) B\n\n-+\n\nsome/);
+  expect(() => formatNotices([{ manifest: manifest({}), licenses: [] }])).toThrow(
     "cannot bundle some: the package declares no license",
   );
 });

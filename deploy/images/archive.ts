@@ -19,7 +19,7 @@ export interface Layer {
 const epoch = "1970-01-01T00:00:00Z";
 
 /** Returns the image as a `docker load` archive, with a digest of its content. The output is reproducible. */
-export function imageArchive({ name, layers, config }: ImageRecipe): { archive: Buffer; content: string } {
+export function buildImageArchive({ name, layers, config }: ImageRecipe): { archive: Buffer; content: string } {
   const digests = layers.map((layer) => sha256(layer.archive));
   const content = sha256(JSON.stringify([name, digests, config])).slice(0, 16);
   const image = JSON.stringify({

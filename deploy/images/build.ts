@@ -3,52 +3,56 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, w
 import { fileURLToPath } from "node:url";
 import type { ImageFile } from "../lab/engine-images.ts";
 import { run } from "../tools/command.ts";
-import { imageArchive } from "./archive.ts";
+import { buildImageArchive } from "./archive.ts";
 import { cacheDirectory } from "./cache.ts";
-import { busyboxImage, busyboxLayer, counterImage, redisImage } from "./recipes.ts";
-import { redisFiles } from "./redis-files.ts";
+import { createBusyboxImage, createBusyboxLayer, createCounterImage, createRedisImage } from "./recipes.ts";
+import { prepareRedisFiles } from "./redis-files.ts";
 
 /**
  * Returns the demo images as `docker load` archives. They are built once, without an engine or a registry, and then
  * cached.
  */
-export async function demoImages(say: (words: string) => void): Promise<readonly ImageFile[]> {
-  const busybox = readFileSync(await busyboxPath());
-  const directory = `${cacheDirectory}/images-${fingerprint(busybox)}`;
+export async function buildDemoImages(reportProgress: (message: string) => void): Promise<readonly ImageFile[]> {
+  const busybox = readFileSync(await findBusybox());
+  const directory = `${cacheDirectory}/images-${hashImageInputs(busybox)}`;
   const index = `${directory}/images.json`;
-  if (existsSync(index)) say("cached");
+  if (existsSync(index)) reportProgress("cached");
   else await build(directory, busybox);
   const images = JSON.parse(readFileSync(index, "utf8")) as readonly ImageFile[]; // The cast is safe because `build` writes this file.
   return images.map((image) => ({ ...image, path: `${directory}/${image.path}` }));
 }
 
 async function build(directory: string, busybox: Buffer): Promise<void> {
-  const half = `${directory}.part`;
-  rmSync(half, { recursive: true, force: true });
-  mkdirSync(half, { recursive: true });
+  const partial = `${directory}.part`;
+  rmSync(partial, { recursive: true, force: true });
+  mkdirSync(partial, { recursive: true });
   const applets = (await run(["busybox", "--list"])).stdout.split("\n").filter((name) => name !== "");
-  const base = busyboxLayer(busybox, applets);
-  const recipes = [busyboxImage(base), redisImage(base, await redisFiles(cacheDirectory)), counterImage(base)];
+  const base = createBusyboxLayer(busybox, applets);
+  const recipes = [
+    createBusyboxImage(base),
+    createRedisImage(base, await prepareRedisFiles(cacheDirectory)),
+    createCounterImage(base),
+  ];
   const images = recipes.map((recipe): ImageFile => {
-    const { archive, content } = imageArchive(recipe);
+    const { archive, content } = buildImageArchive(recipe);
     const path = `${recipe.name.replaceAll(/[^a-z0-9]+/g, "-")}.tar`;
-    writeFileSync(`${half}/${path}`, archive);
+    writeFileSync(`${partial}/${path}`, archive);
     return { name: recipe.name, path, content };
   });
-  writeFileSync(`${half}/images.json`, JSON.stringify(images, null, 2));
+  writeFileSync(`${partial}/images.json`, JSON.stringify(images, null, 2));
   for (const name of readdirSync(cacheDirectory)) {
-    if (name.startsWith("images-") && `${cacheDirectory}/${name}` !== half) {
+    if (name.startsWith("images-") && `${cacheDirectory}/${name}` !== partial) {
       rmSync(`${cacheDirectory}/${name}`, { recursive: true });
     }
   }
-  renameSync(half, directory); // Rename only when complete, because the next run uses the directory without validating it.
+  renameSync(partial, directory); // Rename only when complete, because the next run uses the directory without validating it.
 }
 
 /** Returns a digest of the image inputs: the sources in this directory and the host's busybox binary. */
-function fingerprint(busybox: Buffer): string {
-  const here = fileURLToPath(new URL(".", import.meta.url));
+function hashImageInputs(busybox: Buffer): string {
+  const sourceDirectory = fileURLToPath(new URL(".", import.meta.url));
   const hash = createHash("sha256").update(busybox);
-  const sources = readdirSync(here, { recursive: true, withFileTypes: true })
+  const sources = readdirSync(sourceDirectory, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && !entry.name.endsWith(".test.ts"))
     .map((entry) => `${entry.parentPath}/${entry.name}`)
     .sort();
@@ -56,6 +60,6 @@ function fingerprint(busybox: Buffer): string {
   return hash.digest("hex").slice(0, 12);
 }
 
-async function busyboxPath(): Promise<string> {
+async function findBusybox(): Promise<string> {
   return (await run(["sh", "-c", "command -v busybox"])).stdout.trim();
 }

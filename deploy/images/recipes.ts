@@ -6,24 +6,24 @@ import type { ImageRecipe, Layer } from "./archive.ts";
 const path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 /** Returns a layer with busybox, a symlink for each applet, and the basic system files that applications expect. */
-export function busyboxLayer(busybox: Uint8Array, applets: readonly string[]): Layer {
+export function createBusyboxLayer(busybox: Uint8Array, applets: readonly string[]): Layer {
   const users = "root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/false\n";
   const groups = "root:x:0:\nnobody:x:65534:\n";
   const files: readonly TarEntry[] = [
     { kind: "file", path: "bin/busybox", content: busybox, mode: 0o755 },
-    ...applets.filter((applet) => applet !== "busybox").map((applet) => link(`bin/${applet}`, "busybox")),
+    ...applets.filter((applet) => applet !== "busybox").map((applet) => createSymlink(`bin/${applet}`, "busybox")),
     { kind: "file", path: "etc/passwd", content: Buffer.from(users) },
     { kind: "file", path: "etc/group", content: Buffer.from(groups) },
   ];
-  const folders: readonly TarEntry[] = [
+  const directories: readonly TarEntry[] = [
     { kind: "directory", path: "root", mode: 0o700 },
     { kind: "directory", path: "tmp", mode: 0o1777 },
   ];
-  return layer("busybox, a link per applet", files, folders);
+  return createLayer("busybox, a link per applet", files, directories);
 }
 
 /** Returns the `busybox` image, which has a shell and basic tools. */
-export function busyboxImage(base: Layer): ImageRecipe {
+export function createBusyboxImage(base: Layer): ImageRecipe {
   return { name: "busybox:latest", layers: [base], config: { Env: [`PATH=${path}`], Cmd: ["sh"] } };
 }
 
@@ -31,7 +31,7 @@ export function busyboxImage(base: Layer): ImageRecipe {
  * Returns the `redis` image. Redis writes each change to /data before it handles the next, and saves its data and exits
  * on SIGTERM.
  */
-export function redisImage(base: Layer, directory: string): ImageRecipe {
+export function createRedisImage(base: Layer, directory: string): ImageRecipe {
   const files = readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry): TarEntry => {
@@ -42,7 +42,10 @@ export function redisImage(base: Layer, directory: string): ImageRecipe {
   const keep = ["--dir", "/data", "--appendonly", "yes", "--save", ""];
   return {
     name: "redis:7",
-    layers: [base, layer("redis-server, redis-cli and their libraries", files, [{ kind: "directory", path: "data" }])],
+    layers: [
+      base,
+      createLayer("redis-server, redis-cli and their libraries", files, [{ kind: "directory", path: "data" }]),
+    ],
     config: {
       Env: [`PATH=${path}`],
       Cmd: ["redis-server", ...listen, ...keep],
@@ -55,7 +58,7 @@ export function redisImage(base: Layer, directory: string): ImageRecipe {
 /**
  * Returns the demo service's image. It serves a page that shows the task, the node, the client address and a counter.
  */
-export function counterImage(base: Layer): ImageRecipe {
+export function createCounterImage(base: Layer): ImageRecipe {
   const source = (name: string): Buffer => readFileSync(fileURLToPath(new URL(`counter/${name}`, import.meta.url)));
   const files: readonly TarEntry[] = [
     { kind: "file", path: "bin/counter", content: source("counter.sh"), mode: 0o755 },
@@ -64,16 +67,16 @@ export function counterImage(base: Layer): ImageRecipe {
   ];
   return {
     name: "skein/counter:latest",
-    layers: [base, layer("the counter page", files)],
+    layers: [base, createLayer("the counter page", files)],
     config: { Env: [`PATH=${path}`], Entrypoint: ["counter"], ExposedPorts: { "80/tcp": {} } },
   };
 }
 
-function layer(comment: string, files: readonly TarEntry[], folders: readonly TarEntry[] = []): Layer {
-  const above = listParentDirectories(files.map((file) => file.path));
-  return { comment, archive: createTar([...above, ...folders, ...files]) };
+function createLayer(comment: string, files: readonly TarEntry[], directories: readonly TarEntry[] = []): Layer {
+  const parents = listParentDirectories(files.map((file) => file.path));
+  return { comment, archive: createTar([...parents, ...directories, ...files]) };
 }
 
-function link(from: string, target: string): TarEntry {
+function createSymlink(from: string, target: string): TarEntry {
   return { kind: "link", path: from, target };
 }

@@ -9,22 +9,22 @@ const programs = ["redis-server", "redis-cli"];
  * Returns a directory with Redis and its libraries in image layout. It is created once, from the host's Redis if
  * installed, and otherwise by downloading and unpacking Debian's packages.
  */
-export async function redisFiles(cache: string): Promise<string> {
+export async function prepareRedisFiles(cache: string): Promise<string> {
   const directory = `${cache}/redis-${process.arch}`;
   if (existsSync(directory)) return directory;
-  const half = `${directory}.part`;
+  const partial = `${directory}.part`;
   const unpacked = `${directory}.packages`;
-  for (const path of [half, unpacked]) rmSync(path, { recursive: true, force: true });
-  mkdirSync(half, { recursive: true });
+  for (const path of [partial, unpacked]) rmSync(path, { recursive: true, force: true });
+  mkdirSync(partial, { recursive: true });
   const source = existsSync("/usr/bin/redis-server") ? "" : unpacked;
   if (source !== "") await unpackPackages(["redis-server", "redis-tools"], unpacked);
   for (const program of programs) {
     const file = `${source}/usr/bin/${program}`;
-    place(file, `${half}/usr/bin/${program}`);
-    for (const [name, library] of await librariesOf(file, source)) place(library, `${half}${name}`);
+    copyWithParents(file, `${partial}/usr/bin/${program}`);
+    for (const [name, library] of await listLibraries(file, source)) copyWithParents(library, `${partial}${name}`);
   }
   rmSync(unpacked, { recursive: true, force: true });
-  renameSync(half, directory); // Rename only when complete, because the next run uses the directory without validating it.
+  renameSync(partial, directory); // Rename only when complete, because the next run uses the directory without validating it.
   return directory;
 }
 
@@ -37,16 +37,16 @@ export function isRedisAvailable(cache: string): boolean {
  * Returns the libraries of a binary as [image path, host path] pairs. The dynamic loader keeps its path, because
  * binaries hard-code it.
  */
-async function librariesOf(file: string, source: string): Promise<readonly (readonly [string, string])[]> {
+async function listLibraries(file: string, source: string): Promise<readonly (readonly [string, string])[]> {
   const usr = `${source}/usr/lib`;
-  const folders = existsSync(usr) ? readdirSync(usr).map((name) => `${usr}/${name}`) : [];
-  const { stdout } = await run(["ldd", file], { env: { LD_LIBRARY_PATH: [...folders, usr].join(":") } });
+  const directories = existsSync(usr) ? readdirSync(usr).map((name) => `${usr}/${name}`) : [];
+  const { stdout } = await run(["ldd", file], { env: { LD_LIBRARY_PATH: [...directories, usr].join(":") } });
   return parseLibraries(stdout);
 }
 
 /** Parses the output of ldd. Throws if a library was not found. */
-export function parseLibraries(printed: string): readonly (readonly [string, string])[] {
-  return printed.split("\n").flatMap((line): (readonly [string, string])[] => {
+export function parseLibraries(lddOutput: string): readonly (readonly [string, string])[] {
+  return lddOutput.split("\n").flatMap((line): (readonly [string, string])[] => {
     const missing = /^\s*(\S+) => not found/.exec(line);
     if (missing !== null)
       throw new Error(`redis requires the library ${missing[1]}, which is not installed on this host`);
@@ -57,7 +57,7 @@ export function parseLibraries(printed: string): readonly (readonly [string, str
   });
 }
 
-function place(from: string, to: string): void {
+function copyWithParents(from: string, to: string): void {
   mkdirSync(dirname(to), { recursive: true });
   copyFileSync(from, to); // Follows symlinks, so that the image contains each library under the name that binaries load.
 }

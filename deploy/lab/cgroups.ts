@@ -7,15 +7,15 @@ const root = "/sys/fs/cgroup";
 export async function removeCgroups(path: string): Promise<void> {
   // A cgroup stays busy for a moment after its last process is killed.
   await until({ what: `cgroup ${path} to be empty`, timeoutMs: 10_000, everyMs: 20 }, async () =>
-    cgroupsAt(path).every(removeTree),
+    findCgroupPaths(path).every(removeTree),
   );
 }
 
 /** Returns the paths of a cgroup: a single path with cgroup v2, and one per controller with v1. */
-export function cgroupsAt(path: string): readonly string[] {
+export function findCgroupPaths(path: string): readonly string[] {
   const hierarchies = existsSync(root) ? readdirSync(root, { withFileTypes: true }) : [];
-  const old = hierarchies.filter((entry) => entry.isDirectory()).map((entry) => `${root}/${entry.name}`);
-  return [root, ...old].map((hierarchy) => `${hierarchy}/${path}`).filter((group) => existsSync(group));
+  const v1Hierarchies = hierarchies.filter((entry) => entry.isDirectory()).map((entry) => `${root}/${entry.name}`);
+  return [root, ...v1Hierarchies].map((hierarchy) => `${hierarchy}/${path}`).filter((group) => existsSync(group));
 }
 
 function removeTree(group: string): boolean {

@@ -1,53 +1,56 @@
 import { CommandError, run } from "../tools/command.ts";
-import { ask } from "../tools/unix-http.ts";
+import { tryGetJson } from "../tools/unix-http.ts";
 import { until } from "../tools/until.ts";
-import { addressWithPort, type HostPlan, repositoryRoot } from "./plan.ts";
+import { formatHostPort, type HostPlan, repositoryRoot } from "./plan.ts";
 
 const clusterPort = 2377;
-const electionPatienceMs = 30_000;
-const joinPatienceMs = 30_000;
+const electionTimeoutMs = 30_000;
+const joinTimeoutMs = 30_000;
 
 /** Joins the running hosts into a cluster with ordinary CLI commands. Skips hosts that have already joined. */
-export async function formCluster(hosts: readonly HostPlan[], say: (words: string) => void): Promise<void> {
+export async function formCluster(hosts: readonly HostPlan[], reportProgress: (args: string) => void): Promise<void> {
   const managers = hosts.filter((host) => host.role === "manager");
   const first = managers[0];
   if (first === undefined) return;
   const membership = await Promise.all(hosts.map(async (host) => ({ host, member: await isMember(host) })));
   if (membership.every(({ member }) => !member)) {
     await skein(first, ["swarm", "init", "--advertise-addr", first.address]);
-    say("initialised");
+    reportProgress("initialised");
   }
-  const seed = await answeringManager(managers);
-  const outsiders = membership.filter(({ host, member }) => !member && host !== seed).map(({ host }) => host);
-  await join(seed, outsiders, say);
+  const seed = await waitForManager(managers);
+  const newHosts = membership.filter(({ host, member }) => !member && host !== seed).map(({ host }) => host);
+  await join(seed, newHosts, reportProgress);
   let ready = 0;
-  const options = { what: `${hosts.length} nodes to be ready`, timeoutMs: joinPatienceMs, progress: () => ready };
+  const options = { what: `${hosts.length} nodes to be ready`, timeoutMs: joinTimeoutMs, progress: () => ready };
   await until(options, async () => {
-    ready = await readyNodes(seed);
-    say(`${ready} of ${hosts.length} nodes ready`);
+    ready = await countReadyNodes(seed);
+    reportProgress(`${ready} of ${hosts.length} nodes ready`);
     return ready >= hosts.length;
   });
 }
 
 /** Runs the `skein` CLI against a host's skeind and returns its output. */
-export async function skein(host: HostPlan, words: readonly string[]): Promise<string> {
-  const command = [process.execPath, `${repositoryRoot}/cli/main.ts`, ...words];
+export async function skein(host: HostPlan, args: readonly string[]): Promise<string> {
+  const command = [process.execPath, `${repositoryRoot}/cli/main.ts`, ...args];
   const output = await run(command, { env: { DOCKER_HOST: `unix://${host.skeinSocket}` } }).catch((error: unknown) => {
     if (!(error instanceof CommandError)) throw error;
     // Hides the join token, which is a secret.
-    const shown = words.map((word) => (word.startsWith("SWMTKN-") ? "SWMTKN-…" : word)).join(" ");
+    const shown = args.map((word) => (word.startsWith("SWMTKN-") ? "SWMTKN-…" : word)).join(" ");
     throw new Error(`skein ${shown} (on ${host.name}): ${error.output.stderr.trim() || error.output.stdout.trim()}`);
   });
   return output.stdout;
 }
 
-async function join(seed: HostPlan, hosts: readonly HostPlan[], say: (words: string) => void): Promise<void> {
+async function join(seed: HostPlan, hosts: readonly HostPlan[], reportProgress: (args: string) => void): Promise<void> {
   const joinAs = async (host: HostPlan, token: string): Promise<void> => {
-    await skein(host, ["swarm", "join", "--token", token, addressWithPort(seed, clusterPort)]);
-    say(`${host.name} joined`);
+    await skein(host, ["swarm", "join", "--token", token, formatHostPort(seed, clusterPort)]);
+    reportProgress(`${host.name} joined`);
   };
   if (hosts.length === 0) return;
-  const [managerToken, workerToken] = await Promise.all([tokenFor(seed, "manager"), tokenFor(seed, "worker")]);
+  const [managerToken, workerToken] = await Promise.all([
+    fetchJoinToken(seed, "manager"),
+    fetchJoinToken(seed, "worker"),
+  ]);
   // Managers join one at a time, because each join changes the quorum. Workers join in parallel with them.
   const managers = async (): Promise<void> => {
     for (const host of hosts.filter(({ role }) => role === "manager")) await joinAs(host, managerToken);
@@ -56,27 +59,27 @@ async function join(seed: HostPlan, hosts: readonly HostPlan[], say: (words: str
   await Promise.all([managers(), ...workers]);
 }
 
-async function tokenFor(seed: HostPlan, role: "manager" | "worker"): Promise<string> {
+async function fetchJoinToken(seed: HostPlan, role: "manager" | "worker"): Promise<string> {
   return (await skein(seed, ["swarm", "join-token", "-q", role])).trim();
 }
 
 /** Returns a manager that serves cluster requests, which requires an elected leader. */
-function answeringManager(managers: readonly HostPlan[]): Promise<HostPlan> {
-  return until({ what: "a manager to respond", timeoutMs: electionPatienceMs }, async () => {
-    const answers = await Promise.all(managers.map((host) => ask(host.skeinSocket, "/swarm")));
-    return managers.find((_, index) => answers[index] !== undefined);
+function waitForManager(managers: readonly HostPlan[]): Promise<HostPlan> {
+  return until({ what: "a manager to respond", timeoutMs: electionTimeoutMs }, async () => {
+    const responses = await Promise.all(managers.map((host) => tryGetJson(host.skeinSocket, "/swarm")));
+    return managers.find((_, index) => responses[index] !== undefined);
   });
 }
 
 /** Whether the host is in a cluster. Waits until skeind responds, because the host could otherwise join twice. */
 async function isMember(host: HostPlan): Promise<boolean> {
-  const options = { what: `skeind on ${host.name} to report its state`, timeoutMs: electionPatienceMs };
-  const info = await until(options, () => ask(host.skeinSocket, "/info"));
+  const options = { what: `skeind on ${host.name} to report its state`, timeoutMs: electionTimeoutMs };
+  const info = await until(options, () => tryGetJson(host.skeinSocket, "/info"));
   const { Swarm } = info as { Swarm?: { LocalNodeState?: string } }; // The cast follows Docker's API schema.
   return (Swarm?.LocalNodeState ?? "inactive") !== "inactive";
 }
 
-async function readyNodes(seed: HostPlan): Promise<number> {
-  const nodes = (await ask(seed.skeinSocket, "/nodes")) as { Status?: { State?: string } }[] | undefined; // The cast follows Docker's API schema.
+async function countReadyNodes(seed: HostPlan): Promise<number> {
+  const nodes = (await tryGetJson(seed.skeinSocket, "/nodes")) as { Status?: { State?: string } }[] | undefined; // The cast follows Docker's API schema.
   return (nodes ?? []).filter((node) => node.Status?.State === "ready").length;
 }

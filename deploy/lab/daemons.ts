@@ -1,35 +1,39 @@
 import { existsSync, readFileSync } from "node:fs";
 import { run } from "../tools/command.ts";
-import { pings } from "../tools/unix-http.ts";
+import { respondsToPing } from "../tools/unix-http.ts";
 import { until } from "../tools/until.ts";
-import { type HostPlan, hasIpv4, labPaths, repositoryRoot, router } from "./plan.ts";
-import { commandOnHost } from "./power.ts";
-import { hostProcesses, processorTimeOf, readProcesses } from "./processes.ts";
+import { getLabPaths, type HostPlan, hasIpv4, repositoryRoot, router } from "./plan.ts";
+import { buildHostCommand } from "./power.ts";
+import { findHostProcesses, readCpuTime, readProcesses } from "./processes.ts";
 
-const enginePatienceMs = 60_000;
-const agentPatienceMs = 30_000;
+const engineTimeoutMs = 60_000;
+const agentTimeoutMs = 30_000;
 /** A daemon is considered to have exited after this many consecutive checks, 50 ms apart, find no process. */
-const absencesMax = 40;
+const missedChecksMax = 40;
 
 /** Starts the host's daemons that are not running. Both start at once, because the engine needs skeind's network driver. */
-export async function startDaemons(host: HostPlan, agents: boolean, say: Say = () => undefined): Promise<void> {
-  const running = hostProcesses(readProcesses(), host);
+export async function startDaemons(
+  host: HostPlan,
+  agents: boolean,
+  reportProgress: ProgressReporter = () => undefined,
+): Promise<void> {
+  const running = findHostProcesses(readProcesses(), host);
   const start: Promise<void>[] = [];
-  if (agents && running.agent === undefined) start.push(launch(host, agentCommand(host), host.skeinLog));
-  if (running.engine === undefined) start.push(launch(host, engineCommand(host), host.engineLog));
+  if (agents && running.agent === undefined) start.push(launch(host, buildAgentCommand(host), host.skeinLog));
+  if (running.engine === undefined) start.push(launch(host, buildEngineCommand(host), host.engineLog));
   await Promise.all(start);
-  await untilAnswering(host, agents, say);
+  await waitForDaemons(host, agents, reportProgress);
 }
 
 /** Returns the dockerd command line. The lab engine shares no files or paths with the real host's engine. */
-function engineCommand(host: HostPlan): readonly string[] {
+function buildEngineCommand(host: HostPlan): readonly string[] {
   const settings = `${host.engineDirectory}/daemon.json`;
   return [
     "dockerd",
     ...(host.engineDirectory !== undefined && existsSync(settings) ? [`--config-file=${settings}`] : []),
     `--data-root=${host.stateDirectory}/docker`,
     `--host=unix://${host.engineSocket}`,
-    `--cgroup-parent=/${labPaths(host.lab).cgroup}/${host.name}`,
+    `--cgroup-parent=/${getLabPaths(host.lab).cgroup}/${host.name}`,
     "--group=0",
     // Registries on lab hosts have no certificate.
     `--insecure-registry=${router.address}/${router.prefix}`,
@@ -41,16 +45,16 @@ function engineCommand(host: HostPlan): readonly string[] {
  * lab would otherwise delay heartbeats and restarts in the other. With autogroups, only the session's nice value
  * applies.
  */
-export function priorityPrefix(): readonly string[] {
+export function getPriorityPrefix(): readonly string[] {
   if (process.env["SKEIN_LAB_PRIORITY"] !== "1") return [];
   return ["nice", "-n", "-15", "sh", "-c", 'echo -15 2>/dev/null >/proc/self/autogroup; exec "$@"', "sh"];
 }
 
 /** Returns the skeind command line. This is the only place in the lab code that sets skeind flags. */
-function agentCommand(host: HostPlan): readonly string[] {
+function buildAgentCommand(host: HostPlan): readonly string[] {
   const any = hasIpv4(host) ? "0.0.0.0" : "[::]";
   return [
-    ...priorityPrefix(),
+    ...getPriorityPrefix(),
     // Uses environment variables, because older versions reject unknown flags.
     ...["env", `SKEIND_HOST=tcp://${any}:2376`, "SKEIND_TLSVERIFY=1", ...(host.agentEnvironment ?? [])],
     process.env["SKEIN_LAB_SKEIND"] ?? `${repositoryRoot}/bin/skeind`,
@@ -67,49 +71,55 @@ async function launch(host: HostPlan, command: readonly string[], log: string): 
   // The shell starts the daemon in the background and exits, so the daemon is reparented to the host's PID 1, as under
   // any init system.
   const script = 'log=$1; shift; setsid "$@" </dev/null >>"$log" 2>&1 &';
-  await run(commandOnHost(host, ["sh", "-c", script, "sh", log, ...command]));
+  await run(buildHostCommand(host, ["sh", "-c", script, "sh", log, ...command]));
 }
 
-async function untilAnswering(host: HostPlan, agents: boolean, say: Say): Promise<void> {
-  const engine = { daemon: "engine", socket: host.engineSocket, log: host.engineLog, say } as const;
-  const agent = { daemon: "agent", socket: host.skeinSocket, log: host.skeinLog, say } as const;
+async function waitForDaemons(host: HostPlan, agents: boolean, reportProgress: ProgressReporter): Promise<void> {
+  const engine = { daemon: "engine", socket: host.engineSocket, log: host.engineLog, say: reportProgress } as const;
+  const agent = { daemon: "agent", socket: host.skeinSocket, log: host.skeinLog, say: reportProgress } as const;
   await Promise.all([
-    untilUp(host, engine, enginePatienceMs),
-    ...(agents ? [untilUp(host, agent, agentPatienceMs)] : []),
+    waitForDaemon(host, engine, engineTimeoutMs),
+    ...(agents ? [waitForDaemon(host, agent, agentTimeoutMs)] : []),
   ]);
 }
 
 /** Reports a progress message. */
-type Say = (words: string) => void;
+type ProgressReporter = (message: string) => void;
 /**
  * The CPU time that counts as progress, in hundredths of a second. It is more than an idle daemon uses between two
  * checks.
  */
-const workStep = 50;
+const cpuProgressStep = 50;
 
 interface Daemon {
   readonly daemon: "engine" | "agent";
   readonly socket: string;
   readonly log: string;
-  readonly say: Say;
+  readonly say: ProgressReporter;
 }
 
-async function untilUp(host: HostPlan, { daemon, socket, log, say }: Daemon, timeoutMs: number): Promise<void> {
-  const what = `the ${daemon} on ${host.name} (log: ${log})`;
-  let absences = 0;
+async function waitForDaemon(
+  host: HostPlan,
+  { daemon, socket, log, say: reportProgress }: Daemon,
+  timeoutMs: number,
+): Promise<void> {
+  const description = `the ${daemon} on ${host.name} (log: ${log})`;
+  let missedChecks = 0;
   let work = 0;
-  await until({ what, timeoutMs, progress: () => Math.floor(work / workStep) }, async () => {
-    if (await pings(socket)) return true;
-    say(`waiting for the ${daemon} on ${host.name}`);
-    const found = hostProcesses(readProcesses(), host)[daemon];
-    work = found === undefined ? work : processorTimeOf(found.pid);
-    absences = found === undefined ? absences + 1 : 0;
-    if (absences < absencesMax) return false; // The shell that starts the daemon may not have called exec yet.
-    throw new Error(`the ${daemon} on ${host.name} exited during startup; last lines of ${log}:\n${tailOf(log, 20)}`);
+  await until({ what: description, timeoutMs, progress: () => Math.floor(work / cpuProgressStep) }, async () => {
+    if (await respondsToPing(socket)) return true;
+    reportProgress(`waiting for the ${daemon} on ${host.name}`);
+    const found = findHostProcesses(readProcesses(), host)[daemon];
+    work = found === undefined ? work : readCpuTime(found.pid);
+    missedChecks = found === undefined ? missedChecks + 1 : 0;
+    if (missedChecks < missedChecksMax) return false; // The shell that starts the daemon may not have called exec yet.
+    throw new Error(
+      `the ${daemon} on ${host.name} exited during startup; last lines of ${log}:\n${readLastLines(log, 20)}`,
+    );
   });
 }
 
-function tailOf(path: string, lines: number): string {
+function readLastLines(path: string, lines: number): string {
   if (!existsSync(path)) return "";
   return readFileSync(path, "utf8").trimEnd().split("\n").slice(-lines).join("\n");
 }

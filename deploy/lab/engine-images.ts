@@ -16,7 +16,7 @@ const loadTimeoutMs = 120_000;
 export async function ensureImage(host: HostPlan, image: ImageFile): Promise<"loaded" | "present"> {
   const path = `/images/${encodeURIComponent(image.name)}/json`;
   const reply = await call({ socket: host.engineSocket, path, timeoutMs: 10_000 });
-  if (reply.status === 200 && contentOf(reply.body) === image.content) return "present";
+  if (reply.status === 200 && parseContentLabel(reply.body) === image.content) return "present";
   await loadImage(host, image.path);
   return "loaded";
 }
@@ -31,7 +31,7 @@ export async function loadImage(host: HostPlan, file: string): Promise<void> {
   }
 }
 
-function contentOf(inspected: string): string | undefined {
+function parseContentLabel(inspected: string): string | undefined {
   // The cast follows Docker's API schema.
   const image = JSON.parse(inspected) as { Config?: { Labels?: Record<string, string> | null } };
   return image.Config?.Labels?.[contentLabel];

@@ -7,12 +7,12 @@ import { removeCgroups } from "./cgroups.ts";
 import { formCluster } from "./cluster.ts";
 import { startDaemons } from "./daemons.ts";
 import { ensureImage, type ImageFile, loadImage } from "./engine-images.ts";
-import { exclusively } from "./lock.ts";
-import { allRuns, allStates, type HostPlan, type LabSize, labPaths, planHosts } from "./plan.ts";
-import { commandOnHost, powerOff, powerOn } from "./power.ts";
-import { hostProcesses, initsOf, readProcesses } from "./processes.ts";
-import { netnsOf, remainsOf, removeFolders } from "./remains.ts";
-import { type HostStatus, statusOf } from "./status.ts";
+import { withLock } from "./lock.ts";
+import { getLabPaths, type HostPlan, type LabSize, planHosts, runRoot, stateRoot } from "./plan.ts";
+import { buildHostCommand, powerOff, powerOn } from "./power.ts";
+import { findHostProcesses, findInitProcesses, readProcesses } from "./processes.ts";
+import { findLeftovers, listNetns, removeDirectories } from "./remains.ts";
+import { type HostStatus, readHostStatus } from "./status.ts";
 import { removeNetns, setCable, setDrop } from "./underlay.ts";
 
 export interface UpOptions {
@@ -40,7 +40,7 @@ export class Lab {
   readonly name: string;
 
   constructor(name: string) {
-    labPaths(name); // Throws if the name is invalid.
+    getLabPaths(name); // Throws if the name is invalid.
     this.name = name;
   }
 
@@ -69,56 +69,57 @@ export class Lab {
    * loaded, and all nodes are in one cluster. Idempotent. An existing lab can grow but never shrinks.
    */
   async up(options: UpOptions): Promise<void> {
-    await exclusively(`lab ${this.name}`, async () => {
+    await withLock(`lab ${this.name}`, async () => {
       const { step } = options.steps ?? silentSteps;
       const size = this.#writeSize(options);
-      const count = `${plural(size.managers, "manager")}, ${plural(size.workers, "worker")}, 1 client`;
-      await step("hosts", async (say) => {
+      const count = `${pluralize(size.managers, "manager")}, ${pluralize(size.workers, "worker")}, 1 client`;
+      await step("hosts", async (reportProgress) => {
         // The first host starts alone, because it creates the underlay network that all hosts connect to.
-        const [first, ...others] = this.hosts;
+        const [first, ...rest] = this.hosts;
         if (first !== undefined) await this.#revive(first);
-        await Promise.all(others.map((host) => this.#revive(host)));
-        say(count);
+        await Promise.all(rest.map((host) => this.#revive(host)));
+        reportProgress(count);
       });
-      await step(size.agents ? "engines and agents" : "engines", async (say) => {
-        await this.#startAll(size.agents, say);
-        say("");
+      await step(size.agents ? "engines and agents" : "engines", async (reportProgress) => {
+        await this.#startAll(size.agents, reportProgress);
+        reportProgress("");
       });
-      if (options.images.length > 0) await step("loading images", (say) => this.#loadAll(options.images, say));
-      if (size.agents) await step("cluster", (say) => formCluster(this.nodes, say));
+      if (options.images.length > 0)
+        await step("loading images", (reportProgress) => this.#loadAll(options.images, reportProgress));
+      if (size.agents) await step("cluster", (reportProgress) => formCluster(this.nodes, reportProgress));
     });
   }
 
   /** Removes the lab and all its resources, regardless of its state. Throws if anything is left over. */
   async down(): Promise<void> {
-    await exclusively(`lab ${this.name}`, async () => {
-      for (const init of initsOf(readProcesses(), this.name)) process.kill(init.pid, "SIGKILL");
-      const what = `the processes of lab ${this.name} to exit`;
+    await withLock(`lab ${this.name}`, async () => {
+      for (const init of findInitProcesses(readProcesses(), this.name)) process.kill(init.pid, "SIGKILL");
+      const description = `the processes of lab ${this.name} to exit`;
       await until(
-        { what, timeoutMs: 20_000, everyMs: 10 },
-        async () => initsOf(readProcesses(), this.name).length === 0,
+        { what: description, timeoutMs: 20_000, everyMs: 10 },
+        async () => findInitProcesses(readProcesses(), this.name).length === 0,
       );
-      await Promise.all(netnsOf(this.name).map(removeNetns));
-      await removeCgroups(labPaths(this.name).cgroup);
-      removeFolders(this.name);
-      const remains = remainsOf(this.name);
+      await Promise.all(listNetns(this.name).map(removeNetns));
+      await removeCgroups(getLabPaths(this.name).cgroup);
+      removeDirectories(this.name);
+      const remains = findLeftovers(this.name);
       if (remains.length > 0)
         throw new Error(`failed to remove lab ${this.name} completely; left over:\n${remains.join("\n")}`);
     });
   }
 
   status(): Promise<readonly HostStatus[]> {
-    return Promise.all(this.hosts.map(statusOf));
+    return Promise.all(this.hosts.map(readHostStatus));
   }
 
   /** Runs a command on the host and returns its output and exit code. */
   exec(host: string, argv: readonly string[], input = ""): Promise<Output> {
-    return attempt(this.inside(host, argv), { input });
+    return attempt(this.wrapCommand(host, argv), { input });
   }
 
   /** Runs a command on the host, attached to this process's terminal, and returns its exit code. */
   execAttached(host: string, argv: readonly string[]): Promise<number> {
-    return attach(this.inside(host, argv));
+    return attach(this.wrapCommand(host, argv));
   }
 
   /** Returns the host's DOCKER_HOST value: the skeind socket, or the engine socket in a lab without skeind. */
@@ -129,10 +130,10 @@ export class Lab {
   }
 
   /** Returns the command line that runs `argv` on the host, for callers that spawn the process themselves. */
-  inside(host: string, argv: readonly string[]): readonly string[] {
+  wrapCommand(host: string, argv: readonly string[]): readonly string[] {
     const plan = this.host(host);
     const endpoint = plan.role === "client" ? [] : ["env", `DOCKER_HOST=${this.endpoint(host)}`];
-    return commandOnHost(plan, [...endpoint, ...argv]);
+    return buildHostCommand(plan, [...endpoint, ...argv]);
   }
 
   /**
@@ -145,12 +146,12 @@ export class Lab {
 
   /** Sends SIGKILL to the host's skeind. The engine and containers keep running. */
   killAgent(host: string): Promise<void> {
-    return endAgent(this.host(host), "SIGKILL");
+    return signalAgent(this.host(host), "SIGKILL");
   }
 
   /** Stops the host's skeind with SIGTERM, as systemd does. The engine and containers keep running. */
   stopAgent(host: string): Promise<void> {
-    return endAgent(this.host(host), "SIGTERM");
+    return signalAgent(this.host(host), "SIGTERM");
   }
 
   /** Powers the host on and starts any daemon that is not running. Resolves when the daemons respond. */
@@ -190,7 +191,7 @@ export class Lab {
   /** Loads an image archive into the engine of every running node. */
   async load(file: string): Promise<void> {
     const table = readProcesses();
-    const running = this.nodes.filter((host) => hostProcesses(table, host).engine !== undefined);
+    const running = this.nodes.filter((host) => findHostProcesses(table, host).engine !== undefined);
     await Promise.all(running.map((host) => loadImage(host, file)));
   }
 
@@ -201,18 +202,18 @@ export class Lab {
     await setDrop(host, 0);
   }
 
-  async #startAll(agents: boolean, say: (words: string) => void): Promise<void> {
-    await Promise.all(this.nodes.map((host) => startDaemons(host, agents, say)));
+  async #startAll(agents: boolean, reportProgress: (message: string) => void): Promise<void> {
+    await Promise.all(this.nodes.map((host) => startDaemons(host, agents, reportProgress)));
   }
 
-  async #loadAll(images: readonly ImageFile[], say: (words: string) => void): Promise<void> {
+  async #loadAll(images: readonly ImageFile[], reportProgress: (message: string) => void): Promise<void> {
     let loaded = 0;
     const loadInto = async (host: HostPlan): Promise<void> => {
       // Each engine loads the images sequentially, because they share their first layer.
       for (const image of images) if ((await ensureImage(host, image)) === "loaded") loaded += 1;
     };
     await Promise.all(this.nodes.map(loadInto));
-    say(loaded === 0 ? "already loaded" : images.map((image) => image.name).join(", "));
+    reportProgress(loaded === 0 ? "already loaded" : images.map((image) => image.name).join(", "));
   }
 
   #signal(host: HostPlan, signal: "SIGSTOP" | "SIGCONT"): void {
@@ -220,40 +221,40 @@ export class Lab {
     // Repeats until no new process is found, because a process may fork during the scan.
     for (let before = -1; before !== signalled.size; ) {
       before = signalled.size;
-      for (const row of hostProcesses(readProcesses(), host).all) {
+      for (const row of findHostProcesses(readProcesses(), host).all) {
         if (signalled.has(row.pid)) continue;
         signalled.add(row.pid);
-        send(row.pid, signal);
+        sendSignal(row.pid, signal);
       }
     }
   }
 
   #readSize(): LabSize | undefined {
-    const { sizeFile } = labPaths(this.name);
+    const { sizeFile } = getLabPaths(this.name);
     if (!existsSync(sizeFile)) return undefined;
     return JSON.parse(readFileSync(sizeFile, "utf8")) as LabSize; // The cast is safe because #writeSize writes this file.
   }
 
-  #writeSize(wanted: Pick<UpOptions, keyof LabSize>): LabSize {
+  #writeSize(requested: Pick<UpOptions, keyof LabSize>): LabSize {
     const before: LabSize = this.#readSize() ?? { managers: 0, workers: 0, agents: false };
-    const engine = wanted.engine === undefined ? before.engine : engineIn(wanted.engine);
-    if (wanted.ipv6Only === true && before.ipv6Only !== true && this.hosts.length > 0) {
+    const engine = requested.engine === undefined ? before.engine : resolveEngineDirectory(requested.engine);
+    if (requested.ipv6Only === true && before.ipv6Only !== true && this.hosts.length > 0) {
       throw new Error(
         `--ipv6-only: lab ${this.name} already has IPv4 addresses; run "down" first, or choose another --name`,
       );
     }
     const size = {
-      ...((wanted.ipv6Only === true || before.ipv6Only === true) && { ipv6Only: true }),
-      managers: Math.max(wanted.managers, before.managers),
-      workers: Math.max(wanted.workers, before.workers),
-      agents: wanted.agents || before.agents,
+      ...((requested.ipv6Only === true || before.ipv6Only === true) && { ipv6Only: true }),
+      managers: Math.max(requested.managers, before.managers),
+      workers: Math.max(requested.workers, before.workers),
+      agents: requested.agents || before.agents,
       ...(engine !== undefined && { engine }),
     };
     planHosts(this.name, size); // Throws if the size is invalid.
-    const { sizeFile, stateDirectory } = labPaths(this.name);
+    const { sizeFile, stateDirectory } = getLabPaths(this.name);
     mkdirSync(stateDirectory, { recursive: true });
-    mkdirSync(allRuns, { recursive: true });
-    chmodSync(allStates, 0o700); // The directory contains certificates and container data.
+    mkdirSync(runRoot, { recursive: true });
+    chmodSync(stateRoot, 0o700); // The directory contains certificates and container data.
     writeFileSync(sizeFile, `${JSON.stringify(size)}\n`);
     return size;
   }
@@ -271,28 +272,28 @@ export async function startEngines(
   return lab;
 }
 
-async function endAgent(host: HostPlan, signal: "SIGKILL" | "SIGTERM"): Promise<void> {
-  const { agent } = hostProcesses(readProcesses(), host);
+async function signalAgent(host: HostPlan, signal: "SIGKILL" | "SIGTERM"): Promise<void> {
+  const { agent } = findHostProcesses(readProcesses(), host);
   if (agent === undefined) return;
   process.kill(agent.pid, signal);
   await until({ what: `skeind on ${host.name} to exit`, timeoutMs: 30_000, everyMs: 10 }, async () => {
-    return hostProcesses(readProcesses(), host).agent?.pid !== agent.pid;
+    return findHostProcesses(readProcesses(), host).agent?.pid !== agent.pid;
   });
 }
 
 /** Checks that the directory contains the engine binaries and returns its absolute path. */
-function engineIn(folder: string): string {
-  const path = resolve(folder);
+function resolveEngineDirectory(directory: string): string {
+  const path = resolve(directory);
   const missing = ["dockerd", "containerd"].filter((program) => !existsSync(`${path}/${program}`));
   if (missing.length === 0) return path;
-  throw new Error(`--engine ${folder}: the directory does not contain ${missing.join(" or ")}`);
+  throw new Error(`--engine ${directory}: the directory does not contain ${missing.join(" or ")}`);
 }
 
-function plural(count: number, noun: string): string {
+function pluralize(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-function send(pid: number, signal: "SIGSTOP" | "SIGCONT"): void {
+function sendSignal(pid: number, signal: "SIGSTOP" | "SIGCONT"): void {
   try {
     process.kill(pid, signal);
   } catch {

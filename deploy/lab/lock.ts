@@ -1,7 +1,7 @@
 import { createServer } from "node:net";
 
 /** Runs `work` under a machine-wide named lock. Rejects immediately if another process holds the lock. */
-export async function exclusively<Result>(name: string, work: () => Promise<Result>): Promise<Result> {
+export async function withLock<Result>(name: string, work: () => Promise<Result>): Promise<Result> {
   const server = createServer();
   // The lock is an abstract socket, because the kernel releases its name no matter how the process exits.
   await new Promise<void>((resolve, reject) => {

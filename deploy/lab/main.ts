@@ -1,10 +1,10 @@
 import { Command, InvalidArgumentError, Option } from "commander";
-import { demoImages } from "../images/build.ts";
-import { newerEngine } from "../setup/newer-engine.ts";
+import { buildDemoImages } from "../images/build.ts";
+import { downloadNewerEngine } from "../setup/newer-engine.ts";
 import { requireReady } from "../setup/setup.ts";
 import { attach } from "../tools/command.ts";
-import { printedSteps } from "../tools/steps.ts";
-import { table } from "../tools/table.ts";
+import { createStepPrinter } from "../tools/steps.ts";
+import { formatTable } from "../tools/table.ts";
 import { Lab } from "./lab.ts";
 import { defaultLab } from "./plan.ts";
 import type { DaemonStatus, HostStatus } from "./status.ts";
@@ -16,53 +16,55 @@ const program = new Command("npm run lab --")
   .showHelpAfterError("(run with --help to list the commands)");
 
 /** Returns the lab selected by --name. */
-function chosen(): Lab {
+function getSelectedLab(): Lab {
   return new Lab(String(program.opts()["name"]));
 }
 
-function declareUpAndDown(): void {
+function registerLifecycleCommands(): void {
   program
     .command("up")
     .description("create the lab, or repair it so that all hosts are healthy and in one cluster")
-    .option("--managers <count>", "hosts m1, m2, …", whole, 3)
-    .option("--workers <count>", "hosts w1, w2, …", whole, 2)
+    .option("--managers <count>", "hosts m1, m2, …", parseCount, 3)
+    .option("--workers <count>", "hosts w1, w2, …", parseCount, 2)
     .option("--engine <directory>", "use dockerd and containerd from this directory; other binaries come from the PATH")
     .option("--ipv6-only", "create a lab whose hosts have no IPv4 address")
     .addOption(new Option("--without-agent").hideHelp())
     .action(
       async (flags: { managers: number; workers: number; engine?: string; ipv6Only?: true; withoutAgent?: true }) => {
         const { managers, workers, engine, ipv6Only } = flags;
-        const lab = chosen();
-        const steps = printedSteps(process.stdout);
+        const lab = getSelectedLab();
+        const steps = createStepPrinter(process.stdout);
         await requireReady();
-        const images = await steps.step("demo images", demoImages);
+        const images = await steps.step("demo images", buildDemoImages);
         await lab.up({ managers, workers, agents: flags.withoutAgent !== true, engine, ipv6Only, images, steps });
       },
     );
   program
     .command("engine")
     .description("download Debian 13's Docker Engine without installing it, and print the directory for up --engine")
-    .action(async () => console.log(await newerEngine()));
+    .action(async () => console.log(await downloadNewerEngine()));
   program
     .command("down")
     .description("remove the lab and all its resources")
-    .action(() => chosen().down());
+    .action(() => getSelectedLab().down());
   program
     .command("status")
     .description("show the state of each host; --json adds sockets, process IDs and log paths")
     .option("--json")
     .action(async (flags: { json?: true }) => {
-      const hosts = await chosen().status();
-      console.log(flags.json ? JSON.stringify({ name: chosen().name, hosts }, null, 2) : statusTable(hosts));
+      const hosts = await getSelectedLab().status();
+      console.log(
+        flags.json ? JSON.stringify({ name: getSelectedLab().name, hosts }, null, 2) : formatStatusTable(hosts),
+      );
     });
 }
 
-function declareFaults(): void {
+function registerFaultCommands(): void {
   const fault = (name: string, description: string, act: (lab: Lab, host: string) => Promise<void>): void => {
     program
       .command(`${name} <host>`)
       .description(description)
-      .action((host: string) => act(chosen(), host));
+      .action((host: string) => act(getSelectedLab(), host));
   };
   fault("kill", "simulate a power failure: kill all processes on the host and remove its network", (lab, host) =>
     lab.kill(host),
@@ -78,28 +80,28 @@ function declareFaults(): void {
   program
     .command("drop <host> <percent>")
     .description("drop a percentage of the host's packets in each direction; 0 stops dropping")
-    .action((host: string, percent: string) => chosen().drop(host, Number(percent)));
+    .action((host: string, percent: string) => getSelectedLab().drop(host, Number(percent)));
 }
 
-function declareUse(): void {
+function registerUtilityCommands(): void {
   program
     .command("env <host>")
     .description("print the DOCKER_HOST setting for the host")
-    .action((host: string) => console.log(`export DOCKER_HOST=${chosen().endpoint(host)}`));
+    .action((host: string) => console.log(`export DOCKER_HOST=${getSelectedLab().endpoint(host)}`));
   program
     .command("exec <host> <command...>")
     .description("run a command on the host: exec w1 -- ip address")
     .action(async (host: string, command: readonly string[]) => {
-      process.exitCode = await chosen().execAttached(host, command);
+      process.exitCode = await getSelectedLab().execAttached(host, command);
     });
   program
     .command("logs <host>")
     .description("show the host's skeind log")
     .option("--engine", "show the engine log instead")
     .option("-f, --follow", "follow log output")
-    .option("--tail <lines>", "number of lines to show from the end of the log", whole)
+    .option("--tail <lines>", "number of lines to show from the end of the log", parseCount)
     .action(async (name: string, flags: { engine?: true; follow?: true; tail?: number }) => {
-      const host = chosen().host(name);
+      const host = getSelectedLab().host(name);
       const file = flags.engine ? host.engineLog : host.skeinLog;
       const lines = ["-n", flags.tail === undefined ? "+1" : `${flags.tail}`];
       process.exitCode = await attach(["tail", ...lines, ...(flags.follow ? ["-F"] : []), file]);
@@ -107,10 +109,10 @@ function declareUse(): void {
   program
     .command("load <archive>")
     .description("load an image archive on every node")
-    .action((archive: string) => chosen().load(archive));
+    .action((archive: string) => getSelectedLab().load(archive));
 }
 
-function statusTable(hosts: readonly HostStatus[]): string {
+function formatStatusTable(hosts: readonly HostStatus[]): string {
   if (hosts.length === 0) return "no such lab; run `npm run lab -- up` to create it";
   const daemon = (status: DaemonStatus | null): string => {
     if (status === null) return "-";
@@ -123,10 +125,10 @@ function statusTable(hosts: readonly HostStatus[]): string {
     ...[host.name, host.role, host.state, host.address, network(host)],
     ...[daemon(host.skein), daemon(host.docker)],
   ]);
-  return table([["HOST", "ROLE", "STATE", "ADDRESS", "CABLE", "SKEIND", "ENGINE"], ...rows]);
+  return formatTable([["HOST", "ROLE", "STATE", "ADDRESS", "CABLE", "SKEIND", "ENGINE"], ...rows]);
 }
 
-function whole(text: string): number {
+function parseCount(text: string): number {
   if (!/^\d+$/.test(text)) throw new InvalidArgumentError("Must be a non-negative integer.");
   return Number(text);
 }
@@ -137,9 +139,9 @@ function requireRoot(): void {
 }
 
 program.hook("preAction", requireRoot);
-declareUpAndDown();
-declareUse();
-declareFaults();
+registerLifecycleCommands();
+registerUtilityCommands();
+registerFaultCommands();
 try {
   await program.parseAsync();
 } catch (error) {

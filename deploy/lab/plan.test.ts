@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "vitest";
-import { hostsFileOf, labPaths, planHosts } from "./plan.ts";
+import { formatHostsFile, getLabPaths, planHosts } from "./plan.ts";
 
 test("plans managers, workers and a client, each with its own address", () => {
   const hosts = planHosts("lab", { managers: 3, workers: 2 });
@@ -37,7 +37,7 @@ test("two labs share no paths or namespaces", () => {
 });
 
 test.each(["", "a-b", "A", "../x", "1a", "a".repeat(17)])("rejects the lab name %j", (name) => {
-  assert.throws(() => labPaths(name), /lab name/);
+  assert.throws(() => getLabPaths(name), /lab name/);
 });
 
 test.each([-1, 51, 1.5, Number.NaN])("rejects a lab with %d managers", (managers) => {
@@ -45,7 +45,7 @@ test.each([-1, 51, 1.5, Number.NaN])("rejects a lab with %d managers", (managers
 });
 
 test("the hosts file lists every host by name", () => {
-  const text = hostsFileOf(planHosts("lab", { managers: 1, workers: 0 }));
+  const text = formatHostsFile(planHosts("lab", { managers: 1, workers: 0 }));
   assert.match(text, /^10\.99\.0\.11 m1$/m);
   assert.match(text, /^fd99::250 client-ipv6$/m);
 });

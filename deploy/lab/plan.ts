@@ -45,11 +45,11 @@ export const router = { address: "10.99.0.1", address6: "fd99::1", prefix: 24, p
 export const repositoryRoot = fileURLToPath(new URL("../../", import.meta.url)).replace(/\/$/, "");
 /** The lab that commands use by default. Tests set SKEIN_LAB, so that they do not affect a user's lab. */
 export const defaultLab = process.env["SKEIN_LAB"] ?? "lab";
-export const allRuns = "/run/skein-lab";
-export const allStates = "/var/lib/skein-lab";
+export const runRoot = "/run/skein-lab";
+export const stateRoot = "/var/lib/skein-lab";
 
 /** Returns the lab-wide names and paths. Throws if the name could collide with another lab's. */
-export function labPaths(lab: string) {
+export function getLabPaths(lab: string) {
   // Dashes are not allowed, because the namespaces of labs "a" and "a-b" would be indistinguishable.
   if (!/^[a-z][a-z0-9]{0,15}$/.test(lab)) {
     throw new Error(
@@ -59,20 +59,21 @@ export function labPaths(lab: string) {
   return {
     underlay: `skein-${lab}-underlay`,
     netnsPrefix: `skein-${lab}-`,
-    runDirectory: `${allRuns}/${lab}`,
-    stateDirectory: `${allStates}/${lab}`,
-    sizeFile: `${allStates}/${lab}/lab.json`,
+    runDirectory: `${runRoot}/${lab}`,
+    stateDirectory: `${stateRoot}/${lab}`,
+    sizeFile: `${stateRoot}/${lab}/lab.json`,
     cgroup: `skein-lab/${lab}`,
   } as const;
 }
 
 /** Returns the hosts of a lab, with the managers first and the client last. */
 export function planHosts(lab: string, size: Omit<LabSize, "agents">): readonly HostPlan[] {
-  if (!within(size.managers, managersMax)) throw new Error(`managers must be an integer from 0 to ${managersMax}`);
-  if (!within(size.workers, workersMax)) throw new Error(`workers must be an integer from 0 to ${workersMax}`);
+  if (!isValidCount(size.managers, managersMax))
+    throw new Error(`managers must be an integer from 0 to ${managersMax}`);
+  if (!isValidCount(size.workers, workersMax)) throw new Error(`workers must be an integer from 0 to ${workersMax}`);
   const hosts = [
-    ...numbers(size.managers).map((number) => planHost(lab, `m${number}`, "manager", 10 + number)),
-    ...numbers(size.workers).map((number) => planHost(lab, `w${number}`, "worker", 100 + number)),
+    ...countFromOne(size.managers).map((number) => planHost(lab, `m${number}`, "manager", 10 + number)),
+    ...countFromOne(size.workers).map((number) => planHost(lab, `w${number}`, "worker", 100 + number)),
     planHost(lab, "client", "client", 250),
   ].map((host) => (size.ipv6Only === true ? { ...host, address: host.address6 } : host));
   const { engine } = size;
@@ -83,7 +84,7 @@ export function planHosts(lab: string, size: Omit<LabSize, "agents">): readonly 
  * Returns the /etc/hosts content for all hosts. Each name has a single address, so that tests control which IP family
  * they use.
  */
-export function hostsFileOf(hosts: readonly HostPlan[]): string {
+export function formatHostsFile(hosts: readonly HostPlan[]): string {
   const names = hosts.flatMap((host) => [`${host.address} ${host.name}`, `${host.address6} ${host.name}-ipv6`]);
   return ["127.0.0.1 localhost", "::1 localhost", ...names, ""].join("\n");
 }
@@ -93,12 +94,12 @@ export function hasIpv4({ address, address6 }: HostPlan): boolean {
 }
 
 /** Formats the host's address and a port for URLs and `swarm join`. */
-export function addressWithPort(host: HostPlan, port: number): string {
+export function formatHostPort(host: HostPlan, port: number): string {
   return hasIpv4(host) ? `${host.address}:${port}` : `[${host.address}]:${port}`;
 }
 
 function planHost(lab: string, name: string, role: HostRole, last: number): HostPlan {
-  const paths = labPaths(lab);
+  const paths = getLabPaths(lab);
   const runDirectory = `${paths.runDirectory}/${name}`;
   const stateDirectory = `${paths.stateDirectory}/${name}`;
   return {
@@ -119,10 +120,10 @@ function planHost(lab: string, name: string, role: HostRole, last: number): Host
   };
 }
 
-function within(value: number, max: number): boolean {
+function isValidCount(value: number, max: number): boolean {
   return Number.isInteger(value) && value >= 0 && value <= max;
 }
 
-function numbers(count: number): readonly number[] {
+function countFromOne(count: number): readonly number[] {
   return Array.from({ length: count }, (_, index) => index + 1);
 }

@@ -4,23 +4,23 @@ import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { until } from "../tools/until.ts";
 import { removeCgroups } from "./cgroups.ts";
-import { type HostPlan, hasIpv4, hostsFileOf, labPaths, repositoryRoot, router } from "./plan.ts";
-import { hostProcesses, labMark, type ProcessRow, readProcesses } from "./processes.ts";
+import { formatHostsFile, getLabPaths, type HostPlan, hasIpv4, repositoryRoot, router } from "./plan.ts";
+import { findHostProcesses, labMarkerVariable, type ProcessInfo, readProcesses } from "./processes.ts";
 import { ensureUnderlay, plugIn, readCable, unplug } from "./underlay.ts";
 
 const initScript = fileURLToPath(new URL("host-init.sh", import.meta.url));
 
 /** Powers the host on if it is off. Creates its namespaces, network and PID 1, but starts no daemons. */
-export async function powerOn(host: HostPlan, neighbours: readonly HostPlan[]): Promise<void> {
-  const { init } = hostProcesses(readProcesses(), host);
+export async function powerOn(host: HostPlan, allHosts: readonly HostPlan[]): Promise<void> {
+  const { init } = findHostProcesses(readProcesses(), host);
   if (init !== undefined && (await isReachable(host, init))) {
-    writeFileSync(`${host.runDirectory}/hosts`, hostsFileOf(neighbours));
+    writeFileSync(`${host.runDirectory}/hosts`, formatHostsFile(allHosts));
     return;
   }
   await powerOff(host);
   mkdirSync(host.runDirectory, { recursive: true, mode: 0o755 });
   mkdirSync(host.stateDirectory, { recursive: true, mode: 0o700 });
-  writeFileSync(`${host.runDirectory}/hosts`, hostsFileOf(neighbours));
+  writeFileSync(`${host.runDirectory}/hosts`, formatHostsFile(allHosts));
   await ensureUnderlay(host.lab);
   await plugIn(host);
   await startInit(host);
@@ -31,17 +31,17 @@ export async function powerOn(host: HostPlan, neighbours: readonly HostPlan[]): 
  * and tmpfs mounts disappear. Connections from other hosts time out rather than being refused. The disk is kept.
  */
 export async function powerOff(host: HostPlan): Promise<void> {
-  const { init } = hostProcesses(readProcesses(), host);
+  const { init } = findHostProcesses(readProcesses(), host);
   if (init !== undefined) process.kill(init.pid, "SIGKILL");
   await unplug(host);
-  if (init !== undefined) await untilGone(init, host);
-  await removeCgroups(`${labPaths(host.lab).cgroup}/${host.name}`);
+  if (init !== undefined) await waitForExit(init, host);
+  await removeCgroups(`${getLabPaths(host.lab).cgroup}/${host.name}`);
 }
 
 /**
  * Whether the host's sockets and network still work. They break if its directory or network is removed while it runs.
  */
-async function isReachable(host: HostPlan, init: ProcessRow): Promise<boolean> {
+async function isReachable(host: HostPlan, init: ProcessInfo): Promise<boolean> {
   const same = (outside: string, inside: string): boolean =>
     existsSync(outside) && existsSync(inside) && statSync(outside).ino === statSync(inside).ino;
   const { runDirectory, netns } = host;
@@ -51,11 +51,11 @@ async function isReachable(host: HostPlan, init: ProcessRow): Promise<boolean> {
 }
 
 /** Returns the command line that runs `argv` in the host's namespaces and environment. Throws if the host is off. */
-export function commandOnHost(host: HostPlan, argv: readonly string[]): readonly string[] {
-  const { init } = hostProcesses(readProcesses(), host);
+export function buildHostCommand(host: HostPlan, argv: readonly string[]): readonly string[] {
+  const { init } = findHostProcesses(readProcesses(), host);
   if (init === undefined) throw new Error(`host ${host.name} of lab ${host.lab} is off; start it first`);
   const namespaces = ["--mount", "--uts", "--net", "--pid"];
-  return ["nsenter", "--target", `${init.pid}`, ...namespaces, "--", "env", "-i", ...environmentOf(host), ...argv];
+  return ["nsenter", "--target", `${init.pid}`, ...namespaces, "--", "env", "-i", ...buildEnvironment(host), ...argv];
 }
 
 /**
@@ -63,15 +63,20 @@ export function commandOnHost(host: HostPlan, argv: readonly string[]): readonly
  * inherited. TMPDIR is on the host's disk, because killed engines leave temporary files that must be removed with the
  * host.
  */
-function environmentOf(host: HostPlan): readonly string[] {
-  const ours = ["HOME", "USER", "TERM", "LANG", "DOCKER_MIN_API_VERSION"].flatMap((name) => {
+function buildEnvironment(host: HostPlan): readonly string[] {
+  const inherited = ["HOME", "USER", "TERM", "LANG", "DOCKER_MIN_API_VERSION"].flatMap((name) => {
     const value = process.env[name];
     return value === undefined ? [] : [`${name}=${value}`];
   });
-  const machine = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+  const systemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
   const engine = host.engineDirectory === undefined ? "" : `${host.engineDirectory}:`;
-  const path = `/run/bin:${dirname(process.execPath)}:${repositoryRoot}/node_modules/.bin:${engine}${machine}:/run/busybox`;
-  return [...ours, `PATH=${path}`, `TMPDIR=${host.stateDirectory}`, `${labMark}=${host.lab}/${host.name}`];
+  const path = `/run/bin:${dirname(process.execPath)}:${repositoryRoot}/node_modules/.bin:${engine}${systemPath}:/run/busybox`;
+  return [
+    ...inherited,
+    `PATH=${path}`,
+    `TMPDIR=${host.stateDirectory}`,
+    `${labMarkerVariable}=${host.lab}/${host.name}`,
+  ];
 }
 
 async function startInit(host: HostPlan): Promise<void> {
@@ -84,7 +89,7 @@ async function startInit(host: HostPlan): Promise<void> {
     stdio: ["ignore", "pipe", "inherit"],
     env: {
       PATH: process.env["PATH"],
-      [labMark]: `${host.lab}/${host.name}`,
+      [labMarkerVariable]: `${host.lab}/${host.name}`,
       HOST_NAME: host.name,
       HOST_ROLE: host.role,
       RUN_DIRECTORY: host.runDirectory,
@@ -93,18 +98,18 @@ async function startInit(host: HostPlan): Promise<void> {
       REPOSITORY: repositoryRoot,
     },
   });
-  let said = "";
+  let output = "";
   child.stdout.setEncoding("utf8").on("data", (text: string) => {
-    said += text;
+    output += text;
   });
   await new Promise((resolve, reject) => {
     child.on("error", reject);
     child.on("close", resolve); // PID 1 closes its output when it is ready.
   });
-  if (!said.endsWith("ready\n")) throw new Error(`failed to start host ${host.name}: ${said.trim()}`);
+  if (!output.endsWith("ready\n")) throw new Error(`failed to start host ${host.name}: ${output.trim()}`);
 }
 
-async function untilGone(init: ProcessRow, host: HostPlan): Promise<void> {
+async function waitForExit(init: ProcessInfo, host: HostPlan): Promise<void> {
   await until({ what: `host ${host.name} to power off`, timeoutMs: 20_000, everyMs: 10 }, async () =>
     readProcesses().every((row) => row.pid !== init.pid || row.mark !== init.mark || row.state === "Z"),
   );

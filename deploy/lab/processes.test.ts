@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "vitest";
-import { hostProcesses, initsOf, type ProcessRow, parseStatus } from "./processes.ts";
+import { findHostProcesses, findInitProcesses, type ProcessInfo, parseStatus } from "./processes.ts";
 
 const host = { lab: "lab", name: "w1" };
 
-function row(pid: number, parent: number, change: Partial<ProcessRow>): ProcessRow {
+function row(pid: number, parent: number, change: Partial<ProcessInfo>): ProcessInfo {
   const defaults = { state: "S", innerPids: [pid, pid], pidNamespace: "pid:[1]", argv: ["x"], mark: "" };
   return { pid, parent, ...defaults, ...change };
 }
@@ -23,28 +23,28 @@ const machine = [
 ];
 
 test("finds a host's daemons among the children of its PID 1 and ignores the real machine's engine", () => {
-  const found = hostProcesses(machine, host);
+  const found = findHostProcesses(machine, host);
   assert.deepEqual([found.init?.pid, found.engine?.pid, found.agent?.pid], [50, 51, 53]);
 });
 
 test("includes a host's own containers in its processes, but not those of other hosts", () => {
-  const pids = hostProcesses(machine, host).all.map((one) => one.pid);
+  const pids = findHostProcesses(machine, host).all.map((one) => one.pid);
   assert.deepEqual(pids, [50, 51, 52, 53, 54, 55]);
 });
 
 test("treats a host without PID 1 as off, even if other processes carry its marker", () => {
   const stray = [row(52, 1, { innerPids: [52], pidNamespace: "pid:[0]", mark: "lab/w1" })];
-  assert.deepEqual(hostProcesses(stray, host), { init: undefined, engine: undefined, agent: undefined, all: [] });
+  assert.deepEqual(findHostProcesses(stray, host), { init: undefined, engine: undefined, agent: undefined, all: [] });
 });
 
 test("treats a host whose PID 1 is a zombie as off", () => {
   const dead = [row(50, 1, { innerPids: [50, 1], mark: "lab/w1", state: "Z" })];
-  assert.equal(hostProcesses(dead, host).init, undefined);
+  assert.equal(findHostProcesses(dead, host).init, undefined);
 });
 
 test("returns only the init processes of the given lab", () => {
   assert.deepEqual(
-    initsOf(machine, "lab").map((init) => init.pid),
+    findInitProcesses(machine, "lab").map((init) => init.pid),
     [50, 70],
   );
 });

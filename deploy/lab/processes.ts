@@ -6,10 +6,10 @@ import type { HostPlan } from "./plan.ts";
  * The environment variable that marks all processes of a lab, with the value `lab/host`. Unlike a PID file, it cannot
  * become stale.
  */
-export const labMark = "SKEIN_LAB";
+export const labMarkerVariable = "SKEIN_LAB";
 
 /** A process of this machine. */
-export interface ProcessRow {
+export interface ProcessInfo {
   readonly pid: number;
   readonly parent: number;
   /** The state letter, as in ps: R, S, D, T (stopped), Z (zombie). */
@@ -27,15 +27,15 @@ export interface HostProcesses {
    * PID 1 of the host. The host is on while this process runs. When it exits, the kernel kills the host's other
    * processes.
    */
-  readonly init: ProcessRow | undefined;
-  readonly engine: ProcessRow | undefined;
-  readonly agent: ProcessRow | undefined;
+  readonly init: ProcessInfo | undefined;
+  readonly engine: ProcessInfo | undefined;
+  readonly agent: ProcessInfo | undefined;
   /** All processes of the host, including those in containers. */
-  readonly all: readonly ProcessRow[];
+  readonly all: readonly ProcessInfo[];
 }
 
 /** Finds one host's processes in the process table. */
-export function hostProcesses(table: readonly ProcessRow[], host: Pick<HostPlan, "lab" | "name">): HostProcesses {
+export function findHostProcesses(table: readonly ProcessInfo[], host: Pick<HostPlan, "lab" | "name">): HostProcesses {
   const mark = `${host.lab}/${host.name}`;
   const init = table.find((row) => row.mark === mark && isInit(row));
   if (init === undefined) return { init: undefined, engine: undefined, agent: undefined, all: [] };
@@ -44,17 +44,17 @@ export function hostProcesses(table: readonly ProcessRow[], host: Pick<HostPlan,
     init,
     engine: daemons.find((row) => basename(row.argv[0] ?? "") === "dockerd"),
     agent: daemons.find((row) => row.argv.some((word) => /\/daemon\/main\.(ts|cjs)$/.test(word))),
-    all: family(table, init),
+    all: findNamespaceProcesses(table, init),
   };
 }
 
 /** Returns PID 1 of every host in a lab, regardless of the lab's configured size. */
-export function initsOf(table: readonly ProcessRow[], lab: string): readonly ProcessRow[] {
+export function findInitProcesses(table: readonly ProcessInfo[], lab: string): readonly ProcessInfo[] {
   return table.filter((row) => row.mark.startsWith(`${lab}/`) && isInit(row));
 }
 
 /** Returns the processes in the host's PID namespace and their descendants in container namespaces. */
-function family(table: readonly ProcessRow[], init: ProcessRow): readonly ProcessRow[] {
+function findNamespaceProcesses(table: readonly ProcessInfo[], init: ProcessInfo): readonly ProcessInfo[] {
   const members = new Set(table.filter((row) => row.pidNamespace === init.pidNamespace).map((row) => row.pid));
   for (let before = 0; before !== members.size; ) {
     before = members.size;
@@ -63,12 +63,12 @@ function family(table: readonly ProcessRow[], init: ProcessRow): readonly Proces
   return table.filter((row) => members.has(row.pid));
 }
 
-function isInit(row: ProcessRow): boolean {
+function isInit(row: ProcessInfo): boolean {
   return row.innerPids.length === 2 && row.innerPids[1] === 1 && row.state !== "Z";
 }
 
 /** Lists all processes on this machine, skipping any that exit during the scan. */
-export function readProcesses(): readonly ProcessRow[] {
+export function readProcesses(): readonly ProcessInfo[] {
   return readdirSync("/proc")
     .filter((name) => /^\d+$/.test(name))
     .flatMap((name) => {
@@ -80,8 +80,8 @@ export function readProcesses(): readonly ProcessRow[] {
     });
 }
 
-function readProcess(pid: number): ProcessRow {
-  const argv = words(readFileSync(`/proc/${pid}/cmdline`, "utf8"));
+function readProcess(pid: number): ProcessInfo {
+  const argv = splitOnNul(readFileSync(`/proc/${pid}/cmdline`, "utf8"));
   const status = readFileSync(`/proc/${pid}/status`, "utf8");
   const kernelThread = argv.length === 0;
   return {
@@ -89,12 +89,12 @@ function readProcess(pid: number): ProcessRow {
     argv,
     ...parseStatus(status),
     pidNamespace: kernelThread ? "" : readlinkSync(`/proc/${pid}/ns/pid`),
-    mark: kernelThread ? "" : markIn(readFileSync(`/proc/${pid}/environ`, "utf8")),
+    mark: kernelThread ? "" : findLabMarker(readFileSync(`/proc/${pid}/environ`, "utf8")),
   };
 }
 
 /** Returns the CPU time of a process in hundredths of a second, or 0 if it has exited. */
-export function processorTimeOf(pid: number): number {
+export function readCpuTime(pid: number): number {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
     // The process name is in parentheses and may contain spaces. utime and stime are the 12th and 13th fields after it.
@@ -106,7 +106,7 @@ export function processorTimeOf(pid: number): number {
 }
 
 /** Parses the required fields of /proc/PID/status. */
-export function parseStatus(text: string): Pick<ProcessRow, "parent" | "state" | "innerPids"> {
+export function parseStatus(text: string): Pick<ProcessInfo, "parent" | "state" | "innerPids"> {
   const field = (name: string): string => new RegExp(`^${name}:\\s*(.*)$`, "m").exec(text)?.[1] ?? "";
   return {
     parent: Number(field("PPid")),
@@ -115,11 +115,11 @@ export function parseStatus(text: string): Pick<ProcessRow, "parent" | "state" |
   };
 }
 
-function markIn(environment: string): string {
-  const entry = words(environment).find((word) => word.startsWith(`${labMark}=`));
-  return entry?.slice(labMark.length + 1) ?? "";
+function findLabMarker(environment: string): string {
+  const entry = splitOnNul(environment).find((word) => word.startsWith(`${labMarkerVariable}=`));
+  return entry?.slice(labMarkerVariable.length + 1) ?? "";
 }
 
-function words(zeroSeparated: string): readonly string[] {
+function splitOnNul(zeroSeparated: string): readonly string[] {
   return zeroSeparated.split("\0").filter((word) => word !== "");
 }

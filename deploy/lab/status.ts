@@ -1,6 +1,6 @@
-import { pings } from "../tools/unix-http.ts";
+import { respondsToPing } from "../tools/unix-http.ts";
 import type { HostPlan } from "./plan.ts";
-import { hostProcesses, readProcesses } from "./processes.ts";
+import { findHostProcesses, readProcesses } from "./processes.ts";
 import { readCable } from "./underlay.ts";
 
 export interface DaemonStatus {
@@ -28,14 +28,14 @@ export interface HostStatus {
 }
 
 /** Reads the host's state from the kernel and pings its daemons. */
-export async function statusOf(host: HostPlan): Promise<HostStatus> {
-  const { init, agent, engine } = hostProcesses(readProcesses(), host);
+export async function readHostStatus(host: HostPlan): Promise<HostStatus> {
+  const { init, agent, engine } = findHostProcesses(readProcesses(), host);
   const state = init === undefined ? "off" : init.state === "T" ? "frozen" : "on";
   const daemon = async (socket: string, log: string, pid: number | undefined): Promise<DaemonStatus> => ({
     socket,
     log,
     pid: pid ?? null,
-    answers: state === "on" && pid !== undefined && (await pings(socket)),
+    answers: state === "on" && pid !== undefined && (await respondsToPing(socket)),
   });
   const client = host.role === "client";
   return {

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { attempt, run } from "../tools/command.ts";
-import { type HostPlan, hasIpv4, labPaths, router } from "./plan.ts";
+import { getLabPaths, type HostPlan, hasIpv4, router } from "./plan.ts";
 
 // With the ICMP rate limit off, every outbound packet gets an "unreachable" reply, so outbound connections fail
 // immediately instead of timing out. Bridged packets must bypass the firewall, because the bridge simulates a plain
@@ -13,36 +13,36 @@ for file in /proc/sys/net/bridge/bridge-nf-call-*; do [ ! -e $file ] || echo 0 >
 
 /** Creates the lab's own namespace with its bridge and the router's address, unless it exists. */
 export async function ensureUnderlay(lab: string): Promise<void> {
-  const { underlay } = labPaths(lab);
+  const { underlay } = getLabPaths(lab);
   if ((await attempt(["ip", "-n", underlay, "link", "show", "underlay"])).code === 0) return;
   await removeNetns(underlay);
   await run(["ip", "netns", "add", underlay]);
-  await inNetns(underlay, routerSettings);
-  await ipBatch(underlay, [
+  await runInNetns(underlay, routerSettings);
+  await runIpBatch(underlay, [
     "link set lo up",
     "link add underlay type bridge forward_delay 0 mcast_snooping 0",
     `address add ${router.address}/${router.prefix} dev underlay`,
-    ...ipv6(`address add ${router.address6}/${router.prefix6} dev underlay nodad`),
+    ...ifIpv6Supported(`address add ${router.address6}/${router.prefix6} dev underlay nodad`),
     "link set underlay up",
   ]);
 }
 
 /** Replaces the host's network namespace with a new namespace connected to the bridge. */
 export async function plugIn(host: HostPlan): Promise<void> {
-  const { underlay } = labPaths(host.lab);
+  const { underlay } = getLabPaths(host.lab);
   await unplug(host);
   await run(["ip", "netns", "add", host.netns]);
-  await ipBatch(underlay, [
+  await runIpBatch(underlay, [
     `link add ${host.name} type veth peer name eth0 address ${host.hardwareAddress} netns ${host.netns}`,
     `link set ${host.name} master underlay up`,
   ]);
-  await ipBatch(host.netns, [
+  await runIpBatch(host.netns, [
     "link set lo up",
     "link set eth0 up",
     ...(hasIpv4(host)
       ? [`address add ${host.address}/${router.prefix} dev eth0`, `route add default via ${router.address}`]
       : []),
-    ...ipv6(
+    ...ifIpv6Supported(
       `address add ${host.address6}/${router.prefix6} dev eth0 nodad`,
       `route add default via ${router.address6}`,
     ),
@@ -51,14 +51,14 @@ export async function plugIn(host: HostPlan): Promise<void> {
 
 /** Removes the host's network abruptly, like a power failure. Other hosts get neither replies nor resets. */
 export async function unplug(host: HostPlan): Promise<void> {
-  await attempt(["ip", "-n", labPaths(host.lab).underlay, "link", "delete", host.name]); // Fails if the link does not exist, which is fine.
+  await attempt(["ip", "-n", getLabPaths(host.lab).underlay, "link", "delete", host.name]); // Fails if the link does not exist, which is fine.
   await setDrop(host, 0);
   await removeNetns(host.netns);
 }
 
 /** Disconnects or reconnects the host's cable at the bridge. The host sees a link without carrier. */
 export async function setCable(host: HostPlan, state: "cut" | "healed"): Promise<void> {
-  const { underlay } = labPaths(host.lab);
+  const { underlay } = getLabPaths(host.lab);
   await run(["ip", "-n", underlay, "link", "set", host.name, state === "cut" ? "down" : "up"]);
 }
 
@@ -72,13 +72,13 @@ export async function setDrop(host: HostPlan, percent: number): Promise<void> {
   // Adds the table first, because nft fails to delete a table that does not exist.
   const none = [`add ${table}`, `delete ${table}`];
   const rules = percent === 0 ? none : [...none, `${table} {`, chain("ingress"), chain("egress"), "}"];
-  const command = ["nsenter", `--net=/run/netns/${labPaths(host.lab).underlay}`, "nft", "-f", "-"];
+  const command = ["nsenter", `--net=/run/netns/${getLabPaths(host.lab).underlay}`, "nft", "-f", "-"];
   await (percent > 0 ? run : attempt)(command, { input: rules.join("\n") });
 }
 
 /** The current state of the host's cable. */
 export async function readCable(host: HostPlan): Promise<{ cable: "absent" | "cut" | "healed"; dropPercent: number }> {
-  const { underlay } = labPaths(host.lab);
+  const { underlay } = getLabPaths(host.lab);
   const link = await attempt(["ip", "-n", underlay, "-o", "link", "show", host.name]);
   if (link.code !== 0) return { cable: "absent", dropPercent: 0 };
   const table = ["nft", "list", "table", "netdev", `drop-${host.name}`];
@@ -93,14 +93,14 @@ export async function removeNetns(netns: string): Promise<void> {
 }
 
 /** Returns no lines if this kernel has no IPv6, so that the lab uses IPv4 only. */
-function ipv6(...lines: readonly string[]): readonly string[] {
+function ifIpv6Supported(...lines: readonly string[]): readonly string[] {
   return existsSync("/proc/sys/net/ipv6/conf/all") ? lines : [];
 }
 
-async function ipBatch(netns: string, lines: readonly string[]): Promise<void> {
+async function runIpBatch(netns: string, lines: readonly string[]): Promise<void> {
   await run(["ip", "-n", netns, "-batch", "-"], { input: `${lines.join("\n")}\n` });
 }
 
-async function inNetns(netns: string, script: string): Promise<void> {
+async function runInNetns(netns: string, script: string): Promise<void> {
   await run(["nsenter", `--net=/run/netns/${netns}`, "sh", "-c", script]);
 }

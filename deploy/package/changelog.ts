@@ -9,18 +9,18 @@ export interface Release {
 }
 
 /** Converts the newest version's section of CHANGELOG.md to the format of Debian's tools. */
-export function debianChangelog(markdown: string, { version, maintainer, date }: Release): string {
+export function formatDebianChangelog(markdown: string, { version, maintainer, date }: Release): string {
   const newest = markdown.split(/^## /m)[1] ?? "";
   const points = newest.split(/^(?=- |#|\n)/m).filter((part) => part.startsWith("- "));
-  const changes = points.map((point) => wrapped(plain(point.slice(2))));
+  const changes = points.map((point) => wrapEntry(stripMarkdown(point.slice(2))));
   return [`skein (${version}) unstable; urgency=medium\n`, ...changes, `\n -- ${maintainer}  ${date}\n`].join("\n");
 }
 
-function plain(markdown: string): string {
+function stripMarkdown(markdown: string): string {
   return markdown.replace(/\[([^\]]*)\]\([^)]*\)/g, "$1").replace(/\*\*|`/g, "");
 }
 
-function wrapped(text: string): string {
+function wrapEntry(text: string): string {
   const lines = ["  *"];
   for (const word of text.trim().split(/\s+/)) {
     const line = lines.at(-1) ?? "";

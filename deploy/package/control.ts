@@ -1,6 +1,6 @@
 import type { Architecture } from "./architecture.ts";
 
-export interface PackageFacts {
+export interface PackageMetadata {
   readonly version: string;
   readonly architecture: Architecture;
   readonly installedKb: number;
@@ -9,7 +9,7 @@ export interface PackageFacts {
 }
 
 /** The content of Debian's control file. */
-export function controlFile({ version, architecture, installedKb, maintainer }: PackageFacts): string {
+export function formatControlFile({ version, architecture, installedKb, maintainer }: PackageMetadata): string {
   return [
     "Package: skein",
     `Version: ${version}`,

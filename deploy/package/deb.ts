@@ -1,17 +1,17 @@
 import { chmodSync, readFileSync } from "node:fs";
 import { repositoryRoot } from "../lab/plan.ts";
 import { run } from "../tools/command.ts";
-import { debianChangelog } from "./changelog.ts";
-import { controlFile } from "./control.ts";
-import { copyrightFile } from "./copyright.ts";
+import { formatDebianChangelog } from "./changelog.ts";
+import { formatControlFile } from "./control.ts";
+import { formatCopyrightFile } from "./copyright.ts";
 import type { StagedPackage } from "./staging.ts";
 
 /** Writes the Debian package into `directory`, and returns its path. */
 export async function buildDeb(staged: StagedPackage, directory: string): Promise<string> {
   const { tree, architecture, licenses, version, maintainer } = staged;
   tree.copy(`${import.meta.dirname}/debian/lintian-overrides`, "usr/share/lintian/overrides/skein");
-  tree.write("usr/share/doc/skein/copyright", copyrightFile(licenses));
-  const changelog = debianChangelog(readFileSync(`${repositoryRoot}/CHANGELOG.md`, "utf8"), staged);
+  tree.write("usr/share/doc/skein/copyright", formatCopyrightFile(licenses));
+  const changelog = formatDebianChangelog(readFileSync(`${repositoryRoot}/CHANGELOG.md`, "utf8"), staged);
   tree.write("usr/share/doc/skein/changelog.gz", changelog);
 
   const installedKb = Number((await run(["du", "-sk", tree.root])).stdout.split("\t")[0]);
@@ -19,7 +19,7 @@ export async function buildDeb(staged: StagedPackage, directory: string): Promis
     directory: tree.root,
   });
   tree.write("DEBIAN/md5sums", sums.stdout);
-  tree.write("DEBIAN/control", controlFile({ version, architecture, installedKb, maintainer }));
+  tree.write("DEBIAN/control", formatControlFile({ version, architecture, installedKb, maintainer }));
   for (const name of ["preinst", "postinst", "prerm", "postrm"]) {
     tree.copy(`${import.meta.dirname}/debian/${name}`, `DEBIAN/${name}`);
     chmodSync(`${tree.root}/DEBIAN/${name}`, 0o755);

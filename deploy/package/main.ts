@@ -77,8 +77,8 @@ function parseFormat(name: string): Format {
 async function describeRelease(): Promise<Release> {
   const commit = await attempt(["git", "-C", repositoryRoot, "log", "-1", "--format=%an <%ae>%n%aD"]);
   const { username } = userInfo();
-  const here = [`${username} <${username}@${hostname()}>`, (await run(["date", "-R"])).stdout.trim()];
-  const [author = "", date = ""] = commit.code === 0 ? commit.stdout.trim().split("\n") : here;
+  const currentUser = [`${username} <${username}@${hostname()}>`, (await run(["date", "-R"])).stdout.trim()];
+  const [author = "", date = ""] = commit.code === 0 ? commit.stdout.trim().split("\n") : currentUser;
   const { DEBEMAIL: address, DEBFULLNAME: name = username } = process.env;
   return { version, maintainer: address === undefined ? author : `${name} <${address}>`, date };
 }

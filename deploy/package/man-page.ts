@@ -6,19 +6,19 @@ export interface Program {
 }
 
 /** A manual page that contains the output of --help. */
-export function manPage({ name, summary, help }: Program): string {
+export function formatManPage({ name, summary, help }: Program): string {
   return `.TH ${name.toUpperCase()} 1
 .SH NAME
 ${name} \\- ${summary}
 .SH DESCRIPTION
 .nf
-${help.trimEnd().split("\n").map(literal).join("\n")}
+${help.trimEnd().split("\n").map(escapeRoff).join("\n")}
 .fi
 `;
 }
 
 /** Escapes a line for roff, which treats a leading period or apostrophe as a command. */
-function literal(line: string): string {
+function escapeRoff(line: string): string {
   return line
     .replaceAll("\\", "\\e")
     .replaceAll("-", "\\-")

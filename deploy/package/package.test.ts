@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { parseArchitecture } from "./architecture.ts";
-import { debianChangelog } from "./changelog.ts";
-import { controlFile } from "./control.ts";
-import { copyrightFile } from "./copyright.ts";
-import { manPage } from "./man-page.ts";
+import { formatDebianChangelog } from "./changelog.ts";
+import { formatControlFile } from "./control.ts";
+import { formatCopyrightFile } from "./copyright.ts";
+import { formatManPage } from "./man-page.ts";
 
-const facts = {
+const metadata = {
   version: "1.2.3",
   architecture: parseArchitecture("x64"),
   installedKb: 7,
@@ -18,7 +18,7 @@ test.each([
   ["arm64", "arm64"],
   ["aarch64", "arm64"],
 ])("the control file for %s names the architecture %s", (name, architecture) => {
-  const text = controlFile({ ...facts, architecture: parseArchitecture(name) });
+  const text = formatControlFile({ ...metadata, architecture: parseArchitecture(name) });
   expect(text).toContain(`\nVersion: 1.2.3\nArchitecture: ${architecture}\nMaintainer: A B <a@b.example>\n`);
   expect(text.endsWith("\n")).toBe(true);
 });
@@ -28,7 +28,7 @@ test("rejects a 32-bit architecture", () => {
 });
 
 test("depends on the binaries that the data plane runs", () => {
-  expect(controlFile(facts)).toMatch(/\nDepends: .* iproute2, nftables, iptables, libnftables1, docker\.io /);
+  expect(formatControlFile(metadata)).toMatch(/\nDepends: .* iproute2, nftables, iptables, libnftables1, docker\.io /);
 });
 
 test("generates the Debian changelog from the newest version's changes", () => {
@@ -48,7 +48,7 @@ Words.
 
 - Old
 `;
-  expect(debianChangelog(markdown, { version: "2.0.0", maintainer: "A B <a@b.example>", date: "today" })).toBe(
+  expect(formatDebianChangelog(markdown, { version: "2.0.0", maintainer: "A B <a@b.example>", date: "today" })).toBe(
     `skein (2.0.0) unstable; urgency=medium
 
   * One: it, see there, and on and on and on and on and on and on and on and
@@ -63,7 +63,7 @@ Words.
 test("refers to Debian's common licenses and includes all other licenses verbatim", () => {
   const apache =
     "x 1\n\n   Apache License\n  Version 2.0, January 2004\n...\n   END OF TERMS AND CONDITIONS\n\nCopyright X";
-  const text = copyrightFile([apache, "MIT License\r\nCopyright Y"]);
+  const text = formatCopyrightFile([apache, "MIT License\r\nCopyright Y"]);
   expect(text).toContain(
     "x 1\n\nThe full text of this license is in /usr/share/common-licenses/Apache-2.0\n\nCopyright X\n",
   );
@@ -71,6 +71,6 @@ test("refers to Debian's common licenses and includes all other licenses verbati
 });
 
 test("renders --help output unchanged as a man page", () => {
-  const page = manPage({ name: "x", summary: "does it", help: "Use: x --y\n.hidden 'a'\n'b' \\n\n" });
+  const page = formatManPage({ name: "x", summary: "does it", help: "Use: x --y\n.hidden 'a'\n'b' \\n\n" });
   expect(page).toContain(".nf\nUse: x \\-\\-y\n\\&.hidden 'a'\n\\&'b' \\en\n.fi\n");
 });

@@ -1,12 +1,12 @@
 import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { gzipSync } from "node:zlib";
-import { notices } from "../build/notices.ts";
+import { formatNotices } from "../build/notices.ts";
 import { repositoryRoot } from "../lab/plan.ts";
 import { run } from "../tools/command.ts";
 import type { Architecture } from "./architecture.ts";
-import { manPage } from "./man-page.ts";
-import { nativePackage } from "./native-package.ts";
+import { formatManPage } from "./man-page.ts";
+import { fetchNativePackage } from "./native-package.ts";
 
 export interface Release {
   readonly version: string;
@@ -55,20 +55,20 @@ class FileTree {
   }
 }
 
-const built = `${repositoryRoot}/dist/skein`;
+const buildDirectory = `${repositoryRoot}/dist/skein`;
 const units = "usr/lib/systemd/system";
 const summaries = { skein: "run containers on a cluster of Docker hosts", skeind: "Skein cluster node daemon" };
 
 /** Copies the build in dist/skein, Node.js and the systemd units into `root`. */
 export async function stagePackage(root: string, architecture: Architecture, release: Release): Promise<StagedPackage> {
   const tree = new FileTree(root);
-  for (const name of readdirSync(built)) {
-    if (!/LICENSE|^deploy$/.test(name)) tree.copy(`${built}/${name}`, `usr/lib/skein/${name}`);
+  for (const name of readdirSync(buildDirectory)) {
+    if (!/LICENSE|^deploy$/.test(name)) tree.copy(`${buildDirectory}/${name}`, `usr/lib/skein/${name}`);
   }
   chmodSync(`${root}/usr/lib/skein/bin/find-node`, 0o644); // Only sourced by the other scripts.
 
   const [nodeName, koffiName] = [`node-linux-${architecture.node}`, `@koromix/koffi-linux-${architecture.node}`];
-  const [node, koffi] = await Promise.all([nativePackage(nodeName), nativePackage(koffiName)]);
+  const [node, koffi] = await Promise.all([fetchNativePackage(nodeName), fetchNativePackage(koffiName)]);
   tree.copy(`${node}/bin/node`, `usr/lib/skein/node_modules/${nodeName}/bin/node`);
   for (const name of ["package.json", "index.js", `linux_${architecture.node}`]) {
     tree.copy(`${koffi}/${name}`, `usr/lib/skein/node_modules/${koffiName}/${name}`);
@@ -81,12 +81,12 @@ export async function stagePackage(root: string, architecture: Architecture, rel
   tree.copy(`${repositoryRoot}/deploy/package/debian/sysctl.conf`, "usr/lib/sysctl.d/30-skein.conf");
   for (const [name, summary] of Object.entries(summaries)) {
     tree.link(`../lib/skein/bin/${name}`, `usr/bin/${name}`);
-    const { stdout: help } = await run([`${built}/bin/${name}`, "--help"]);
-    tree.write(`usr/share/man/man1/${name}.1.gz`, manPage({ name, summary, help }));
+    const { stdout: help } = await run([`${buildDirectory}/bin/${name}`, "--help"]);
+    tree.write(`usr/share/man/man1/${name}.1.gz`, formatManPage({ name, summary, help }));
   }
   const licenses = [
-    ...[`${built}/THIRD-PARTY-LICENSES`, `${node}/LICENSE`].map((path) => readFileSync(path, "utf8")),
-    notices([{ manifest: readFileSync(`${koffi}/package.json`, "utf8"), licenses: [] }]),
+    ...[`${buildDirectory}/THIRD-PARTY-LICENSES`, `${node}/LICENSE`].map((path) => readFileSync(path, "utf8")),
+    formatNotices([{ manifest: readFileSync(`${koffi}/package.json`, "utf8"), licenses: [] }]),
   ];
   return { ...release, tree, architecture, licenses };
 }

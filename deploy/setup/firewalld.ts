@@ -6,12 +6,12 @@ import { unpackPackages } from "./packages.ts";
  * Returns a directory with Debian's firewalld and its missing dependencies. firewalld is only unpacked, because
  * installing it would filter this host's traffic.
  */
-export async function firewalldFiles(): Promise<string> {
+export async function prepareFirewalld(): Promise<string> {
   const directory = `${cacheDirectory}/firewalld-${process.arch}`;
   if (existsSync(directory)) return directory;
-  const half = `${directory}.part`;
-  rmSync(half, { recursive: true, force: true });
-  await unpackPackages(["firewalld", "dbus-daemon"], half);
-  renameSync(half, directory);
+  const partial = `${directory}.part`;
+  rmSync(partial, { recursive: true, force: true });
+  await unpackPackages(["firewalld", "dbus-daemon"], partial);
+  renameSync(partial, directory);
   return directory;
 }

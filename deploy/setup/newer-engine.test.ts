@@ -2,7 +2,7 @@ import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
-import { debianMirror, newerEngine } from "./newer-engine.ts";
+import { downloadNewerEngine, findDebianMirror } from "./newer-engine.ts";
 
 test.each([
   [["http://debian.example/debian-security/", "http://debian.example/debian/"], "http://debian.example/debian/"],
@@ -13,23 +13,23 @@ test.each([
   ],
   [["http://ubuntu.example/ubuntu/", ""], undefined],
 ])("given the apt sources %j, selects the Debian mirror %s", (addresses, mirror) => {
-  expect(debianMirror(addresses)).toBe(mirror);
+  expect(findDebianMirror(addresses)).toBe(mirror);
 });
 
 test("reports apt's error and leaves no files when the download fails", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "skein-apt-"));
+  const directory = mkdtempSync(join(tmpdir(), "skein-apt-"));
   const cache = mkdtempSync(join(tmpdir(), "skein-cache-"));
   const script = `#!/bin/sh
 case "$*" in indextargets*) echo http://debian.example/debian/ ;; *) echo "E: no network" >&2; exit 100 ;; esac
 `;
-  writeFileSync(join(folder, "apt-get"), script);
-  chmodSync(join(folder, "apt-get"), 0o755);
-  vi.stubEnv("PATH", `${folder}:${process.env["PATH"]}`);
+  writeFileSync(join(directory, "apt-get"), script);
+  chmodSync(join(directory, "apt-get"), 0o755);
+  vi.stubEnv("PATH", `${directory}:${process.env["PATH"]}`);
   try {
-    await expect(newerEngine(cache)).rejects.toThrow(/apt-get update .*Debian trixie.*: E: no network/);
+    await expect(downloadNewerEngine(cache)).rejects.toThrow(/apt-get update .*Debian trixie.*: E: no network/);
     expect(readdirSync(cache)).toEqual([]);
   } finally {
     vi.unstubAllEnvs();
-    for (const path of [folder, cache]) rmSync(path, { recursive: true });
+    for (const path of [directory, cache]) rmSync(path, { recursive: true });
   }
 });

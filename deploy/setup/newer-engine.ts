@@ -20,7 +20,7 @@ const packages = ["docker.io", "containerd"];
  * Returns a directory with a Debian suite's engine binaries, for labs. They are downloaded once with private package
  * lists and are not installed, so the host's apt state is unchanged. Other binaries, such as runc, come from the host.
  */
-export async function newerEngine(cache = cacheDirectory, suite: DebianSuite = "trixie"): Promise<string> {
+export async function downloadNewerEngine(cache = cacheDirectory, suite: DebianSuite = "trixie"): Promise<string> {
   const directory = `${cache}/engine-${suite}-${process.arch}`;
   if (existsSync(directory)) return directory;
   const work = `${directory}.part`;
@@ -32,7 +32,8 @@ export async function newerEngine(cache = cacheDirectory, suite: DebianSuite = "
     for (const file of readdirSync(work).filter((name) => name.endsWith(".deb"))) {
       await run(["dpkg-deb", "--extract", `${work}/${file}`, `${work}/unpacked`]);
     }
-    for (const folder of [`${work}/unpacked/usr/bin`, `${work}/unpacked/usr/sbin`]) copyPrograms(folder, programs);
+    for (const directory of [`${work}/unpacked/usr/bin`, `${work}/unpacked/usr/sbin`])
+      copyBinaries(directory, programs);
     renameSync(programs, directory); // Rename only when complete, because the next run uses the directory without validating it.
   } finally {
     rmSync(work, { recursive: true, force: true });
@@ -40,45 +41,45 @@ export async function newerEngine(cache = cacheDirectory, suite: DebianSuite = "
   return directory;
 }
 
-/** Like `newerEngine`, but with Debian unstable's engine and a daemon.json that selects the containerd image store. */
-export async function containerdEngine(): Promise<string> {
-  const directory = await newerEngine(cacheDirectory, "sid");
+/** Like `downloadNewerEngine`, but with Debian unstable's engine and a daemon.json that selects the containerd image store. */
+export async function downloadContainerdEngine(): Promise<string> {
+  const directory = await downloadNewerEngine(cacheDirectory, "sid");
   const settings = `${directory}/daemon.json`;
   if (!existsSync(settings)) writeFileSync(settings, JSON.stringify({ features: { "containerd-snapshotter": true } }));
   return directory;
 }
 
 async function download(work: string, suite: DebianSuite): Promise<void> {
-  for (const folder of ["lists/partial", "cache/archives/partial", "parts"]) {
-    mkdirSync(`${work}/${folder}`, { recursive: true });
+  for (const directory of ["lists/partial", "cache/archives/partial", "parts"]) {
+    mkdirSync(`${work}/${directory}`, { recursive: true });
   }
-  writeFileSync(`${work}/sources.list`, `deb ${await mirror(suite)} ${suite} main\n`);
-  writeFileSync(`${work}/apt.conf`, aptSettings(work));
-  for (const words of [
+  writeFileSync(`${work}/sources.list`, `deb ${await detectMirror(suite)} ${suite} main\n`);
+  writeFileSync(`${work}/apt.conf`, formatAptSettings(work));
+  for (const args of [
     ["update", "--error-on=any"],
     ["download", ...packages],
   ]) {
-    const command = ["apt-get", "--config-file", `${work}/apt.conf`, ...words];
+    const command = ["apt-get", "--config-file", `${work}/apt.conf`, ...args];
     const output = await attempt(command, { directory: work, env: { LC_ALL: "C" } });
-    if (output.code !== 0) throw new CommandError(["apt-get", ...words, `(Debian ${suite})`], output);
+    if (output.code !== 0) throw new CommandError(["apt-get", ...args, `(Debian ${suite})`], output);
   }
 }
 
 /** The Debian mirror that this machine's apt uses. */
-async function mirror(suite: DebianSuite): Promise<string> {
+async function detectMirror(suite: DebianSuite): Promise<string> {
   const { stdout } = await run(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"]);
-  const found = debianMirror(stdout.split("\n"));
+  const found = findDebianMirror(stdout.split("\n"));
   if (found !== undefined) return found;
   throw new Error(`failed to download the engine from Debian ${suite}: no Debian mirror is configured in apt`);
 }
 
 /** Returns the first URL of a main Debian mirror, skipping security and third-party repositories. */
-export function debianMirror(addresses: readonly string[]): string | undefined {
+export function findDebianMirror(addresses: readonly string[]): string | undefined {
   return addresses.find((address) => /\/debian(\.list)?\/?$/.test(address));
 }
 
 /** Returns apt settings that override the host's. Other host settings, such as proxies, still apply. */
-export function aptSettings(work: string): string {
+export function formatAptSettings(work: string): string {
   return [
     // Otherwise the host's apt hooks would clean the host's package cache.
     "#clear APT::Update::Post-Invoke;",
@@ -98,7 +99,7 @@ export function aptSettings(work: string): string {
 }
 
 /** Skips symlinks. They point to binaries from other packages, which the host's engine already provides. */
-function copyPrograms(from: string, to: string): void {
+function copyBinaries(from: string, to: string): void {
   for (const name of readdirSync(from)) {
     if (lstatSync(`${from}/${name}`).isFile()) copyFileSync(`${from}/${name}`, `${to}/${name}`);
   }

@@ -2,13 +2,13 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, wr
 import { dirname } from "node:path";
 import { cacheDirectory } from "../images/cache.ts";
 import { run } from "../tools/command.ts";
-import { aptSettings, debianMirror } from "./newer-engine.ts";
+import { findDebianMirror, formatAptSettings } from "./newer-engine.ts";
 
 /**
  * The environment variables that make a process use Debian 11's nftables 0.9.8, the oldest supported version. It can use none of the kernel's
  * features after Linux 5.10, such as the egress hook or `flags owner`. The first call downloads the packages, which are not installed.
  */
-export async function olderNftables(cache = cacheDirectory): Promise<Readonly<Record<string, string>>> {
+export async function prepareOlderNftables(cache = cacheDirectory): Promise<Readonly<Record<string, string>>> {
   const directory = `${cache}/nftables-bullseye-${process.arch}`;
   if (!existsSync(directory)) await download(directory);
   const [architecture] = readdirSync(`${directory}/usr/lib`).filter((name) => name.includes("linux"));
@@ -24,12 +24,12 @@ async function download(directory: string): Promise<void> {
   try {
     const packages = ["nftables", "libnftables1", "libnftnl11"].map((name) => `${name}/bullseye`);
     const targets = await run(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"]);
-    const mirror = debianMirror(targets.stdout.split("\n"));
+    const mirror = findDebianMirror(targets.stdout.split("\n"));
     if (mirror === undefined) throw new Error("failed to find a Debian mirror in apt's sources: run apt-get update");
     for (const name of ["lists/partial", "cache/archives/partial", "parts"])
       mkdirSync(`${work}/${name}`, { recursive: true });
     writeFileSync(`${work}/sources.list`, `deb ${mirror} bullseye main\n`);
-    writeFileSync(`${work}/apt.conf`, aptSettings(work));
+    writeFileSync(`${work}/apt.conf`, formatAptSettings(work));
     for (const command of [
       ["update", "--error-on=any"],
       ["download", ...packages],

@@ -10,8 +10,8 @@ import {
 } from "node:fs";
 import { attempt, CommandError, run } from "../tools/command.ts";
 
-const quiet = { env: { DEBIAN_FRONTEND: "noninteractive", LC_ALL: "C" } };
-const patience = ["-o", "DPkg::Lock::Timeout=120"];
+const nonInteractive = { env: { DEBIAN_FRONTEND: "noninteractive", LC_ALL: "C" } };
+const lockTimeoutArgs = ["-o", "DPkg::Lock::Timeout=120"];
 const policy = "/usr/sbin/policy-rc.d";
 const savedPolicy = `${policy}.before-skein`;
 const policyText = "#!/bin/sh\n# Put here by skein while it installs packages; removed right after.\nexit 101\n";
@@ -20,11 +20,11 @@ const units = ["docker.service", "docker.socket", "containerd.service", "prometh
 /** Installs Debian packages, but starts and enables none of their services. Fails if an installed package would have to be removed. */
 export async function installPackages(names: readonly string[]): Promise<void> {
   const before = units.filter(unitExists);
-  forbidServices();
+  blockServiceStarts();
   try {
     await apt(["install", "--yes", "--no-install-recommends", "--no-remove", ...names], names);
   } finally {
-    restoreServices();
+    unblockServiceStarts();
   }
   const added = units.filter((unit) => unitExists(unit) && !before.includes(unit));
   // Fails without systemd, where there is nothing to disable.
@@ -48,31 +48,31 @@ async function fetchPackages(names: readonly string[], directory: string): Promi
 }
 
 /** Runs apt-get. If the packages are unknown or the download fails, updates the package lists and retries. */
-async function apt(words: readonly string[], names: readonly string[]): Promise<void> {
-  const command = ["apt-get", ...patience, ...words];
-  if (await allKnown(names)) {
-    const first = await attempt(command, quiet);
+async function apt(args: readonly string[], names: readonly string[]): Promise<void> {
+  const command = ["apt-get", ...lockTimeoutArgs, ...args];
+  if (await areAllAvailable(names)) {
+    const first = await attempt(command, nonInteractive);
     if (first.code === 0) return;
   }
-  await run(["apt-get", ...patience, "update"], quiet);
-  const second = await attempt(command, quiet);
-  if (second.code !== 0) throw new CommandError(["apt-get", ...words], second);
+  await run(["apt-get", ...lockTimeoutArgs, "update"], nonInteractive);
+  const second = await attempt(command, nonInteractive);
+  if (second.code !== 0) throw new CommandError(["apt-get", ...args], second);
 }
 
-async function allKnown(names: readonly string[]): Promise<boolean> {
-  const { stdout } = await attempt(["apt-cache", "policy", ...names], quiet);
+async function areAllAvailable(names: readonly string[]): Promise<boolean> {
+  const { stdout } = await attempt(["apt-cache", "policy", ...names], nonInteractive);
   const candidates = stdout.match(/^ {2}Candidate: (?!\(none\))/gm) ?? [];
   return candidates.length === names.length;
 }
 
-function forbidServices(): void {
-  restoreServices(); // An earlier run may have been killed before it restored the file.
+function blockServiceStarts(): void {
+  unblockServiceStarts(); // An earlier run may have been killed before it restored the file.
   if (existsSync(policy)) renameSync(policy, savedPolicy);
   writeFileSync(policy, policyText);
   chmodSync(policy, 0o755);
 }
 
-function restoreServices(): void {
+function unblockServiceStarts(): void {
   if (existsSync(policy) && readFileSync(policy, "utf8") === policyText) rmSync(policy);
   if (existsSync(savedPolicy)) renameSync(savedPolicy, policy);
 }

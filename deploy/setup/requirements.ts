@@ -11,29 +11,59 @@ export interface Requirement {
 }
 
 export const requirements = {
-  dockerd: need("dockerd", "the container engine", ["docker.io", "moby-engine", "docker", "docker"]),
-  ip: need("ip", "network namespaces and links", ["iproute2", "iproute", "iproute2", "iproute2"]),
-  nft: need("nft", "nftables rules", ["nftables", "nftables", "nftables", "nftables"]),
-  iptables: need("iptables", "the engine's iptables rules", ["iptables", "iptables-nft", "iptables-nft", "iptables"]),
-  nsenter: need("nsenter", "entering namespaces", ["util-linux", "util-linux", "util-linux", "util-linux"]),
-  busybox: need("a static busybox", "the demo images", ["busybox-static", "busybox", "busybox", "busybox-static"]),
-  wg: need("wg", "encrypted networks", ["wireguard-tools", "wireguard-tools", "wireguard-tools", "wireguard-tools"]),
+  dockerd: defineRequirement("dockerd", "the container engine", ["docker.io", "moby-engine", "docker", "docker"]),
+  ip: defineRequirement("ip", "network namespaces and links", ["iproute2", "iproute", "iproute2", "iproute2"]),
+  nft: defineRequirement("nft", "nftables rules", ["nftables", "nftables", "nftables", "nftables"]),
+  iptables: defineRequirement("iptables", "the engine's iptables rules", [
+    "iptables",
+    "iptables-nft",
+    "iptables-nft",
+    "iptables",
+  ]),
+  nsenter: defineRequirement("nsenter", "entering namespaces", [
+    "util-linux",
+    "util-linux",
+    "util-linux",
+    "util-linux",
+  ]),
+  busybox: defineRequirement("a static busybox", "the demo images", [
+    "busybox-static",
+    "busybox",
+    "busybox",
+    "busybox-static",
+  ]),
+  wg: defineRequirement("wg", "encrypted networks", [
+    "wireguard-tools",
+    "wireguard-tools",
+    "wireguard-tools",
+    "wireguard-tools",
+  ]),
   wireguard: {
-    ...need("WireGuard", "encrypted networks", ["wireguard-go", "kernel-modules", "linux", "wireguard-go"]),
+    ...defineRequirement("WireGuard", "encrypted networks", [
+      "wireguard-go",
+      "kernel-modules",
+      "linux",
+      "wireguard-go",
+    ]),
     probe: ["sh", "-c", "command -v wireguard-go || unshare --net ip link add probe type wireguard"],
   },
-  tcpdump: need("tcpdump", "encryption tests", ["tcpdump", "tcpdump", "tcpdump", "tcpdump"]),
-  openssl: need("openssl", "cross-checking certificates in tests", ["openssl", "openssl", "openssl", "openssl"]),
-  chromium: need("chromium", "dashboard tests", ["chromium", "chromium", "chromium", "chromium"]),
-  prometheus: need("prometheus", "monitoring example tests", [
+  tcpdump: defineRequirement("tcpdump", "encryption tests", ["tcpdump", "tcpdump", "tcpdump", "tcpdump"]),
+  openssl: defineRequirement("openssl", "cross-checking certificates in tests", [
+    "openssl",
+    "openssl",
+    "openssl",
+    "openssl",
+  ]),
+  chromium: defineRequirement("chromium", "dashboard tests", ["chromium", "chromium", "chromium", "chromium"]),
+  prometheus: defineRequirement("prometheus", "monitoring example tests", [
     "prometheus",
     "golang-github-prometheus",
     "prometheus",
     "prometheus",
   ]),
-  socat: need("socat", "monitoring example tests", ["socat", "socat", "socat", "socat"]),
+  socat: defineRequirement("socat", "monitoring example tests", ["socat", "socat", "socat", "socat"]),
   dockerPy: {
-    ...need("docker-py", "access control tests", [
+    ...defineRequirement("docker-py", "access control tests", [
       "python3-docker",
       "python3-docker",
       "python-docker",
@@ -41,30 +71,45 @@ export const requirements = {
     ]),
     probe: ["/usr/bin/python3", "-c", "import docker"],
   },
-  cfssl: need("cfssl", "external CA tests", ["golang-cfssl", "golang-github-cloudflare-cfssl", "cfssl", "cfssl"]),
-  faketime: need("faketime", "clock skew tests", ["faketime", "libfaketime", "libfaketime", "libfaketime"]),
-  age: need("age", "backup tests", ["age", "age", "age", "age"]),
-  qemu: need("qemu-system-x86_64", "the power failure test", [
+  cfssl: defineRequirement("cfssl", "external CA tests", [
+    "golang-cfssl",
+    "golang-github-cloudflare-cfssl",
+    "cfssl",
+    "cfssl",
+  ]),
+  faketime: defineRequirement("faketime", "clock skew tests", [
+    "faketime",
+    "libfaketime",
+    "libfaketime",
+    "libfaketime",
+  ]),
+  age: defineRequirement("age", "backup tests", ["age", "age", "age", "age"]),
+  qemu: defineRequirement("qemu-system-x86_64", "the power failure test", [
     "qemu-system-x86",
     "qemu-system-x86-core",
     "qemu-system-x86",
     "qemu-system-x86_64",
   ]),
-  qemuArm: need("qemu-system-aarch64", "the arm64 package test", [
+  qemuArm: defineRequirement("qemu-system-aarch64", "the arm64 package test", [
     "qemu-system-arm",
     "qemu-system-aarch64-core",
     "qemu-system-aarch64",
     "qemu-system-aarch64",
   ]),
-  mmdebstrap: need("mmdebstrap", "test VM disk images", ["mmdebstrap", "mmdebstrap", "mmdebstrap", "mmdebstrap"]),
-  rpmbuild: need("rpmbuild", "RPM tests", ["rpm", "rpm-build", "rpm-tools", "rpm"]),
-  cpio: need("cpio", "the initramfs of the power failure test", ["cpio", "cpio", "cpio", "cpio"]),
-  kmod: need("modprobe", "the kernel modules of the power failure test", ["kmod", "kmod", "kmod", "kmod"]),
-  redis: need("redis-server", "the redis image", ["redis-server", "redis", "redis", "redis"]),
+  mmdebstrap: defineRequirement("mmdebstrap", "test VM disk images", [
+    "mmdebstrap",
+    "mmdebstrap",
+    "mmdebstrap",
+    "mmdebstrap",
+  ]),
+  rpmbuild: defineRequirement("rpmbuild", "RPM tests", ["rpm", "rpm-build", "rpm-tools", "rpm"]),
+  cpio: defineRequirement("cpio", "the initramfs of the power failure test", ["cpio", "cpio", "cpio", "cpio"]),
+  kmod: defineRequirement("modprobe", "the kernel modules of the power failure test", ["kmod", "kmod", "kmod", "kmod"]),
+  redis: defineRequirement("redis-server", "the redis image", ["redis-server", "redis", "redis", "redis"]),
 } as const satisfies Record<string, Requirement>;
 
 /** The properties of this host that determine the setup plan. */
-export interface Machine {
+export interface HostInfo {
   readonly linux: boolean;
   readonly root: boolean;
   readonly manager: PackageManager | undefined;
@@ -81,25 +126,29 @@ export type SetupPlan =
  * Plans the setup. Packages are installed only on Debian and Ubuntu, and only as root. In all other cases the plan
  * contains the command to run.
  */
-export function planSetup(machine: Machine): SetupPlan {
+export function planSetup(machine: HostInfo): SetupPlan {
   const { linux, root, manager, missing } = machine;
-  if (!linux) return refuse(["The lab requires Linux, because its hosts are Linux namespaces."]);
+  if (!linux) return failSetup(["The lab requires Linux, because its hosts are Linux namespaces."]);
   if (missing.length === 0 && root) return { kind: "ready" };
-  if (manager === "apt" && root) return { kind: "install", packages: packagesOf(missing, manager) };
+  if (manager === "apt" && root) return { kind: "install", packages: getPackageNames(missing, manager) };
   const lines = missing.map((requirement) => `  ${requirement.name}: ${requirement.purpose}`);
   if (missing.length > 0) lines.unshift("Missing on this host:");
-  if (missing.length > 0) lines.push("", "To install, run:", `  ${installCommand(missing, manager, root)}`);
+  if (missing.length > 0) lines.push("", "To install, run:", `  ${formatInstallCommand(missing, manager, root)}`);
   if (!root && lines.length > 0) lines.push("");
   if (!root) lines.push("The lab creates network namespaces and starts engines. Run the command again as root (sudo).");
-  return refuse(lines);
+  return failSetup(lines);
 }
 
 /** The packages of these requirements, without duplicates. */
-export function packagesOf(missing: readonly Requirement[], manager: PackageManager): readonly string[] {
+export function getPackageNames(missing: readonly Requirement[], manager: PackageManager): readonly string[] {
   return [...new Set(missing.map((requirement) => requirement.packages[manager]))];
 }
 
-function installCommand(missing: readonly Requirement[], manager: PackageManager | undefined, root: boolean): string {
+function formatInstallCommand(
+  missing: readonly Requirement[],
+  manager: PackageManager | undefined,
+  root: boolean,
+): string {
   if (manager === undefined) return `your package manager, with: ${missing.map(({ name }) => name).join(", ")}`;
   const command = {
     apt: "apt-get install --no-install-recommends",
@@ -107,14 +156,18 @@ function installCommand(missing: readonly Requirement[], manager: PackageManager
     pacman: "pacman -S",
     apk: "apk add",
   }[manager];
-  return `${root ? "" : "sudo "}${command} ${packagesOf(missing, manager).join(" ")}`;
+  return `${root ? "" : "sudo "}${command} ${getPackageNames(missing, manager).join(" ")}`;
 }
 
-function refuse(lines: readonly string[]): SetupPlan {
+function failSetup(lines: readonly string[]): SetupPlan {
   return { kind: "refuse", reason: [...lines, "Nothing was changed."].join("\n") };
 }
 
-function need(name: string, purpose: string, packages: readonly [string, string, string, string]): Requirement {
+function defineRequirement(
+  name: string,
+  purpose: string,
+  packages: readonly [string, string, string, string],
+): Requirement {
   const [apt, dnf, pacman, apk] = packages;
   return { name, purpose, packages: { apt, dnf, pacman, apk } };
 }

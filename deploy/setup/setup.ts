@@ -5,9 +5,9 @@ import { attempt } from "../tools/command.ts";
 import type { Steps } from "../tools/steps.ts";
 import { installPackages } from "./packages.ts";
 import {
-  type Machine,
+  getPackageNames,
+  type HostInfo,
   type PackageManager,
-  packagesOf,
   planSetup,
   type Requirement,
   requirements,
@@ -20,7 +20,7 @@ export class SetupError extends Error {
 
 /** Installs what the lab needs, on Debian and Ubuntu as root. Elsewhere throws SetupError and changes nothing. */
 export async function setUp(steps: Steps, more: readonly Requirement[] = []): Promise<void> {
-  const machine = await inspectMachine(more);
+  const machine = await inspectHost(more);
   const plan = planSetup(machine);
   if (plan.kind === "refuse") throw new SetupError(plan.reason);
   if (plan.kind === "install") await install(plan.packages, { more, steps });
@@ -28,11 +28,11 @@ export async function setUp(steps: Steps, more: readonly Requirement[] = []): Pr
 
 /** Throws SetupError if the lab cannot run on this machine. Installs nothing. */
 export async function requireReady(): Promise<void> {
-  const machine = await inspectMachine();
+  const machine = await inspectHost();
   const plan = planSetup(machine);
   if (plan.kind === "refuse") throw new SetupError(plan.reason);
   if (plan.kind !== "install") return;
-  const packages = packagesOf(machine.missing, "apt").join(" ");
+  const packages = getPackageNames(machine.missing, "apt").join(" ");
   throw new SetupError(
     `Required packages are missing. Run \`npm start\` to install them, or run: apt-get install ${packages}`,
   );
@@ -44,40 +44,40 @@ async function install(
 ): Promise<void> {
   console.log(`Installing Debian packages: ${packages.join(", ")}. Their services will not be started or enabled.`);
   await steps.step("Debian packages", () => installPackages(packages));
-  const { missing } = await inspectMachine(more);
+  const { missing } = await inspectHost(more);
   if (missing.length === 0) return;
   throw new SetupError(`Still missing after the installation: ${missing.map(({ name }) => name).join(", ")}`);
 }
 
-async function inspectMachine(more: readonly Requirement[] = []): Promise<Machine> {
-  const manager = managerHere();
+async function inspectHost(more: readonly Requirement[] = []): Promise<HostInfo> {
+  const manager = detectPackageManager();
   const { dockerd, ip, nft, iptables, nsenter, redis } = requirements;
-  const programs = [dockerd, ip, nft, iptables, nsenter, ...more].map(program);
-  const found = await Promise.all([...programs, busybox()]);
+  const programs = [dockerd, ip, nft, iptables, nsenter, ...more].map(checkRequirement);
+  const found = await Promise.all([...programs, checkBusybox()]);
   // With apt, the image's files come from downloaded packages, so redis need not be installed.
   if (manager !== "apt" && !isRedisAvailable(cacheDirectory)) found.push(redis);
   const missing = found.filter((requirement) => requirement !== undefined);
   return { linux: process.platform === "linux", root: process.getuid?.() === 0, manager, missing };
 }
 
-async function program(requirement: Requirement): Promise<Requirement | undefined> {
+async function checkRequirement(requirement: Requirement): Promise<Requirement | undefined> {
   const { name, probe } = requirement;
-  const isThere = probe === undefined ? (await pathOf(name)) !== "" : (await attempt(probe)).code === 0;
-  return isThere ? undefined : requirement;
+  const isInstalled = probe === undefined ? (await findOnPath(name)) !== "" : (await attempt(probe)).code === 0;
+  return isInstalled ? undefined : requirement;
 }
 
-async function busybox(): Promise<Requirement | undefined> {
-  const path = await pathOf("busybox");
+async function checkBusybox(): Promise<Requirement | undefined> {
+  const path = await findOnPath("busybox");
   // A dynamically linked busybox would need its libraries in every image. ldd fails for a static program.
   const dynamic = path !== "" && (await attempt(["ldd", path])).code === 0;
   return path === "" || dynamic ? requirements.busybox : undefined;
 }
 
-async function pathOf(name: string): Promise<string> {
+async function findOnPath(name: string): Promise<string> {
   return (await attempt(["sh", "-c", 'command -v "$0"', name])).stdout.trim();
 }
 
-function managerHere(): PackageManager | undefined {
+function detectPackageManager(): PackageManager | undefined {
   const places = { apt: "/usr/bin/apt-get", dnf: "/usr/bin/dnf", pacman: "/usr/bin/pacman", apk: "/sbin/apk" } as const;
   return (["apt", "dnf", "pacman", "apk"] as const).find((manager) => existsSync(places[manager]));
 }

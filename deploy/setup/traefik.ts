@@ -3,7 +3,7 @@ import { cacheDirectory } from "../images/cache.ts";
 import { attempt, run } from "../tools/command.ts";
 
 /** The path of a Traefik 3 binary. Debian has no package, so it is the one on the PATH, or else conda-forge's, which is downloaded once. */
-export async function traefikBinary(): Promise<string> {
+export async function findOrInstallTraefik(): Promise<string> {
   const find = async (program: string): Promise<string> =>
     (await attempt(["sh", "-c", `command -v ${program}`])).stdout.trim();
   const installed = await find("traefik");

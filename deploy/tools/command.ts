@@ -17,8 +17,8 @@ export class CommandError extends Error {
   override readonly name = "CommandError";
   readonly output: Output;
   constructor(argv: readonly string[], output: Output) {
-    const said = (output.stderr.trim() || output.stdout.trim()).slice(-2_000);
-    super(`${argv.join(" ")}: exit code ${output.code}${said === "" ? "" : `: ${said}`}`);
+    const details = (output.stderr.trim() || output.stdout.trim()).slice(-2_000);
+    super(`${argv.join(" ")}: exit code ${output.code}${details === "" ? "" : `: ${details}`}`);
     this.output = output;
   }
 }
@@ -49,7 +49,7 @@ export function attempt(argv: readonly string[], options: CommandOptions = {}): 
     });
     child.stdin.on("error", () => {}); // The command may exit without reading its input.
     child.on("error", (error) => resolve({ code: 127, stdout, stderr: error.message }));
-    child.on("close", (code, signal) => resolve({ code: code ?? signalCode(signal), stdout, stderr }));
+    child.on("close", (code, signal) => resolve({ code: code ?? toSignalExitCode(signal), stdout, stderr }));
     child.stdin.end(options.input ?? "");
   });
 }
@@ -64,11 +64,11 @@ export function attach(argv: readonly string[], options: CommandOptions = {}): P
     child.on("error", reject);
     child.on("close", (code, signal) => {
       process.off("SIGINT", ignore);
-      resolve(code ?? signalCode(signal));
+      resolve(code ?? toSignalExitCode(signal));
     });
   });
 }
 
-function signalCode(signal: NodeJS.Signals | null): number {
+function toSignalExitCode(signal: NodeJS.Signals | null): number {
   return signal === "SIGKILL" ? 137 : signal === "SIGINT" ? 130 : 143;
 }

@@ -3,7 +3,7 @@ import { realClock } from "../../base/io/real.ts";
 /** Reports the progress of a task that consists of several steps. */
 export interface Steps {
   /** Runs `work` as one step. `work` can describe its progress or result in a few words. */
-  step<Result>(title: string, work: (say: (words: string) => void) => Promise<Result>): Promise<Result>;
+  step<Result>(title: string, work: (reportProgress: (message: string) => void) => Promise<Result>): Promise<Result>;
 }
 
 /** Reports nothing, for callers that only need the result. */
@@ -12,32 +12,32 @@ export const silentSteps: Steps = { step: (_title, work) => work(() => {}) };
 const titleWidth = 34;
 
 /** Without a terminal, a step prints its progress only after running for this long. */
-const patienceMs = 15_000;
+const progressIntervalMs = 15_000;
 
 /** Prints one line for each step with its result and duration. On a terminal, the line also shows the progress. */
-export function printedSteps(out: NodeJS.WriteStream): Steps {
+export function createStepPrinter(out: NodeJS.WriteStream): Steps {
   return {
     async step(title, work) {
       const started = realClock.monotonic();
       const head = `  ${title.padEnd(titleWidth)}`;
       let last = "";
-      let told = started;
-      const say = (words: string): void => {
-        const isNews = words !== last;
-        last = words;
-        if (out.isTTY) out.write(`\r\x1b[K${head} ${words}`);
-        else if (isNews && realClock.monotonic() - told > patienceMs) {
-          told = realClock.monotonic();
-          out.write(`${head} … ${words}\n`);
+      let lastPrintedAt = started;
+      const reportProgress = (message: string): void => {
+        const hasChanged = message !== last;
+        last = message;
+        if (out.isTTY) out.write(`\r\x1b[K${head} ${message}`);
+        else if (hasChanged && realClock.monotonic() - lastPrintedAt > progressIntervalMs) {
+          lastPrintedAt = realClock.monotonic();
+          out.write(`${head} … ${message}\n`);
         }
       };
       if (out.isTTY) out.write(head);
-      const finish = (words: string): void => {
+      const finish = (message: string): void => {
         const seconds = ((realClock.monotonic() - started) / 1_000).toFixed(1).padStart(6);
-        out.write(`${out.isTTY ? "\r\x1b[K" : ""}${head}${seconds} s${words === "" ? "" : `   ${words}`}\n`);
+        out.write(`${out.isTTY ? "\r\x1b[K" : ""}${head}${seconds} s${message === "" ? "" : `   ${message}`}\n`);
       };
       try {
-        const result = await work(say);
+        const result = await work(reportProgress);
         finish(last);
         return result;
       } catch (error) {

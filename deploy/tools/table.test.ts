@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "vitest";
-import { table } from "./table.ts";
+import { formatTable } from "./table.ts";
 
 test("aligns columns and trims trailing spaces", () => {
   const rows = [
@@ -8,5 +8,5 @@ test("aligns columns and trims trailing spaces", () => {
     ["client", "on"],
     ["m1", ""],
   ];
-  assert.equal(table(rows), "HOST    STATE\nclient  on\nm1");
+  assert.equal(formatTable(rows), "HOST    STATE\nclient  on\nm1");
 });

@@ -2,7 +2,7 @@ import { createReadStream } from "node:fs";
 import { request as httpRequest } from "node:http";
 import { pipeline } from "node:stream/promises";
 
-export interface Call {
+export interface HttpRequest {
   readonly socket: string;
   readonly method?: "GET" | "POST" | "DELETE";
   readonly path: string;
@@ -12,7 +12,7 @@ export interface Call {
   readonly timeoutMs: number;
 }
 
-export interface Reply {
+export interface HttpResponse {
   readonly status: number;
   readonly body: string;
 }
@@ -21,7 +21,7 @@ export interface Reply {
  * Sends an HTTP request over a Unix socket. Rejects if nothing is listening or if there is no response within
  * `timeoutMs`.
  */
-export function call(options: Call): Promise<Reply> {
+export function call(options: HttpRequest): Promise<HttpResponse> {
   return new Promise((resolve, reject) => {
     const headers: Record<string, string> = {};
     if (options.file !== undefined) headers["content-type"] = "application/x-tar";
@@ -53,7 +53,7 @@ export function call(options: Call): Promise<Reply> {
 /**
  * Sends a GET request and returns the parsed JSON body, or undefined if there is no response or the status is an error.
  */
-export async function ask(socket: string, path: string, timeoutMs = 2_000): Promise<unknown> {
+export async function tryGetJson(socket: string, path: string, timeoutMs = 2_000): Promise<unknown> {
   // A failed request only means that the daemon is not ready yet.
   const reply = await call({ socket, path, timeoutMs }).catch(() => undefined);
   if (reply === undefined || reply.status >= 300) return undefined;
@@ -61,7 +61,7 @@ export async function ask(socket: string, path: string, timeoutMs = 2_000): Prom
 }
 
 /** Whether a Docker API responds on the socket. */
-export async function pings(socket: string): Promise<boolean> {
+export async function respondsToPing(socket: string): Promise<boolean> {
   const reply = await call({ socket, path: "/_ping", timeoutMs: 1_000 }).catch(() => undefined); // A failed request only means that the daemon is not ready yet.
   return reply?.status === 200;
 }

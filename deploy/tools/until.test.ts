@@ -6,13 +6,13 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 test("extends the timeout only while there is progress", async () => {
-  let asked = 0;
+  let polls = 0;
   const question = async () => {
-    asked += 1;
-    return asked === 100;
+    polls += 1;
+    return polls === 100;
   };
   const about = { what: "the hundredth answer", timeoutMs: 50, everyMs: 1 };
-  const answered = until({ ...about, progress: () => asked }, question);
+  const answered = until({ ...about, progress: () => polls }, question);
   await vi.advanceTimersByTimeAsync(99);
   expect(await answered).toBe(true);
   const never = expect(until(about, async () => false)).rejects.toThrow(

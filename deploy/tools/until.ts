@@ -1,7 +1,7 @@
 import { realClock } from "../../base/io/real.ts";
 import { wait } from "../../base/io/wait.ts";
 
-export interface Until {
+export interface PollOptions {
   /** What is being waited for, as in "timed out after 60 s waiting for …". */
   readonly what: string;
   readonly timeoutMs: number;
@@ -17,19 +17,19 @@ const extensionsMax = 10;
 /**
  * Polls until the result is neither undefined nor false, and returns it. Rejects after `timeoutMs` without progress.
  */
-export async function until<Answer>(
-  { what, timeoutMs, everyMs = 50, progress = () => "" }: Until,
-  question: () => Promise<Answer | undefined | false>,
-): Promise<Answer> {
+export async function until<Result>(
+  { what, timeoutMs, everyMs = 50, progress = () => "" }: PollOptions,
+  poll: () => Promise<Result | undefined | false>,
+): Promise<Result> {
   const started = realClock.monotonic();
   let last = { at: started, progress: progress() };
   for (;;) {
-    const answer = await question();
-    if (answer !== undefined && answer !== false) return answer;
+    const result = await poll();
+    if (result !== undefined && result !== false) return result;
     const now = { at: realClock.monotonic(), progress: progress() };
     if (now.progress !== last.progress) last = now;
-    const isOver = now.at - last.at > timeoutMs || now.at - started > extensionsMax * timeoutMs;
-    if (isOver) throw new Error(`timed out after ${Math.round((now.at - started) / 1_000)} s waiting for ${what}`);
+    const hasTimedOut = now.at - last.at > timeoutMs || now.at - started > extensionsMax * timeoutMs;
+    if (hasTimedOut) throw new Error(`timed out after ${Math.round((now.at - started) / 1_000)} s waiting for ${what}`);
     await wait(everyMs, new AbortController().signal);
   }
 }

@@ -2,7 +2,7 @@ import { copyFile, mkdir, writeFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
 import { run } from "../tools/command.ts";
-import { moduleFiles } from "./kernel.ts";
+import { listModuleFiles } from "./kernel.ts";
 import type { RootTree } from "./root-tree.ts";
 
 /** The files from which QEMU boots a server. Servers share them, and keep their own writes in temporary overlays. */
@@ -49,7 +49,7 @@ export async function buildDiskImage(directory: string, content: DiskContent): P
 async function buildInitramfs(directory: string, tree: RootTree): Promise<string> {
   const root = `${directory}/initramfs`;
   for (const name of ["bin", "dev", "modules", "new"]) await mkdir(`${root}/${name}`, { recursive: true });
-  for (const [index, file] of (await moduleFiles(tree, ["virtio_pci", "virtio_blk", "ext4"])).entries()) {
+  for (const [index, file] of (await listModuleFiles(tree, ["virtio_pci", "virtio_blk", "ext4"])).entries()) {
     await copyFile(file, `${root}/modules/${String(index).padStart(2, "0")}-${basename(file)}`);
   }
   await copyFile(`${tree.root}/bin/busybox`, `${root}/bin/busybox`);

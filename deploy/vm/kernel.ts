@@ -13,7 +13,7 @@ export interface Kernel {
 export const vmCache = process.env["SKEIN_VM_CACHE"] ?? `${cacheDirectory}/vm`;
 
 /** Returns the kernel of the package `linux-image-amd64`. The first call downloads it (70 MB) into the cache. */
-export async function debianKernel(): Promise<Kernel> {
+export async function fetchDebianKernel(): Promise<Kernel> {
   const { stdout } = await run(["apt-cache", "depends", "linux-image-amd64"]);
   const version = /Depends: linux-image-(\S+)/.exec(stdout)?.[1];
   if (version === undefined) throw new Error("failed to find the package linux-image-amd64: run apt-get update");
@@ -38,7 +38,10 @@ async function download({ version, root }: Kernel): Promise<void> {
 }
 
 /** The files of these modules and of their dependencies, in the order in which they must be loaded. */
-export async function moduleFiles({ root, version }: Kernel, modules: readonly string[]): Promise<readonly string[]> {
+export async function listModuleFiles(
+  { root, version }: Kernel,
+  modules: readonly string[],
+): Promise<readonly string[]> {
   const { stdout } = await run(["modprobe", "-d", root, "-S", version, "--show-depends", "--all", ...modules]);
   return [...new Set(stdout.match(/(?<=^insmod )\S+/gm))];
 }

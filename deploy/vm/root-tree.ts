@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { mkdir, readdir, rename, rm } from "node:fs/promises";
-import { debianMirror } from "../setup/newer-engine.ts";
+import { findDebianMirror } from "../setup/newer-engine.ts";
 import { run } from "../tools/command.ts";
 import { type Kernel, vmCache } from "./kernel.ts";
 
@@ -33,7 +33,7 @@ const excludedPaths = [
 });
 
 /** Returns the root file system of a distribution. The first call downloads about 200 MB and builds it in the cache. */
-export async function rootTree(distribution: Distribution): Promise<RootTree> {
+export async function prepareRootTree(distribution: Distribution): Promise<RootTree> {
   const { suite, architecture } = distribution;
   const isForeign = architecture !== (await run(["dpkg", "--print-architecture"])).stdout.trim();
   const included = [...packages, `linux-image-${architecture}`, ...(isForeign ? ["?essential"] : [])];
@@ -46,7 +46,7 @@ export async function rootTree(distribution: Distribution): Promise<RootTree> {
   const digest = createHash("sha256").update(options.join()).digest("hex").slice(0, 8);
   const root = `${vmCache}/${suite}-${architecture}-${digest}`;
   if (!existsSync(root)) await bootstrap(root, [...options, suite]);
-  return { ...distribution, isForeign, root, version: await kernelVersion(root) };
+  return { ...distribution, isForeign, root, version: await readKernelVersion(root) };
 }
 
 async function bootstrap(root: string, options: readonly string[]): Promise<void> {
@@ -54,16 +54,16 @@ async function bootstrap(root: string, options: readonly string[]): Promise<void
   await rm(partial, { recursive: true, force: true });
   await mkdir(vmCache, { recursive: true });
   const targets = await run(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"]);
-  const mirror = debianMirror(targets.stdout.split("\n"));
+  const mirror = findDebianMirror(targets.stdout.split("\n"));
   if (mirror === undefined) throw new Error("failed to find a Debian mirror in apt's sources: run apt-get update");
   const command = ["mmdebstrap", '--aptopt=APT::Sandbox::User "root"', ...options, partial, mirror];
   // In a mount namespace, an interrupted build leaves no mounts. The VMs boot with their own initramfs.
   await run(["unshare", "--mount", ...command], { env: { INITRD: "No" } });
-  await run(["depmod", "-b", partial, await kernelVersion(partial)]);
+  await run(["depmod", "-b", partial, await readKernelVersion(partial)]);
   await rename(partial, root);
 }
 
-async function kernelVersion(root: string): Promise<string> {
+async function readKernelVersion(root: string): Promise<string> {
   const [version] = await readdir(`${root}/lib/modules`);
   if (version === undefined) throw new Error(`failed to find a kernel in ${root}: delete that directory`);
   return version;

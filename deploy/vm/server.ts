@@ -97,8 +97,8 @@ export class Server {
   }
 
   async #waitForBoot(): Promise<void> {
-    const what = `${this.hostname} to boot`;
-    this.#bootId = await until({ what, timeoutMs: emulationTimeoutMs, everyMs: 2_000 }, async () => {
+    const description = `${this.hostname} to boot`;
+    this.#bootId = await until({ what: description, timeoutMs: emulationTimeoutMs, everyMs: 2_000 }, async () => {
       if (this.#qemu === undefined) throw new Error(`QEMU of ${this.hostname} exited:\n${this.#console.slice(-3_000)}`);
       const { code, stdout } = await this.attempt("cat /proc/sys/kernel/random/boot_id", 20_000);
       return code === 0 && stdout !== this.#bootId && stdout;

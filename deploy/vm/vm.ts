@@ -3,7 +3,7 @@ import { copyFile, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename } from "node:path";
 import { run } from "../tools/command.ts";
-import { debianKernel, type Kernel, moduleFiles } from "./kernel.ts";
+import { fetchDebianKernel, type Kernel, listModuleFiles } from "./kernel.ts";
 
 /*
  * Virtual machines with Debian's own kernel, for tests that a namespace cannot run, such as a power cut. QEMU emulates the
@@ -41,7 +41,7 @@ export async function createDisk(path: string, mebibytes: number): Promise<void>
 
 /** Starts a machine. Its boot takes 10 to 20 seconds of CPU time after this has resolved. */
 export async function startVm(options: VmOptions): Promise<Vm> {
-  const kernel = await debianKernel();
+  const kernel = await fetchDebianKernel();
   const directories = ["/usr", "/etc", ...(options.directories ?? [])];
   const shares = [
     ...directories.map((path) => ({ host: path, guest: path })),
@@ -49,7 +49,7 @@ export async function startVm(options: VmOptions): Promise<Vm> {
   ].map((share, index) => ({ ...share, tag: `share${index}` }));
   const work = await mkdtemp(`${tmpdir()}/skein-vm-`);
   const initramfs = await buildInitramfs(work, { kernel, shares, script: options.script });
-  const qemu = spawn("qemu-system-x86_64", qemuArguments(options, { kernel, shares, initramfs }), {
+  const qemu = spawn("qemu-system-x86_64", buildQemuArguments(options, { kernel, shares, initramfs }), {
     stdio: ["ignore", "pipe", "pipe"],
   });
   const kill = (): void => void qemu.kill("SIGKILL");
@@ -87,7 +87,7 @@ const bootModules = ["virtio_pci", "virtio_blk", "virtio_net", "9pnet_virtio", "
 async function buildInitramfs(work: string, { kernel, shares, script }: Boot & { script: string }): Promise<string> {
   const root = `${work}/root`;
   for (const name of ["bin", "dev", "modules"]) await mkdir(`${root}/${name}`, { recursive: true });
-  for (const [index, file] of (await moduleFiles(kernel, bootModules)).entries()) {
+  for (const [index, file] of (await listModuleFiles(kernel, bootModules)).entries()) {
     await copyFile(file, `${root}/modules/${String(index).padStart(2, "0")}-${basename(file)}`);
   }
   await copyFile(new URL("init.sh", import.meta.url), `${root}/init`);
@@ -98,7 +98,7 @@ async function buildInitramfs(work: string, { kernel, shares, script }: Boot & {
   return `${work}/initramfs`;
 }
 
-function qemuArguments(options: VmOptions, { kernel, shares, initramfs }: Boot & { initramfs: string }): string[] {
+function buildQemuArguments(options: VmOptions, { kernel, shares, initramfs }: Boot & { initramfs: string }): string[] {
   const { disks = [], ports = [], memoryMebibytes = 1_024 } = options;
   const escaped = (path: string): string => path.replaceAll(",", ",,");
   const forwards = ports.map(({ host, guest }) => `,hostfwd=tcp:127.0.0.1:${host}-${guestAddress}:${guest}`);

@@ -17,7 +17,7 @@ import {
   startManager,
 } from "../io/test/lone-manager.ts";
 import { channelNames, Trust } from "../io/trust.ts";
-import { type Caller, callers, wasManager } from "./access.ts";
+import { allowedCallers, type CallerRule, isDemotedManager } from "./access.ts";
 
 /*
  * Calls every RPC as every kind of caller and checks that the interceptor allows exactly the expected calls. An allowed
@@ -25,7 +25,7 @@ import { type Caller, callers, wasManager } from "./access.ts";
  */
 
 /** The expected rules are duplicated here on purpose, because the table under test cannot verify itself. */
-const meant: Readonly<Record<string, Caller>> = {
+const expectedRules: Readonly<Record<string, CallerRule>> = {
   "/skein.v1.Authority/GetRoot": "anybody",
   "/skein.v1.Authority/Issue": "anybody",
   "/skein.v1.Authority/FormerKey": "anybody",
@@ -48,7 +48,7 @@ const meant: Readonly<Record<string, Caller>> = {
  * The caller kinds that each rule denies. A "neighbour" has a certificate from our root CA for another cluster. That
  * cannot happen in practice, but the code checks for it.
  */
-const refused: Readonly<Record<string, readonly CallerKind[]>> = {
+const deniedCallers: Readonly<Record<string, readonly CallerKind[]>> = {
   anybody: ["removed"],
   node: ["nobody", "foreigner", "neighbour", "removed", "unheard"],
   manager: ["nobody", "foreigner", "neighbour", "removed", "unheard", "worker", "demoted"],
@@ -60,30 +60,30 @@ const table = methods.flatMap(
   (method) => (Object.keys(callerKinds) as CallerKind[]).map((kind) => ({ path: method.path, method, kind })),
 );
 
-let lone: LoneManager;
+let singleManager: LoneManager;
 let address: string;
 beforeAll(async () => {
-  lone = await startManager();
-  address = lone.address;
+  singleManager = await startManager();
+  address = singleManager.address;
 });
-afterAll(() => lone.close());
+afterAll(() => singleManager.close());
 
 test("the rule table lists exactly the served RPCs", () => {
-  expect(methods.map(({ path }) => path).sort()).toEqual(Object.keys(callers).sort());
-  expect(callers).toEqual(meant);
+  expect(methods.map(({ path }) => path).sort()).toEqual(Object.keys(allowedCallers).sort());
+  expect(allowedCallers).toEqual(expectedRules);
 });
 
 describe("RPC authorization", () => {
   test.each(table)("$kind calls $path", async ({ path, method, kind }) => {
-    const status = await statusOf(method, callerKinds[kind]());
-    const rule = meant[path] ?? "";
+    const status = await callAndGetStatus(method, callerKinds[kind]());
+    const rule = expectedRules[path] ?? "";
     const isSessionRpc = /Dispatcher\/(Session|PublishLog|Tunnel)$/.test(path);
     // For all other RPCs, a locked manager is an unauthenticated peer.
     const asLocked = isSessionRpc ? ({ locked: "worker", lockedAndRemoved: "removed" } as const) : undefined;
     const treatedAs = kind === "locked" || kind === "lockedAndRemoved" ? (asLocked?.[kind] ?? "nobody") : kind;
-    const isRefused = refused[rule]?.includes(treatedAs) === true;
+    const isDenied = deniedCallers[rule]?.includes(treatedAs) === true;
     const refusals: readonly string[] = ["the access check refuses"];
-    expect(status.refusedAtTheDoor ? refusals : []).toEqual(isRefused ? refusals : []);
+    expect(status.refusedAtTheDoor ? refusals : []).toEqual(isDenied ? refusals : []);
   });
 });
 
@@ -107,7 +107,7 @@ test("accepts a manager certificate from a promotion that this manager has not a
       sslPeerCertificate: { subject: { CN: "n1" }, valid_from: new Date(ms - 3_600_000).toUTCString() },
     }),
   });
-  const isPast = (node, ms) => wasManager({ node: () => node }, signed(ms));
+  const isPast = (node, ms) => isDemotedManager({ node: () => node }, signed(ms));
   expect(isPast(row, 1_799_999_999_000)).toBe(true);
   expect(isPast(row, 1_800_000_000_000)).toBe(false);
   // A manager certificate is accepted as long as the node's desired role is manager or it is still a Raft member.
@@ -128,10 +128,10 @@ test("rejects a caller with neither token nor certificate before parsing the res
 test("applies a smaller message size limit to callers without a certificate", async () => {
   const settings = { address, signal: AbortSignal.timeout(10_000) };
   const question = { request: "x".repeat(limits.anonymousMessageBytesMax), token: "w" };
-  const said = (credentials: grpc.ChannelCredentials) =>
+  const details = (credentials: grpc.ChannelCredentials) =>
     callOnce(authority.issue, question, { ...settings, credentials });
-  await expect(said(callerKinds.nobody())).rejects.toThrow("Received message larger than max");
-  await expect(said(callerKinds.worker())).rejects.toThrow("certificate request: it has");
+  await expect(details(callerKinds.nobody())).rejects.toThrow("Received message larger than max");
+  await expect(details(callerKinds.worker())).rejects.toThrow("certificate request: it has");
 });
 
 describe("connections", () => {
@@ -157,15 +157,15 @@ describe("connections", () => {
     const elsewhere = `127.0.0.1:${await freePort()}`;
     const listener = await ManagerListener.open(elsewhere, worker, () => server);
     const settings = { address: elsewhere, signal: AbortSignal.timeout(10_000), timeoutMs: 5_000 };
-    const ours = new Trust(credentialsOf("m2", "manager")).channel();
-    await expect(callOnce(authority.getRoot, {}, { ...settings, credentials: ours })).rejects.toThrow(
+    const clusterRoot = new Trust(credentialsOf("m2", "manager")).channel();
+    await expect(callOnce(authority.getRoot, {}, { ...settings, credentials: clusterRoot })).rejects.toThrow(
       "not a manager's",
     );
     listener.close();
   });
 
   test("use a renewed certificate without a restart", async () => {
-    const { trust } = lone.manager.options;
+    const { trust } = singleManager.manager.options;
     const before = trust.credentials;
     trust.renew(credentialsOf("m1", "manager"));
     const seen = await new Promise<string>((resolve, reject) => {
@@ -188,7 +188,7 @@ interface Status {
 }
 
 /** Calls the RPC with an empty message and returns the final status. A stream that stays open counts as allowed. */
-function statusOf(method: (typeof methods)[number], credentials: grpc.ChannelCredentials): Promise<Status> {
+function callAndGetStatus(method: (typeof methods)[number], credentials: grpc.ChannelCredentials): Promise<Status> {
   const client = clientTo(address, credentials);
   const { promise, resolve } = Promise.withResolvers<Status>();
   const channel = new grpc.Client(address, credentials, { ...channelNames });
@@ -204,8 +204,8 @@ function statusOf(method: (typeof methods)[number], credentials: grpc.ChannelCre
   call.on("status", ({ code, metadata }) => {
     const skeinCode = String(metadata.get("skein-code")[0] ?? "");
     const refusals = ["UNAUTHENTICATED", "FORBIDDEN"];
-    const atTheDoor = refusals.includes(skeinCode) && metadata.get("refused-by")[0] === "doorkeeper";
-    resolve({ code, refusedAtTheDoor: atTheDoor });
+    const deniedByInterceptor = refusals.includes(skeinCode) && metadata.get("refused-by")[0] === "doorkeeper";
+    resolve({ code, refusedAtTheDoor: deniedByInterceptor });
     channel.close();
     client.close();
   });

@@ -17,7 +17,7 @@ const alice: Grant = {
   credential: { kind: "key", digest },
   expiresAt: sample.at + 1_000,
 };
-const former: Grant = {
+const expiredGrant: Grant = {
   id: asId("formerformerformerformerf"),
   meta,
   name: "former",
@@ -33,8 +33,8 @@ beforeEach(async () => {
 afterEach(() => endpoint.stop());
 
 test("creates a grant from the request and computes its expiry from the manager's clock", async () => {
-  const asked = { Name: "alice", Role: "deploy", Stacks: ["shop", "shop"], Privileged: true, ExpiresIn: 90e9 };
-  const reply = await endpoint.post("/skein/v1/access", { ...asked, Credential: credential });
+  const requested = { Name: "alice", Role: "deploy", Stacks: ["shop", "shop"], Privileged: true, ExpiresIn: 90e9 };
+  const reply = await endpoint.post("/skein/v1/access", { ...requested, Credential: credential });
   expect(reply).toMatchObject({ status: 201, value: { ID: "idofwhatwasmade0000000000", Warnings: null } });
   await endpoint.post("/skein/v1/access", { Name: "ci", Role: "VIEW", Credential: { ...credential, Kind: "token" } });
   expect(endpoint.manager.commands).toEqual([
@@ -73,7 +73,7 @@ test.each([
 });
 
 test("lists grants with their role and expiry but without the digest", async () => {
-  for (const row of [alice, former]) endpoint.manager.put("grant", row);
+  for (const row of [alice, expiredGrant]) endpoint.manager.put("grant", row);
   const { value, text } = await endpoint.get("/skein/v1/access");
   expect(text).not.toContain(digest);
   expect(value).toEqual([
@@ -108,8 +108,8 @@ test("lets any caller inspect their own identity but only admins list grants", a
   const caller: Caller = { name: "alice", role: "deploy", stacks: ["shop"], privileged: true, grantId: alice.id };
   const server = await endpoint.api.listen({ host: "127.0.0.1", port: 0 }, () => caller);
   const { port } = server.address() as { readonly port: number }; // The endpoint listens on TCP.
-  const ask = (path: string): Promise<Response> => fetch(`http://127.0.0.1:${port}${path}`);
-  expect(await (await ask("/skein/v1/access/whoami")).json()).toEqual({
+  const request = (path: string): Promise<Response> => fetch(`http://127.0.0.1:${port}${path}`);
+  expect(await (await request("/skein/v1/access/whoami")).json()).toEqual({
     Name: "alice",
     Role: "deploy",
     Stacks: ["shop"],
@@ -117,5 +117,5 @@ test("lets any caller inspect their own identity but only admins list grants", a
     Credential: "certificate",
     ExpiresAt: "2026-01-02T03:04:06.12Z",
   });
-  expect((await ask("/skein/v1/access")).status).toBe(403);
+  expect((await request("/skein/v1/access")).status).toBe(403);
 });

@@ -24,12 +24,12 @@ export function adjustSpec(spec: ServiceSpec, minor: number): ServiceSpec {
  */
 export function withTaskNetworks({ Networks, ...spec }: ServiceSpec): ServiceSpec {
   const hasOwn = (spec.TaskTemplate.Networks ?? []).length > 0;
-  return Networks === undefined || hasOwn ? spec : onTask(spec, (task) => ({ ...task, Networks }));
+  return Networks === undefined || hasOwn ? spec : mapTaskSpec(spec, (task) => ({ ...task, Networks }));
 }
 
 function withoutVersion40(spec: ServiceSpec): ServiceSpec {
   const { Placement: placement } = spec.TaskTemplate;
-  const adjusted = onContainer(spec, (container) => {
+  const adjusted = mapContainerSpec(spec, (container) => {
     const { CredentialSpec: credentials, ...privileges } = container.Privileges ?? {};
     const { Config: _config, ...rest } = credentials ?? {};
     return {
@@ -40,20 +40,20 @@ function withoutVersion40(spec: ServiceSpec): ServiceSpec {
   });
   return placement === undefined
     ? adjusted
-    : onTask(adjusted, (task) => ({ ...task, Placement: omit(placement, ["MaxReplicas"]) }));
+    : mapTaskSpec(adjusted, (task) => ({ ...task, Placement: omit(placement, ["MaxReplicas"]) }));
 }
 
 function withoutVersion41(spec: ServiceSpec): ServiceSpec {
   const { Resources: resources } = spec.TaskTemplate;
-  const modern = onContainer(spec, (container) => omit(container, ["CapabilityAdd", "CapabilityDrop", "Ulimits"]));
+  const modern = mapContainerSpec(spec, (container) => omit(container, ["CapabilityAdd", "CapabilityDrop", "Ulimits"]));
   const adjusted = { ...modern, Mode: withModeDefaults(omit(spec.Mode, ["ReplicatedJob", "GlobalJob"])) };
   if (resources?.Limits === undefined) return adjusted;
   const Limits = omit(resources.Limits, ["Pids"]);
-  return onTask(adjusted, (task) => ({ ...task, Resources: { ...resources, Limits } }));
+  return mapTaskSpec(adjusted, (task) => ({ ...task, Resources: { ...resources, Limits } }));
 }
 
 function withoutVersion44(spec: ServiceSpec): ServiceSpec {
-  return onContainer(spec, (container) => ({
+  return mapContainerSpec(spec, (container) => ({
     ...container,
     ...(container.Privileges && {
       Privileges: omit(container.Privileges, ["Seccomp", "AppArmor", "NoNewPrivileges"]),
@@ -63,7 +63,7 @@ function withoutVersion44(spec: ServiceSpec): ServiceSpec {
 }
 
 function withoutVersion46(spec: ServiceSpec): ServiceSpec {
-  return onContainer(spec, (container) => ({
+  return mapContainerSpec(spec, (container) => ({
     ...omit(container, ["OomScoreAdj"]),
     ...(container.Mounts && {
       Mounts: container.Mounts.map((mount) =>
@@ -73,10 +73,10 @@ function withoutVersion46(spec: ServiceSpec): ServiceSpec {
   }));
 }
 
-function onTask(spec: ServiceSpec, change: (task: TaskSpec) => TaskSpec): ServiceSpec {
+function mapTaskSpec(spec: ServiceSpec, change: (task: TaskSpec) => TaskSpec): ServiceSpec {
   return { ...spec, TaskTemplate: change(spec.TaskTemplate) };
 }
 
-function onContainer(spec: ServiceSpec, change: (container: ContainerSpec) => ContainerSpec): ServiceSpec {
-  return onTask(spec, (task) => ({ ...task, ContainerSpec: change(task.ContainerSpec) }));
+function mapContainerSpec(spec: ServiceSpec, change: (container: ContainerSpec) => ContainerSpec): ServiceSpec {
+  return mapTaskSpec(spec, (task) => ({ ...task, ContainerSpec: change(task.ContainerSpec) }));
 }

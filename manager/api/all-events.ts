@@ -2,12 +2,12 @@ import type { Clock } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
 import type { ApiLog } from "./api-log.ts";
-import { type Answer, bytesOf, type Call, type Here } from "./call.ts";
-import { instantOf } from "./http/query.ts";
-import { memberOf } from "./json.ts";
-import { mergeInto, wholeLines } from "./merge.ts";
+import { type ApiResponse, type Call, type LocalContext, readBody } from "./call.ts";
+import { parseTimestamp } from "./http/query.ts";
+import { getField } from "./json.ts";
+import { chunkByLines, mergeStreams } from "./merge.ts";
 
-interface Tools {
+interface EventDependencies {
   readonly clock: Clock;
   readonly log: ApiLog;
 }
@@ -16,23 +16,30 @@ interface Tools {
  * Merges the engine's events and the swarm's events into one stream, which ends when the engine's stream does
  * (`until`). After a leader change, the swarm's events are requested again.
  */
-export async function watchAll(here: Here, call: Call, { clock, log }: Tools): Promise<Answer> {
-  const until = instantOf(call.query, "until");
-  const swarm = await swarmEvents(here, call);
+export async function watchAllEvents(
+  context: LocalContext,
+  call: Call,
+  { clock, log }: EventDependencies,
+): Promise<ApiResponse> {
+  const until = parseTimestamp(call.query, "until");
+  const swarm = await requestSwarmEvents(context, call);
   const { accept: _, ...headers } = call.headers; // Drops Accept so that the engine responds with JSON lines, as the swarm does.
-  const engine = await here.engine.relay({ ...call, headers });
+  const engine = await context.engine.relay({ ...call, headers });
   if (engine.status !== 200 || engine.body instanceof Uint8Array) return engine;
-  const answer = { status: 200, headers: { "content-type": "application/json" } };
-  if (until !== undefined && until <= clock.now()) return { ...answer, body: await inOrder([engine, swarm]) };
-  const lines = swarmLines(here, call, { first: swarm?.body, log });
-  return { ...answer, body: mergeInto(wholeLines(engine.body), lines) };
+  const response = { status: 200, headers: { "content-type": "application/json" } };
+  if (until !== undefined && until <= clock.now())
+    return { ...response, body: await mergeChronologically([engine, swarm]) };
+  const lines = streamSwarmEvents(context, call, { first: swarm?.body, log });
+  return { ...response, body: mergeStreams(chunkByLines(engine.body), lines) };
 }
 
 /** Merges the past events of both responses in chronological order. */
-async function inOrder(answers: readonly (Answer | undefined)[]): Promise<Uint8Array> {
-  const texts = await Promise.all(answers.map(async (answer) => answer && (await bytesOf(answer)).toString("utf8")));
+async function mergeChronologically(responses: readonly (ApiResponse | undefined)[]): Promise<Uint8Array> {
+  const texts = await Promise.all(
+    responses.map(async (response) => response && (await readBody(response)).toString("utf8")),
+  );
   const lines = texts.flatMap((text = "") => text.split("\n")).filter((line) => line !== "");
-  const events = lines.map((line) => ({ line, at: Number(memberOf(JSON.parse(line), "timeNano")) }));
+  const events = lines.map((line) => ({ line, at: Number(getField(JSON.parse(line), "timeNano")) }));
   return Buffer.from(
     events
       .sort((left, right) => left.at - right.at)
@@ -41,29 +48,29 @@ async function inOrder(answers: readonly (Answer | undefined)[]): Promise<Uint8A
   );
 }
 
-const watchAgainMs = 1_000;
+const resubscribeDelayMs = 1_000;
 
-async function* swarmLines(
-  here: Here,
+async function* streamSwarmEvents(
+  context: LocalContext,
   call: Call,
-  { first, log }: { readonly first: Answer["body"] | undefined; readonly log: ApiLog },
+  { first, log }: { readonly first: ApiResponse["body"] | undefined; readonly log: ApiLog },
 ): AsyncGenerator<Uint8Array> {
   let stream = first;
   const query = new URLSearchParams(call.query);
   while (!call.signal.aborted) {
     try {
       if (stream !== undefined && !(stream instanceof Uint8Array)) {
-        for await (const lines of wholeLines(stream)) {
-          query.set("since", justAfter(lines));
+        for await (const lines of chunkByLines(stream)) {
+          query.set("since", getNextSince(lines));
           yield lines;
         }
       }
     } catch (error) {
       if (!call.signal.aborted) log.warn("swarm event stream was interrupted", { error: String(error) });
     }
-    await wait(watchAgainMs, call.signal).catch(() => undefined); // An abort ends the loop.
-    const again = { ...call, query, url: `/v1.${call.minor}/events?${query}` };
-    stream = call.signal.aborted ? undefined : (await swarmEvents(here, again))?.body;
+    await wait(resubscribeDelayMs, call.signal).catch(() => undefined); // An abort ends the loop.
+    const nextCall = { ...call, query, url: `/v1.${call.minor}/events?${query}` };
+    stream = call.signal.aborted ? undefined : (await requestSwarmEvents(context, nextCall))?.body;
   }
 }
 
@@ -71,7 +78,7 @@ async function* swarmLines(
  * Returns the `since` value for the next leader. It is just after the last event, so that no event is missed or
  * repeated.
  */
-function justAfter(lines: Uint8Array): string {
+function getNextSince(lines: Uint8Array): string {
   const text = Buffer.from(lines).toString("utf8");
   const [, nanos = ""] = /^"timeNano":(\d+)/.exec(text.slice(text.lastIndexOf('"timeNano":'))) ?? [];
   return ((Number(nanos.slice(0, -6)) + 1) / 1_000).toFixed(3);
@@ -81,10 +88,10 @@ function justAfter(lines: Uint8Array): string {
  * Returns the swarm's event stream, or undefined while the cluster is unreachable. The client then gets only the
  * engine's events.
  */
-async function swarmEvents(here: Here, call: Call): Promise<Answer | undefined> {
+async function requestSwarmEvents(context: LocalContext, call: Call): Promise<ApiResponse | undefined> {
   try {
-    const answer = await here.cluster(call);
-    return answer.status === 200 ? answer : undefined;
+    const response = await context.cluster(call);
+    return response.status === 200 ? response : undefined;
   } catch (error) {
     if (error instanceof SkeinError) return undefined;
     throw error;

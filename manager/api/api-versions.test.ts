@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { networkStatus } from "./network-status.ts";
+import { getNetworkStatus } from "./network-status.ts";
 import { FakeEndpoint } from "./test/fake-endpoint.ts";
 import { sample } from "./test/fake-manager.ts";
 
@@ -122,7 +122,7 @@ test("counts reserved addresses and virtual IPs in a network's status", () => {
   const network = { ...plain, spec, subnet: "10.1.0.0/24", gateway: "10.1.0.1" };
   const endpointOfWeb = { ports: [], virtualIps: [{ networkId: network.id, address: "10.1.0.130/24" }] };
   endpoint.manager.put("service", { ...sample.service("s".repeat(25), sample.spec("web")), endpoint: endpointOfWeb });
-  expect(networkStatus(endpoint.manager.view(), network).IPAM.Subnets).toEqual({
+  expect(getNetworkStatus(endpoint.manager.view(), network).IPAM.Subnets).toEqual({
     "10.1.0.0/24": { IPsInUse: 5, DynamicIPsAvailable: 126 },
   });
 });

@@ -9,21 +9,21 @@ import { times } from "../../base/limit.ts";
 import { requireRole } from "../rights/route-right.ts";
 import type { ApiLog } from "./api-log.ts";
 import { clusterBackupRoutes, localBackupRoutes } from "./backup/routes.ts";
-import type { Answer, Call, ClusterRoute, Here, LocalRoute } from "./call.ts";
-import { hasKey, isRepeatable, underKey } from "./change-key.ts";
+import type { ApiResponse, Call, ClusterRoute, LocalContext, LocalRoute } from "./call.ts";
+import { hasIdempotencyKey, isIdempotent, withIdempotency } from "./change-key.ts";
 import { withClusterStats } from "./cluster-stats.ts";
 import { doctorRoutes } from "./doctor/route.ts";
 import { createEngine } from "./engine/engine.ts";
-import { Engines } from "./engine/engines.ts";
-import { guarded } from "./guarded-route.ts";
-import { handedCall, handedRequest } from "./handed-call.ts";
-import { failureAnswer, pageNotFound } from "./http/failure.ts";
+import { EngineRouter } from "./engine/engines.ts";
+import { withAuthorization } from "./guarded-route.ts";
+import { decodeForwardedCall, encodeForwardedCall } from "./handed-call.ts";
+import { pageNotFound, toErrorResponse } from "./http/failure.ts";
 import { createMatcher, type RouteMatcher } from "./http/match-route.ts";
-import { type ApiSocket, type CallerOf, createEdge } from "./http/server.ts";
+import { type ApiSocket, type Authenticator, createApiServer } from "./http/server.ts";
 import { localLogRoutes } from "./logs/follow.ts";
-import type { ClusterAccess, HandedRequest, HandedResponse, NodePort } from "./port.ts";
-import { changeAtPresumedLeader } from "./presumed-leader.ts";
-import { RefusedRequests, refusalsRoute } from "./refused-requests.ts";
+import type { ClusterAccess, ForwardedRequest, ForwardedResponse, NodeBackend } from "./port.ts";
+import { writeOnPresumedLeader } from "./presumed-leader.ts";
+import { DeniedRequestRecorder, deniedRequestsRoute } from "./refused-requests.ts";
 import { accessRoutes, whoamiRoutes } from "./route-access.ts";
 import { alertRoutes } from "./route-alert.ts";
 import { auditRoutes } from "./route-audit.ts";
@@ -41,7 +41,7 @@ import { metricsRoutes } from "./route-metrics.ts";
 import { clusterNetworkRoutes, localNetworkRoutes } from "./route-network.ts";
 import { nodeRoutes } from "./route-node.ts";
 import { outageRoutes } from "./route-outage.ts";
-import { payloadRoutes } from "./route-payload.ts";
+import { secretAndConfigRoutes } from "./route-payload.ts";
 import { rebalanceRoutes } from "./route-rebalance.ts";
 import { serviceRoutes } from "./route-service.ts";
 import { serviceActionRoutes } from "./route-service-action.ts";
@@ -53,10 +53,10 @@ import { taskRoutes } from "./route-task.ts";
 import { clusterUnlockRoutes, localUnlockRoutes } from "./route-unlock.ts";
 import { usageRoutes } from "./route-usage.ts";
 import { volumeRoutes } from "./route-volume.ts";
-import { lifeCycleRoutes } from "./standalone/route-life-cycle.ts";
+import { lifecycleRoutes } from "./standalone/route-life-cycle.ts";
 
 export interface ApiOptions {
-  readonly node: NodePort;
+  readonly node: NodeBackend;
   /** Unix socket of this node's Docker Engine. */
   readonly engineSocket: string;
   /** Skein's own version. */
@@ -75,55 +75,61 @@ export interface Api {
    * Resolves when clients can connect. Replaces a stale socket file. `authenticate` identifies the caller of a request
    * and throws if the caller has no access. By default, every caller is root.
    */
-  listen(socket: ApiSocket, callerOf?: CallerOf): Promise<Server>;
+  listen(socket: ApiSocket, authenticate?: Authenticator): Promise<Server>;
   /**
    * Serves a request that a follower forwarded, and never forwards it again. Throws NO_LEADER if this manager is not
    * the leader and did nothing, or OUTCOME_UNKNOWN. The call is canceled when `signal` aborts or the reader abandons
    * the body.
    */
-  handle(request: HandedRequest, signal?: AbortSignal): Promise<HandedResponse>;
+  handle(request: ForwardedRequest, signal?: AbortSignal): Promise<ForwardedResponse>;
   /** Cancels all calls and closes all connections. */
   close(): Promise<void>;
 }
 
 export function createApi(options: ApiOptions): Api {
   const { node, log, clock, random = realRandom } = options;
-  const clusterRoutes = clusterRoutesWith({ clock, random });
-  const localRoutes = withClusterStats(localRoutesWith({ clock, log }), clock);
-  const ofCluster = createMatcher<ClusterRoute>([...clusterRoutes, refusalsRoute]);
-  const ofHere = createMatcher<LocalRoute>(localRoutes);
-  const alone = {
+  const clusterRoutes = createClusterRoutes({ clock, random });
+  const localRoutes = withClusterStats(createLocalRoutes({ clock, log }), clock);
+  const matchClusterRoute = createMatcher<ClusterRoute>([...clusterRoutes, deniedRequestsRoute]);
+  const matchLocalRoute = createMatcher<LocalRoute>(localRoutes);
+  const baseContext = {
     node,
     engine: createEngine(() => connect(options.engineSocket)),
     version: options.version,
-    cluster: (call: Call) => runCluster(node, ofCluster, call),
+    cluster: (call: Call) => runClusterRoute(node, matchClusterRoute, call),
   };
-  const here: Here = { ...alone, engines: new Engines(alone) };
-  const serve = async (call: Call): Promise<Answer> => {
-    const local = ofHere(call.method, call.path);
-    requireRole(call.caller, (local ?? ofCluster(call.method, call.path))?.route, call);
-    if (local === undefined) return here.cluster(call);
+  const context: LocalContext = { ...baseContext, engines: new EngineRouter(baseContext) };
+  const serve = async (call: Call): Promise<ApiResponse> => {
+    const local = matchLocalRoute(call.method, call.path);
+    requireRole(call.caller, (local ?? matchClusterRoute(call.method, call.path))?.route, call);
+    if (local === undefined) return context.cluster(call);
     // On NOT_FOUND, an earlier attempt of the same idempotent request may have removed the object. Only the managers
     // have that result.
-    const isShared = hasKey(call) && ofCluster(call.method, call.path) !== undefined;
+    const isShared = hasIdempotencyKey(call) && matchClusterRoute(call.method, call.path) !== undefined;
     const missing: readonly ErrorCode[] = isShared ? ["NOT_FOUND"] : [];
-    const limited = { ...here, engine: here.engines.ownFor(call.caller) };
-    const answer = await unless(missing, () => local.route.handle(limited, { ...call, params: local.params }));
-    return answer ?? here.cluster(call);
+    const limited = { ...context, engine: context.engines.getLocalEngine(call.caller) };
+    const response = await ignoreErrors(missing, () => local.route.handle(limited, { ...call, params: local.params }));
+    return response ?? context.cluster(call);
   };
-  const refused = new RefusedRequests(here.cluster, log);
-  const edge = createEdge({ serve, refused, engines: here.engines, log, routes: [...localRoutes, ...clusterRoutes] });
+  const deniedRequests = new DeniedRequestRecorder(context.cluster, log);
+  const server = createApiServer({
+    serve,
+    refused: deniedRequests,
+    engines: context.engines,
+    log,
+    routes: [...localRoutes, ...clusterRoutes],
+  });
   return {
-    listen: (socket, callerOf = localRoot) => edge.listen(socket, callerOf),
-    close: () => edge.close(),
-    handle: (request, signal) => handHere({ node, matchRoute: ofCluster, log, request, signal }),
+    listen: (socket, authenticate = authenticateAsRoot) => server.listen(socket, authenticate),
+    close: () => server.close(),
+    handle: (request, signal) => serveForwardedRequest({ node, matchRoute: matchClusterRoute, log, request, signal }),
   };
 }
 
-const localRoot: CallerOf = () => ({ name: "root", role: "admin" });
+const authenticateAsRoot: Authenticator = () => ({ name: "root", role: "admin" });
 
 /** Returns the routes that the receiving node serves itself. */
-export function localRoutesWith({ clock, log }: Pick<ApiOptions, "clock" | "log">): LocalRoute[] {
+export function createLocalRoutes({ clock, log }: Pick<ApiOptions, "clock" | "log">): LocalRoute[] {
   return [
     ...localSwarmRoutes(),
     ...localUnlockRoutes(),
@@ -131,7 +137,7 @@ export function localRoutesWith({ clock, log }: Pick<ApiOptions, "clock" | "log"
     ...localNetworkRoutes(clock),
     ...containerRoutes(),
     ...containerViewRoutes(),
-    ...lifeCycleRoutes(),
+    ...lifecycleRoutes(),
     ...volumeRoutes(),
     ...systemRoutes(clock, log),
     ...digestRoutes(),
@@ -145,7 +151,7 @@ export function localRoutesWith({ clock, log }: Pick<ApiOptions, "clock" | "log"
 }
 
 /** Returns the routes that the swarm's managers serve. */
-export function clusterRoutesWith({ clock, random }: Required<Pick<ApiOptions, "clock" | "random">>): ClusterRoute[] {
+export function createClusterRoutes({ clock, random }: Required<Pick<ApiOptions, "clock" | "random">>): ClusterRoute[] {
   return [
     ...clusterSwarmRoutes(),
     ...clusterUnlockRoutes(),
@@ -164,7 +170,7 @@ export function clusterRoutesWith({ clock, random }: Required<Pick<ApiOptions, "
     ...taskRoutes(),
     ...usageRoutes(),
     ...clusterNetworkRoutes(),
-    ...payloadRoutes(),
+    ...secretAndConfigRoutes(),
     ...infoRoutes(),
     ...eventRoutes(clock),
     ...accessRoutes(),
@@ -172,16 +178,20 @@ export function clusterRoutesWith({ clock, random }: Required<Pick<ApiOptions, "
   ];
 }
 
-async function runCluster(node: NodePort, matchRoute: RouteMatcher<ClusterRoute>, call: Call): Promise<Answer> {
+async function runClusterRoute(
+  node: NodeBackend,
+  matchRoute: RouteMatcher<ClusterRoute>,
+  call: Call,
+): Promise<ApiResponse> {
   const match = matchRoute(call.method, call.path);
   if (match === undefined) return pageNotFound;
-  const route = underKey(guarded(match.route), call);
+  const route = withIdempotency(withAuthorization(match.route), call);
   return await withTimeout(times.requestMs, call.signal, async (within) => {
     const signal = route.streams ? call.signal : within;
     const matched = { ...call, params: match.params, signal };
     for (;;) {
-      const answer = await attempt({ node, route, call: matched, within });
-      if (answer !== undefined) return answer;
+      const response = await tryClusterRoute({ node, route, call: matched, within });
+      if (response !== undefined) return response;
       await wait(retryMs, within);
     }
   });
@@ -190,8 +200,8 @@ async function runCluster(node: NodePort, matchRoute: RouteMatcher<ClusterRoute>
 /** The delay before retrying a call after the leader was lost. */
 const retryMs = 50;
 
-interface Asked {
-  readonly node: NodePort;
+interface ClusterRequest {
+  readonly node: NodeBackend;
   readonly route: ClusterRoute;
   readonly call: Call;
   readonly within: AbortSignal;
@@ -200,22 +210,28 @@ interface Asked {
 type Follower = ClusterAccess & { readonly kind: "follower" };
 
 /** Returns undefined if the leader was lost and a retry is safe, because the call had no effect or is idempotent. */
-async function attempt({ node, route, call, within }: Asked): Promise<Answer | undefined> {
-  const ifUnknown: readonly ErrorCode[] = isRepeatable(call) ? ["OUTCOME_UNKNOWN"] : [];
-  const ifLost: readonly ErrorCode[] = ["NO_LEADER", ...ifUnknown];
-  const changed = await unless(ifLost, () => changeAtPresumedLeader(node, route, call));
+async function tryClusterRoute({ node, route, call, within }: ClusterRequest): Promise<ApiResponse | undefined> {
+  const retryIfUnknown: readonly ErrorCode[] = isIdempotent(call) ? ["OUTCOME_UNKNOWN"] : [];
+  const retryIfLeaderLost: readonly ErrorCode[] = ["NO_LEADER", ...retryIfUnknown];
+  const changed = await ignoreErrors(retryIfLeaderLost, () => writeOnPresumedLeader(node, route, call));
   if (changed !== undefined) return changed;
   const access = await node.access(within);
   switch (access.kind) {
     case "leader":
-      return await unless(ifLost, () => route.handle(access.manager, call));
+      return await ignoreErrors(retryIfLeaderLost, () => route.handle(access.manager, call));
     case "follower":
       // `forward` already waits for a leader, so its NO_LEADER error is final.
-      return (await readHere(access, route, call)) ?? (await unless(ifUnknown, () => handOver(access, call)));
+      return (
+        (await readOnFollower(access, route, call)) ??
+        (await ignoreErrors(retryIfUnknown, () => forwardToLeader(access, call)))
+      );
   }
 }
 
-async function unless<Result>(codes: readonly ErrorCode[], work: () => Promise<Result>): Promise<Result | undefined> {
+async function ignoreErrors<Result>(
+  codes: readonly ErrorCode[],
+  work: () => Promise<Result>,
+): Promise<Result | undefined> {
   try {
     return await work();
   } catch (error) {
@@ -225,51 +241,57 @@ async function unless<Result>(codes: readonly ErrorCode[], work: () => Promise<R
 }
 
 /** Serves a read from this follower's state. Returns undefined if only the leader can serve it. */
-async function readHere(access: Follower, { read }: ClusterRoute, call: Call): Promise<Answer | undefined> {
+async function readOnFollower(access: Follower, { read }: ClusterRoute, call: Call): Promise<ApiResponse | undefined> {
   if (read === undefined) return undefined;
   const rows = await access.rows(call.signal);
-  return rows && (await unless(["NO_LEADER"], () => read(rows, call)));
+  return rows && (await ignoreErrors(["NO_LEADER"], () => read(rows, call)));
 }
 
-function handOver(access: Follower, call: Call): Promise<Answer> {
-  return access.forward(handedRequest(call), call.signal);
+function forwardToLeader(access: Follower, call: Call): Promise<ApiResponse> {
+  return access.forward(encodeForwardedCall(call), call.signal);
 }
 
-const leaderLost: readonly ErrorCode[] = ["NO_LEADER", "OUTCOME_UNKNOWN"];
+const leaderLostCodes: readonly ErrorCode[] = ["NO_LEADER", "OUTCOME_UNKNOWN"];
 
-interface Handed {
-  readonly node: NodePort;
+interface ForwardedCallOptions {
+  readonly node: NodeBackend;
   readonly matchRoute: RouteMatcher<ClusterRoute>;
   readonly log: ApiLog;
-  readonly request: HandedRequest;
+  readonly request: ForwardedRequest;
   readonly signal: AbortSignal | undefined;
 }
 
-async function handHere({ node, matchRoute, log, request, signal }: Handed): Promise<HandedResponse> {
+async function serveForwardedRequest({
+  node,
+  matchRoute,
+  log,
+  request,
+  signal,
+}: ForwardedCallOptions): Promise<ForwardedResponse> {
   const gone = new AbortController();
-  const whole = signal === undefined ? gone.signal : AbortSignal.any([signal, gone.signal]);
-  const leaderOnly = async (): Promise<Answer> => {
-    const call = handedCall(request, whole);
+  const combinedSignal = signal === undefined ? gone.signal : AbortSignal.any([signal, gone.signal]);
+  const serveAsLeader = async (): Promise<ApiResponse> => {
+    const call = decodeForwardedCall(request, combinedSignal);
     const match = matchRoute(call.method, call.path);
     if (match === undefined) return pageNotFound;
     const matched = { ...call, params: match.params };
-    const route = underKey(guarded(match.route), matched);
-    const changed = await changeAtPresumedLeader(node, route, matched);
+    const route = withIdempotency(withAuthorization(match.route), matched);
+    const changed = await writeOnPresumedLeader(node, route, matched);
     if (changed !== undefined) return changed;
-    const access = await node.access(whole);
+    const access = await node.access(combinedSignal);
     if (access.kind !== "leader") throw new SkeinError("NO_LEADER", {});
     return route.handle(access.manager, matched);
   };
-  const answer = await leaderOnly().catch((error: unknown) => {
+  const response = await serveAsLeader().catch((error: unknown) => {
     // These errors do not go to the client. The follower that forwarded the call retries with the next leader.
-    if (error instanceof SkeinError && leaderLost.includes(error.code)) throw error;
-    return failureAnswer(error, log);
+    if (error instanceof SkeinError && leaderLostCodes.includes(error.code)) throw error;
+    return toErrorResponse(error, log);
   });
-  return { ...answer, body: bodyOf(answer, gone) };
+  return { ...response, body: streamBody(response, gone) };
 }
 
 /** Streams the response body. When the reader stops, `gone` cancels the body's producer. */
-async function* bodyOf({ body }: Answer, gone: AbortController): AsyncGenerator<Uint8Array> {
+async function* streamBody({ body }: ApiResponse, gone: AbortController): AsyncGenerator<Uint8Array> {
   try {
     if (!(body instanceof Uint8Array)) yield* body;
     else if (body.length > 0) yield body;

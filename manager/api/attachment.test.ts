@@ -6,13 +6,13 @@ import { FakeManager, sample } from "./test/fake-manager.ts";
 const node = asId<"node">("nodeonenodeonenodeonenode");
 const signal = new AbortController().signal;
 const shopId = "netonenetonenetonenetonen";
-const made = sample.service("idofwhatwasmade0000000000", sample.spec("attachment-1"));
+const createdId = sample.service("idofwhatwasmade0000000000", sample.spec("attachment-1"));
 
 function manager(gateway: { readonly gatewayAddress?: string } = { gatewayAddress: "10.200.1.9" }): FakeManager {
   const fake = new FakeManager();
   fake.put("network", sample.network(shopId, "shop"));
-  fake.put("service", { ...made, attachedTo: node });
-  fake.put("task", sample.task("taskonetaskonetaskonetask", made, gateway));
+  fake.put("service", { ...createdId, attachedTo: node });
+  fake.put("task", sample.task("taskonetaskonetaskonetask", createdId, gateway));
   return fake;
 }
 
@@ -20,7 +20,10 @@ const document = { Networks: [{ Target: "shop", Aliases: ["db"] }], Ports: [{ Ta
 
 test("requests an attachment on the calling node, with host-mode ports only", async () => {
   const fake = manager();
-  expect(await attach(fake, node, { document, signal })).toEqual({ id: made.id, taskId: "taskonetaskonetaskonetask" });
+  expect(await attach(fake, node, { document, signal })).toEqual({
+    id: createdId.id,
+    taskId: "taskonetaskonetaskonetask",
+  });
   expect(fake.commands).toEqual([
     {
       kind: "attach",
@@ -35,8 +38,8 @@ test("resolves a network by ID prefix and reports an unknown network as not foun
   const fake = manager();
   await attach(fake, node, { document: { Networks: [{ Target: shopId.slice(0, 12) }] }, signal });
   expect(fake.commands).toMatchObject([{ networks: [{ Target: shopId }] }]);
-  const asked = attach(fake, node, { document: { Networks: [{ Target: "nowhere" }] }, signal });
-  await expect(asked).rejects.toMatchObject({ code: "NOT_FOUND", message: "network nowhere not found" });
+  const requested = attach(fake, node, { document: { Networks: [{ Target: "nowhere" }] }, signal });
+  await expect(requested).rejects.toMatchObject({ code: "NOT_FOUND", message: "network nowhere not found" });
 });
 
 test("leaves no attachment behind when the network has no free address", async () => {
@@ -47,8 +50,8 @@ test("leaves no attachment behind when the network has no free address", async (
 
 test("lets a node release only its own attachments", async () => {
   const fake = manager();
-  await detach(fake, asId("nodetwonodetwonodetwonode"), made.id, signal);
+  await detach(fake, asId("nodetwonodetwonodetwonode"), createdId.id, signal);
   expect(fake.commands).toEqual([]);
-  await detach(fake, node, made.id, signal);
-  expect(fake.commands).toEqual([{ kind: "removeService", id: made.id }]);
+  await detach(fake, node, createdId.id, signal);
+  expect(fake.commands).toEqual([{ kind: "removeService", id: createdId.id }]);
 });

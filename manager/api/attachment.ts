@@ -5,7 +5,7 @@ import type { Command } from "../../model/cluster/command.ts";
 import { choice, count, keepZero, labels, list, objectSchema, readDocument, text } from "../../model/parse/schema.ts";
 import type { NetworkAttachmentConfig } from "../../model/service/spec.ts";
 import type { PortBinding } from "../../model/task/standalone.ts";
-import type { AttachedPort, AttachmentRequest, ManagerPort } from "./port.ts";
+import type { AttachedPort, AttachmentRequest, ManagerBackend } from "./port.ts";
 import { findNetwork } from "./rows.ts";
 import { checkBinding } from "./standalone/port-bindings.ts";
 
@@ -15,11 +15,11 @@ import { checkBinding } from "./standalone/port-bindings.ts";
  * in use, and BAD_REQUEST if no address is free.
  */
 export async function attach(
-  manager: ManagerPort,
+  manager: ManagerBackend,
   nodeId: NodeId,
   { document, signal }: { readonly document: unknown; readonly signal: AbortSignal },
 ): Promise<{ readonly id: string; readonly taskId: string }> {
-  const { Networks, Ports, Id, Container, Bindings, Phase } = readDocument(request, document);
+  const { Networks, Ports, Id, Container, Bindings, Phase } = readDocument(attachmentRequestSchema, document);
   const networks = Networks.map((one) => ({ ...one, Target: findNetwork(manager.view(), one.Target).id }));
   const ports = Ports.map((port) => ({ ...port, PublishMode: "host" }) as const);
   const command = {
@@ -33,7 +33,7 @@ export async function attach(
   if ((Bindings?.length ?? 0) > limits.portsMax)
     throw invalid(`a container can publish at most ${limits.portsMax} ports`);
   for (const binding of Bindings ?? []) checkBinding(binding);
-  if (Id !== undefined) return await change(manager, { ...command, id: asId(Id) }, signal);
+  if (Id !== undefined) return await updateAttachment(manager, { ...command, id: asId(Id) }, signal);
   const { id = "" } = await manager.submit(
     { ...command, ...(Container !== undefined && { containerId: Container }) },
     signal,
@@ -46,25 +46,34 @@ export async function attach(
   });
 }
 
-async function change(manager: ManagerPort, command: Command & { kind: "attach"; id: ServiceId }, signal: AbortSignal) {
+async function updateAttachment(
+  manager: ManagerBackend,
+  command: Command & { kind: "attach"; id: ServiceId },
+  signal: AbortSignal,
+) {
   const { id, networks } = command;
   await manager.submit(command, signal);
   const view = manager.view();
   const [task] = view.tasksOfService(id);
-  const given = view.service(id)?.spec.TaskTemplate.Networks ?? [];
-  const full = networks.find(({ Target }) => !given.some((one) => one.Target === Target));
-  if (task !== undefined && full === undefined) return { id, taskId: task.id };
-  const name = view.network(asId(full?.Target ?? ""))?.spec.Name ?? "";
+  const assigned = view.service(id)?.spec.TaskTemplate.Networks ?? [];
+  const exhausted = networks.find(({ Target }) => !assigned.some((one) => one.Target === Target));
+  if (task !== undefined && exhausted === undefined) return { id, taskId: task.id };
+  const name = view.network(asId(exhausted?.Target ?? ""))?.spec.Name ?? "";
   throw new SkeinError("BAD_REQUEST", { reason: `no free address on network ${name}` });
 }
 
 /** Removes the attachment. Does nothing if it no longer exists or belongs to another node. */
-export async function detach(manager: ManagerPort, nodeId: NodeId, id: ServiceId, signal: AbortSignal): Promise<void> {
+export async function detach(
+  manager: ManagerBackend,
+  nodeId: NodeId,
+  id: ServiceId,
+  signal: AbortSignal,
+): Promise<void> {
   if (manager.view().service(id)?.attachedTo !== nodeId) return;
   await manager.submit({ kind: "removeService", id }, signal);
 }
 
-const request = objectSchema<AttachmentRequest>(
+const attachmentRequestSchema = objectSchema<AttachmentRequest>(
   {
     Id: text,
     Container: text,

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { AuditBatch, AuditedChange } from "../../model/cluster/audit.ts";
 import { type Call, type ClusterRoute, json } from "./call.ts";
-import { guarded } from "./guarded-route.ts";
+import { withAuthorization } from "./guarded-route.ts";
 import { FakeEndpoint } from "./test/fake-endpoint.ts";
 import { sample } from "./test/fake-manager.ts";
 
@@ -62,7 +62,7 @@ test("denies an unauthorized change and records it in the audit log", async () =
     caller: { name: "ci", role: "deploy", stacks: ["shop"], from: "10.0.0.9" },
     signal: new AbortController().signal,
   };
-  await expect(guarded(route).handle(manager, call)).rejects.toMatchObject({ code: "FORBIDDEN" });
+  await expect(withAuthorization(route).handle(manager, call)).rejects.toMatchObject({ code: "FORBIDDEN" });
   const reason: unknown = expect.stringContaining('permission to create secret key (names must begin with "shop_")');
   expect(manager.commands).toEqual([
     { kind: "noteRefusal", refused: { kind: "createSecret", spec }, reason, askedFrom: "10.0.0.9" },
@@ -73,7 +73,7 @@ test("denies an unauthorized change and records it in the audit log", async () =
 test("attributes a change to root when an older manager forwards it", async () => {
   const body = Buffer.from(JSON.stringify({ Name: "key", Data: "eA==" }));
   const headers = { "content-type": "application/json" };
-  const answer = await endpoint.api.handle({ method: "POST", path: "/secrets/create", headers, body });
-  expect(answer.status).toBe(201);
+  const response = await endpoint.api.handle({ method: "POST", path: "/secrets/create", headers, body });
+  expect(response.status).toBe(201);
   expect(endpoint.manager.authors).toEqual(["root"]);
 });

@@ -1,7 +1,7 @@
 import type { Caller } from "../../model/cluster/access.ts";
 import type { Engine } from "./engine/engine.ts";
-import type { Engines } from "./engine/engines.ts";
-import type { ManagerPort, NodePort, ReadPort } from "./port.ts";
+import type { EngineRouter } from "./engine/engines.ts";
+import type { ManagerBackend, NodeBackend, ReadBackend } from "./port.ts";
 
 /** A fully received and parsed HTTP request for one of Skein's routes. */
 export interface Call {
@@ -26,7 +26,7 @@ export interface Call {
   readonly signal: AbortSignal;
 }
 
-export interface Answer {
+export interface ApiResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   /** If this is a stream, the headers are sent at once, before its first byte. */
@@ -40,15 +40,15 @@ export interface ClusterRoute {
   readonly path: string;
   /** Whether the response is a stream that is exempt from the request timeout. */
   readonly streams?: boolean;
-  handle(manager: ManagerPort, call: Call): Promise<Answer>;
+  handle(manager: ManagerBackend, call: Call): Promise<ApiResponse>;
   /** The handler for a read-only route, which a follower can serve without the leader. */
-  readonly read?: Read;
+  readonly read?: ReadHandler;
 }
 
-type Read = (rows: ReadPort, call: Call) => Promise<Answer>;
+type ReadHandler = (rows: ReadBackend, call: Call) => Promise<ApiResponse>;
 
 /** Creates a read-only route that any manager can serve from its copy of the cluster state. */
-export function readRoute(path: string, read: Read): ClusterRoute {
+export function readRoute(path: string, read: ReadHandler): ClusterRoute {
   return { method: "GET", path, handle: read, read };
 }
 
@@ -56,43 +56,43 @@ export function readRoute(path: string, read: Read): ClusterRoute {
 export interface LocalRoute {
   readonly method: string;
   readonly path: string;
-  handle(here: Here, call: Call): Promise<Answer>;
+  handle(context: LocalContext, call: Call): Promise<ApiResponse>;
 }
 
 /** The dependencies of local routes. */
-export interface Here {
-  readonly node: NodePort;
+export interface LocalContext {
+  readonly node: NodeBackend;
   /** This node's engine. */
   readonly engine: Engine;
-  readonly engines: Engines;
+  readonly engines: EngineRouter;
   /** Skein's own version. */
   readonly version: string;
   /** Runs the cluster route for this call, on this node or on the leader. */
-  cluster(call: Call): Promise<Answer>;
+  cluster(call: Call): Promise<ApiResponse>;
 }
 
-export function json(status: number, value: unknown): Answer {
+export function json(status: number, value: unknown): ApiResponse {
   const body = Buffer.from(`${JSON.stringify(value)}\n`);
   // The content type must be exactly this, because otherwise Docker's Go client does not read an error's message.
   return { status, headers: { "content-type": "application/json" }, body };
 }
 
-export function empty(status: number): Answer {
+export function empty(status: number): ApiResponse {
   return { status, headers: {}, body: new Uint8Array() };
 }
 
 /** Buffers a response body. Use it only for responses that are known to be short. */
-export async function bytesOf(answer: Answer): Promise<Buffer> {
-  if (answer.body instanceof Uint8Array) return Buffer.from(answer.body);
+export async function readBody(response: ApiResponse): Promise<Buffer> {
+  if (response.body instanceof Uint8Array) return Buffer.from(response.body);
   const parts: Uint8Array[] = [];
-  for await (const part of answer.body) parts.push(part);
+  for await (const part of response.body) parts.push(part);
   return Buffer.concat(parts);
 }
 
-export type WholeAnswer = Answer & { readonly body: Buffer };
+export type BufferedResponse = ApiResponse & { readonly body: Buffer };
 
 /** Returns the response with its body fully buffered. */
-export async function whole(asked: Promise<Answer>): Promise<WholeAnswer> {
-  const answer = await asked;
-  return { ...answer, body: await bytesOf(answer) };
+export async function bufferResponse(pending: Promise<ApiResponse>): Promise<BufferedResponse> {
+  const response = await pending;
+  return { ...response, body: await readBody(response) };
 }

@@ -22,7 +22,7 @@ const key = "0123456789abcdefghijkl";
 const body = { Name: "web", TaskTemplate: { ContainerSpec: { Image: "busybox" } } };
 
 /** Stores the result of the change, as the leader does when it commits the change. */
-function remember(command: Command | undefined): void {
+function storeResult(command: Command | undefined): void {
   const { id = "", digest = "" } = command?.key ?? {};
   endpoint.manager.put("keyedChange", { id, meta: { version: 1, createdAt: 0, updatedAt: 0 }, digest, result });
 }
@@ -64,7 +64,7 @@ test.each(changes)(
     const first = await change(line, sent);
     expect(first.status).toBeLessThan(300);
     expect(endpoint.manager.commands).toHaveLength(1);
-    remember(endpoint.manager.commands[0]);
+    storeResult(endpoint.manager.commands[0]);
     // By the time of a retry, the target object may have been changed or removed.
     const tables: readonly TableName[] = ["service", "network", "node", "secret", "config"];
     for (const table of tables) endpoint.manager.tables[table].clear();
@@ -76,7 +76,7 @@ test.each(changes)(
 
 test("rejects a different request that reuses a key", async () => {
   await change("POST /services/create", body);
-  remember(endpoint.manager.commands[0]);
+  storeResult(endpoint.manager.commands[0]);
   for (const [line, sent] of [
     ["POST /services/create", { ...body, Name: "other" }],
     ["DELETE /services/web", undefined],
@@ -109,7 +109,7 @@ test("ignores a request digest sent by the client", async () => {
 });
 
 /** Makes the leader fail once with that error, and then work again. */
-function losing(code: "NO_LEADER" | "OUTCOME_UNKNOWN"): void {
+function failLeaderOnce(code: "NO_LEADER" | "OUTCOME_UNKNOWN"): void {
   endpoint.manager.answer = () => {
     endpoint.manager.answer = () => result;
     throw new SkeinError(code, {});
@@ -117,14 +117,14 @@ function losing(code: "NO_LEADER" | "OUTCOME_UNKNOWN"): void {
 }
 
 test("retries at the next leader when the change was definitely not applied", async () => {
-  losing("NO_LEADER");
+  failLeaderOnce("NO_LEADER");
   expect((await change("POST /services/create", body, {})).status).toBe(201);
 });
 
 test("retries a change with an unknown outcome only if it has an idempotency key", async () => {
-  losing("OUTCOME_UNKNOWN");
+  failLeaderOnce("OUTCOME_UNKNOWN");
   expect((await change("POST /services/create", body)).status).toBe(201);
-  losing("OUTCOME_UNKNOWN");
+  failLeaderOnce("OUTCOME_UNKNOWN");
   const reply = await change("POST /services/create", body, {});
   expect(reply).toMatchObject({ status: 503, value: { message: expect.stringContaining("outcome unknown") } });
   expect(reply.headers["retry-after"]).toBeUndefined();

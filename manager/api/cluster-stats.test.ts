@@ -13,11 +13,11 @@ beforeEach(async () => {
   endpoint = await FakeEndpoint.start();
   endpoint.node.rows = endpoint.manager.view();
   endpoint.engine.replyTo = () => ({ status: 200, value: [] });
-  for (const stack of ["shop", "bank"]) endpoint.manager.put("task", taskOf(stack));
+  for (const stack of ["shop", "bank"]) endpoint.manager.put("task", createTask(stack));
 });
 afterEach(() => endpoint.stop());
 
-function taskOf(stack: string): Task {
+function createTask(stack: string): Task {
   const task = sample.task(stack, sample.service(stack, sample.spec(stack, { Labels: { [stackLabel]: stack } })));
   return { ...task, nodeId: asId("far"), status: { ...task.status, containerId: stack } };
 }
@@ -29,11 +29,11 @@ async function command(name = "Docker-Client/28.2.2 (linux)") {
     agent: new Agent({ keepAlive: true }),
     headers: { "user-agent": name },
   };
-  const ask = (path: string) => new Promise<IncomingMessage>((resolve) => get({ ...options, path }, resolve));
-  await text(await ask("/_ping"));
+  const request = (path: string) => new Promise<IncomingMessage>((resolve) => get({ ...options, path }, resolve));
+  await text(await request("/_ping"));
   return {
-    events: () => ask(`/events?filters=${encodeURIComponent('{"type":{"container":true}}')}`),
-    list: async () => await json(await ask("/containers/json")),
+    events: () => request(`/events?filters=${encodeURIComponent('{"type":{"container":true}}')}`),
+    list: async () => await json(await request("/containers/json")),
   };
 }
 
@@ -60,7 +60,7 @@ test("docker stats follows the tasks of the caller's stacks only", async () => {
       listener([{ change: { table: "task", id, ...(row && { row }) }, at: 0 }]);
   };
   const next = async (): Promise<unknown> => JSON.parse(String((await once(events, "data"))[0]));
-  for (const stack of ["mail", "blog"]) commit(stack, taskOf(stack));
+  for (const stack of ["mail", "blog"]) commit(stack, createTask(stack));
   expect(await next()).toMatchObject({ Action: "start", Actor: { ID: "blog" } });
   for (const stack of ["bank", "shop"]) commit(stack);
   expect(await next()).toMatchObject({ Action: "die", Actor: { ID: "shop" } });

@@ -4,23 +4,23 @@ import type { Caller } from "../../model/cluster/access.ts";
 import { formatTaskName } from "../../model/service/service.ts";
 import type { Task } from "../../model/task/task.ts";
 import { isVisible } from "../rights/visible-view.ts";
-import { type Answer, type Call, type Here, json, type LocalRoute, whole } from "./call.ts";
-import { listOf } from "./json.ts";
-import { mergeInto } from "./merge.ts";
+import { type ApiResponse, bufferResponse, type Call, json, type LocalContext, type LocalRoute } from "./call.ts";
+import { asArray } from "./json.ts";
+import { mergeStreams } from "./merge.ts";
 
 /**
  * The longest time that `docker stats` may take between subscribing to events and listing containers. In practice it
  * does so immediately.
  */
-const listMs = 2_000;
+const listWindowMs = 2_000;
 /**
  * Limits the remote containers, because the CLI holds a connection for each, and all connections pass through the
  * leader.
  */
-const othersMax = 200;
+const remoteContainersMax = 200;
 
 /** An event stream that may belong to `docker stats`. */
-interface Watch {
+interface EventSubscription {
   readonly at: number;
   readonly call: Call;
   readonly events: PassThrough;
@@ -33,75 +33,86 @@ interface Watch {
  * endless event stream, so only its list request arrives first on a new connection.
  */
 export function withClusterStats(routes: readonly LocalRoute[], clock: Clock): LocalRoute[] {
-  const watches = new Set<Watch>();
-  const watch = async (route: LocalRoute, here: Here, call: Call): Promise<Answer> => {
-    const answer = await route.handle(here, call);
-    if (!mayBeStats(call) || answer.status !== 200 || answer.body instanceof Uint8Array || call.signal.aborted)
-      return answer;
+  const watches = new Set<EventSubscription>();
+  const watch = async (route: LocalRoute, context: LocalContext, call: Call): Promise<ApiResponse> => {
+    const response = await route.handle(context, call);
+    if (
+      !mayBeDockerStats(call) ||
+      response.status !== 200 ||
+      response.body instanceof Uint8Array ||
+      call.signal.aborted
+    )
+      return response;
     const watched = { at: clock.monotonic(), call, events: new PassThrough() };
     watches.add(watched);
     call.signal.addEventListener("abort", () => watches.delete(watched), { once: true });
-    return { ...answer, body: mergeInto(answer.body, watched.events) };
+    return { ...response, body: mergeStreams(response.body, watched.events) };
   };
-  const list = async (route: LocalRoute, here: Here, call: Call): Promise<Answer> => {
-    const watched = [...watches].findLast((one) => clock.monotonic() - one.at <= listMs && isListFor(one.call, call));
-    if (watched === undefined) return await route.handle(here, call);
-    watches.delete(watched);
-    const own = await whole(route.handle(here, call));
-    const others = [...(here.node.appliedRows()?.tasks() ?? [])].filter((task) =>
-      runsElsewhere(task, here, call.caller),
+  const list = async (route: LocalRoute, context: LocalContext, call: Call): Promise<ApiResponse> => {
+    const watched = [...watches].findLast(
+      (one) => clock.monotonic() - one.at <= listWindowMs && isListForSubscription(one.call, call),
     );
-    if (own.status !== 200 || others.length > othersMax) return own;
-    follow(here, watched, others);
-    return json(200, [...listOf(JSON.parse(own.body.toString())), ...others.map(containerOf)]);
+    if (watched === undefined) return await route.handle(context, call);
+    watches.delete(watched);
+    const localResponse = await bufferResponse(route.handle(context, call));
+    const remoteTasks = [...(context.node.appliedRows()?.tasks() ?? [])].filter((task) =>
+      runsOnOtherNode(task, context, call.caller),
+    );
+    if (localResponse.status !== 200 || remoteTasks.length > remoteContainersMax) return localResponse;
+    streamRemoteContainerEvents(context, watched, remoteTasks);
+    return json(200, [...asArray(JSON.parse(localResponse.body.toString())), ...remoteTasks.map(toContainerSummary)]);
   };
   return routes.map((route) => {
     const wrap = { "/events": watch, "/containers/json": list }[route.path];
-    return wrap === undefined ? route : { ...route, handle: (here, call) => wrap(route, here, call) };
+    return wrap === undefined ? route : { ...route, handle: (context, call) => wrap(route, context, call) };
   });
 }
 
-function mayBeStats({ headers, query, opensConnection }: Call): boolean {
+function mayBeDockerStats({ headers, query, opensConnection }: Call): boolean {
   const isDocker = headers["user-agent"]?.startsWith("Docker-Client/") === true;
   return (
     isDocker && opensConnection === false && query.size === 1 && query.get("filters") === '{"type":{"container":true}}'
   );
 }
 
-function isListFor(events: Call, { opensConnection, query, headers, caller }: Call): boolean {
+function isListForSubscription(events: Call, { opensConnection, query, headers, caller }: Call): boolean {
   if (opensConnection !== true || query.has("filters")) return false;
   return headers["user-agent"] === events.headers["user-agent"] && caller.name === events.caller.name;
 }
 
-function runsElsewhere(task: Task, { node }: Here, caller: Caller): boolean {
+function runsOnOtherNode(task: Task, { node }: LocalContext, caller: Caller): boolean {
   const { status, away, nodeId } = task;
   if (task.spec.Runtime === "attachment") return false;
   if (status.state !== "running" || status.containerId === undefined || away !== undefined) return false;
   return nodeId !== node.state().nodeId && (caller.role === "admin" || isVisible(caller, "task", task));
 }
 
-function containerOf({ serviceName, slot, nodeId, id, status, spec }: Task): object {
+function toContainerSummary({ serviceName, slot, nodeId, id, status, spec }: Task): object {
   const Names = [`/${formatTaskName(serviceName, slot, nodeId, id)}`];
   return { Id: status.containerId, Names, Image: spec.ContainerSpec.Image, State: "running" };
 }
 
 /** Sends start and die events for other nodes' containers to `docker stats`. */
-function follow(here: Here, { call, events }: Watch, listed: readonly Task[]): void {
+function streamRemoteContainerEvents(
+  context: LocalContext,
+  { call, events }: EventSubscription,
+  listed: readonly Task[],
+): void {
   if (call.signal.aborted) return;
   const shown = new Map<string, string | undefined>(listed.map(({ id, status }) => [id, status.containerId]));
-  const tell = (Action: "start" | "die", id: string | undefined): void => {
+  const emit = (Action: "start" | "die", id: string | undefined): void => {
     events.write(`${JSON.stringify({ Type: "container", Action, id, Actor: { ID: id } })}\n`);
   };
-  const stop = here.node.onCommit((changes) => {
+  const stop = context.node.onCommit((changes) => {
     for (const { change } of changes) {
       if (change.table !== "task") continue;
       const { id, row } = change;
-      if (row === undefined || !runsElsewhere(row, here, call.caller)) {
-        if (shown.has(id)) tell("die", shown.get(id));
+      if (row === undefined || !runsOnOtherNode(row, context, call.caller)) {
+        if (shown.has(id)) emit("die", shown.get(id));
         shown.delete(id);
-      } else if (!shown.has(id) && shown.size < othersMax && !events.writableNeedDrain) {
+      } else if (!shown.has(id) && shown.size < remoteContainersMax && !events.writableNeedDrain) {
         shown.set(id, row.status.containerId);
-        tell("start", row.status.containerId);
+        emit("start", row.status.containerId);
       }
     }
   });

@@ -1,9 +1,9 @@
 import { attachmentLabel, connectedOption, defaultRouteOption } from "../../model/labels/attachment.ts";
 import type { ContainerNetworking } from "../../model/network/container-networking.ts";
 import { localDrivers } from "../../model/network/local.ts";
-import { type Document, type Leg, legAt, withoutGateway } from "./engine/container-legs.ts";
-import { listOf, memberOf, objectOf, textOf } from "./json.ts";
-import { isOwn, isPrivateGateway, swarmIdOf } from "./network-lookup.ts";
+import { type Document, type Endpoint, toEndpoint, withoutGateway } from "./engine/container-legs.ts";
+import { asArray, asObject, asString, getField } from "./json.ts";
+import { getSwarmId, isPrivateGateway, isSwarmNetwork } from "./network-lookup.ts";
 
 /** An existing container and its network connections. */
 export interface Container {
@@ -17,7 +17,7 @@ export interface Container {
   readonly connections: readonly Connection[];
 }
 
-interface Connection extends Leg {
+interface Connection extends Endpoint {
   /** The swarm network's ID, or "" for other networks. */
   readonly swarmId: string;
   /** Whether Skein created this connection, either to a swarm network or to the container's gateway network. */
@@ -26,77 +26,86 @@ interface Connection extends Leg {
 }
 
 /** Parses the engine's container inspect response. `networks` lists all of the engine's networks. */
-export function containerFrom(inspected: unknown, networks: readonly unknown[]): Container {
-  const endpoints = Object.entries(objectOf(memberOf(memberOf(inspected, "NetworkSettings"), "Networks")));
+export function parseContainer(inspected: unknown, networks: readonly unknown[]): Container {
+  const endpoints = Object.entries(asObject(getField(getField(inspected, "NetworkSettings"), "Networks")));
   return {
-    id: textOf(memberOf(inspected, "Id")),
-    name: textOf(memberOf(inspected, "Name")).replace(/^\//, ""),
-    labels: objectOf(memberOf(memberOf(inspected, "Config"), "Labels")),
-    isRunning: memberOf(memberOf(inspected, "State"), "Running") === true,
-    exposedPorts: objectOf(memberOf(memberOf(inspected, "Config"), "ExposedPorts")),
-    dns: listOf(memberOf(memberOf(inspected, "HostConfig"), "Dns")),
+    id: asString(getField(inspected, "Id")),
+    name: asString(getField(inspected, "Name")).replace(/^\//, ""),
+    labels: asObject(getField(getField(inspected, "Config"), "Labels")),
+    isRunning: getField(getField(inspected, "State"), "Running") === true,
+    exposedPorts: asObject(getField(getField(inspected, "Config"), "ExposedPorts")),
+    dns: asArray(getField(getField(inspected, "HostConfig"), "Dns")),
     connections: endpoints.map(([name, endpoint]) => {
-      const network = networks.find((one) => memberOf(one, "Name") === name);
+      const network = networks.find((one) => getField(one, "Name") === name);
       return {
         network: name,
-        endpoint: objectOf(endpoint),
-        swarmId: swarmIdOf(network),
+        endpoint: asObject(endpoint),
+        swarmId: getSwarmId(network),
         // A stopped container stays connected to a network that was removed.
-        isSkeins: network === undefined ? hasSkeinOptions(endpoint) : isOwn(network) || isPrivateGateway(network),
-        isInternal: memberOf(network, "Internal") === true,
+        isSkeins:
+          network === undefined ? hasSkeinOptions(endpoint) : isSwarmNetwork(network) || isPrivateGateway(network),
+        isInternal: getField(network, "Internal") === true,
       };
     }),
   };
 }
 
 function hasSkeinOptions(endpoint: unknown): boolean {
-  return Object.keys(objectOf(memberOf(endpoint, "DriverOpts"))).some((key) => key.startsWith("skein."));
+  return Object.keys(asObject(getField(endpoint, "DriverOpts"))).some((key) => key.startsWith("skein."));
 }
 
 /**
  * Returns the connects and disconnects that make a container match its attachment. A driver can set routes only while
  * connecting, so a connection that gains or loses the default route is recreated.
  */
-export function connectionChanges(
+export function diffConnections(
   container: Container,
   networking: ContainerNetworking,
   hasPorts: boolean,
-): { readonly disconnect: readonly string[]; readonly connect: readonly Leg[] } {
-  const present = container.connections.filter(({ isSkeins }) => isSkeins);
-  const wanted = wantedLegs(container, networking, hasPorts);
-  const lacks = (legs: readonly Leg[], leg: Leg): boolean => !legs.some((one) => essenceOf(one) === essenceOf(leg));
+): { readonly disconnect: readonly string[]; readonly connect: readonly Endpoint[] } {
+  const current = container.connections.filter(({ isSkeins }) => isSkeins);
+  const desired = getDesiredEndpoints(container, networking, hasPorts);
+  const lacks = (legs: readonly Endpoint[], connection: Endpoint): boolean =>
+    !legs.some((one) => toEndpointKey(one) === toEndpointKey(connection));
   return {
-    disconnect: present.filter((leg) => lacks(wanted, leg)).map(({ network }) => network),
-    connect: wanted.filter((leg) => lacks(present, leg)),
+    disconnect: current.filter((connection) => lacks(desired, connection)).map(({ network }) => network),
+    connect: desired.filter((connection) => lacks(current, connection)),
   };
 }
 
-function wantedLegs(
+function getDesiredEndpoints(
   { connections, dns }: Container,
   networking: ContainerNetworking,
   hasPorts: boolean,
-): readonly Leg[] {
-  const others = connections.filter(({ isSkeins, network }) => !isSkeins && network !== "none");
-  const bare = withoutGateway(networking);
+): readonly Endpoint[] {
+  const engineConnections = connections.filter(({ isSkeins, network }) => !isSkeins && network !== "none");
+  const networkingWithoutGateway = withoutGateway(networking);
   const gateway = networking.attachments.find(({ network }) => attachmentLabel in network.labels);
-  const isOnAny = others.length + bare.attachments.length > 0;
+  const isOnAny = engineConnections.length + networkingWithoutGateway.attachments.length > 0;
   const needsGateway = isOnAny && (hasPorts || dns.includes(gateway?.network.gateway));
-  const hasWayOut = others.some(({ isInternal }) => !isInternal);
-  const isAside = hasWayOut || bare.attachments.length === 0;
-  return (needsGateway ? networking : bare).attachments.map((one) => {
-    if (localDrivers.includes(one.network.driver)) return legAt(one);
+  const hasDefaultRoute = engineConnections.some(({ isInternal }) => !isInternal);
+  const skipsDefaultRoute = hasDefaultRoute || networkingWithoutGateway.attachments.length === 0;
+  return (needsGateway ? networking : networkingWithoutGateway).attachments.map((one) => {
+    if (localDrivers.includes(one.network.driver)) return toEndpoint(one);
     // Keeps eth0 on its current network when the container next starts.
-    const own = { [connectedOption]: "true", ...(others.length > 0 && { "skein.interface": "eth1" }) };
-    return legAt({
+    const skeinOptions = {
+      [connectedOption]: "true",
+      ...(engineConnections.length > 0 && { "skein.interface": "eth1" }),
+    };
+    return toEndpoint({
       ...one,
-      driverOptions: { ...(isAside && { [defaultRouteOption]: "false" }), ...one.driverOptions, ...own },
+      driverOptions: {
+        ...(skipsDefaultRoute && { [defaultRouteOption]: "false" }),
+        ...one.driverOptions,
+        ...skeinOptions,
+      },
     });
   });
 }
 
 /** Returns a key made of the settings that determine a connection's address and routes. */
-function essenceOf({ network, endpoint }: Leg): string {
-  const { "skein.mesh-address": mesh, [defaultRouteOption]: route } = objectOf(endpoint["DriverOpts"]);
+function toEndpointKey({ network, endpoint }: Endpoint): string {
+  const { "skein.mesh-address": mesh, [defaultRouteOption]: route } = asObject(endpoint["DriverOpts"]);
   const hasRoutes = mesh !== undefined || network.startsWith("skein_gateway_");
-  return JSON.stringify([network, textOf(memberOf(endpoint["IPAMConfig"], "IPv4Address")), mesh, hasRoutes && route]);
+  return JSON.stringify([network, asString(getField(endpoint["IPAMConfig"], "IPv4Address")), mesh, hasRoutes && route]);
 }

@@ -2,30 +2,30 @@ import type { Rows, TableName } from "../../model/cluster/view.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { ownerLabel } from "../rights/stack-owner.ts";
 import type { CommittedChange, SwarmEvent } from "./port.ts";
-import { hostnameOf } from "./rows.ts";
+import { getHostname } from "./rows.ts";
 
 /** Converts a committed change to a Docker event. Returns undefined if Docker has no such event. */
 export function convertEvent(committed: CommittedChange): SwarmEvent | undefined {
   const { change, at, by } = committed;
-  const described = describe(committed);
-  if (described === undefined) return undefined;
+  const description = describeChange(committed);
+  if (description === undefined) return undefined;
   return {
-    Type: described.type,
-    Action: described.action,
-    Actor: { ID: change.id, Attributes: by === undefined ? described.attributes : { ...described.attributes, by } },
+    Type: description.type,
+    Action: description.action,
+    Actor: { ID: change.id, Attributes: by === undefined ? description.attributes : { ...description.attributes, by } },
     scope: "swarm",
     time: Math.floor(at / 1_000),
     timeNano: at * 1_000_000,
   };
 }
 
-interface Described {
+interface EventDescription {
   readonly type: SwarmEvent["Type"];
   readonly action: SwarmEvent["Action"];
   readonly attributes: Record<string, string>;
 }
 
-function describe({ change, before, by }: CommittedChange): Described | undefined {
+function describeChange({ change, before, by }: CommittedChange): EventDescription | undefined {
   switch (change.table) {
     case "task":
     case "audit":
@@ -38,49 +38,49 @@ function describe({ change, before, by }: CommittedChange): Described | undefine
       // This row also holds internal state that managers update automatically. Only user changes produce an event.
       return by === undefined
         ? undefined
-        : compare(
+        : describeRowChange(
             "swarm",
-            pair(change, before),
+            toRowChange(change, before),
             ({ spec }) => spec.Name,
             () => ({}),
           );
     case "grant":
-      return compare(
+      return describeRowChange(
         "grant",
-        pair(change, before),
+        toRowChange(change, before),
         ({ name }) => name,
         () => ({}),
       );
     case "node":
-      return compare("node", pair(change, before), hostnameOf, nodeFacts);
+      return describeRowChange("node", toRowChange(change, before), getHostname, getNodeAttributes);
     case "service":
-      return compare("service", pair(change, before), ({ spec }) => spec.Name, serviceFacts);
+      return describeRowChange("service", toRowChange(change, before), ({ spec }) => spec.Name, getServiceAttributes);
     case "network": {
       const name = ({ spec }: Rows["network"]): string => spec.Name;
-      const described = compare("network", pair(change, before), name, () => ({}));
+      const description = describeRowChange("network", toRowChange(change, before), name, () => ({}));
       // Users cannot update a network. Its row changes only when addresses are allocated.
-      return described?.action === "update" ? undefined : described;
+      return description?.action === "update" ? undefined : description;
     }
     case "secret":
     case "config":
-      return compare(
+      return describeRowChange(
         change.table,
-        pair(change, before),
+        toRowChange(change, before),
         ({ spec }) => spec.Name,
         () => ({}),
       );
   }
 }
 
-interface Pair<Row> {
+interface RowChange<Row> {
   readonly before: Row | undefined;
   readonly after: Row | undefined;
 }
 
-function pair<Table extends TableName>(
+function toRowChange<Table extends TableName>(
   change: { readonly table: Table; readonly row?: Rows[Table] },
   before: CommittedChange["before"],
-): Pair<Rows[Table]> {
+): RowChange<Rows[Table]> {
   // The cast is safe because the previous row is always from the same table.
   return { before: before as Rows[Table] | undefined, after: change.row };
 }
@@ -89,41 +89,46 @@ function pair<Table extends TableName>(
  * Describes a row change as an event. A row is hidden from clients once its removal is requested, so the remove event
  * is sent then and not when the row is deleted.
  */
-function compare<Row extends object>(
+function describeRowChange<Row extends object>(
   type: SwarmEvent["Type"],
-  rows: Pair<Row>,
+  rows: RowChange<Row>,
   nameOf: (row: Row) => string,
-  factsOf: (row: Row) => Record<string, string>,
-): Described | undefined {
-  const before = visible(rows.before);
-  const after = visible(rows.after);
+  getAttributes: (row: Row) => Record<string, string>,
+): EventDescription | undefined {
+  const before = ifVisible(rows.before);
+  const after = ifVisible(rows.after);
   if (after === undefined) {
     return before === undefined
       ? undefined
-      : { type, action: "remove", attributes: { name: nameOf(before), ...stackOf(before) } };
+      : { type, action: "remove", attributes: { name: nameOf(before), ...getStackLabels(before) } };
   }
-  if (before === undefined) return { type, action: "create", attributes: { name: nameOf(after), ...stackOf(after) } };
+  if (before === undefined)
+    return { type, action: "create", attributes: { name: nameOf(after), ...getStackLabels(after) } };
   return {
     type,
     action: "update",
-    attributes: { name: nameOf(after), ...stackOf(after), ...differences(factsOf(before), factsOf(after)) },
+    attributes: {
+      name: nameOf(after),
+      ...getStackLabels(after),
+      ...diffAttributes(getAttributes(before), getAttributes(after)),
+    },
   };
 }
 
 /** Returns the stack labels, so that swarm events can be filtered by stack like container events. */
-function stackOf(row: object): Record<string, string> {
+function getStackLabels(row: object): Record<string, string> {
   const labels = "spec" in row ? (row as Rows["service"]).spec.Labels : {};
   return Object.fromEntries(
     [stackLabel, ownerLabel].flatMap((name) => (labels[name] === undefined ? [] : [[name, labels[name]]])),
   );
 }
 
-function visible<Row extends object>(row: Row | undefined): Row | undefined {
+function ifVisible<Row extends object>(row: Row | undefined): Row | undefined {
   const isHidden = row !== undefined && (("removedAt" in row && row.removedAt !== undefined) || "attachedTo" in row);
   return isHidden ? undefined : row;
 }
 
-function differences(before: Record<string, string>, after: Record<string, string>): Record<string, string> {
+function diffAttributes(before: Record<string, string>, after: Record<string, string>): Record<string, string> {
   const changed = Object.keys({ ...before, ...after }).filter((key) => before[key] !== after[key]);
   return Object.fromEntries(
     changed.flatMap((key) => [
@@ -133,11 +138,11 @@ function differences(before: Record<string, string>, after: Record<string, strin
   );
 }
 
-function nodeFacts(node: Rows["node"]): Record<string, string> {
+function getNodeAttributes(node: Rows["node"]): Record<string, string> {
   return { availability: node.spec.Availability, role: node.spec.Role, state: node.status.state };
 }
 
-function serviceFacts({ spec, updateStatus }: Rows["service"]): Record<string, string> {
+function getServiceAttributes({ spec, updateStatus }: Rows["service"]): Record<string, string> {
   const replicas = spec.Mode.Replicated?.Replicas;
   return {
     image: spec.TaskTemplate.ContainerSpec.Image,

@@ -1,6 +1,6 @@
 import type { TimedLine } from "../../base/log-position.ts";
 import type { Call } from "./call.ts";
-import { laxFlag } from "./http/query.ts";
+import { parseLenientBoolean } from "./http/query.ts";
 import type { LogOrigin, LogRecord } from "./port.ts";
 
 export interface LogFormat {
@@ -12,12 +12,16 @@ export interface LogFormat {
 
 const streams = { stdout: 1, stderr: 2, error: 3 } as const;
 
-export function logFormatOf({ query }: Call, isTerminal: boolean): LogFormat {
-  return { framed: !isTerminal, timestamps: laxFlag(query, "timestamps"), details: laxFlag(query, "details") };
+export function getLogFormat({ query }: Call, isTerminal: boolean): LogFormat {
+  return {
+    framed: !isTerminal,
+    timestamps: parseLenientBoolean(query, "timestamps"),
+    details: parseLenientBoolean(query, "details"),
+  };
 }
 
 /** Since API 1.42 the content type shows whether the stream has frames. */
-export function logHeaders({ minor }: Call, { framed }: LogFormat): Readonly<Record<string, string>> {
+export function getLogHeaders({ minor }: Call, { framed }: LogFormat): Readonly<Record<string, string>> {
   return { "content-type": `application/vnd.docker.${framed && minor >= 42 ? "multiplexed-stream" : "raw-stream"}` };
 }
 
@@ -27,16 +31,16 @@ export function logHeaders({ minor }: Call, { framed }: LogFormat): Readonly<Rec
 export function convertLog(record: LogRecord, format: LogFormat): Uint8Array {
   switch (record.kind) {
     case "line":
-      return convertLine(record, detailsOf(record), format);
+      return convertLine(record, formatDetails(record), format);
     case "warning": {
       // Docker's stream has no frame for warnings, so a warning is a line on stderr.
       const timestamp = new Date(record.at).toISOString().replace("Z", "000000Z");
       const text = Buffer.from(`skein: warning: ${record.message}\n`);
-      const details = `${detailsOf(record)}${record.isResumed ? ",skein.resumed=true" : ""},skein.warning=true`;
+      const details = `${formatDetails(record)}${record.isResumed ? ",skein.resumed=true" : ""},skein.warning=true`;
       return convertLine({ stream: "stderr", timestamp, text }, details, format);
     }
     case "error":
-      return frame(streams.error, Buffer.from(`Error grabbing logs: ${record.message}\n`), format);
+      return encodeFrame(streams.error, Buffer.from(`Error grabbing logs: ${record.message}\n`), format);
     default:
       return new Uint8Array();
   }
@@ -44,11 +48,11 @@ export function convertLog(record: LogRecord, format: LogFormat): Uint8Array {
 
 function convertLine({ stream, timestamp, text }: TimedLine, details: string, format: LogFormat): Uint8Array {
   const prefix = `${format.timestamps ? `${timestamp} ` : ""}${format.details ? `${details} ` : ""}`;
-  return frame(streams[stream], Buffer.concat([Buffer.from(prefix), text]), format);
+  return encodeFrame(streams[stream], Buffer.concat([Buffer.from(prefix), text]), format);
 }
 
 /** Formats a line's details. `docker service logs` requires these three keys, in sorted order. */
-function detailsOf(line: LogOrigin): string {
+function formatDetails(line: LogOrigin): string {
   return [
     ["com.docker.swarm.node.id", line.nodeId],
     ["com.docker.swarm.service.id", line.serviceId],
@@ -58,7 +62,7 @@ function detailsOf(line: LogOrigin): string {
     .join(",");
 }
 
-function frame(stream: number, payload: Buffer, { framed }: LogFormat): Uint8Array {
+function encodeFrame(stream: number, payload: Buffer, { framed }: LogFormat): Uint8Array {
   if (!framed) return payload;
   const head = Buffer.alloc(8);
   head[0] = stream;

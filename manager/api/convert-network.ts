@@ -2,17 +2,21 @@ import type * as answer from "../../model/api/responses.ts";
 import { getIpamConfigs, getIpv4Pools, getPools } from "../../model/network/addressing.ts";
 import { getVni } from "../../model/network/encryption.ts";
 import type { Network } from "../../model/network/network.ts";
-import { rfc3339, vniOption } from "./convert-meta.ts";
+import { formatRfc3339, vniOption } from "./convert-meta.ts";
 
 /** Converts a swarm network to Docker's API format. `containers` comes from the receiving node's engine. */
 export function convertNetwork(network: Network, containers: unknown = {}): answer.Network {
   const { spec } = network;
-  const asked = [...getIpv4Pools(network).map((_, at) => getIpamConfigs(spec, 4)[at]), ...getIpamConfigs(spec, 6)];
-  const config = getPools(network).map((pool, at) => ({ ...asked[at], Subnet: pool.subnet, Gateway: pool.gateway }));
+  const requested = [...getIpv4Pools(network).map((_, at) => getIpamConfigs(spec, 4)[at]), ...getIpamConfigs(spec, 6)];
+  const config = getPools(network).map((pool, at) => ({
+    ...requested[at],
+    Subnet: pool.subnet,
+    Gateway: pool.gateway,
+  }));
   return {
     Name: spec.Name,
     Id: network.id,
-    Created: rfc3339(network.meta.createdAt),
+    Created: formatRfc3339(network.meta.createdAt),
     Scope: "swarm",
     Driver: spec.Driver,
     EnableIPv4: spec.EnableIPv4,

@@ -1,7 +1,7 @@
 import type * as answer from "../../model/api/responses.ts";
 import { formatStatusMessage } from "../../model/node/full-disk.ts";
 import type { Node, NodeDescription } from "../../model/node/node.ts";
-import { answerOf, convertMeta } from "./convert-meta.ts";
+import { buildResponse, convertMeta } from "./convert-meta.ts";
 
 export interface ManagerState {
   readonly leader: boolean;
@@ -11,31 +11,31 @@ export interface ManagerState {
 /** Converts a node to Docker's API format. `state` is the leader's view of the node if it is a manager. */
 export function convertNode(node: Node, state: ManagerState | undefined): answer.Node {
   const { manager, status, spec } = node;
-  return answerOf<answer.Node>({
+  return buildResponse<answer.Node>({
     ...convertMeta(node.id, node.meta),
-    Spec: answerOf<answer.Node["Spec"]>({
+    Spec: buildResponse<answer.Node["Spec"]>({
       Name: spec.Name,
       Labels: spec.Labels,
       Role: spec.Role,
       Availability: spec.Availability,
     }),
     Description: node.description === undefined ? {} : convertDescription(node.description),
-    Status: answerOf<answer.Node["Status"]>({
+    Status: buildResponse<answer.Node["Status"]>({
       State: status.state,
       Message: formatStatusMessage(node) || undefined,
-      Addr: hostOf(status.address),
+      Addr: stripPort(status.address),
     }),
     ManagerStatus:
       manager &&
-      answerOf<answer.ManagerStatus>({
+      buildResponse<answer.ManagerStatus>({
         Leader: state?.leader ? true : undefined,
-        Reachability: reachabilityOf(state),
+        Reachability: getReachability(state),
         Addr: manager.address,
       }),
   });
 }
 
-function reachabilityOf(state: ManagerState | undefined): answer.ManagerStatus["Reachability"] {
+function getReachability(state: ManagerState | undefined): answer.ManagerStatus["Reachability"] {
   if (state === undefined) return "unknown";
   return state.reachable ? "reachable" : "unreachable";
 }
@@ -45,12 +45,12 @@ function convertDescription(description: NodeDescription): answer.NodeDescriptio
   return {
     Hostname: description.hostname,
     Platform: { Architecture: description.architecture, OS: description.os },
-    Resources: answerOf<answer.NodeDescription["Resources"]>({
+    Resources: buildResponse<answer.NodeDescription["Resources"]>({
       NanoCPUs: description.nanoCpus,
       MemoryBytes: description.memoryBytes,
       GenericResources: genericResources.length === 0 ? undefined : genericResources,
     }),
-    Engine: answerOf<answer.NodeDescription["Engine"]>({
+    Engine: buildResponse<answer.NodeDescription["Engine"]>({
       EngineVersion: description.engineVersion,
       Labels: Object.keys(description.engineLabels).length === 0 ? undefined : description.engineLabels,
       Plugins: description.plugins.map(({ type, name }) => ({ Type: type, Name: name })),
@@ -68,6 +68,6 @@ export function convertTls(tls: NonNullable<NodeDescription["tls"]>): answer.Tls
 }
 
 /** Strips the port, because Docker shows node addresses without it. */
-function hostOf(address: string): string {
+function stripPort(address: string): string {
   return /^(\d+(?:\.\d+){3}):\d+$/.exec(address)?.[1] ?? address;
 }

@@ -1,20 +1,20 @@
 import type * as answer from "../../model/api/responses.ts";
 import type { JobRun } from "../../model/service/job-run.ts";
 import type { Service } from "../../model/service/service.ts";
-import { answerOf, rfc3339, rfc3339IfAny } from "./convert-meta.ts";
+import { buildResponse, formatOptionalRfc3339, formatRfc3339 } from "./convert-meta.ts";
 
 /** Returns the runs of a scheduled job, oldest first. A queued run comes last. */
 export function convertRuns({ runs }: Service): readonly answer.JobRun[] {
   const past = (runs?.history ?? []).map(convertRun);
-  return runs?.queued === undefined ? past : [...past, { Due: rfc3339(runs.queued), Outcome: "queued" }];
+  return runs?.queued === undefined ? past : [...past, { Due: formatRfc3339(runs.queued), Outcome: "queued" }];
 }
 
 function convertRun({ due, iteration, startedAt, endedAt, outcome, error }: JobRun): answer.JobRun {
-  return answerOf<answer.JobRun>({
-    Due: rfc3339(due),
+  return buildResponse<answer.JobRun>({
+    Due: formatRfc3339(due),
     JobIteration: iteration === undefined ? undefined : { Index: iteration },
-    StartedAt: rfc3339IfAny(startedAt),
-    EndedAt: rfc3339IfAny(endedAt),
+    StartedAt: formatOptionalRfc3339(startedAt),
+    EndedAt: formatOptionalRfc3339(endedAt),
     Outcome: outcome,
     Err: error,
   });

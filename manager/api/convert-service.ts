@@ -7,7 +7,7 @@ import { getMode, type Mode } from "../../model/service/service.ts";
 import type { ServiceSpec, UpdateConfig } from "../../model/service/spec.ts";
 import type { Task } from "../../model/task/task.ts";
 import { withTaskNetworks } from "./adjust-spec.ts";
-import { answerOf, convertMeta, noTime, rfc3339, rfc3339IfAny } from "./convert-meta.ts";
+import { buildResponse, convertMeta, formatOptionalRfc3339, formatRfc3339, zeroTime } from "./convert-meta.ts";
 import { convertTaskSpec } from "./convert-task.ts";
 
 export interface ServiceOptions {
@@ -28,11 +28,11 @@ export function convertService(service: Service, options: ServiceOptions = {}): 
   };
   const { endpoint } = service;
   const previous = options.wasAskedAgain ? service.spec : service.previousSpec;
-  return answerOf<answer.Service>({
+  return buildResponse<answer.Service>({
     ...convertMeta(service.id, service.meta),
     Spec: show(service.spec),
     PreviousSpec: previous && show(previous),
-    Endpoint: answerOf<answer.Service["Endpoint"]>({
+    Endpoint: buildResponse<answer.Service["Endpoint"]>({
       Spec: service.spec.EndpointSpec ?? {},
       Ports: endpoint.ports.length === 0 ? undefined : endpoint.ports,
       VirtualIPs:
@@ -44,7 +44,7 @@ export function convertService(service: Service, options: ServiceOptions = {}): 
               ...(ip.ipv6Address && { IPv6Addr: ip.ipv6Address }),
             })),
     }),
-    UpdateStatus: restOf(service) ?? convertUpdate(service),
+    UpdateStatus: getIdleUpdateStatus(service) ?? convertUpdate(service),
     AutoscaleStatus: convertScale(service),
     ServiceStatus: options.tasks && countTasks(service, options.tasks),
     JobStatus: convertJob(service),
@@ -53,25 +53,25 @@ export function convertService(service: Service, options: ServiceOptions = {}): 
 
 function convertUpdate({ updateStatus: update }: Service): answer.UpdateStatus | undefined {
   if (update === undefined) return undefined;
-  return answerOf<answer.UpdateStatus>({
+  return buildResponse<answer.UpdateStatus>({
     State: update.state,
-    StartedAt: rfc3339(update.startedAt),
-    CompletedAt: rfc3339IfAny(update.completedAt),
+    StartedAt: formatRfc3339(update.startedAt),
+    CompletedAt: formatOptionalRfc3339(update.completedAt),
     Message: update.message,
   });
 }
 
 function convertScale({ scale }: Service): answer.Service["AutoscaleStatus"] {
   if (scale?.chosen === undefined) return undefined;
-  return { ChangedAt: rfc3339(scale.chosen.at), Message: scale.chosen.reason };
+  return { ChangedAt: formatRfc3339(scale.chosen.at), Message: scale.chosen.reason };
 }
 
 function convertJob(service: Service): answer.JobStatus | undefined {
   if (service.jobIteration === undefined) return undefined;
-  return answerOf<answer.JobStatus>({
+  return buildResponse<answer.JobStatus>({
     JobIteration: { Index: service.jobIteration },
-    LastExecution: rfc3339IfAny(service.jobLastExecution) ?? noTime,
-    NextExecution: nextExecutionOf(service),
+    LastExecution: formatOptionalRfc3339(service.jobLastExecution) ?? zeroTime,
+    NextExecution: getNextExecution(service),
   });
 }
 
@@ -79,17 +79,17 @@ function convertJob(service: Service): answer.JobStatus | undefined {
  * Reports a completed update for a stopped service and for a job between runs. Otherwise the docker CLI would wait
  * forever for tasks to start.
  */
-function restOf({ spec, runs }: Service): answer.UpdateStatus | undefined {
+function getIdleUpdateStatus({ spec, runs }: Service): answer.UpdateStatus | undefined {
   if (isStopped(spec)) return { State: "completed", Message: "the service is stopped" };
   if (runs === undefined || findActiveRun(runs) !== undefined) return undefined;
-  const next = runs.due === undefined ? "" : ` at ${rfc3339(runs.due)}`;
+  const next = runs.due === undefined ? "" : ` at ${formatRfc3339(runs.due)}`;
   const isSuspended = parseSchedule(spec.Labels)?.suspend === true;
   const Message = isSuspended ? "the schedule is suspended" : `waiting for its next run${next}`;
   return { State: "completed", Message };
 }
 
-function nextExecutionOf({ spec, runs }: Service): string | undefined {
-  return parseSchedule(spec.Labels)?.suspend === false ? rfc3339IfAny(runs?.due) : undefined;
+function getNextExecution({ spec, runs }: Service): string | undefined {
+  return parseSchedule(spec.Labels)?.suspend === false ? formatOptionalRfc3339(runs?.due) : undefined;
 }
 
 /** Counts tasks for `docker service ls`. For a job, only the current iteration is counted. */
@@ -115,7 +115,7 @@ export function countTasks(service: Service, tasks: Iterable<Task>): answer.Task
   // Counts each slot or node once, because both a task on a failed node and its replacement may have completed.
   const completed = (): number => {
     const complete = isJob ? counted.filter((task) => task.status.state === "complete") : [];
-    return new Set(complete.map((task) => placeOf(mode.kind, task))).size;
+    return new Set(complete.map((task) => getCompletionKey(mode.kind, task))).size;
   };
   return {
     RunningTasks: count((task) => task.status.state === "running" && task.away === undefined),
@@ -125,7 +125,7 @@ export function countTasks(service: Service, tasks: Iterable<Task>): answer.Task
 }
 
 /** Returns the slot of a replicated job's task, or the node of a global job's task. */
-function placeOf(kind: Mode["kind"], task: Task): string | number | undefined {
+function getCompletionKey(kind: Mode["kind"], task: Task): string | number | undefined {
   return kind === "replicated-job" ? task.slot : task.nodeId;
 }
 

@@ -11,7 +11,7 @@ export function convertCluster(cluster: Cluster, nodes: Iterable<Node>): answer.
   return {
     ...convertMeta(cluster.id, cluster.meta),
     Spec: cluster.spec,
-    TLSInfo: tlsOf(cluster, nodes),
+    TLSInfo: getTlsInfo(cluster, nodes),
     RootRotationInProgress: cluster.nextRoot !== undefined,
     DefaultAddrPool: cluster.defaultAddressPool,
     SubnetSize: cluster.subnetSize,
@@ -29,9 +29,9 @@ export function convertSwarm(cluster: Cluster, nodes: Iterable<Node>): answer.Sw
  * Returns the trusted root CA and the issuer of new node certificates. The two differ during a CA rotation. The
  * issuer's subject is copied from a node that has such a certificate, because clients compare the raw bytes.
  */
-function tlsOf(cluster: Cluster, nodes: Iterable<Node>): Partial<answer.TlsInfo> {
+function getTlsInfo(cluster: Cluster, nodes: Iterable<Node>): Partial<answer.TlsInfo> {
   const TrustRoot = cluster.rootCa.certificate;
-  const issuerPublicKey = publicKeyOf(getSigningRoot(cluster).certificate);
+  const issuerPublicKey = tryGetPublicKey(getSigningRoot(cluster).certificate);
   for (const { description } of nodes) {
     const tls = description?.tls;
     if (tls !== undefined && tls.issuerPublicKey === issuerPublicKey) return { ...convertTls(tls), TrustRoot };
@@ -43,7 +43,7 @@ function tlsOf(cluster: Cluster, nodes: Iterable<Node>): Partial<answer.TlsInfo>
  * Returns undefined for an invalid certificate. The result is only for display; the certificate is validated where it
  * is used.
  */
-function publicKeyOf(certificate: string): string | undefined {
+function tryGetPublicKey(certificate: string): string | undefined {
   try {
     return new X509Certificate(certificate).publicKey.export({ type: "spki", format: "der" }).toString("base64");
   } catch {

@@ -9,10 +9,10 @@ import { getVni } from "../../model/network/encryption.ts";
 import type { Network } from "../../model/network/network.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
 import { type DesiredState, isTerminal, type Task } from "../../model/task/task.ts";
-import { answerOf, convertMeta, rfc3339, vniOption } from "./convert-meta.ts";
+import { buildResponse, convertMeta, formatRfc3339, vniOption } from "./convert-meta.ts";
 import type { IngressLookup } from "./ingress-attachment.ts";
 
-interface Surroundings {
+interface TaskContext {
   /** Looks up the network of an attachment. */
   readonly networkOf: (id: NetworkId) => Network | undefined;
   readonly ingressOf?: IngressLookup;
@@ -20,16 +20,16 @@ interface Surroundings {
 }
 
 /** Converts a task to Docker's API format. */
-export function convertTask(task: Task, { networkOf, ingressOf, now }: Surroundings): answer.Task {
+export function convertTask(task: Task, { networkOf, ingressOf, now }: TaskContext): answer.Task {
   const ingress = ingressOf?.(task);
   const attachments = (ingress === undefined ? task.attachments : [ingress]).flatMap((attachment) => {
     const network = networkOf(attachment.networkId);
     if (network === undefined) return [];
     const { address } = attachment; // The address is empty on an engine-local network. It is then omitted, because clients cannot parse an empty address.
     const ipv6 = attachment.ipv6Address && { IPv6Addresses: [attachment.ipv6Address] };
-    return [{ Network: convertAttached(network), ...(address !== "" && { Addresses: [address] }), ...ipv6 }];
+    return [{ Network: convertAttachedNetwork(network), ...(address !== "" && { Addresses: [address] }), ...ipv6 }];
   });
-  return answerOf<answer.Task>({
+  return buildResponse<answer.Task>({
     ...convertMeta(task.id, task.meta),
     Labels: {},
     Spec: convertTaskSpec(task.spec),
@@ -37,7 +37,7 @@ export function convertTask(task: Task, { networkOf, ingressOf, now }: Surroundi
     Slot: task.slot === 0 ? undefined : task.slot,
     NodeID: task.nodeId,
     Status: convertStatus(task, now),
-    DesiredState: shownDesired(task, now),
+    DesiredState: getReportedDesiredState(task, now),
     NetworksAttachments: attachments.length === 0 ? undefined : attachments,
     GenericResources: task.genericResources,
     JobIteration: task.jobIteration === undefined ? undefined : { Index: task.jobIteration },
@@ -60,7 +60,10 @@ export function convertTaskSpec(spec: TaskSpec): TaskSpec {
  * task on a down node is therefore reported as "shutdown" while it is being replaced, even though it is kept if the
  * node returns.
  */
-export function shownDesired({ desiredState, away, status, serviceLabels }: Task, now: Instant): DesiredState {
+export function getReportedDesiredState(
+  { desiredState, away, status, serviceLabels }: Task,
+  now: Instant,
+): DesiredState {
   if (away === undefined || isTerminal({ status }) || desiredState === "remove") return desiredState;
   const onLost = parseOnLost(serviceLabels);
   return onLost.kind === "replace" && away + onLost.afterMs <= now ? "shutdown" : desiredState;
@@ -70,12 +73,12 @@ function convertStatus(task: Task, now: Instant): answer.TaskStatus {
   const { status } = task;
   // An exited task has no PID or ports, although its row keeps the last reported values.
   const { hostPorts = [], pid = 0 } = isTerminal(task) ? {} : status;
-  const error = retryText(task, now) ?? ((status.error ?? "") === "" ? waitOf(task, now) : status.error);
+  const error = describeRetry(task, now) ?? ((status.error ?? "") === "" ? describeWait(task, now) : status.error);
   // Docker's clients show a task's error, but not its message.
   const imageWarning = isTerminal(task) && status.state !== "complete" ? undefined : status.imageWarning;
   const hasContainer = status.containerId !== undefined || status.exitCode !== undefined;
-  return answerOf<answer.TaskStatus>({
-    Timestamp: rfc3339(status.timestamp),
+  return buildResponse<answer.TaskStatus>({
+    Timestamp: formatRfc3339(status.timestamp),
     State: status.state,
     Message: status.message,
     Err: error ?? imageWarning,
@@ -90,15 +93,18 @@ function convertStatus(task: Task, now: Instant): answer.TaskStatus {
 /**
  * Returns the restart message for a task that failed before its start time. The managers retry its slot at that time.
  */
-function retryText({ desiredState, status, startAfter = 0, restart, away }: Task, now: Instant): string | undefined {
-  const isTried = isTerminal({ status }) && away === undefined && desiredState === "ready" && startAfter > now;
-  if (!isTried) return undefined;
+function describeRetry(
+  { desiredState, status, startAfter = 0, restart, away }: Task,
+  now: Instant,
+): string | undefined {
+  const willRetry = isTerminal({ status }) && away === undefined && desiredState === "ready" && startAfter > now;
+  if (!willRetry) return undefined;
   const attempt = (restart?.attempt ?? 0) + 1;
   return `restarting in ${formatWaitTime(startAfter - now)}, attempt ${attempt}: ${status.error ?? status.message}`;
 }
 
 /** Explains why a task is waiting. The text goes into the error field, because task lists show that field. */
-function waitOf(
+function describeWait(
   { desiredState, status, startAfter = 0, restart, away, serviceLabels }: Task,
   now: Instant,
 ): string | undefined {
@@ -112,7 +118,7 @@ function waitOf(
   return isFenced ? "waiting for confirmation that the previous task has stopped" : undefined;
 }
 
-function convertAttached(network: Network): answer.AttachedNetwork {
+function convertAttachedNetwork(network: Network): answer.AttachedNetwork {
   const { spec } = network;
   const configs = getPools(network).map(({ subnet, gateway }) => ({ Subnet: subnet, Gateway: gateway }));
   // Like Swarm, the spec shows the allocated gateway for a subnet that was requested without a gateway.

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { convertEvent } from "./convert-event.ts";
-import { rfc3339 } from "./convert-meta.ts";
+import { formatRfc3339 } from "./convert-meta.ts";
 import { convertNetwork } from "./convert-network.ts";
 import { convertNode } from "./convert-node.ts";
 import { convertService, countTasks } from "./convert-service.ts";
@@ -19,7 +19,7 @@ test.each([
   [10_005, "1970-01-01T00:00:10.005Z"],
   [100_000, "1970-01-01T00:01:40Z"],
 ])("formats %d as %s", (instant, text) => {
-  expect(rfc3339(instant)).toBe(text);
+  expect(formatRfc3339(instant)).toBe(text);
 });
 
 describe("service conversion", () => {
@@ -97,8 +97,8 @@ describe("service conversion", () => {
       UpdateConfig: update,
       RollbackConfig: update,
     });
-    const said = sample.spec("web", { UpdateConfig: { Parallelism: 0, Order: "start-first" } });
-    expect(convertService({ ...web, spec: said }, { insertDefaults: true })).toMatchObject({
+    const status = sample.spec("web", { UpdateConfig: { Parallelism: 0, Order: "start-first" } });
+    expect(convertService({ ...web, spec: status }, { insertDefaults: true })).toMatchObject({
       Spec: { UpdateConfig: { ...update, Parallelism: 0, Order: "start-first" } },
     });
   });

@@ -9,7 +9,7 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-const former = `sha256:${"a".repeat(64)}`;
+const previousDigest = `sha256:${"a".repeat(64)}`;
 const platform = { Architecture: "arm64", OS: "linux" };
 const work = (Image: string) => ({
   TaskTemplate: {
@@ -20,9 +20,9 @@ const work = (Image: string) => ({
 });
 
 /** Updates a service to another image and returns the task template that the leader receives. */
-async function updated(stored: string, asked: string, query = ""): Promise<unknown> {
+async function updateImage(stored: string, requested: string, query = ""): Promise<unknown> {
   endpoint.manager.put("service", sample.service("aaa1aaaaaaaaaaaaaaaaaaaaa", sample.spec("web", work(stored))));
-  const body = { ...sample.spec("web"), ...work(asked) };
+  const body = { ...sample.spec("web"), ...work(requested) };
   const reply = await endpoint.post(`/v1.41/services/web/update?version=7${query}`, body, { "X-Registry-Auth": "abc" });
   expect(reply.status).toBe(200);
   const command = endpoint.manager.commands.at(-1);
@@ -30,28 +30,28 @@ async function updated(stored: string, asked: string, query = ""): Promise<unkno
 }
 
 test.each([
-  ["its tag has moved", `busybox:latest@${former}`, "busybox"],
-  ["the tag is another", `busybox:1@${former}`, "busybox:latest"],
+  ["its tag has moved", `busybox:latest@${previousDigest}`, "busybox"],
+  ["the tag is another", `busybox:1@${previousDigest}`, "busybox:latest"],
   ["the tag is another name for the same", `busybox:1@${busyboxDigest}`, "busybox:latest"],
-])("keeps a service pinned to a digest when the client sends only a tag: %s", async (_, stored, asked) => {
-  expect(await updated(stored, asked)).toMatchObject({
+])("keeps a service pinned to a digest when the client sends only a tag: %s", async (_, stored, requested) => {
+  expect(await updateImage(stored, requested)).toMatchObject({
     ContainerSpec: { Image: `busybox:latest@${busyboxDigest}` },
     Placement: { Constraints: ["node.role==worker"], Platforms: [{ Architecture: "amd64", OS: "linux" }] },
   });
 });
 
 test.each([
-  ["the registry does not know it", `absent:1@${former}`, "absent:1", ""],
+  ["the registry does not know it", `absent:1@${previousDigest}`, "absent:1", ""],
   ["the service was never pinned", "busybox:1", "busybox:latest", ""],
-  ["the client has pinned it", `busybox:latest@${busyboxDigest}`, `busybox:latest@${former}`, ""],
-  ["it is a rollback", `busybox:latest@${former}`, "busybox:latest", "&rollback=previous"],
-])("forwards an update unchanged when %s", async (_, stored, asked, query) => {
-  expect(await updated(stored, asked, query)).toMatchObject(work(asked).TaskTemplate);
+  ["the client has pinned it", `busybox:latest@${busyboxDigest}`, `busybox:latest@${previousDigest}`, ""],
+  ["it is a rollback", `busybox:latest@${previousDigest}`, "busybox:latest", "&rollback=previous"],
+])("forwards an update unchanged when %s", async (_, stored, requested, query) => {
+  expect(await updateImage(stored, requested, query)).toMatchObject(work(requested).TaskTemplate);
 });
 
 test("keeps the pinned digest when the tag still points to it", async () => {
   const stored = `busybox:latest@${busyboxDigest}`;
-  expect(await updated(stored, "busybox")).toMatchObject(work(stored).TaskTemplate);
+  expect(await updateImage(stored, "busybox")).toMatchObject(work(stored).TaskTemplate);
 });
 
 test.each([

@@ -14,8 +14,8 @@ import { sample } from "./test/fake-manager.ts";
  */
 
 const docker = "/usr/local/bin/docker";
-const isHere = existsSync(docker);
-if (!isHere) console.error(`NOT RUN: the tests with the docker CLI, because ${docker} is not there`);
+const isDockerInstalled = existsSync(docker);
+if (!isDockerInstalled) console.error(`NOT RUN: the tests with the docker CLI, because ${docker} is not there`);
 
 let endpoint: FakeEndpoint;
 beforeEach(async () => {
@@ -61,17 +61,17 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-interface Ran {
+interface CommandOutput {
   readonly code: number;
   readonly out: string;
   readonly err: string;
 }
 
-function run(...argv: readonly string[]): Promise<Ran> {
+function run(...argv: readonly string[]): Promise<CommandOutput> {
   return runAt(`unix://${endpoint.socketPath}`, ...argv);
 }
 
-function runAt(host: string, ...argv: readonly string[]): Promise<Ran> {
+function runAt(host: string, ...argv: readonly string[]): Promise<CommandOutput> {
   const env = { DOCKER_HOST: host, HOME: endpoint.folder, PATH: `${endpoint.folder}:${dirname(docker)}:/usr/bin:/bin` };
   return new Promise((resolve) => {
     execFile(docker, argv, { env, timeout: 20_000 }, (error, out, err) => {
@@ -80,7 +80,7 @@ function runAt(host: string, ...argv: readonly string[]): Promise<Ran> {
   });
 }
 
-describe.runIf(isHere)("the docker CLI", () => {
+describe.runIf(isDockerInstalled)("the docker CLI", () => {
   test("node ls marks the leader and this node", async () => {
     const { out, err } = await run("node", "ls");
     expect(err).toBe("");
@@ -170,8 +170,8 @@ describe.runIf(isHere)("the docker CLI", () => {
       "--network",
       "shop_default",
     ];
-    const made = await run("service", "create", ...flags, "busybox", "sleep", "5");
-    expect(made).toMatchObject({ out: "idofwhatwasmade0000000000\n", err: "" });
+    const created = await run("service", "create", ...flags, "busybox", "sleep", "5");
+    expect(created).toMatchObject({ out: "idofwhatwasmade0000000000\n", err: "" });
     expect(endpoint.manager.commands).toMatchObject([
       {
         kind: "createService",

@@ -11,10 +11,10 @@ export type Filters = ReadonlyMap<string, readonly string[]>;
  * Reads `?filters=`: {"key":{"value":true}} or the older {"key":["value"]}. Throws BAD_REQUEST, also for keys not
  * in `known`.
  */
-export function filtersOf(query: URLSearchParams, known: readonly string[]): Filters {
+export function readFilters(query: URLSearchParams, allowedKeys: readonly string[]): Filters {
   const filters = parseFilters(query.get("filters") ?? "");
   for (const key of filters.keys()) {
-    if (!known.includes(key)) throw new SkeinError("BAD_REQUEST", { reason: `invalid filter '${key}'` });
+    if (!allowedKeys.includes(key)) throw new SkeinError("BAD_REQUEST", { reason: `invalid filter '${key}'` });
   }
   return filters;
 }
@@ -22,11 +22,11 @@ export function filtersOf(query: URLSearchParams, known: readonly string[]): Fil
 /** Parses filters without checking their keys. */
 export function parseFilters(text: string): Filters {
   if (text === "") return new Map();
-  const keys = recordOf(parsed(text) ?? {}) ?? fail(text);
+  const keys = asRecord(parseFilterJson(text) ?? {}) ?? fail(text);
   const filters = new Map(
     Object.entries(keys).map(([key, values]) => {
-      if (Array.isArray(values)) return [key, values.map((value) => wordOf(value) ?? fail(text))] as const;
-      return [key, Object.keys(recordOf(values ?? {}) ?? fail(text))] as const;
+      if (Array.isArray(values)) return [key, values.map((value) => toScalarString(value) ?? fail(text))] as const;
+      return [key, Object.keys(asRecord(values ?? {}) ?? fail(text))] as const;
     }),
   );
   for (const [key, { length }] of filters) {
@@ -37,12 +37,12 @@ export function parseFilters(text: string): Filters {
   return filters;
 }
 
-function wordOf(value: unknown): string | undefined {
+function toScalarString(value: unknown): string | undefined {
   return typeof value === "object" ? undefined : String(value);
 }
 
 /** Whether any of the filter's values matches. Returns true if the filter is not set. */
-export function anyOf(filters: Filters, key: string, accepts: (value: string) => boolean): boolean {
+export function matchesAny(filters: Filters, key: string, accepts: (value: string) => boolean): boolean {
   const values = filters.get(key) ?? [];
   return values.length === 0 || values.some(accepts);
 }
@@ -51,7 +51,7 @@ export function anyOf(filters: Filters, key: string, accepts: (value: string) =>
  * Whether the labels match every filter value, given as "key" or "key=value". As in Swarm, "key=" matches any value.
  */
 export function hasLabels(filters: Filters, key: string, labels: Labels): boolean {
-  return (filters.get(key) ?? []).every((wanted) => hasExactLabel(wanted.replace(/^([^=]*)=$/, "$1"), labels));
+  return (filters.get(key) ?? []).every((selector) => hasExactLabel(selector.replace(/^([^=]*)=$/, "$1"), labels));
 }
 
 /**
@@ -59,7 +59,7 @@ export function hasLabels(filters: Filters, key: string, labels: Labels): boolea
  * filter this way.
  */
 export function hasExactLabels(filters: Filters, key: string, labels: Labels): boolean {
-  return (filters.get(key) ?? []).every((wanted) => hasExactLabel(wanted, labels));
+  return (filters.get(key) ?? []).every((selector) => hasExactLabel(selector, labels));
 }
 
 /** Whether the labels match any filter value. Prune skips such objects. */
@@ -67,25 +67,25 @@ export function hasAnyLabel(filters: Filters, key: string, labels: Labels): bool
   return (filters.get(key) ?? []).some((named) => hasExactLabel(named, labels));
 }
 
-function hasExactLabel(wanted: string, labels: Labels): boolean {
-  const equals = wanted.indexOf("=");
-  if (equals < 0) return Object.hasOwn(labels, wanted);
-  const name = wanted.slice(0, equals);
-  return Object.hasOwn(labels, name) && labels[name] === wanted.slice(equals + 1);
+function hasExactLabel(selector: string, labels: Labels): boolean {
+  const equals = selector.indexOf("=");
+  if (equals < 0) return Object.hasOwn(labels, selector);
+  const name = selector.slice(0, equals);
+  return Object.hasOwn(labels, name) && labels[name] === selector.slice(equals + 1);
 }
 
 /** Returns the values of a case-insensitive enum filter, ignoring "". Throws BAD_REQUEST for any other value. */
-export function wordsOf(filters: Filters, key: string, words: readonly string[]): readonly string[] {
+export function parseEnumFilter(filters: Filters, key: string, allowed: readonly string[]): readonly string[] {
   const values = (filters.get(key) ?? []).filter((value) => value !== "");
   return values.map((value) => {
-    const word = value.toLowerCase();
-    if (words.includes(word)) return word;
+    const normalized = value.toLowerCase();
+    if (allowed.includes(normalized)) return normalized;
     throw new SkeinError("BAD_REQUEST", { reason: `invalid filter '${key}=[${value}]'` });
   });
 }
 
 /** Parses a boolean filter. Returns undefined if it is not set, and throws BAD_REQUEST if it is invalid. */
-export function booleanFilter(filters: Filters, key: string): boolean | undefined {
+export function parseBooleanFilter(filters: Filters, key: string): boolean | undefined {
   const [value] = filters.get(key) ?? [];
   if (value === undefined) return undefined;
   if (["1", "true"].includes(value.toLowerCase())) return true;
@@ -97,18 +97,18 @@ export function booleanFilter(filters: Filters, key: string): boolean | undefine
  * Parses the `until` filter: a duration before `now`, a Unix timestamp, or a date with an optional time and zone.
  * Returns undefined if it is not set, and throws BAD_REQUEST if it is invalid.
  */
-export function untilOf(filters: Filters, now: Instant): Instant | undefined {
-  const [value, ...others] = filters.get("until") ?? [];
+export function parseUntilFilter(filters: Filters, now: Instant): Instant | undefined {
+  const [value, ...rest] = filters.get("until") ?? [];
   if (value === undefined) return undefined;
-  if (others.length > 0) throw new SkeinError("BAD_REQUEST", { reason: "more than one until filter specified" });
-  const instant = instantFrom(value, now);
+  if (rest.length > 0) throw new SkeinError("BAD_REQUEST", { reason: "more than one until filter specified" });
+  const instant = parseTimeOrDuration(value, now);
   if (instant !== undefined) return instant;
   throw new SkeinError("BAD_REQUEST", {
     reason: `invalid filter 'until=${value}': expected a timestamp or a duration`,
   });
 }
 
-function instantFrom(value: string, now: Instant): Instant | undefined {
+function parseTimeOrDuration(value: string, now: Instant): Instant | undefined {
   if (/^\d{1,12}(\.\d{1,9})?$/.test(value)) return Number(value) * 1_000;
   const nanos = parseDurationNanos(value);
   if (nanos !== undefined) return now - nanos / nanosPerMs;
@@ -119,7 +119,7 @@ function instantFrom(value: string, now: Instant): Instant | undefined {
 
 const datePattern = /^(\d{4}-\d\d-\d\d)(?:T(\d\d)(?::(\d\d)(?::(\d\d(?:\.\d{1,9})?))?)?)?(Z|[+-]\d\d:\d\d)?$/;
 
-function parsed(text: string): unknown {
+function parseFilterJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -127,7 +127,7 @@ function parsed(text: string): unknown {
   }
 }
 
-function recordOf(value: unknown): Record<string, unknown> | undefined {
+function asRecord(value: unknown): Record<string, unknown> | undefined {
   if (typeof value !== "object" || value === null || Array.isArray(value)) return undefined;
   return value as Record<string, unknown>; // The cast is safe because the value is a non-array object.
 }

@@ -1,6 +1,6 @@
 import { SkeinError } from "../../base/error.ts";
 
-interface Findable<Row> {
+interface LookupOptions<Row> {
   /** The object type for error messages, such as "service". */
   readonly kind: string;
   readonly rows: Iterable<Row>;
@@ -9,15 +9,15 @@ interface Findable<Row> {
 }
 
 /** Finds a row by full ID, then by exact name, then by ID prefix. Throws NOT_FOUND or AMBIGUOUS. */
-export function findOne<Row>(key: string, { kind, rows, id, name }: Findable<Row>): Row {
-  const named: Row[] = [];
-  const started: Row[] = [];
+export function findByIdOrName<Row>(key: string, { kind, rows, id, name }: LookupOptions<Row>): Row {
+  const nameMatches: Row[] = [];
+  const prefixMatches: Row[] = [];
   for (const row of rows) {
     if (id(row) === key) return row;
-    if (name(row) === key) named.push(row);
-    if (key !== "" && id(row).startsWith(key)) started.push(row);
+    if (name(row) === key) nameMatches.push(row);
+    if (key !== "" && id(row).startsWith(key)) prefixMatches.push(row);
   }
-  const matches = named.length > 0 ? named : started;
+  const matches = nameMatches.length > 0 ? nameMatches : prefixMatches;
   const [match] = matches;
   if (match === undefined) throw new SkeinError("NOT_FOUND", { kind, name: key });
   if (matches.length > 1) throw new SkeinError("AMBIGUOUS", { kind, name: key, matches: String(matches.length) });

@@ -3,40 +3,43 @@ import type { Caller } from "../../model/cluster/access.ts";
 import type { Command } from "../../model/cluster/command.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
-import { requireRightTo } from "../rights/change-right.ts";
-import { hidingNames } from "../rights/hidden-names.ts";
-import { ownerOf, withOwnerLabel } from "../rights/stack-owner.ts";
-import { visibleAuthor } from "../rights/visible-author.ts";
+import { authorizeCommand } from "../rights/change-right.ts";
+import { createNameRedactor } from "../rights/hidden-names.ts";
+import { getOwner, withOwnerLabel } from "../rights/stack-owner.ts";
+import { getVisibleAuthor } from "../rights/visible-author.ts";
 import { isVisible, VisibleView } from "../rights/visible-view.ts";
 import type { ClusterRoute } from "./call.ts";
-import type { CommittedChange, ManagerPort, ReadPort, SwarmEvent } from "./port.ts";
-import { submittingBy } from "./presumed-leader.ts";
+import type { CommittedChange, ManagerBackend, ReadBackend, SwarmEvent } from "./port.ts";
+import { withSubmit } from "./presumed-leader.ts";
 
 /**
  * Wraps a route with the caller's permissions. The route reads only rows that the caller may see, and submits only
  * changes that the caller may make.
  */
-export function guarded(route: ClusterRoute): ClusterRoute {
+export function withAuthorization(route: ClusterRoute): ClusterRoute {
   const { read } = route;
   return {
     ...route,
     handle: (manager, call) => {
       const { caller } = call;
-      const signed = submittingBy(manager, (command, signal) =>
-        manager.submit({ ...command, ...authorOf(caller) }, signal),
+      const managerWithAuthor = withSubmit(manager, (command, signal) =>
+        manager.submit({ ...command, ...getAuthor(caller) }, signal),
       );
-      return route.handle(caller.role === "admin" ? signed : limitedManager(caller, signed), call);
+      return route.handle(
+        caller.role === "admin" ? managerWithAuthor : restrictManager(caller, managerWithAuthor),
+        call,
+      );
     },
     ...(read !== undefined && {
       read: (rows, call) => {
         const { caller } = call;
-        return read(caller.role === "admin" ? rows : limitedRows(caller, rows), call);
+        return read(caller.role === "admin" ? rows : restrictReads(caller, rows), call);
       },
     }),
   };
 }
 
-function authorOf({ name, from }: Caller): Pick<Command, "by" | "askedFrom"> {
+function getAuthor({ name, from }: Caller): Pick<Command, "by" | "askedFrom"> {
   // Older managers forward only root's requests and send no caller name.
   const by = name === "" ? "root" : name;
   return from === undefined ? { by } : { by, askedFrom: from };
@@ -47,25 +50,28 @@ function authorOf({ name, from }: Caller): Pick<Command, "by" | "askedFrom"> {
  * validates against the full cluster state. Errors without hidden names pass unchanged, because rewriting them would
  * reveal that something exists.
  */
-async function discreet<Result>(caller: Caller, all: View, work: () => Promise<Result>): Promise<Result> {
+async function withRedactedErrors<Result>(caller: Caller, all: View, work: () => Promise<Result>): Promise<Result> {
   try {
     return await work();
   } catch (error) {
     if (!(error instanceof SkeinError) || caller.stacks === undefined) throw error;
-    const said = hidingNames(caller, all)(error.message);
-    throw said === error.message ? error : new SkeinError(codes[error.http] ?? "PRECONDITION", { reason: said });
+    const redacted = createNameRedactor(caller, all)(error.message);
+    throw redacted === error.message
+      ? error
+      : new SkeinError(errorCodesByStatus[error.http] ?? "PRECONDITION", { reason: redacted });
   }
 }
 
 /** Maps each HTTP status to an error code that takes a free-form message. */
-const codes: Readonly<Record<number, ErrorCode & ("FORBIDDEN" | "CONFLICT" | "UNKNOWN" | "UNAVAILABLE")>> = {
-  403: "FORBIDDEN",
-  409: "CONFLICT",
-  500: "UNKNOWN",
-  503: "UNAVAILABLE",
-};
+const errorCodesByStatus: Readonly<Record<number, ErrorCode & ("FORBIDDEN" | "CONFLICT" | "UNKNOWN" | "UNAVAILABLE")>> =
+  {
+    403: "FORBIDDEN",
+    409: "CONFLICT",
+    500: "UNKNOWN",
+    503: "UNAVAILABLE",
+  };
 
-function limitedRows(caller: Caller, rows: ReadPort): ReadPort {
+function restrictReads(caller: Caller, rows: ReadBackend): ReadBackend {
   const all = rows.view();
   return {
     view: () => new VisibleView(caller, rows.view()),
@@ -77,29 +83,29 @@ function limitedRows(caller: Caller, rows: ReadPort): ReadPort {
   };
 }
 
-function limitedManager(caller: Caller, manager: ManagerPort): ManagerPort {
-  const submitting = submittingBy(manager, async (asked, signal) => {
-    const command = withOwnerLabel(caller, asked);
+function restrictManager(caller: Caller, manager: ManagerBackend): ManagerBackend {
+  const authorizingManager = withSubmit(manager, async (requested, signal) => {
+    const command = withOwnerLabel(caller, requested);
     try {
-      requireRightTo(caller, command, manager.view());
+      authorizeCommand(caller, command, manager.view());
     } catch (error) {
       await manager.submit({ kind: "noteRefusal", refused: command, reason: getErrorMessage(error) }, signal);
       throw error;
     }
-    const result = await discreet(caller, manager.view(), () => manager.submit(command, signal));
+    const result = await withRedactedErrors(caller, manager.view(), () => manager.submit(command, signal));
     if (result.warnings.length === 0) return result;
-    return { ...result, warnings: result.warnings.map(hidingNames(caller, manager.view())) };
+    return { ...result, warnings: result.warnings.map(createNameRedactor(caller, manager.view())) };
   });
   return {
-    ...submitting,
-    ...limitedRows(caller, manager),
+    ...authorizingManager,
+    ...restrictReads(caller, manager),
     noteAskedAgain: (service) => manager.noteAskedAgain(manager.view().service(service.id) ?? service),
     explain: (service) => {
-      const hide = hidingNames(caller, manager.view());
-      const verdicts = manager.explain(manager.view().service(service.id) ?? service);
-      return verdicts.map((verdict) => ({ ...verdict, reasons: verdict.reasons.map(hide) }));
+      const hide = createNameRedactor(caller, manager.view());
+      const results = manager.explain(manager.view().service(service.id) ?? service);
+      return results.map((nodeResult) => ({ ...nodeResult, reasons: nodeResult.reasons.map(hide) }));
     },
-    watch: (signal) => visibleChanges(caller, manager.watch(signal)),
+    watch: (signal) => filterChanges(caller, manager.watch(signal)),
     latestEvents: () =>
       manager
         .latestEvents()
@@ -108,7 +114,7 @@ function limitedManager(caller: Caller, manager: ManagerPort): ManagerPort {
   };
 }
 
-async function* visibleChanges(
+async function* filterChanges(
   caller: Caller,
   changes: AsyncIterable<CommittedChange>,
 ): AsyncGenerator<CommittedChange> {
@@ -117,7 +123,7 @@ async function* visibleChanges(
       row !== undefined && isVisible(caller, change.table, row);
     // An object that moves between stacks appears as removed in the old stack and as created in the new stack.
     const { row, ...removed } = change;
-    const author = by === undefined ? {} : { by: visibleAuthor(caller, by) };
+    const author = by === undefined ? {} : { by: getVisibleAuthor(caller, by) };
     const shown = { change: isShown(row) ? change : removed, at, ...author };
     if (isShown(before)) yield { ...shown, ...(before !== undefined && { before }) };
     else if (isShown(row)) yield shown;
@@ -128,7 +134,7 @@ function withVisibleAuthor(caller: Caller, event: SwarmEvent): SwarmEvent {
   const { ID, Attributes } = event.Actor;
   const { by } = Attributes;
   if (by === undefined) return event;
-  return { ...event, Actor: { ID, Attributes: { ...Attributes, by: visibleAuthor(caller, by) } } };
+  return { ...event, Actor: { ID, Attributes: { ...Attributes, by: getVisibleAuthor(caller, by) } } };
 }
 
 function isVisibleEvent({ stacks }: Caller, { Type, Actor }: SwarmEvent): boolean {
@@ -136,5 +142,5 @@ function isVisibleEvent({ stacks }: Caller, { Type, Actor }: SwarmEvent): boolea
   if (Type === "grant") return false;
   const isShared = Type === "node" || Type === "swarm" || (Type === "network" && stack === undefined);
   if (stacks === undefined || isShared) return true;
-  return stacks.includes(Type === "secret" || Type === "config" ? ownerOf(Actor.Attributes) : (stack ?? ""));
+  return stacks.includes(Type === "secret" || Type === "config" ? getOwner(Actor.Attributes) : (stack ?? ""));
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { limits } from "../../base/limit.ts";
-import { whole } from "./call.ts";
+import { bufferResponse } from "./call.ts";
 import { jsonList, prependToList } from "./json-list.ts";
 
 const batch = limits.listBatchRowsMax;
@@ -12,7 +12,7 @@ test.each([
   ["only a row of the last batch", [3 * batch - 1]],
   ["no row of the middle batch", [1, 2, 2 * batch, 2 * batch + 1]],
 ])("a streamed list is valid JSON when a filter leaves %s", async (_, listed: number[]) => {
-  const list = await whole(Promise.resolve(jsonList(rows, (row) => (listed.includes(row) ? row : undefined))));
+  const list = await bufferResponse(Promise.resolve(jsonList(rows, (row) => (listed.includes(row) ? row : undefined))));
   expect(list.body.toString()).toBe(`${JSON.stringify(listed)}\n`);
   for (const first of [[], ["a", "b"]]) {
     expect(prependToList(first, list).body.toString()).toBe(`${JSON.stringify([...first, ...listed])}\n`);

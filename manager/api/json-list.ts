@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { limits } from "../../base/limit.ts";
-import type { Answer, WholeAnswer } from "./call.ts";
+import type { ApiResponse, BufferedResponse } from "./call.ts";
 
 /** Converts a row to its JSON value. Returns undefined for a row that a filter excludes. */
 type Convert<Row> = (row: Row) => unknown;
@@ -10,7 +10,7 @@ type Convert<Row> = (row: Row) => unknown;
  * streamed, one batch per event loop iteration, and only as fast as the client reads. Rows are immutable, so the list contains the rows as
  * they were at this call.
  */
-export function jsonList<Row>(rows: readonly Row[], convert: Convert<Row>): Answer {
+export function jsonList<Row>(rows: readonly Row[], convert: Convert<Row>): ApiResponse {
   const batches = serializeInBatches(rows, convert);
   const first = batches.next();
   const body = first.done ? Buffer.from(`[${first.value}]\n`) : streamList(first.value, batches);
@@ -18,7 +18,7 @@ export function jsonList<Row>(rows: readonly Row[], convert: Convert<Row>): Answ
 }
 
 /** Prepends values to a `jsonList` response without parsing it. */
-export function prependToList(values: readonly unknown[], list: WholeAnswer): Answer {
+export function prependToList(values: readonly unknown[], list: BufferedResponse): ApiResponse {
   const rest = list.body.subarray("[".length);
   const separator = values.length === 0 || rest.toString("utf8", 0, 1) === "]" ? "" : ",";
   const start = Buffer.from(`${JSON.stringify(values).slice(0, -"]".length)}${separator}`);

@@ -1,10 +1,10 @@
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { describeDisabledControllers, getLimitWarnings } from "../../model/service/unsupported-limits.ts";
-import type { ReadPort } from "./port.ts";
+import type { ReadBackend } from "./port.ts";
 
 /** Adds a warning to a command's result for each resource setting of the service that some nodes cannot enforce. */
 export function withLimitWarnings<Result extends { readonly warnings: readonly string[] }>(
-  manager: Pick<ReadPort, "view">,
+  manager: Pick<ReadBackend, "view">,
   spec: ServiceSpec,
   result: Result,
 ): Result {
@@ -16,7 +16,7 @@ export function withLimitWarnings<Result extends { readonly warnings: readonly s
  * Returns warnings with fixes for the cgroup controllers that an engine's `/info` reports as missing. The engine's own
  * warnings suggest no fix.
  */
-export function controllerWarningsOf(info: Readonly<Record<string, unknown>>): readonly string[] {
+export function getControllerWarnings(info: Readonly<Record<string, unknown>>): readonly string[] {
   const missing = [
     ...(info["MemoryLimit"] === false ? ["memory"] : []),
     ...(info["PidsLimit"] === false ? ["pids"] : []),

@@ -20,7 +20,7 @@ async function* live() {
   }
 }
 
-async function until(lines, isLast) {
+async function waitForLine(lines, isLast) {
   const read = [];
   for (;;) {
     const { value } = await lines.next();
@@ -41,16 +41,16 @@ test("starts with a summary of the whole cluster and then streams changes", asyn
     sample.task("old", web, { desiredState: "shutdown", status: { state: "shutdown", timestamp: 1, message: "" } }),
   );
   const lines = live();
-  const first = await until(lines, ({ kind }) => kind === "complete");
+  const first = await waitForLine(lines, ({ kind }) => kind === "complete");
   expect(first[0]).toMatchObject({ kind: "caller", caller: { name: "root", role: "admin" } });
   const rows = Object.fromEntries(first.flatMap(({ table, put }) => (table === undefined ? [] : [[table, put]])));
   expect(rows["service"]).toMatchObject([{ id: "web", name: "shop_web", stack: "shop", replicas: 2 }]);
   expect(rows["task"]).toMatchObject([{ id: "t1", service: "web", state: "running" }]);
-  await until(lines, ({ kind }) => kind === "alive");
+  await waitForLine(lines, ({ kind }) => kind === "alive");
   endpoint.manager.tables.task.delete("t1");
   endpoint.manager.put("service", { ...web, spec: sample.spec("shop_web", { Mode: { Replicated: { Replicas: 5 } } }) });
   commit([{ change: { table: "task", id: "t1" } }, { change: { table: "service", id: "web" } }]);
-  const changes = await until(lines, ({ table }) => table === "service");
+  const changes = await waitForLine(lines, ({ table }) => table === "service");
   expect(changes).toMatchObject([
     { table: "task", put: [], drop: ["t1"] },
     { table: "service", put: [{ id: "web", replicas: 5 }], drop: [] },
@@ -63,20 +63,20 @@ test("does not reveal other stacks' changes to a client limited to one stack", a
   const bank = sample.service("bankdb", sample.spec("bank_db", { Labels: { "com.docker.stack.namespace": "bank" } }));
   for (const row of [web, bank]) endpoint.manager.put("service", row);
   const lines = live();
-  await until(lines, ({ kind }) => kind === "alive");
+  await waitForLine(lines, ({ kind }) => kind === "alive");
   endpoint.manager.tables.service.clear();
   commit([bank, web].map((before) => ({ change: { table: "service", id: before.id }, before })));
-  const [change] = await until(lines, ({ kind }) => kind === "rows");
+  const [change] = await waitForLine(lines, ({ kind }) => kind === "rows");
   expect(change).toEqual({ kind: "rows", table: "service", put: [], drop: ["web"] });
   await lines.return?.();
 });
 
 test("sends a full snapshot instead of an unbounded backlog to a client that falls far behind", async () => {
   const lines = live();
-  await until(lines, ({ kind }) => kind === "alive");
+  await waitForLine(lines, ({ kind }) => kind === "alive");
   endpoint.manager.put("service", web);
   commit(Array.from({ length: 20_001 }, (_, index) => ({ change: { table: "task", id: `t${index}` } })));
-  const [first, ...more] = await until(lines, ({ kind }) => kind === "complete");
+  const [first, ...more] = await waitForLine(lines, ({ kind }) => kind === "complete");
   expect(first).toEqual({ kind: "reset" });
   expect(more.find(({ table }) => table === "service")).toMatchObject({ put: [{ id: "web" }] });
   await lines.return?.();
@@ -84,7 +84,7 @@ test("sends a full snapshot instead of an unbounded backlog to a client that fal
 
 test("releases its listener when the client disconnects", async () => {
   const lines = live();
-  await until(lines, ({ kind }) => kind === "alive");
+  await waitForLine(lines, ({ kind }) => kind === "alive");
   expect(endpoint.node.commitListeners.size).toBe(1);
   await lines.return?.();
   await expect.poll(() => endpoint.node.commitListeners.size).toBe(0);

@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { queryObjects } from "node:v8";
 import { expect, test } from "vitest";
-import { mergeInto } from "./merge.ts";
+import { mergeStreams } from "./merge.ts";
 
 class Item {}
 
@@ -16,7 +16,7 @@ async function* endless(): AsyncGenerator<Item> {
 test("does not retain the items of one stream while the other stream is silent", async () => {
   // Like a socket, this reference keeps the silent stream's pending read alive.
   const { promise } = Promise.withResolvers<IteratorResult<Item>>();
-  const merged = mergeInto(endless(), { [Symbol.asyncIterator]: () => ({ next: () => promise }) });
+  const merged = mergeStreams(endless(), { [Symbol.asyncIterator]: () => ({ next: () => promise }) });
   for (let count = 0; count < 1_000; count += 1) await merged.next();
   await setImmediate();
   expect(queryObjects(Item, { format: "count" })).toBeLessThan(10);
@@ -25,5 +25,5 @@ test("does not retain the items of one stream while the other stream is silent",
 
 test("fails when the side stream fails", async () => {
   const failing = { [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(new Error("cut")) }) };
-  await expect(mergeInto(silent(), failing).next()).rejects.toThrow("cut");
+  await expect(mergeStreams(silent(), failing).next()).rejects.toThrow("cut");
 });

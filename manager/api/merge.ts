@@ -4,7 +4,7 @@ type Result<Item> = IteratorResult<Item> | { readonly error: unknown };
  * Merges two streams as their items arrive. Ends with `main`, or when either of them fails. Does not use `Promise.race`: the pending
  * promise of a silent stream would retain every item of the other stream, for as long as a client follows the events.
  */
-export async function* mergeInto<Item>(main: AsyncIterable<Item>, side: AsyncIterable<Item>): AsyncGenerator<Item> {
+export async function* mergeStreams<Item>(main: AsyncIterable<Item>, side: AsyncIterable<Item>): AsyncGenerator<Item> {
   const mainItems = main[Symbol.asyncIterator]();
   /** Holds at most one result per stream. */
   const arrived: { readonly from: AsyncIterator<Item>; readonly result: Result<Item> }[] = [];
@@ -36,7 +36,7 @@ export async function* mergeInto<Item>(main: AsyncIterable<Item>, side: AsyncIte
 const newline = 10;
 
 /** Regroups the chunks of a stream so that each has only whole lines. Two such streams can be merged. */
-export async function* wholeLines(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+export async function* chunkByLines(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const pending: Uint8Array[] = [];
   for await (const part of parts) {
     const end = part.lastIndexOf(newline) + 1;

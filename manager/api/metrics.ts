@@ -7,11 +7,11 @@ import { findPreviousEntries } from "../../model/node/rejoin.ts";
 import { findLastRun } from "../../model/service/job-run.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import { taskStates } from "../../model/task/task.ts";
-import { laxFlag } from "./http/query.ts";
+import { parseLenientBoolean } from "./http/query.ts";
 import { countRunning } from "./overview/task-problem.ts";
-import type { ManagerPort, NodePort } from "./port.ts";
-import { servicesOf } from "./rows.ts";
-import { usageMetrics } from "./usage-metrics.ts";
+import type { ManagerBackend, NodeBackend } from "./port.ts";
+import { listVisibleServices } from "./rows.ts";
+import { renderUsageMetrics } from "./usage-metrics.ts";
 
 const hourMs = 3_600_000;
 
@@ -21,7 +21,7 @@ const hourMs = 3_600_000;
  */
 export class Metrics {
   readonly #registry = new Registry();
-  readonly #node: NodePort;
+  readonly #node: NodeBackend;
   readonly #gauges = {
     build: this.#gauge("skein_build_info", "Version of skeind", ["version"]),
     node: this.#gauge("swarm_node_info", "IDs of this node and its swarm", ["node_id", "swarm_id"]),
@@ -53,7 +53,7 @@ export class Metrics {
     run: this.#gauge("skein_job_last_run", "1 for the outcome of a scheduled job's last run", ["service", "outcome"]),
   } as const;
 
-  constructor(node: NodePort, version: string) {
+  constructor(node: NodeBackend, version: string) {
     this.#node = node;
     this.#measureProcess();
     this.#gauges.build.set({ version }, 1);
@@ -78,7 +78,9 @@ export class Metrics {
     countStates(current.tasks, Object.keys(taskStates), view?.tasks() ?? []);
     if (leader !== undefined && view !== undefined) this.#readCluster(leader.manager, view);
     const own = await this.#registry.metrics();
-    return leader !== undefined && laxFlag(query, "usage") ? own + (await usageMetrics(leader.manager)) : own;
+    return leader !== undefined && parseLenientBoolean(query, "usage")
+      ? own + (await renderUsageMetrics(leader.manager))
+      : own;
   }
 
   /**
@@ -92,7 +94,7 @@ export class Metrics {
     }
   }
 
-  #readCluster(manager: ManagerPort, view: View): void {
+  #readCluster(manager: ManagerBackend, view: View): void {
     const gauges = this.#gauges;
     // The previous entry of a rejoined host must not overwrite the samples of the live node.
     const previous = findPreviousEntries(view.nodes());
@@ -105,7 +107,7 @@ export class Metrics {
       const name = nameOf(node);
       for (const directory of getExhaustedDirectories(node)) gauges.diskFull.set({ node: name, directory }, 1);
     }
-    const services = servicesOf(view);
+    const services = listVisibleServices(view);
     gauges.services.set(services.length);
     gauges.networks.set([...view.networks()].filter(({ removedAt }) => removedAt === undefined).length);
     gauges.secrets.set([...view.secrets()].length);

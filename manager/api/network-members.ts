@@ -3,17 +3,17 @@ import type { View } from "../../model/cluster/view.ts";
 import type { Network } from "../../model/network/network.ts";
 import { formatTaskName, type Service } from "../../model/service/service.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
-import { servicesOf } from "./rows.ts";
+import { listVisibleServices } from "./rows.ts";
 
 /**
  * Returns the extra fields of `docker network inspect --verbose`: the network's services, their tasks, and the nodes
  * that run them.
  */
-export function membersOf(view: View, { id }: Network): Readonly<Record<string, unknown>> {
-  const services = servicesOf(view).flatMap((service) => {
+export function getVerboseDetails(view: View, { id }: Network): Readonly<Record<string, unknown>> {
+  const services = listVisibleServices(view).flatMap((service) => {
     const tasks = [...view.tasksOfService(service.id)].filter((task) => isAssigned(task) && !isTerminal(task));
-    const there = tasks.filter((task) => addressOf(task, id) !== undefined);
-    return there.length === 0 ? [] : [{ service, tasks: there }];
+    const attachedTasks = tasks.filter((task) => getAddress(task, id) !== undefined);
+    return attachedTasks.length === 0 ? [] : [{ service, tasks: attachedTasks }];
   });
   const nodes = new Set(services.flatMap(({ tasks }) => tasks.map(({ nodeId }) => nodeId)));
   return {
@@ -24,32 +24,32 @@ export function membersOf(view: View, { id }: Network): Readonly<Record<string, 
       services.map(({ service, tasks }) => [
         service.spec.Name,
         {
-          VIP: virtualIpOf(service, id),
+          VIP: getVirtualIp(service, id),
           Ports: [],
           LocalLBIndex: 0,
-          Tasks: tasks.map((task) => shown(view, task, id)),
+          Tasks: tasks.map((task) => convertTaskEndpoint(view, task, id)),
         },
       ]),
     ),
   };
 }
 
-function shown(view: View, task: Task, network: NetworkId): Readonly<Record<string, unknown>> {
+function convertTaskEndpoint(view: View, task: Task, network: NetworkId): Readonly<Record<string, unknown>> {
   const { serviceName, slot, nodeId, id } = task;
   const host = nodeId === undefined ? undefined : view.node(nodeId)?.status.address;
   return {
     Name: formatTaskName(serviceName, slot, nodeId, id),
     EndpointID: "", // Only the node's engine has the endpoint ID.
-    EndpointIP: addressOf(task, network) ?? "",
+    EndpointIP: getAddress(task, network) ?? "",
     Info: { "Host IP": host ?? "" },
   };
 }
 
-function virtualIpOf({ endpoint }: Service, network: NetworkId): string {
+function getVirtualIp({ endpoint }: Service, network: NetworkId): string {
   return withoutPrefix(endpoint.virtualIps.find(({ networkId }) => networkId === network)?.address ?? "");
 }
 
-function addressOf({ attachments }: Task, network: NetworkId): string | undefined {
+function getAddress({ attachments }: Task, network: NetworkId): string | undefined {
   const attachment = attachments.find(({ networkId }) => networkId === network);
   return attachment === undefined ? undefined : withoutPrefix(attachment.address);
 }

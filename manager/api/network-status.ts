@@ -13,7 +13,7 @@ interface NetworkStatus {
 }
 
 /** The `Status` of a network from API 1.52 on. As in Docker, reserved addresses count as in use. */
-export function networkStatus(view: View, network: Network): NetworkStatus {
+export function getNetworkStatus(view: View, network: Network): NetworkStatus {
   const allocated = [
     ...[...view.services()].flatMap(({ endpoint }) => endpoint.virtualIps),
     ...[...view.tasks()].filter((task) => !isTerminal(task)).flatMap(({ attachments }) => attachments),
@@ -21,13 +21,13 @@ export function networkStatus(view: View, network: Network): NetworkStatus {
   const configs = getIpamConfigs(network.spec, 4);
   const subnets = getIpv4Pools(network).map(({ subnet, gateway }, index): [string, SubnetStatus] => {
     const { IPRange, AuxiliaryAddresses = {} } = configs[index] ?? {};
-    const [whole, dynamic] = [rangeOf(subnet), rangeOf(IPRange || subnet)];
+    const [subnetRange, dynamic] = [getRange(subnet), getRange(IPRange || subnet)];
     const addresses = [gateway, ...Object.values(AuxiliaryAddresses), ...allocated.map(({ address }) => address)];
-    const used = [...new Set([whole.first, whole.last, ...addresses.map(numberOf)])];
+    const used = [...new Set([subnetRange.first, subnetRange.last, ...addresses.map(getNumber)])];
     const usedIn = ({ first, last }: Range): number => used.filter((one) => first <= one && one <= last).length;
     return [
       subnet,
-      { IPsInUse: usedIn(whole), DynamicIPsAvailable: dynamic.last - dynamic.first + 1 - usedIn(dynamic) },
+      { IPsInUse: usedIn(subnetRange), DynamicIPsAvailable: dynamic.last - dynamic.first + 1 - usedIn(dynamic) },
     ];
   });
   if (network.ipv6 !== undefined) {
@@ -44,13 +44,13 @@ interface Range {
   readonly last: number;
 }
 
-function rangeOf(cidr: string): Range {
+function getRange(cidr: string): Range {
   const size = 2 ** (32 - Number(cidr.split("/")[1] ?? 32));
-  const first = Math.floor(numberOf(cidr) / size) * size;
+  const first = Math.floor(getNumber(cidr) / size) * size;
   return { first, last: first + size - 1 };
 }
 
 /** Converts an IPv4 address to a number, ignoring any prefix length. */
-function numberOf(address: string): number {
+function getNumber(address: string): number {
   return address.split(/[./]/, 4).reduce((number, octet) => number * 256 + Number(octet), 0);
 }

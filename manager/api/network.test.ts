@@ -5,7 +5,7 @@ import { sample } from "./test/fake-manager.ts";
 
 let endpoint: FakeEndpoint;
 const shopId = "netonenetonenetonenetonen";
-const engineSide = {
+const engineNetwork = {
   Name: "shop",
   Id: "e".repeat(64),
   Scope: "local",
@@ -28,19 +28,19 @@ beforeEach(async () => {
     "network",
     sample.network("hosthosthosthosthosthosth", "host", { ...predefined, spec: { Driver: "host" } }),
   );
-  endpoint.engine.networks.push(engineSide);
+  endpoint.engine.networks.push(engineNetwork);
 });
 afterEach(() => endpoint.stop());
 
-async function namesOf(path: string): Promise<unknown[]> {
+async function getNames(path: string): Promise<unknown[]> {
   const { value } = await endpoint.get(path);
   return (value as readonly { readonly Name: string }[]).map(({ Name }) => Name); // The cast is safe because the request was for a list.
 }
 
 describe("network list", () => {
   test("includes engine and swarm networks once each", async () => {
-    expect(await namesOf("/networks")).toEqual(["bridge", "host", "ingress", "shop"]);
-    expect(await namesOf("/v1.41/networks/?x=1")).toEqual(["bridge", "host", "ingress", "shop"]);
+    expect(await getNames("/networks")).toEqual(["bridge", "host", "ingress", "shop"]);
+    expect(await getNames("/v1.41/networks/?x=1")).toEqual(["bridge", "host", "ingress", "shop"]);
   });
 
   test.each([
@@ -59,16 +59,16 @@ describe("network list", () => {
     const service = sample.service("aaa1aaaaaaaaaaaaaaaaaaaaa", sample.spec("web"));
     const attachments = [{ networkId: sample.network(shopId, "shop").id, address: "10.0.1.3/24", aliases: [] }];
     endpoint.manager.put("task", sample.task("taskonetaskonetaskonetask", service, { attachments }));
-    expect(await namesOf(`/networks?filters=${encodeURIComponent(JSON.stringify(filters))}`)).toEqual(names);
+    expect(await getNames(`/networks?filters=${encodeURIComponent(JSON.stringify(filters))}`)).toEqual(names);
   });
 });
 
 describe("network inspect", () => {
   test("returns a swarm network with this node's containers", async () => {
-    for (const key of [shopId, "shop", "netone", engineSide.Id]) {
+    for (const key of [shopId, "shop", "netone", engineNetwork.Id]) {
       expect(await endpoint.get(`/networks/${key}`)).toMatchObject({
         status: 200,
-        value: { Id: shopId, Scope: "swarm", Driver: "overlay", Containers: engineSide.Containers },
+        value: { Id: shopId, Scope: "swarm", Driver: "overlay", Containers: engineNetwork.Containers },
       });
     }
   });
@@ -119,7 +119,7 @@ describe("network inspect", () => {
 
   test("finds a recreated network by name while the engine still has the old network", async () => {
     const side = {
-      ...engineSide,
+      ...engineNetwork,
       Name: "old",
       Id: "d".repeat(64),
       Labels: { "skein.network": "goneaaaaaaaaaaaaaaaaaaaaa" },
@@ -156,11 +156,14 @@ describe("networks on a worker", () => {
   });
   const shown = { Id: shopId, Name: "shop", Scope: "swarm", Driver: "overlay", Labels: { stack: "s" } };
 
-  test.each([shopId, "shop", "netone", engineSide.Id, "shop?scope=swarm"])(
+  test.each([shopId, "shop", "netone", engineNetwork.Id, "shop?scope=swarm"])(
     "resolves %s to the swarm network",
     async (key) => {
       const { status, value } = await endpoint.get(`/networks/${key}`);
-      expect({ status, value }).toMatchObject({ status: 200, value: { ...shown, Containers: engineSide.Containers } });
+      expect({ status, value }).toMatchObject({
+        status: 200,
+        value: { ...shown, Containers: engineNetwork.Containers },
+      });
     },
   );
 
@@ -180,7 +183,7 @@ describe("containers on swarm networks", () => {
   const settings = (NetworkID: string) => ({ NetworkSettings: { Networks: { shop: { NetworkID } } } });
 
   test.each(["/containers/json?all=1", "/containers/c1/json"])("%s reports the swarm network's ID", async (path) => {
-    const [own, other] = [settings(engineSide.Id), settings("b".repeat(64))];
+    const [own, other] = [settings(engineNetwork.Id), settings("b".repeat(64))];
     endpoint.engine.replyTo = () => ({ status: 200, value: [own, other] });
     expect(await endpoint.get(path)).toMatchObject({ status: 200, value: [settings(shopId), other] });
   });
@@ -189,7 +192,7 @@ describe("containers on swarm networks", () => {
     await endpoint.get(`/v1.41/containers/json?all=1&filters=${encodeURIComponent(JSON.stringify({ network: [id] }))}`);
     const { searchParams } = new URL(endpoint.engine.requests.at(-1)?.slice(4) ?? "", "http://engine");
     expect(searchParams.get("all")).toBe("1");
-    expect(JSON.parse(searchParams.get("filters") ?? "")).toEqual({ network: [id, engineSide.Id] });
+    expect(JSON.parse(searchParams.get("filters") ?? "")).toEqual({ network: [id, engineNetwork.Id] });
   });
 
   test("can be filtered with is-task, which the engine does not support", async () => {
@@ -206,7 +209,7 @@ describe("containers on swarm networks", () => {
 
   test("can be disconnected using the swarm network's ID", async () => {
     await endpoint.post(`/v1.41/networks/${shopId}/disconnect`, { Container: "c1" });
-    expect(endpoint.engine.requests.at(-1)).toBe(`POST /v1.41/networks/${engineSide.Id}/disconnect`);
+    expect(endpoint.engine.requests.at(-1)).toBe(`POST /v1.41/networks/${engineNetwork.Id}/disconnect`);
     await endpoint.post("/v1.41/networks/bridge/connect", { Container: "c1" });
     expect(endpoint.engine.requests.at(-1)).toBe("POST /v1.41/networks/bridge/connect");
   });
@@ -258,7 +261,7 @@ describe("network create", () => {
 });
 
 describe("network remove", () => {
-  test.each([shopId, "shop", engineSide.Id])("resolves %s to the swarm network", async (key) => {
+  test.each([shopId, "shop", engineNetwork.Id])("resolves %s to the swarm network", async (key) => {
     expect(await endpoint.send("DELETE", `/networks/${key}`, undefined, {})).toMatchObject({ status: 204, text: "" });
     expect(endpoint.manager.commands).toEqual([{ kind: "removeNetwork", id: shopId }]);
   });

@@ -12,20 +12,20 @@ export function parseInitRequest(json: unknown): InitRequest {
   const spec = parseSwarmSpec(body.Spec);
   validateSwarmSpec(spec, undefined);
   if (body.DataPathPort !== 0 && (body.DataPathPort < 1_024 || body.DataPathPort > 49_151)) {
-    throw refuse(
+    throw badRequest(
       `invalid DataPathPort ${body.DataPathPort}: Datapath port number is not in valid range (1024 - 49151)`,
     );
   }
   if (body.ForceNewCluster && Object.values(encryptionLabels).some((name) => name in spec.Labels)) {
-    throw refuse(
+    throw badRequest(
       "ForceNewCluster cannot change the swarm's encryption settings: change them afterwards with skein swarm update",
     );
   }
   if (body.SubnetSize < 8 || body.SubnetSize > 29) {
-    throw refuse(`invalid SubnetSize ${body.SubnetSize}: must be between 8 and 29`);
+    throw badRequest(`invalid SubnetSize ${body.SubnetSize}: must be between 8 and 29`);
   }
   for (const pool of body.DefaultAddrPool) {
-    if (!isSubnet(pool)) throw refuse(`invalid CIDR address: ${pool} (DefaultAddrPool)`);
+    if (!isSubnet(pool)) throw badRequest(`invalid CIDR address: ${pool} (DefaultAddrPool)`);
   }
   return {
     listenAddress: body.ListenAddr,
@@ -38,11 +38,11 @@ export function parseInitRequest(json: unknown): InitRequest {
     availability: parseAvailability(body.Availability),
     // The docker CLI sets AutoLockManagers in both places, but other clients may set only one.
     spec: body.AutoLockManagers ? { ...spec, EncryptionConfig: { AutoLockManagers: true } } : spec,
-    ...(body.ForceNewCluster && { explicit: explicitSettings(body) }),
+    ...(body.ForceNewCluster && { explicit: getExplicitSettings(body) }),
   };
 }
 
-function explicitSettings(body: InitBody): NonNullable<InitRequest["explicit"]> {
+function getExplicitSettings(body: InitBody): NonNullable<InitRequest["explicit"]> {
   const hasPool = body.DefaultAddrPool.length > 0;
   return {
     spec: body.Spec,
@@ -61,8 +61,8 @@ function explicitSettings(body: InitBody): NonNullable<InitRequest["explicit"]> 
 export function parseJoinRequest(json: unknown): JoinRequest {
   const body = readDocument(joinBody, json);
   const remoteAddresses = body.RemoteAddrs.filter((address) => address.trim() !== "");
-  if (remoteAddresses.length === 0) throw refuse("at least 1 RemoteAddr is required to join");
-  if (body.JoinToken === "") throw refuse("A valid join token is necessary to join this cluster");
+  if (remoteAddresses.length === 0) throw badRequest("at least 1 RemoteAddr is required to join");
+  if (body.JoinToken === "") throw badRequest("A valid join token is necessary to join this cluster");
   return {
     listenAddress: body.ListenAddr,
     advertiseAddress: body.AdvertiseAddr,
@@ -98,7 +98,7 @@ interface JoinBody {
   readonly Availability: string;
 }
 
-const anything: Field<unknown> = { expected: "anything", expectedPlural: "anything", read: (value) => value };
+const unknownField: Field<unknown> = { expected: "anything", expectedPlural: "anything", read: (value) => value };
 const addresses = { ListenAddr: "0.0.0.0:2377", AdvertiseAddr: "", DataPathAddr: "", Availability: "" };
 
 const initBody = objectSchema<InitBody>(
@@ -113,7 +113,7 @@ const initBody = objectSchema<InitBody>(
     AutoLockManagers: keepZero(flag),
     Availability: text,
     ExplicitFields: list(text),
-    Spec: anything,
+    Spec: unknownField,
   },
   {
     defaults: {
@@ -141,6 +141,6 @@ const joinBody = objectSchema<JoinBody>(
   { defaults: { ...addresses, RemoteAddrs: [], JoinToken: "" } },
 );
 
-function refuse(reason: string): SkeinError {
+function badRequest(reason: string): SkeinError {
   return new SkeinError("BAD_REQUEST", { reason });
 }

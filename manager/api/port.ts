@@ -17,10 +17,10 @@ import type { NetworkAttachmentConfig, PortConfig } from "../../model/service/sp
 import type { AttachedTask, StandaloneContainer } from "../../model/task/attached-task.ts";
 import type { PortBinding } from "../../model/task/standalone.ts";
 import type { Task } from "../../model/task/task.ts";
-import type { UsagePort } from "./usage-port.ts";
+import type { UsageBackend } from "./usage-port.ts";
 
 /** The API's interface to the local node, regardless of its role. The daemon implements it. */
-export interface NodePort {
+export interface NodeBackend {
   state(): SwarmState;
   /** Returns the new node's id. Throws SkeinError: ALREADY_IN_SWARM, BAD_REQUEST. */
   init(request: InitRequest, signal: AbortSignal): Promise<NodeId>;
@@ -36,12 +36,12 @@ export interface NodePort {
    */
   unlock(unlockKey: string, signal: AbortSignal): Promise<void>;
   /** Resolves when this manager's disk is encrypted with the given current unlock key. Throws UNAVAILABLE. */
-  lockedWith(unlockKey: string, signal: AbortSignal): Promise<void>;
+  waitUntilLockedWith(unlockKey: string, signal: AbortSignal): Promise<void>;
   /**
    * Resolves when `state` reliably reports this node's role and leader. That takes a second or two after startup, and
    * at most five.
    */
-  settled(): Promise<void>;
+  waitUntilSettled(): Promise<void>;
   /**
    * Returns the destination for cluster calls. Throws SkeinError: NOT_MANAGER, LOCKED, WORKER_ONLY, MANAGER_STARTING,
    * or NO_LEADER after waiting for a leader.
@@ -58,7 +58,7 @@ export interface NodePort {
    * Finds a local container's attachment by the container's ID and its `skein.attachment` label, without contacting a
    * manager.
    */
-  attachmentOf(container: StandaloneContainer, signal: AbortSignal): Promise<AttachedTask | undefined>;
+  findAttachment(container: StandaloneContainer, signal: AbortSignal): Promise<AttachedTask | undefined>;
   /**
    * Reports the current state of a standalone container, and waits briefly until the leader has committed the report. Does nothing for other
    * containers. Never rejects: without a leader, the node reports the state later.
@@ -70,7 +70,7 @@ export interface NodePort {
    * Connects this manager to another node's engine. Like a socket, the stream emits "connect" on success and "error" on
    * failure. Throws NO_LEADER or NOT_MANAGER.
    */
-  engineOf(node: NodeId): Duplex;
+  connectToEngine(node: NodeId): Duplex;
   /** Returns the local manager if it considers itself the leader, without confirming that with a quorum. */
   presumedLeader(): PresumedLeader | undefined;
   /** The rows that this node's manager has applied so far. Undefined on workers, and outside of a swarm. */
@@ -110,7 +110,7 @@ export interface Attachment {
 
 /** An unconfirmed leader. Its state may be stale, because another leader may have been elected. */
 export interface PresumedLeader {
-  readonly manager: ManagerPort;
+  readonly manager: ManagerBackend;
   /**
    * Confirms with a quorum that this manager has been the leader continuously since this object was created. If so,
    * earlier reads were up to date.
@@ -119,7 +119,7 @@ export interface PresumedLeader {
 }
 
 export type ClusterAccess =
-  | { readonly kind: "leader"; readonly manager: ManagerPort }
+  | { readonly kind: "leader"; readonly manager: ManagerBackend }
   | {
       readonly kind: "follower";
       forward: Forward;
@@ -127,24 +127,24 @@ export type ClusterAccess =
        * Returns the local state once it includes everything committed before the call. Returns undefined if the call
        * must be forwarded, because the leader is too old to provide a read index or this follower is far behind.
        */
-      rows(signal: AbortSignal): Promise<ReadPort | undefined>;
+      rows(signal: AbortSignal): Promise<ReadBackend | undefined>;
     };
 
 /**
  * Forwards a request to the leader, waiting for an election if necessary. Throws SkeinError: NO_LEADER if the request
  * had no effect, or OUTCOME_UNKNOWN.
  */
-type Forward = (request: HandedRequest, signal: AbortSignal) => Promise<HandedResponse>;
+type Forward = (request: ForwardedRequest, signal: AbortSignal) => Promise<ForwardedResponse>;
 
 /** An HTTP request that a follower forwards to the leader. */
-export interface HandedRequest {
+export interface ForwardedRequest {
   readonly method: string;
   /** The path as the client sent it, including the version prefix and query. */
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
 }
-export interface HandedResponse {
+export interface ForwardedResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: AsyncIterable<Uint8Array>;
@@ -202,7 +202,7 @@ export interface RestoreRequest extends Omit<JoinRequest, "remoteAddresses" | "t
 }
 
 /** Read-only access to the cluster state. Both the leader and followers provide it. */
-export interface ReadPort {
+export interface ReadBackend {
   /**
    * Returns the committed rows. Reads are linearizable, because a quorum confirms the leader before any response is
    * sent.
@@ -220,8 +220,8 @@ export interface ReadPort {
 }
 
 /** The API's interface to the leader. */
-export interface ManagerPort extends ReadPort {
-  readonly usage: UsagePort;
+export interface ManagerBackend extends ReadBackend {
+  readonly usage: UsageBackend;
   /** Resolves when committed. Throws SkeinError. */
   submit(command: Command, signal: AbortSignal): Promise<CommandResult>;
   /**
@@ -236,7 +236,7 @@ export interface ManagerPort extends ReadPort {
   /** Predicts what would happen to each service's tasks on the node if the node failed. */
   outage(node: NodeId, cause: OutageCause): readonly ServiceOutage[];
   /** Returns undefined while the node has no session. */
-  questionsOf(node: NodeId): NodeQuestions | undefined;
+  questionsOf(node: NodeId): NodeClient | undefined;
   /** Generates a join token for this cluster's root CA. */
   mintToken(): string;
   /**
@@ -333,7 +333,7 @@ export interface SwarmEvent {
 }
 
 /** Sends requests from the leader to a single node over its session. */
-export interface NodeQuestions {
+export interface NodeClient {
   knows(topic: string): boolean;
   ask(topic: string, body: unknown, signal: AbortSignal): Promise<unknown>;
 }

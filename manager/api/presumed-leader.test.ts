@@ -4,22 +4,22 @@ import { FakeEndpoint } from "./test/fake-endpoint.ts";
 
 let endpoint: FakeEndpoint;
 /** Records whether the quorum check ran before or after the rows were read. `leads` is the check's result. */
-let asked: string[];
-let leads: boolean;
+let quorumChecks: string[];
+let isLeader: boolean;
 
 beforeEach(async () => {
   endpoint = await FakeEndpoint.start();
-  asked = [];
-  leads = true;
+  quorumChecks = [];
+  isLeader = true;
   const { manager, node } = endpoint;
   const confirm = (): Promise<boolean> => {
-    asked.push("after");
-    return Promise.resolve(leads);
+    quorumChecks.push("after");
+    return Promise.resolve(isLeader);
   };
   node.presumed = { manager, confirm };
   const usual = node.route;
   node.route = () => {
-    asked.push("before");
+    quorumChecks.push("before");
     return usual();
   };
 });
@@ -31,43 +31,43 @@ describe("a write on an unconfirmed leader", () => {
   test("needs no quorum check because its commit confirms leadership", async () => {
     const reply = await endpoint.post("/secrets/create", secret);
     expect(reply.status).toBe(201);
-    expect(asked).toEqual([]);
+    expect(quorumChecks).toEqual([]);
     expect(endpoint.manager.commands.map(({ kind }) => kind)).toEqual(["createSecret"]);
   });
 
   test("confirms leadership with a quorum before returning an error raised before submission", async () => {
     const reply = await endpoint.send("DELETE", "/secrets/none", undefined, {});
     expect(reply.status).toBe(404);
-    expect(asked).toEqual(["after"]);
+    expect(quorumChecks).toEqual(["after"]);
   });
 
   test("is retried from scratch when the leader turns out to be stale", async () => {
-    leads = false;
+    isLeader = false;
     const reply = await endpoint.send("DELETE", "/secrets/none", undefined, {});
     expect(reply.status).toBe(404);
-    expect(asked).toEqual(["after", "before"]);
+    expect(quorumChecks).toEqual(["after", "before"]);
     expect(endpoint.manager.commands).toEqual([]);
   });
 
   test("is not retried when the commit rejects it", async () => {
-    leads = false;
+    isLeader = false;
     endpoint.manager.answer = () => {
       throw new SkeinError("OUTCOME_UNKNOWN", {});
     };
     const reply = await endpoint.post("/secrets/create", secret);
     expect(reply.status).toBe(503);
-    expect(asked).toEqual([]);
+    expect(quorumChecks).toEqual([]);
     expect(endpoint.manager.commands).toHaveLength(1);
   });
 });
 
 test("confirms leadership before a read", async () => {
   await endpoint.get("/secrets");
-  expect(asked).toEqual(["before"]);
+  expect(quorumChecks).toEqual(["before"]);
 });
 
 test("takes the normal path on a manager that is not the leader", async () => {
   endpoint.node.presumed = undefined;
   await endpoint.post("/secrets/create", secret);
-  expect(asked).toEqual(["before"]);
+  expect(quorumChecks).toEqual(["before"]);
 });

@@ -1,5 +1,5 @@
-import type { Answer, Call, ClusterRoute } from "./call.ts";
-import type { ManagerPort, NodePort, PresumedLeader } from "./port.ts";
+import type { ApiResponse, Call, ClusterRoute } from "./call.ts";
+import type { ManagerBackend, NodeBackend, PresumedLeader } from "./port.ts";
 
 /**
  * Runs a write on this node if it considers itself the leader. Returns undefined if nothing was done and the call must
@@ -7,32 +7,33 @@ import type { ManagerPort, NodePort, PresumedLeader } from "./port.ts";
  * entry was proposed after the read and commits in the leader's own term, no other leader had committed anything by
  * then (docs/adr/0007). A response without such an entry, such as a validation error, is confirmed with a quorum first.
  */
-export async function changeAtPresumedLeader(
-  node: NodePort,
+export async function writeOnPresumedLeader(
+  node: NodeBackend,
   route: ClusterRoute,
   call: Call,
-): Promise<Answer | undefined> {
+): Promise<ApiResponse | undefined> {
   const leader = call.method === "GET" || call.method === "HEAD" ? undefined : node.presumedLeader();
   if (leader === undefined) return undefined;
-  const watched = new WatchedManager(leader);
-  const isProved = async (): Promise<boolean> => watched.hasSubmitted || (await leader.confirm(call.signal));
-  let answer: Answer;
+  const tracker = new SubmitTracker(leader);
+  const isLeadershipConfirmed = async (): Promise<boolean> =>
+    tracker.hasSubmitted || (await leader.confirm(call.signal));
+  let response: ApiResponse;
   try {
-    answer = await route.handle(watched.manager, call);
+    response = await route.handle(tracker.manager, call);
   } catch (error) {
-    if (await isProved()) throw error;
+    if (await isLeadershipConfirmed()) throw error;
     return undefined;
   }
-  return (await isProved()) ? answer : undefined;
+  return (await isLeadershipConfirmed()) ? response : undefined;
 }
 
 /** Records whether the route submitted a command. If so, its response or error is based on up-to-date rows. */
-class WatchedManager {
+class SubmitTracker {
   hasSubmitted = false;
-  readonly manager: ManagerPort;
+  readonly manager: ManagerBackend;
 
   constructor({ manager }: PresumedLeader) {
-    this.manager = submittingBy(manager, (command, signal) => {
+    this.manager = withSubmit(manager, (command, signal) => {
       this.hasSubmitted = true;
       return manager.submit(command, signal);
     });
@@ -40,7 +41,7 @@ class WatchedManager {
 }
 
 /** Returns a copy of the manager with `submit` replaced. */
-export function submittingBy(manager: ManagerPort, submit: ManagerPort["submit"]): ManagerPort {
+export function withSubmit(manager: ManagerBackend, submit: ManagerBackend["submit"]): ManagerBackend {
   return {
     submit,
     view: () => manager.view(),

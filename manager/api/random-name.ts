@@ -6,7 +6,7 @@ const surnames =
   "ampere bell bohr curie darwin euler faraday galileo hopper kepler lamport liskov newton noether pascal turing";
 
 /** Generates an adjective_surname name for an unnamed service. */
-export function randomName(random: Random): string {
+export function generateServiceName(random: Random): string {
   const pick = (words: string): string => {
     const choices = words.split(" ");
     return choices[Math.floor(random.fraction() * choices.length)] ?? "";

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import type { Node } from "../../model/node/node.ts";
-import { problemsOfNodes } from "./overview/problem.ts";
+import { findNodeProblems } from "./overview/problem.ts";
 import { FakeEndpoint } from "./test/fake-endpoint.ts";
 import { sample } from "./test/fake-manager.ts";
 
@@ -83,6 +83,6 @@ test("reports the live node's metrics under the shared hostname", async () => {
 });
 
 test("reports the previous entry as a warning with a removal command, not as a down node", () => {
-  const problems = problemsOfNodes(endpoint.manager.view(), sample.at).filter(({ about }) => about.kind === "node");
+  const problems = findNodeProblems(endpoint.manager.view(), sample.at).filter(({ about }) => about.kind === "node");
   expect(problems).toMatchObject([{ level: "warning", command: "skein node rm old" }]);
 });

@@ -3,9 +3,9 @@ import { withTimeout } from "../../base/io/with-timeout.ts";
 import { getAuthForImage, getRepository, withBoundAuth } from "../../model/service/registry-auth.ts";
 import type { Placement } from "../../model/service/spec.ts";
 import { isVisible } from "../rights/visible-view.ts";
-import { type Call, type Here, json, type WholeAnswer, whole } from "./call.ts";
-import { listOf, memberOf, textOf } from "./json.ts";
-import { servicesOf } from "./rows.ts";
+import { type BufferedResponse, bufferResponse, type Call, json, type LocalContext } from "./call.ts";
+import { asArray, asString, getField } from "./json.ts";
+import { listVisibleServices } from "./rows.ts";
 
 const registryTimeoutMs = 30_000;
 /** Registries lock an account after many failed logins. */
@@ -15,26 +15,31 @@ const storedAttemptsMax = 3;
  * Relays `GET /distribution/{image}/json` to the engine. If the client sent no credentials and the request fails, retries
  * with the stored credentials of the caller's services in the same repository, `serviceId`'s first.
  */
-export async function inspectDistribution(here: Here, call: Call, image: string, serviceId = ""): Promise<WholeAnswer> {
+export async function inspectDistribution(
+  context: LocalContext,
+  call: Call,
+  image: string,
+  serviceId = "",
+): Promise<BufferedResponse> {
   const { "x-registry-auth": sent = "", ...headers } = call.headers;
-  const attempts = async (signal: AbortSignal): Promise<WholeAnswer> => {
-    const relay = (auth: string): Promise<WholeAnswer> => {
+  const attempts = async (signal: AbortSignal): Promise<BufferedResponse> => {
+    const relay = (auth: string): Promise<BufferedResponse> => {
       const withAuth = auth === "" ? headers : { ...headers, "x-registry-auth": toPaddedBase64Url(auth) };
-      return whole(here.engine.relay({ ...call, headers: withAuth, signal }));
+      return bufferResponse(context.engine.relay({ ...call, headers: withAuth, signal }));
     };
-    let answer = await relay(sent);
-    if (answer.status === 200 || !/^(e30=*)?$/.test(sent)) return answer;
-    for (const auth of findStoredCredentials(here, call, image, serviceId)) {
-      answer = await relay(auth);
-      if (answer.status === 200) break;
+    let response = await relay(sent);
+    if (response.status === 200 || !/^(e30=*)?$/.test(sent)) return response;
+    for (const auth of findStoredCredentials(context, call, image, serviceId)) {
+      response = await relay(auth);
+      if (response.status === 200) break;
     }
-    return answer;
+    return response;
   };
   return await withTimeout(registryTimeoutMs, call.signal, (signal) =>
     attempts(signal).catch((error: unknown) => {
       if (!signal.aborted || call.signal.aborted) throw error;
       const reason = `no response from the registry in ${registryTimeoutMs / 1_000}s`;
-      return whole(Promise.resolve(json(503, { message: reason })));
+      return bufferResponse(Promise.resolve(json(503, { message: reason })));
     }),
   );
 }
@@ -47,10 +52,15 @@ function toPaddedBase64Url(auth: string): string {
     .padEnd(Math.ceil(auth.length / 4) * 4, "=");
 }
 
-function findStoredCredentials(here: Here, { caller }: Call, image: string, serviceId: string): readonly string[] {
-  const rows = here.node.appliedRows();
+function findStoredCredentials(
+  context: LocalContext,
+  { caller }: Call,
+  image: string,
+  serviceId: string,
+): readonly string[] {
+  const rows = context.node.appliedRows();
   const repository = getRepository(image);
-  const credentials = (rows === undefined ? [] : servicesOf(rows))
+  const credentials = (rows === undefined ? [] : listVisibleServices(rows))
     .filter((service) => service.registryAuth !== undefined && isVisible(caller, "service", service))
     .filter(({ id, spec }) => id === serviceId || getRepository(spec.TaskTemplate.ContainerSpec.Image) === repository)
     .sort(
@@ -61,9 +71,9 @@ function findStoredCredentials(here: Here, { caller }: Call, image: string, serv
   return [...new Set(credentials)].slice(0, storedAttemptsMax);
 }
 
-export function errorMessageOf({ status, body }: WholeAnswer): string {
+export function errorMessageOf({ status, body }: BufferedResponse): string {
   try {
-    return textOf(memberOf(JSON.parse(body.toString("utf8")), "message")) || `status ${status}`;
+    return asString(getField(JSON.parse(body.toString("utf8")), "message")) || `status ${status}`;
   } catch {
     return body.toString("utf8"); // The body is not JSON, so use it as the message.
   }
@@ -74,17 +84,22 @@ type Resolution =
   | { readonly failure: string };
 
 /** Looks up the digest and platforms of a tag. `call` is a GET request for the tag's distribution route. */
-export async function resolveTag(here: Here, call: Call, image: string, serviceId: string): Promise<Resolution> {
+export async function resolveTag(
+  context: LocalContext,
+  call: Call,
+  image: string,
+  serviceId: string,
+): Promise<Resolution> {
   try {
-    const response = await inspectDistribution(here, call, image, serviceId);
+    const response = await inspectDistribution(context, call, image, serviceId);
     if (response.status !== 200) return { failure: errorMessageOf(response) };
     const found: unknown = JSON.parse(response.body.toString("utf8"));
-    const digest = textOf(memberOf(memberOf(found, "Descriptor"), "digest"));
+    const digest = asString(getField(getField(found, "Descriptor"), "digest"));
     if (digest === "") return { failure: "the registry returned no digest" };
-    const platforms = listOf(memberOf(found, "Platforms")).map((platform) => {
-      const architecture = textOf(memberOf(platform, "architecture"));
+    const platforms = asArray(getField(found, "Platforms")).map((platform) => {
+      const architecture = asString(getField(platform, "architecture"));
       // Leaves the architecture unconstrained for 32-bit ARM, because nodes report it under many names.
-      return { Architecture: architecture === "arm" ? "" : architecture, OS: textOf(memberOf(platform, "os")) };
+      return { Architecture: architecture === "arm" ? "" : architecture, OS: asString(getField(platform, "os")) };
     });
     return { digest, platforms };
   } catch (error) {

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { realClock, realRandom } from "../../base/io/real.ts";
 import type { AccessRole } from "../../model/cluster/access.ts";
-import { clusterRoutesWith, localRoutesWith } from "./api.ts";
+import { createClusterRoutes, createLocalRoutes } from "./api.ts";
 import { dockerRoutes } from "./test/docker-routes.ts";
 import { FakeEndpoint } from "./test/fake-endpoint.ts";
 import { sample } from "./test/fake-manager.ts";
@@ -11,7 +11,7 @@ import { sample } from "./test/fake-manager.ts";
  * test cannot verify itself.
  */
 
-const meant: Readonly<Record<AccessRole, string>> = {
+const expectedRoles: Readonly<Record<AccessRole, string>> = {
   view: `
     GET /_ping            HEAD /_ping              GET /version           GET /info             GET /events
     GET /system/df        GET /swarm
@@ -68,8 +68,8 @@ const meant: Readonly<Record<AccessRole, string>> = {
 };
 
 const ranks = { view: 0, deploy: 1, admin: 2 } as const;
-const table = (Object.keys(meant) as AccessRole[]).flatMap((role) =>
-  [...meant[role].matchAll(/([A-Z]+) (\S+)/g)].map(([route]) => ({ role, route })),
+const table = (Object.keys(expectedRoles) as AccessRole[]).flatMap((role) =>
+  [...expectedRoles[role].matchAll(/([A-Z]+) (\S+)/g)].map(([route]) => ({ role, route })),
 );
 
 let endpoint: FakeEndpoint;
@@ -86,18 +86,20 @@ afterAll(() => endpoint.stop());
 
 test("the table lists exactly Skein's and Docker's routes", () => {
   const log = { warn: () => undefined, error: () => undefined };
-  const ours = [
-    ...localRoutesWith({ clock: realClock, log }),
-    ...clusterRoutesWith({ clock: realClock, random: realRandom }),
+  const skeinRoutes = [
+    ...createLocalRoutes({ clock: realClock, log }),
+    ...createClusterRoutes({ clock: realClock, random: realRandom }),
   ].map(({ method, path }) => `${method} ${path.replace(/:\w+/g, "{}").replace("*", "{}/json")}`);
   const docker = dockerRoutes.map((route) => route.replace(/\{\w+\}/g, "{}"));
-  expect(table.map(({ route }) => route).sort()).toEqual([...new Set([...ours, ...docker])].sort());
+  expect(table.map(({ route }) => route).sort()).toEqual([...new Set([...skeinRoutes, ...docker])].sort());
 });
 
 test.each(table)("$route requires the $role role", async ({ role, route }) => {
-  for (const asking of ["view", "deploy", "admin"] as const) {
-    const isAllowed = ranks[asking] >= ranks[role];
-    expect(await refusalOf(asking, route), asking).toBe(isAllowed ? undefined : `requires the ${role} role`);
+  for (const callerRole of ["view", "deploy", "admin"] as const) {
+    const isAllowed = ranks[callerRole] >= ranks[role];
+    expect(await getMissingRole(callerRole, route), callerRole).toBe(
+      isAllowed ? undefined : `requires the ${role} role`,
+    );
   }
 });
 
@@ -110,8 +112,8 @@ test.each([
   "GET //plugins",
   "GET /plugins/%",
 ])("requires the admin role for an unknown route: %s", async (route) => {
-  for (const asking of ["view", "deploy"] as const)
-    expect(await refusalOf(asking, route)).toBe("requires the admin role");
+  for (const callerRole of ["view", "deploy"] as const)
+    expect(await getMissingRole(callerRole, route)).toBe("requires the admin role");
 });
 
 test.each([
@@ -123,23 +125,23 @@ test.each([
       "/networks /volumes /services/{}",
   ],
 ])("%s requires only the view role", async (_, paths) => {
-  for (const path of paths.split(" ")) expect(await refusalOf("view", `GET ${path}`)).toBeUndefined();
+  for (const path of paths.split(" ")) expect(await getMissingRole("view", `GET ${path}`)).toBeUndefined();
 });
 
 /** Returns the missing role from the error, or undefined if the route was allowed, regardless of its response. */
-async function refusalOf(role: AccessRole, route: string): Promise<string | undefined> {
+async function getMissingRole(role: AccessRole, route: string): Promise<string | undefined> {
   endpoint.caller = { name: "someone", role };
   const [method = "", path = ""] = route.split(" ");
-  const asked = path.replaceAll("{}", "c1");
+  const requested = path.replaceAll("{}", "c1");
   const isChange = method === "POST" || method === "PUT";
   const headers = { "content-type": "application/json" };
-  const reply = await endpoint.open(method, asked, isChange ? { headers, body: { Driver: "overlay" } } : {});
+  const reply = await endpoint.open(method, requested, isChange ? { headers, body: { Driver: "overlay" } } : {});
   if (reply.statusCode !== 403) {
     reply.destroy();
     return undefined;
   }
   // A HEAD response has no body, and would otherwise match the GET response.
   const parts: unknown[] = [];
-  for await (const part of method === "HEAD" ? await endpoint.open("GET", asked) : reply) parts.push(part);
+  for await (const part of method === "HEAD" ? await endpoint.open("GET", requested) : reply) parts.push(part);
   return /requires the \w+ role/.exec(parts.join(""))?.[0];
 }

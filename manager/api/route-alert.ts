@@ -2,11 +2,11 @@ import { SkeinError } from "../../base/error.ts";
 import type * as answer from "../../model/api/responses.ts";
 import { type AlertFormat, alertFormats, detectAlertFormat } from "../../model/cluster/alert.ts";
 import { objectSchema, readDocument, text } from "../../model/parse/schema.ts";
-import { type Answer, type Call, type ClusterRoute, empty, json, readRoute } from "./call.ts";
-import { answerOf, convertWarnings, madeId } from "./convert-meta.ts";
-import { findOne } from "./find.ts";
+import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "./call.ts";
+import { buildResponse, convertWarnings, requireCreatedId } from "./convert-meta.ts";
+import { findByIdOrName } from "./find.ts";
 import { readJson } from "./http/body.ts";
-import type { ManagerPort, ReadPort } from "./port.ts";
+import type { ManagerBackend, ReadBackend } from "./port.ts";
 
 /** Routes that manage alert webhooks. */
 export function alertRoutes(): readonly ClusterRoute[] {
@@ -17,9 +17,9 @@ export function alertRoutes(): readonly ClusterRoute[] {
   ];
 }
 
-async function listAlerts(rows: ReadPort): Promise<Answer> {
+async function listAlerts(rows: ReadBackend): Promise<ApiResponse> {
   const alerts = [...rows.view().alerts()].map(({ id, url, format, told, isGreeted, failure }) =>
-    answerOf<answer.Alert>({
+    buildResponse<answer.Alert>({
       ID: id,
       URL: url,
       Format: format,
@@ -31,36 +31,41 @@ async function listAlerts(rows: ReadPort): Promise<Answer> {
   return json(200, alerts);
 }
 
-interface Asked {
+interface AddAlertBody {
   readonly URL: string;
   readonly Format: string;
 }
 
-const asked = objectSchema<Asked>({ URL: text, Format: text }, { defaults: { URL: "", Format: "" } });
+const addAlertSchema = objectSchema<AddAlertBody>({ URL: text, Format: text }, { defaults: { URL: "", Format: "" } });
 
-async function addAlert(manager: ManagerPort, call: Call): Promise<Answer> {
-  const { URL: url, Format: given } = readDocument(asked, readJson(call));
+async function addAlert(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const { URL: url, Format: input } = readDocument(addAlertSchema, readJson(call));
   if (!/^https?:$/.test(URL.parse(url)?.protocol ?? "")) {
     throw new SkeinError("BAD_REQUEST", {
       reason: `URL: "${url}" is not an HTTP or HTTPS URL such as https://example.com/hook`,
     });
   }
-  const format = given === "" ? detectAlertFormat(url) : formatOf(given);
+  const format = input === "" ? detectAlertFormat(url) : parseFormat(input);
   const { id, warnings } = await manager.submit({ kind: "addAlert", alert: { url, format } }, call.signal);
-  const created: answer.ServiceCreateResponse = { ID: madeId(id), ...convertWarnings(warnings) };
+  const created: answer.ServiceCreateResponse = { ID: requireCreatedId(id), ...convertWarnings(warnings) };
   return json(201, created);
 }
 
-function formatOf(given: string): AlertFormat {
-  const format = alertFormats.find((one) => one === given);
+function parseFormat(input: string): AlertFormat {
+  const format = alertFormats.find((one) => one === input);
   if (format !== undefined) return format;
-  throw new SkeinError("BAD_REQUEST", { reason: `Format: "${given}" is not one of ${alertFormats.join(", ")}` });
+  throw new SkeinError("BAD_REQUEST", { reason: `Format: "${input}" is not one of ${alertFormats.join(", ")}` });
 }
 
 /** Removes an alert webhook by ID or URL. */
-async function removeAlert(manager: ManagerPort, { params, signal }: Call): Promise<Answer> {
+async function removeAlert(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {
   const rows = manager.view().alerts();
-  const { id } = findOne(params["id"] ?? "", { kind: "alert", rows, id: (row) => row.id, name: (row) => row.url });
+  const { id } = findByIdOrName(params["id"] ?? "", {
+    kind: "alert",
+    rows,
+    id: (row) => row.id,
+    name: (row) => row.url,
+  });
   await manager.submit({ kind: "removeAlert", id }, signal);
   return empty(204);
 }

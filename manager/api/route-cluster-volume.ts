@@ -7,9 +7,9 @@ import { findCurrentEntries } from "../../model/node/rejoin.ts";
 import { parseVolumeUsage } from "../../model/parse/volume-message.ts";
 import { formatTaskName } from "../../model/service/service.ts";
 import { availabilityOf, createUserLookup, listCopies, tasksMounting } from "../volume/copies.ts";
-import { type Answer, type Call, type ClusterRoute, json } from "./call.ts";
-import { strictFlag } from "./http/query.ts";
-import type { ManagerPort } from "./port.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json } from "./call.ts";
+import { parseStrictBoolean } from "./http/query.ts";
+import type { ManagerBackend } from "./port.ts";
 import { findNode } from "./rows.ts";
 
 /** Routes for the named volumes of all nodes. Docker's `/volumes` covers only one engine. */
@@ -26,16 +26,16 @@ export function clusterVolumeRoutes(): readonly ClusterRoute[] {
 const usageTimeoutMs = 10_000;
 
 /** `node` selects one node's copies. `size=true` requests the sizes from the nodes. */
-async function listVolumes(manager: ManagerPort, { query, signal }: Call): Promise<Answer> {
-  const isMeasured = strictFlag(query, "size");
+async function listVolumes(manager: ManagerBackend, { query, signal }: Call): Promise<ApiResponse> {
+  const isMeasured = parseStrictBoolean(query, "size");
   const all = listCopies(manager.view(), manager.now());
   const node = query.get("node") ?? "";
-  const copies = node === "" ? all : copiesOnCurrent(manager.view(), all, node);
+  const copies = node === "" ? all : filterCopiesOnCurrentNode(manager.view(), all, node);
   const usage = isMeasured ? await requestUsage(manager, copies, { withContainers: false, signal }) : new Map();
   return json(200, convertCopies(manager.view(), copies, usage));
 }
 
-async function inspectVolume(manager: ManagerPort, { params, caller, signal }: Call): Promise<Answer> {
+async function inspectVolume(manager: ManagerBackend, { params, caller, signal }: Call): Promise<ApiResponse> {
   const name = params["id"] ?? "";
   const copies = requireCopies(manager, name);
   // Containers of other stacks may mount the volume, too.
@@ -44,8 +44,8 @@ async function inspectVolume(manager: ManagerPort, { params, caller, signal }: C
   return json(200, details);
 }
 
-async function useVolume(manager: ManagerPort, { params, query, signal }: Call): Promise<Answer> {
-  const allowEmpty = strictFlag(query, "empty");
+async function useVolume(manager: ManagerBackend, { params, query, signal }: Call): Promise<ApiResponse> {
+  const allowEmpty = parseStrictBoolean(query, "empty");
   const { id: nodeId } = findNode(manager.view(), requireNode(query));
   const { warnings } = await manager.submit(
     { kind: "useVolume", name: params["id"] ?? "", nodeId, allowEmpty },
@@ -54,10 +54,10 @@ async function useVolume(manager: ManagerPort, { params, query, signal }: Call):
   return json(200, { Warnings: warnings } satisfies VolumeDecision);
 }
 
-async function forgetVolume(manager: ManagerPort, { params, query, signal }: Call): Promise<Answer> {
+async function forgetVolume(manager: ManagerBackend, { params, query, signal }: Call): Promise<ApiResponse> {
   const name = params["id"] ?? "";
   const node = requireNode(query);
-  const found = copiesOn(manager.view(), requireCopies(manager, name), node);
+  const found = filterCopiesOnNode(manager.view(), requireCopies(manager, name), node);
   // A new host may have the hostname of a removed host.
   const lost = found.filter((copy) => holdsData(copy) && availabilityOf(manager.view(), copy) !== "available");
   const [copy, other] = lost.length > 0 ? lost : found;
@@ -76,20 +76,22 @@ function requireNode(query: URLSearchParams): string {
   return node;
 }
 
-function requireCopies(manager: ManagerPort, name: string): readonly Volume[] {
+function requireCopies(manager: ManagerBackend, name: string): readonly Volume[] {
   const copies = listCopies(manager.view(), manager.now()).filter((copy) => copy.name === name);
   if (copies.length === 0) throw new SkeinError("NOT_FOUND", { kind: "volume", name });
   return copies;
 }
 
 /** If a member has the hostname, omits the copies of previous nodes with that hostname. */
-function copiesOnCurrent(view: View, copies: readonly Volume[], node: string): readonly Volume[] {
+function filterCopiesOnCurrentNode(view: View, copies: readonly Volume[], node: string): readonly Volume[] {
   const members = new Set(findCurrentEntries(view.nodes(), node).map(({ id }) => id));
-  return members.size === 0 ? copiesOn(view, copies, node) : copies.filter(({ nodeId }) => members.has(nodeId));
+  return members.size === 0
+    ? filterCopiesOnNode(view, copies, node)
+    : copies.filter(({ nodeId }) => members.has(nodeId));
 }
 
 /** The node may have been removed, so the copies themselves are searched first. */
-function copiesOn(view: View, copies: readonly Volume[], node: string): readonly Volume[] {
+function filterCopiesOnNode(view: View, copies: readonly Volume[], node: string): readonly Volume[] {
   const found = copies.filter(({ nodeId, hostname }) => nodeId === node || hostname === node);
   if (found.length > 0) return found;
   const { id } = findNode(view, node);
@@ -98,7 +100,7 @@ function copiesOn(view: View, copies: readonly Volume[], node: string): readonly
 
 /** Returns volume usage by volume ID. Sizes change constantly, so they are requested on demand and never stored. */
 async function requestUsage(
-  manager: ManagerPort,
+  manager: ManagerBackend,
   copies: readonly Volume[],
   { withContainers, signal }: { readonly withContainers: boolean; readonly signal: AbortSignal },
 ): Promise<ReadonlyMap<string, VolumeUsage>> {

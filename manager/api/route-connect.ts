@@ -5,20 +5,20 @@ import { attachmentLabel } from "../../model/labels/attachment.ts";
 import type { ContainerNetworking } from "../../model/network/container-networking.ts";
 import type { NetworkAttachmentConfig } from "../../model/service/spec.ts";
 import type { AttachedTask } from "../../model/task/attached-task.ts";
-import { type Answer, type Call, empty, type Here, type LocalRoute, whole } from "./call.ts";
-import { type Container, connectionChanges, containerFrom } from "./connections.ts";
-import { attachmentOf, type Document, type Leg, originalRequestOf } from "./engine/container-legs.ts";
-import { refuseUnknownConnectFields } from "./engine/older-engine.ts";
+import { type ApiResponse, bufferResponse, type Call, empty, type LocalContext, type LocalRoute } from "./call.ts";
+import { type Container, diffConnections, parseContainer } from "./connections.ts";
+import { type Document, type Endpoint, toAttachmentRequest, toOriginalRequest } from "./engine/container-legs.ts";
+import { rejectUnsupportedConnectFields } from "./engine/older-engine.ts";
 import { readJson } from "./http/body.ts";
-import { listOf, memberOf, objectOf, textOf } from "./json.ts";
-import { ownNetworks, swarmIdOf } from "./network-lookup.ts";
+import { asArray, asObject, asString, getField } from "./json.ts";
+import { getSwarmId, listSwarmNetworksOnEngine } from "./network-lookup.ts";
 import type { Attachment, AttachmentRequest } from "./port.ts";
-import { targetsOf, withBody } from "./route-container.ts";
+import { findSwarmTargets, withBody } from "./route-container.ts";
 import { parsePortsLabel } from "./standalone/port-bindings.ts";
 
 /** One request to connect or disconnect a container. */
-interface Change {
-  readonly here: Here;
+interface NetworkChange {
+  readonly here: LocalContext;
   readonly call: Call;
   readonly body: Document;
   /** The container's state before the request. */
@@ -27,7 +27,7 @@ interface Change {
 }
 
 /** Changes the container's swarm networks. `target` is the name or ID of the requested network. */
-type Action = (change: Change, target: string) => Promise<Answer>;
+type NetworkAction = (change: NetworkChange, target: string) => Promise<ApiResponse>;
 
 /**
  * Routes for `docker network connect` and `disconnect`. A container has a single attachment for all its swarm networks.
@@ -36,113 +36,126 @@ type Action = (change: Change, target: string) => Promise<Answer>;
 export function connectRoutes(): readonly LocalRoute[] {
   // Requests are serialized per container, because each depends on the result of the previous request.
   const queues = new Map<string, Promise<unknown>>();
-  const route = (path: string, action: Action): LocalRoute => ({
+  const route = (path: string, action: NetworkAction): LocalRoute => ({
     method: "POST",
     path,
-    handle: async (here, call) => {
-      if (call.minor >= 54) refuseUnknownConnectFields(objectOf(readJson(call)), await here.engine.minor());
-      const { id } = await inspect(here, call, textOf(memberOf(readJson(call), "Container")));
-      if (id === "") return await relay(here, call);
-      const answer = (queues.get(id) ?? Promise.resolve()).then(() => perform(here, call, id, action));
-      const over: Promise<unknown> = answer.catch(() => {}).then(() => queues.get(id) === over && queues.delete(id));
-      queues.set(id, over);
-      return await answer;
+    handle: async (context, call) => {
+      if (call.minor >= 54)
+        rejectUnsupportedConnectFields(asObject(readJson(call)), await context.engine.getApiMinor());
+      const { id } = await inspectContainer(context, call, asString(getField(readJson(call), "Container")));
+      if (id === "") return await relay(context, call);
+      const response = (queues.get(id) ?? Promise.resolve()).then(() => runAction(context, call, id, action));
+      const finished: Promise<unknown> = response
+        .catch(() => {})
+        .then(() => queues.get(id) === finished && queues.delete(id));
+      queues.set(id, finished);
+      return await response;
     },
   });
   return [route("/networks/:id/connect", connect), route("/networks/:id/disconnect", disconnect)];
 }
 
-async function perform(here: Here, asked: Call, id: string, action: Action): Promise<Answer> {
+async function runAction(
+  context: LocalContext,
+  clientCall: Call,
+  id: string,
+  action: NetworkAction,
+): Promise<ApiResponse> {
   // A client that disconnects must not leave the container partially connected.
-  const call = { ...asked, signal: AbortSignal.timeout(4 * times.requestMs) };
-  const container = await inspect(here, call, id);
-  const held = await here.node.attachmentOf({ id, taskId: textOf(container.labels[attachmentLabel]) }, call.signal);
-  const change = { here, call, body: objectOf(readJson(call)), container, held };
-  const [target] = (await targetsOf(here, call, [{ network: call.params["id"] ?? "", endpoint: {} }])).values();
+  const call = { ...clientCall, signal: AbortSignal.timeout(4 * times.requestMs) };
+  const container = await inspectContainer(context, call, id);
+  const held = await context.node.findAttachment(
+    { id, taskId: asString(container.labels[attachmentLabel]) },
+    call.signal,
+  );
+  const change = { here: context, call, body: asObject(readJson(call)), container, held };
+  const [target] = (
+    await findSwarmTargets(context, call, [{ network: call.params["id"] ?? "", endpoint: {} }])
+  ).values();
   try {
     if (target !== undefined) return await action(change, target);
   } catch (error) {
     // The swarm has no such network. The engine either matches the key as an ID prefix or reports the error.
     if (!(error instanceof SkeinError && error.code === "NOT_FOUND")) throw error;
   }
-  const answer = await relay(here, call);
+  const response = await relay(context, call);
   // The container may have gained or lost a network that provides its default route.
-  return answer.status === 200 && held !== undefined ? await match(change, held.networking) : answer;
+  return response.status === 200 && held !== undefined ? await reconcileConnections(change, held.networking) : response;
 }
 
-async function connect(change: Change, target: string): Promise<Answer> {
+async function connect(change: NetworkChange, target: string): Promise<ApiResponse> {
   const { container, body } = change;
   if (isTask(container)) {
     const reason = `container ${container.name} is a task: use "docker service update --network-add ${target}"`;
     throw new SkeinError("FORBIDDEN", { reason });
   }
-  const present = connectionTo(container, target);
+  const present = findConnection(container, target);
   if (present !== undefined) {
     throw new SkeinError("FORBIDDEN", {
       reason: `endpoint with name ${container.name} already exists in network ${present.network}`,
     });
   }
-  const before = networksOf(change);
+  const before = getSwarmNetworks(change);
   // Drops leftovers from an interrupted request, which would otherwise keep their address and aliases.
   if (before.length < (change.held?.task.attachments.length ?? 0)) await attach(change, before);
-  const endpoint = objectOf(body["EndpointConfig"]);
-  const added = { Target: target, ...attachmentOf({ network: target, endpoint }, container.name) };
-  let made: Attachment | undefined;
-  let answer: Answer | undefined;
+  const endpoint = asObject(body["EndpointConfig"]);
+  const added = { Target: target, ...toAttachmentRequest({ network: target, endpoint }, container.name) };
+  let attachment: Attachment | undefined;
+  let response: ApiResponse | undefined;
   try {
-    made = await attach(change, [...before, added]);
-    answer = await match(change, made.networking);
-    await change.here.node.reportContainer({ id: container.id, taskId: made.taskId });
-    return answer;
+    attachment = await attach(change, [...before, added]);
+    response = await reconcileConnections(change, attachment.networking);
+    await change.here.node.reportContainer({ id: container.id, taskId: attachment.taskId });
+    return response;
   } finally {
     // Rollback errors are ignored so that the original failure is reported. The container's next change repairs any
     // leftovers.
-    if (answer?.status !== 200) await undo(change, made, before).catch(() => {});
+    if (response?.status !== 200) await rollBackConnect(change, attachment, before).catch(() => {});
   }
 }
 
-async function undo(
-  change: Change,
-  made: Attachment | undefined,
+async function rollBackConnect(
+  change: NetworkChange,
+  attachment: Attachment | undefined,
   before: readonly NetworkAttachmentConfig[],
 ): Promise<void> {
   if (change.held === undefined && before.length === 0) {
-    await match(change, noNetworks);
-    if (made !== undefined) await change.here.node.detach(made.id);
-  } else await match(change, (await attach(change, before, made?.id)).networking);
+    await reconcileConnections(change, noNetworks);
+    if (attachment !== undefined) await change.here.node.detach(attachment.id);
+  } else await reconcileConnections(change, (await attach(change, before, attachment?.id)).networking);
 }
 
 const noNetworks: ContainerNetworking = { attachments: [], dns: [] };
 
-async function disconnect(change: Change, target: string): Promise<Answer> {
-  const { here, call, container, held, body } = change;
-  const present = connectionTo(container, target);
-  if (held === undefined) return await relay(here, call);
-  const rest = networksOf(change).filter(({ Target }) => Target !== present?.swarmId);
-  if (rest.length === held.task.attachments.length) return await relay(here, call);
+async function disconnect(change: NetworkChange, target: string): Promise<ApiResponse> {
+  const { here: context, call, container, held, body } = change;
+  const present = findConnection(container, target);
+  if (held === undefined) return await relay(context, call);
+  const rest = getSwarmNetworks(change).filter(({ Target }) => Target !== present?.swarmId);
+  if (rest.length === held.task.attachments.length) return await relay(context, call);
   let networking: ContainerNetworking;
   try {
     ({ networking } = await attach(change, rest));
   } catch (error) {
     if (body["Force"] !== true) throw error;
-    return await relay(here, call);
+    return await relay(context, call);
   }
-  const answer = await match(change, networking);
+  const response = await reconcileConnections(change, networking);
   // A container created on swarm networks keeps its attachment, which provides its DNS server and published ports.
-  if (rest.length === 0 && !(attachmentLabel in container.labels)) await here.node.detach(held.task.serviceId);
-  return answer;
+  if (rest.length === 0 && !(attachmentLabel in container.labels)) await context.node.detach(held.task.serviceId);
+  return response;
 }
 
 function isTask({ labels }: Container): boolean {
   return "com.docker.swarm.task.id" in labels;
 }
 
-function connectionTo({ connections }: Container, target: string): Container["connections"][number] | undefined {
-  const own = connections.filter(({ swarmId }) => swarmId !== "");
+function findConnection({ connections }: Container, target: string): Container["connections"][number] | undefined {
+  const swarmConnections = connections.filter(({ swarmId }) => swarmId !== "");
   // Requires a minimum prefix length, because another network's short name could match an ID prefix by chance.
   return (
-    own.find(({ network }) => network === target) ??
-    own.find(({ swarmId }) => target.length >= 5 && swarmId.startsWith(target))
+    swarmConnections.find(({ network }) => network === target) ??
+    swarmConnections.find(({ swarmId }) => target.length >= 5 && swarmId.startsWith(target))
   );
 }
 
@@ -150,16 +163,21 @@ function connectionTo({ connections }: Container, target: string): Container["co
  * Returns the container's swarm networks. Networks missing from its attachment are requested with their current
  * addresses.
  */
-function networksOf({ container, held }: Change): readonly NetworkAttachmentConfig[] {
-  const own = container.connections.filter(({ swarmId }) => swarmId !== "");
-  const known = (held?.task.spec.Networks ?? []).filter(({ Target }) => own.some(({ swarmId }) => swarmId === Target));
-  const unknown = own.filter(({ swarmId }) => !known.some(({ Target }) => Target === swarmId));
-  const requestOf = container.isRunning ? attachmentOf : originalRequestOf;
-  return [...known, ...unknown.map((leg) => ({ Target: leg.swarmId, ...requestOf(leg, container.name) }))];
+function getSwarmNetworks({ container, held }: NetworkChange): readonly NetworkAttachmentConfig[] {
+  const swarmConnections = container.connections.filter(({ swarmId }) => swarmId !== "");
+  const known = (held?.task.spec.Networks ?? []).filter(({ Target }) =>
+    swarmConnections.some(({ swarmId }) => swarmId === Target),
+  );
+  const unknown = swarmConnections.filter(({ swarmId }) => !known.some(({ Target }) => Target === swarmId));
+  const requestOf = container.isRunning ? toAttachmentRequest : toOriginalRequest;
+  return [
+    ...known,
+    ...unknown.map((connection) => ({ Target: connection.swarmId, ...requestOf(connection, container.name) })),
+  ];
 }
 
 function attach(
-  { here, call, container, held }: Change,
+  { here: context, call, container, held }: NetworkChange,
   Networks: readonly NetworkAttachmentConfig[],
   Id = held?.task.serviceId,
 ): Promise<Attachment> {
@@ -169,7 +187,7 @@ function attach(
     ...(Id === undefined ? { Container: container.id } : { Id }),
     ...(!container.isRunning && { Phase: "stopped" }),
   };
-  return withTimeout(times.requestMs, call.signal, (signal) => here.node.attach(request, signal)).catch(
+  return withTimeout(times.requestMs, call.signal, (signal) => context.node.attach(request, signal)).catch(
     (error: unknown) => {
       if (!(error instanceof SkeinError) || error.code !== "UNAVAILABLE") throw error;
       const reason = `failed to change the networks of ${container.name}; check that the swarm has a leader (${error.message})`;
@@ -179,57 +197,64 @@ function attach(
 }
 
 /** Reconciles the container's connections with `networking`. Returns the engine's first error response, if any. */
-export async function match(
-  change: Change,
+export async function reconcileConnections(
+  change: NetworkChange,
   networking: ContainerNetworking,
   hasBindings = parsePortsLabel(change.container.labels) !== undefined,
-): Promise<Answer> {
-  const { here, call, container, held } = change;
+): Promise<ApiResponse> {
+  const { here: context, call, container, held } = change;
   const hasPorts = hasBindings || (held?.task.ports.length ?? 0) > 0;
-  const changes = connectionChanges(await inspect(here, call, container.id), networking, hasPorts);
+  const changes = diffConnections(await inspectContainer(context, call, container.id), networking, hasPorts);
   const requests = [
     ...changes.disconnect.map((network) => ({ network, verb: "disconnect", body: {} })),
-    ...changes.connect.map((leg) => ({
-      network: leg.network,
+    ...changes.connect.map((connection) => ({
+      network: connection.network,
       verb: "connect",
-      body: { EndpointConfig: settingsOf(change, leg) },
+      body: { EndpointConfig: buildEndpointSettings(change, connection) },
     })),
   ];
   for (const { network, verb, body } of requests) {
     const path = `/networks/${encodeURIComponent(network)}/${verb}`;
-    const answer = await whole(here.engine.relay(withBody(call, { Container: container.id, ...body }), path));
-    if (answer.status !== 200) return answer;
+    const response = await bufferResponse(
+      context.engine.relay(withBody(call, { Container: container.id, ...body }), path),
+    );
+    if (response.status !== 200) return response;
   }
   return empty(200);
 }
 
 /** Adds the user's engine-only endpoint settings, taken from the request or from the connection being recreated. */
-function settingsOf({ container, body }: Change, { network, endpoint }: Leg): Document {
+function buildEndpointSettings({ container, body }: NetworkChange, { network, endpoint }: Endpoint): Document {
   if (network.startsWith("skein_gateway_")) return endpoint;
-  const former = container.connections.find((one) => one.network === network);
-  const { Links, MacAddress, GwPriority, IPAMConfig } = former?.endpoint ?? objectOf(body["EndpointConfig"]);
+  const existing = container.connections.find((one) => one.network === network);
+  const { Links, MacAddress, GwPriority, IPAMConfig } = existing?.endpoint ?? asObject(body["EndpointConfig"]);
   // On an overlay network, the MAC address is derived from the IP address, which may have changed.
-  const isDerived = former !== undefined && "skein.interface" in objectOf(endpoint["DriverOpts"]);
+  const isDerived = existing !== undefined && "skein.interface" in asObject(endpoint["DriverOpts"]);
   return {
     Links,
     ...(!isDerived && { MacAddress }),
     GwPriority,
     ...endpoint,
-    IPAMConfig: { ...objectOf(IPAMConfig), ...objectOf(endpoint["IPAMConfig"]) },
+    IPAMConfig: { ...asObject(IPAMConfig), ...asObject(endpoint["IPAMConfig"]) },
   };
 }
 
 /** Inspects a container. The returned ID is "" if the engine has no such container. */
-export async function inspect({ engine }: Here, { signal }: Call, key: string): Promise<Container> {
+export async function inspectContainer({ engine }: LocalContext, { signal }: Call, key: string): Promise<Container> {
   const { value } = await engine.get(`/containers/${encodeURIComponent(key)}/json`, signal);
-  return containerFrom(value, listOf((await engine.get("/networks", signal)).value));
+  return parseContainer(value, asArray((await engine.get("/networks", signal)).value));
 }
 
 /** Proxies the request to the engine, replacing a swarm network ID with the engine's own ID. */
-async function relay(here: Here, call: Call): Promise<Answer> {
+async function relay(context: LocalContext, call: Call): Promise<ApiResponse> {
   const { id = "" } = call.params;
-  const side = (await ownNetworks(here.engine, call.signal)).find((network) => swarmIdOf(network) === id);
-  return await whole(
-    here.engine.relay(call, side === undefined ? call.url : call.url.replace(id, textOf(memberOf(side, "Id")))),
+  const engineNetwork = (await listSwarmNetworksOnEngine(context.engine, call.signal)).find(
+    (network) => getSwarmId(network) === id,
+  );
+  return await bufferResponse(
+    context.engine.relay(
+      call,
+      engineNetwork === undefined ? call.url : call.url.replace(id, asString(getField(engineNetwork, "Id"))),
+    ),
   );
 }

@@ -7,25 +7,25 @@ import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { isSameSpec, isTagOf } from "../../model/service/canonical-spec.ts";
 import { getCredentialsHint } from "../../model/service/registry-auth.ts";
 import { adjustSpec } from "./adjust-spec.ts";
-import { type Answer, type Call, type Here, json, type LocalRoute, whole } from "./call.ts";
+import { type ApiResponse, bufferResponse, type Call, json, type LocalContext, type LocalRoute } from "./call.ts";
 import { FailedLookups } from "./failed-lookups.ts";
 import { readJson } from "./http/body.ts";
-import { objectOf, textOf } from "./json.ts";
+import { asObject, asString } from "./json.ts";
 import { errorMessageOf, inspectDistribution, resolveTag } from "./resolve-image.ts";
 
 /** Routes that need the current digest of a tag, which this node's engine gets from the registry. */
 export function digestRoutes(): readonly LocalRoute[] {
   const failures = new FailedLookups();
   return [
-    { method: "GET", path: "/distribution/*", handle: (here, call) => getDistribution(here, call, failures) },
-    { method: "POST", path: "/services/:id/update", handle: (here, call) => updateService(here, call, failures) },
+    { method: "GET", path: "/distribution/*", handle: (context, call) => getDistribution(context, call, failures) },
+    { method: "POST", path: "/services/:id/update", handle: (context, call) => updateService(context, call, failures) },
   ];
 }
 
 /** Clients pin a service's image to the digest in this response. After an error they send the tag alone. */
-async function getDistribution(here: Here, call: Call, failures: FailedLookups): Promise<Answer> {
+async function getDistribution(context: LocalContext, call: Call, failures: FailedLookups): Promise<ApiResponse> {
   const image = call.path.replace(/^\/distribution\/|\/json$/g, "");
-  const response = await inspectDistribution(here, call, image);
+  const response = await inspectDistribution(context, call, image);
   if (response.status !== 200) failures.record(call.caller, image, errorMessageOf(response));
   return response;
 }
@@ -34,23 +34,23 @@ async function getDistribution(here: Here, call: Call, failures: FailedLookups):
  * Resolves the tag if a client sends a tag without a digest for a pinned service, as docker 29 always does. The leader
  * treats the same tag as no change, so without this step a moved tag would leave the old image running.
  */
-async function updateService(here: Here, call: Call, failures: FailedLookups): Promise<Answer> {
-  const container = objectOf(objectOf(objectOf(readJson(call))["TaskTemplate"])["ContainerSpec"]);
-  const image = textOf(container["Image"]);
+async function updateService(context: LocalContext, call: Call, failures: FailedLookups): Promise<ApiResponse> {
+  const container = asObject(asObject(asObject(readJson(call))["TaskTemplate"])["ContainerSpec"]);
+  const image = asString(container["Image"]);
   const isRollback = call.query.get("rollback") === "previous";
-  if (isRollback || image.includes("@") || !isImageReference(image)) return here.cluster(call);
+  if (isRollback || image.includes("@") || !isImageReference(image)) return context.cluster(call);
   const lookupError = failures.take(call.caller, image);
-  const service = await readService(here, call);
-  if (service === undefined) return here.cluster(call);
-  if (!imageOf(service).includes("@")) return updateUnpinned(here, call, service, lookupError);
+  const service = await readService(context, call);
+  if (service === undefined) return context.cluster(call);
+  if (!getImage(service).includes("@")) return updateUnpinned(context, call, service, lookupError);
   const tag = /:[^/]+$/.test(image) ? image : `${image}:latest`;
-  const resolution = await resolveTag(here, asGet(call, `/distribution/${tag}/json`), tag, service.ID);
-  if ("failure" in resolution) return updateUnresolved(here, call, { service, tag, reason: resolution.failure });
+  const resolution = await resolveTag(context, asGet(call, `/distribution/${tag}/json`), tag, service.ID);
+  if ("failure" in resolution) return updateUnresolved(context, call, { service, tag, reason: resolution.failure });
   // If the tag has not moved, keeps the stored image reference and platforms so that the update is a no-op.
-  const isUnmoved = isTagOf(image, imageOf(service)) && imageOf(service).endsWith(`@${resolution.digest}`);
-  return here.cluster(
+  const isUnmoved = isTagOf(image, getImage(service)) && getImage(service).endsWith(`@${resolution.digest}`);
+  return context.cluster(
     isUnmoved
-      ? withImage(call, imageOf(service), service.Spec.TaskTemplate.Placement?.Platforms)
+      ? withImage(call, getImage(service), service.Spec.TaskTemplate.Placement?.Platforms)
       : withImage(call, `${tag}@${resolution.digest}`, resolution.platforms),
   );
 }
@@ -59,13 +59,18 @@ async function updateService(here: Here, call: Call, failures: FailedLookups): P
  * The leader sees no change if an unpinned service gets the same tag again, so the user gets a warning. `lookupError` is
  * set if the client has tried to resolve the tag.
  */
-async function updateUnpinned(here: Here, call: Call, service: answer.Service, lookupError?: string): Promise<Answer> {
-  const response = await here.cluster(call);
+async function updateUnpinned(
+  context: LocalContext,
+  call: Call,
+  service: answer.Service,
+  lookupError?: string,
+): Promise<ApiResponse> {
+  const response = await context.cluster(call);
   const isRepeated = isServiceUpdateCommand(call) && isUnchanged(call, service);
   if (response.status !== 200 || (lookupError === undefined && !isRepeated)) return response;
-  const updated = await readUpdated(here, call, service);
+  const updated = await readUpdated(context, call, service);
   if (!isDeepStrictEqual(updated.Spec.TaskTemplate, service.Spec.TaskTemplate)) return response;
-  const [image, name] = [imageOf(service), service.Spec.Name];
+  const [image, name] = [getImage(service), service.Spec.Name];
   const cause =
     lookupError === undefined ? `image ${image} is not pinned to a digest` : describeFailure(image, lookupError);
   const effect = `The tasks of ${name} keep the image that they started with`;
@@ -80,22 +85,26 @@ function describeFailure(tag: string, reason: string): string {
   return `failed to resolve image ${tag}: ${toPrintable(reason.trim())}${hint === undefined ? "" : ` - ${hint}`}`;
 }
 
-interface Unresolved {
+interface UnresolvedTag {
   readonly service: answer.Service;
   readonly tag: string;
   readonly reason: string;
 }
 
 /** A stack deploy or an update with other changes must work during a registry outage, so they only get a warning. */
-async function updateUnresolved(here: Here, call: Call, { service, tag, reason }: Unresolved): Promise<Answer> {
+async function updateUnresolved(
+  context: LocalContext,
+  call: Call,
+  { service, tag, reason }: UnresolvedTag,
+): Promise<ApiResponse> {
   const failure = describeFailure(tag, reason);
-  const kept = `${failure}. Service ${service.Spec.Name} keeps running ${imageOf(service)}`;
+  const kept = `${failure}. Service ${service.Spec.Name} keeps running ${getImage(service)}`;
   if (isServiceUpdateCommand(call) && isUnchanged(call, service)) throw new SkeinError("UNAVAILABLE", { reason: kept });
-  const response = await here.cluster(call);
+  const response = await context.cluster(call);
   if (response.status !== 200) return response;
   // The leader keeps the digest unless the update replaces the tasks anyway.
-  const updated = await readUpdated(here, call, service);
-  if (isTagOf(tag, imageOf(updated))) return withWarning(response, kept, { KeptImage: imageOf(updated) });
+  const updated = await readUpdated(context, call, service);
+  if (isTagOf(tag, getImage(updated))) return withWarning(response, kept, { KeptImage: getImage(updated) });
   const unpinned = `Service ${service.Spec.Name} is no longer pinned to a digest: each node pulls the tag, or uses its cached image`;
   return withWarning(response, `${failure}. ${unpinned}`);
 }
@@ -116,40 +125,40 @@ function isUnchanged(call: Call, { Spec, UpdateStatus, JobStatus }: answer.Servi
 }
 
 /** Undefined if there is no such service, which the leader then reports. Waits for a leader as long as the update would. */
-async function readService(here: Here, call: Call): Promise<answer.Service | undefined> {
+async function readService(context: LocalContext, call: Call): Promise<answer.Service | undefined> {
   const path = `/services/${encodeURIComponent(call.params["id"] ?? "")}`;
-  const { status, body } = await whole(here.cluster(asGet(call, path)));
+  const { status, body } = await bufferResponse(context.cluster(asGet(call, path)));
   const value: unknown = JSON.parse(body.toString("utf8"));
-  if (status >= 500) throw new SkeinError("UNAVAILABLE", { reason: textOf(objectOf(value)["message"]) });
+  if (status >= 500) throw new SkeinError("UNAVAILABLE", { reason: asString(asObject(value)["message"]) });
   return status === 200 ? (value as answer.Service) : undefined; // The cast is safe because Skein generated the response.
 }
 
 /** The update is committed, so a failure to read the service again must not fail the request. */
-async function readUpdated(here: Here, call: Call, previous: answer.Service): Promise<answer.Service> {
-  return (await readService(here, call).catch(() => undefined)) ?? previous;
+async function readUpdated(context: LocalContext, call: Call, previous: answer.Service): Promise<answer.Service> {
+  return (await readService(context, call).catch(() => undefined)) ?? previous;
 }
 
-function imageOf({ Spec }: answer.Service): string {
+function getImage({ Spec }: answer.Service): string {
   return Spec.TaskTemplate.ContainerSpec.Image;
 }
 
 function withImage(call: Call, Image: string, Platforms: unknown): Call {
-  const spec = objectOf(readJson(call));
-  const task = objectOf(spec["TaskTemplate"]);
+  const spec = asObject(readJson(call));
+  const task = asObject(spec["TaskTemplate"]);
   const TaskTemplate = {
     ...task,
-    ContainerSpec: { ...objectOf(task["ContainerSpec"]), Image },
-    Placement: { ...objectOf(task["Placement"]), Platforms },
+    ContainerSpec: { ...asObject(task["ContainerSpec"]), Image },
+    Placement: { ...asObject(task["Placement"]), Platforms },
   };
   return { ...call, body: Buffer.from(JSON.stringify({ ...spec, TaskTemplate })) };
 }
 
 async function withWarning(
-  response: Answer,
+  response: ApiResponse,
   warning: string,
   more: Partial<answer.ServiceUpdateResponse> = {},
-): Promise<Answer> {
-  const { body } = await whole(Promise.resolve(response));
+): Promise<ApiResponse> {
+  const { body } = await bufferResponse(Promise.resolve(response));
   const { Warnings } = JSON.parse(body.toString("utf8")) as answer.Warnings; // The cast is safe because Skein generated the response.
   return json(200, { Warnings: [...(Warnings ?? []), warning], ...more });
 }

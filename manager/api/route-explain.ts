@@ -1,7 +1,7 @@
 import type * as answer from "../../model/api/responses.ts";
 import type { NodeVerdict } from "../../model/node/node-verdict.ts";
-import { type Answer, type Call, type ClusterRoute, json } from "./call.ts";
-import type { ManagerPort } from "./port.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json } from "./call.ts";
+import type { ManagerBackend } from "./port.ts";
 import { findService } from "./rows.ts";
 
 /**
@@ -12,13 +12,13 @@ export function explainRoutes(): readonly ClusterRoute[] {
   return [{ method: "GET", path: "/skein/v1/services/:id/explain", handle: explainService }];
 }
 
-async function explainService(manager: ManagerPort, { params }: Call): Promise<Answer> {
+async function explainService(manager: ManagerBackend, { params }: Call): Promise<ApiResponse> {
   const service = findService(manager.view(), params["id"] ?? "");
-  const Nodes = manager.explain(service).map(convertVerdict);
+  const Nodes = manager.explain(service).map(convertNodeResult);
   const explanation: answer.Explanation = { ServiceID: service.id, ServiceName: service.spec.Name, Nodes };
   return json(200, explanation);
 }
 
-function convertVerdict({ nodeId, hostname, tasks, reasons }: NodeVerdict): answer.NodeEligibility {
+function convertNodeResult({ nodeId, hostname, tasks, reasons }: NodeVerdict): answer.NodeEligibility {
   return { NodeID: nodeId, Hostname: hostname, Fits: reasons.length === 0, Tasks: tasks, Reasons: reasons };
 }

@@ -1,18 +1,18 @@
 import type * as answer from "../../model/api/responses.ts";
 import { formatFullDiskMessage } from "../../model/node/full-disk.ts";
 import { getDisabledControllers } from "../../model/service/unsupported-limits.ts";
-import { type Answer, type ClusterRoute, json, readRoute } from "./call.ts";
-import { answerOf } from "./convert-meta.ts";
+import { type ApiResponse, type ClusterRoute, json, readRoute } from "./call.ts";
+import { buildResponse } from "./convert-meta.ts";
 import { convertCluster } from "./convert-swarm.ts";
-import type { ReadPort } from "./port.ts";
-import { hostnameOf } from "./rows.ts";
+import type { ReadBackend } from "./port.ts";
+import { getHostname } from "./rows.ts";
 
 /** Routes for the cluster-wide part of `/info` and `/skein/v1/status`. */
 export function infoRoutes(): readonly ClusterRoute[] {
-  return [readRoute("/info", clusterInfo), readRoute("/skein/v1/status", clusterStatus)];
+  return [readRoute("/info", getClusterInfo), readRoute("/skein/v1/status", getClusterStatus)];
 }
 
-const twoManagers =
+const twoManagersWarning =
   "WARNING: Running Swarm in a two-manager configuration. This configuration provides\n" +
   "         no fault tolerance, and poses a high risk to lose control over the cluster.\n" +
   "         Refer to https://docs.docker.com/engine/swarm/admin_guide/ to configure the\n" +
@@ -21,27 +21,27 @@ const twoManagers =
 /** Limits the node warnings in `/info`. `skein doctor` shows all of them. */
 const nodeWarningsMax = 20;
 
-const suspendedSchedules =
+const suspendedSchedulesWarning =
   'WARNING: Scheduled jobs are suspended, because the cluster was restored from a backup. Run "skein swarm resume".';
 
-async function clusterInfo(manager: ReadPort): Promise<Answer> {
+async function getClusterInfo(manager: ReadBackend): Promise<ApiResponse> {
   const view = manager.view();
   const cluster = view.cluster();
   const nodes = [...view.nodes()];
   const managers = nodes.filter((node) => node.spec.Role === "manager").length;
   const fullDisks = nodes.flatMap((node) => {
     const message = formatFullDiskMessage(node);
-    return message === undefined ? [] : [`WARNING: node ${hostnameOf(node)}: ${message}`];
+    return message === undefined ? [] : [`WARNING: node ${getHostname(node)}: ${message}`];
   });
   const controllers = nodes.flatMap((node) =>
-    getDisabledControllers(node).map(({ cause, fix }) => `WARNING: node ${hostnameOf(node)}: ${cause}; ${fix}`),
+    getDisabledControllers(node).map(({ cause, fix }) => `WARNING: node ${getHostname(node)}: ${cause}; ${fix}`),
   );
   const warnings = [
-    ...(managers === 2 ? [twoManagers] : []),
-    ...(cluster?.schedulesSuspendedAt === undefined ? [] : [suspendedSchedules]),
+    ...(managers === 2 ? [twoManagersWarning] : []),
+    ...(cluster?.schedulesSuspendedAt === undefined ? [] : [suspendedSchedulesWarning]),
     ...[...fullDisks, ...controllers].slice(0, nodeWarningsMax),
   ];
-  const info = answerOf<answer.ClusterInfo>({
+  const info = buildResponse<answer.ClusterInfo>({
     Nodes: nodes.length,
     Managers: managers,
     Cluster: cluster && convertCluster(cluster, nodes),
@@ -50,7 +50,7 @@ async function clusterInfo(manager: ReadPort): Promise<Answer> {
   return json(200, info);
 }
 
-async function clusterStatus(manager: ReadPort): Promise<Answer> {
+async function getClusterStatus(manager: ReadBackend): Promise<ApiResponse> {
   const states = manager.managerStates();
   const nodes = [...manager.view().nodes()];
   return json(200, {
@@ -62,7 +62,7 @@ async function clusterStatus(manager: ReadPort): Promise<Answer> {
       return [
         {
           NodeID: node.id,
-          Hostname: hostnameOf(node),
+          Hostname: getHostname(node),
           Address: node.manager.address,
           Leader: state?.leader ?? false,
           Reachable: state?.reachable ?? false,

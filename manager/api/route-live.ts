@@ -6,11 +6,11 @@ import type { LiveLine, LiveRow } from "../../model/api/live.ts";
 import type { Caller } from "../../model/cluster/access.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { isVisible, VisibleView } from "../rights/visible-view.ts";
-import { attemptCluster } from "./attempt.ts";
-import type { Answer, Call, Here, LocalRoute } from "./call.ts";
-import { memberOf } from "./json.ts";
+import { tryCluster } from "./attempt.ts";
+import type { ApiResponse, Call, LocalContext, LocalRoute } from "./call.ts";
+import { getField } from "./json.ts";
 import { serializeInBatches } from "./json-list.ts";
-import { FollowedProblems } from "./overview/followed-problems.ts";
+import { ProblemTracker } from "./overview/followed-problems.ts";
 import { type SummaryTable, summaries } from "./overview/summary.ts";
 import type { CommittedChange } from "./port.ts";
 
@@ -19,56 +19,56 @@ import type { CommittedChange } from "./port.ts";
  * from its applied state, so open dashboards put no load on the leader.
  */
 export function liveRoutes(clock: Clock): readonly LocalRoute[] {
-  return [{ method: "GET", path: "/skein/v1/live", handle: (here, call) => follow(here, call, clock) }];
+  return [{ method: "GET", path: "/skein/v1/live", handle: (context, call) => follow(context, call, clock) }];
 }
 
 /** Changes are batched for this long before they are sent. */
-const collectMs = 250;
+const batchDelayMs = 250;
 /** The keepalive interval. Keepalives confirm to clients that their data is current. */
-const aliveMs = 10_000;
+const keepaliveMs = 10_000;
 /** If more rows of a table are pending for a slow client, it gets a full snapshot instead. */
-const writtenMax = 20_000;
+const pendingRowsMax = 20_000;
 
-async function follow(here: Here, call: Call, clock: Clock): Promise<Answer> {
-  await here.node.settled();
+async function follow(context: LocalContext, call: Call, clock: Clock): Promise<ApiResponse> {
+  await context.node.waitUntilSettled();
   // On a worker, this throws the appropriate error.
-  if (here.node.appliedRows() === undefined) await here.node.access(call.signal);
-  const stale = whyStale(here);
+  if (context.node.appliedRows() === undefined) await context.node.access(call.signal);
+  const stale = getStaleReason(context);
   if (stale !== undefined) throw new SkeinError("UNAVAILABLE", { reason: stale });
   const headers = { "content-type": "application/x-ndjson", "cache-control": "no-store" };
-  return { status: 200, headers, body: linesOf(here, call, clock) };
+  return { status: 200, headers, body: streamLines(context, call, clock) };
 }
 
-async function* linesOf(here: Here, call: Call, clock: Clock): AsyncGenerator<Uint8Array> {
+async function* streamLines(context: LocalContext, call: Call, clock: Clock): AsyncGenerator<Uint8Array> {
   const { caller, signal } = call;
-  const changes = new Changes(caller, signal);
-  const followed = new FollowedProblems();
-  const stop = here.node.onCommit((committed) => {
-    for (const change of committed) followed.add(change);
+  const changes = new PendingChanges(caller, signal);
+  const tracker = new ProblemTracker();
+  const stop = context.node.onCommit((committed) => {
+    for (const change of committed) tracker.add(change);
     changes.add(committed);
   });
   try {
-    yield line({ kind: "caller", caller, version: here.version });
+    yield encodeLine({ kind: "caller", caller, version: context.version });
     let rows: View | undefined;
     let problems = "";
     let managersAt = Number.NEGATIVE_INFINITY;
     for (;;) {
       const now = clock.now();
-      const applied = here.node.appliedRows();
-      const view = applied && visible(caller, applied);
+      const applied = context.node.appliedRows();
+      const view = applied && restrictView(caller, applied);
       // The state object is replaced when this manager installs a snapshot or has just joined.
-      if (view !== undefined && (applied !== rows || changes.areTooMany)) yield* everything(view, changes);
+      if (view !== undefined && (applied !== rows || changes.areTooMany)) yield* streamSnapshot(view, changes);
       else if (view !== undefined) yield* changes.take(view);
       rows = applied;
-      const found = view && applied ? JSON.stringify(followed.read(applied, view, now)) : "";
-      if (found !== problems) yield line({ kind: "problems", problems: JSON.parse(found || "[]") });
+      const found = view && applied ? JSON.stringify(tracker.read(applied, view, now)) : "";
+      if (found !== problems) yield encodeLine({ kind: "problems", problems: JSON.parse(found || "[]") });
       problems = found;
-      if (now - managersAt >= aliveMs) {
+      if (now - managersAt >= keepaliveMs) {
         managersAt = now;
-        yield line({ kind: "alive", now, ...(await managersOf(here, call)) });
+        yield encodeLine({ kind: "alive", now, ...(await fetchManagerStatus(context, call)) });
       }
-      await changes.wait(aliveMs);
-      await wait(collectMs, signal);
+      await changes.wait(keepaliveMs);
+      await wait(batchDelayMs, signal);
     }
   } catch (error) {
     if (!signal.aborted) throw error;
@@ -77,17 +77,17 @@ async function* linesOf(here: Here, call: Call, clock: Clock): AsyncGenerator<Ui
   }
 }
 
-async function* everything(view: View, changes: Changes): AsyncGenerator<Uint8Array> {
+async function* streamSnapshot(view: View, changes: PendingChanges): AsyncGenerator<Uint8Array> {
   changes.clear();
-  yield line({ kind: "reset" });
+  yield encodeLine({ kind: "reset" });
   for (const table of Object.keys(summaries) as SummaryTable[]) {
-    yield* rowLines(table, summaries[table].all(view), []);
+    yield* streamRowLines(table, summaries[table].all(view), []);
   }
-  yield line({ kind: "complete" });
+  yield encodeLine({ kind: "complete" });
 }
 
 /** Yields "rows" lines, one per event loop iteration. Only the last line includes `drop`. */
-async function* rowLines(
+async function* streamRowLines(
   table: SummaryTable,
   put: Iterable<LiveRow>,
   drop: readonly string[],
@@ -107,10 +107,10 @@ async function* rowLines(
  * Tracks the rows changed since the last send. Only IDs are stored, so a slow client misses nothing and uses little
  * memory.
  */
-class Changes {
+class PendingChanges {
   areTooMany = false;
   readonly #reader: Caller;
-  readonly #written = new Map<SummaryTable, Set<string>>();
+  readonly #changedIds = new Map<SummaryTable, Set<string>>();
   #wake: () => void = () => undefined;
 
   constructor(reader: Caller, signal: AbortSignal) {
@@ -121,38 +121,38 @@ class Changes {
   add(committed: readonly CommittedChange[]): void {
     for (const one of committed) {
       const { change } = one;
-      if (this.areTooMany || !Object.hasOwn(summaries, change.table) || !concerns(this.#reader, one)) continue;
+      if (this.areTooMany || !Object.hasOwn(summaries, change.table) || !isRelevantTo(this.#reader, one)) continue;
       const table = change.table as SummaryTable; // The cast is safe because of the check above.
-      const ids = this.#written.get(table) ?? new Set();
-      this.#written.set(table, ids.add(change.id));
-      this.areTooMany = ids.size > writtenMax;
+      const ids = this.#changedIds.get(table) ?? new Set();
+      this.#changedIds.set(table, ids.add(change.id));
+      this.areTooMany = ids.size > pendingRowsMax;
     }
-    if (this.#written.size > 0 || committed.length === 0) this.#wake();
+    if (this.#changedIds.size > 0 || committed.length === 0) this.#wake();
   }
 
   clear(): void {
     this.areTooMany = false;
-    this.#written.clear();
+    this.#changedIds.clear();
   }
 
   async *take(view: View): AsyncGenerator<Uint8Array> {
-    const written = [...this.#written];
-    this.#written.clear();
+    const written = [...this.#changedIds];
+    this.#changedIds.clear();
     for (const [table, ids] of written) {
       const put: LiveRow[] = [];
       const drop: string[] = [];
       for (const id of ids) {
-        const summary = summaries[table].one(view, id);
+        const summary = summaries[table].get(view, id);
         if (summary === undefined) drop.push(id);
         else put.push(summary);
       }
-      yield* rowLines(table, put, drop);
+      yield* streamRowLines(table, put, drop);
     }
   }
 
   /** Resolves on a change, on timeout, or when the client disconnects. */
   async wait(ms: number): Promise<void> {
-    if (this.#written.size > 0) return;
+    if (this.#changedIds.size > 0) return;
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#wake = resolve;
     const timer = setTimeout(resolve, ms);
@@ -162,34 +162,34 @@ class Changes {
 }
 
 /** Whether the row is or was visible to the client. Even the ID of a hidden row would leak other stacks' activity. */
-function concerns(reader: Caller, { change, before }: CommittedChange): boolean {
+function isRelevantTo(reader: Caller, { change, before }: CommittedChange): boolean {
   const isShown = (row: typeof before): boolean => row !== undefined && isVisible(reader, change.table, row);
   return reader.role === "admin" || isShown(before) || isShown(change.row);
 }
 
 /** Returns the managers' leadership and reachability as seen by the leader. */
-async function managersOf(here: Here, call: Call): Promise<object> {
-  const stale = whyStale(here);
+async function fetchManagerStatus(context: LocalContext, call: Call): Promise<object> {
+  const stale = getStaleReason(context);
   if (stale !== undefined) return { leaderless: stale };
   const path = "/skein/v1/status";
-  const asked = { ...call, path, url: path, params: {}, query: new URLSearchParams() };
-  const { status, value } = await attemptCluster(here, asked);
-  return status === 200 ? { managers: memberOf(value, "Managers") } : { leaderless: memberOf(value, "message") };
+  const statusCall = { ...call, path, url: path, params: {}, query: new URLSearchParams() };
+  const { status, value } = await tryCluster(context, statusCall);
+  return status === 200 ? { managers: getField(value, "Managers") } : { leaderless: getField(value, "message") };
 }
 
 /**
  * A manager with a full disk applies no changes, so its data is stale. Without a leader nothing changes, and clients
  * get a separate warning.
  */
-function whyStale(here: Here): string | undefined {
-  const { isDiskFull, fullDisks, hasLeader } = here.node.state();
+function getStaleReason(context: LocalContext): string | undefined {
+  const { isDiskFull, fullDisks, hasLeader } = context.node.state();
   return isDiskFull && hasLeader ? `This manager's data is out of date; use another manager: ${fullDisks}.` : undefined;
 }
 
-function visible(caller: Caller, rows: View): View {
+function restrictView(caller: Caller, rows: View): View {
   return caller.role === "admin" ? rows : new VisibleView(caller, rows);
 }
 
-function line(value: LiveLine): Uint8Array {
+function encodeLine(value: LiveLine): Uint8Array {
   return Buffer.from(`${JSON.stringify(value)}\n`);
 }

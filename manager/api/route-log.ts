@@ -1,34 +1,41 @@
 import { SkeinError } from "../../base/error.ts";
-import type { Answer, Call, ClusterRoute } from "./call.ts";
-import { convertLog, logFormatOf, logHeaders } from "./convert-log.ts";
-import { laxFlag } from "./http/query.ts";
+import type { ApiResponse, Call, ClusterRoute } from "./call.ts";
+import { convertLog, getLogFormat, getLogHeaders } from "./convert-log.ts";
+import { parseLenientBoolean } from "./http/query.ts";
 import { encodeRecord, parseResume, type RecordStreamInfo, recordsHeader } from "./logs/record-stream.ts";
-import type { LogRecord, LogsRequest, ManagerPort } from "./port.ts";
+import type { LogRecord, LogsRequest, ManagerBackend } from "./port.ts";
 import { findService, findTask } from "./rows.ts";
 
 export function logRoutes(): readonly ClusterRoute[] {
   return [
-    { method: "GET", path: "/services/:id/logs", streams: true, handle: serviceLogs },
-    { method: "GET", path: "/tasks/:id/logs", streams: true, handle: taskLogs },
+    { method: "GET", path: "/services/:id/logs", streams: true, handle: getServiceLogs },
+    { method: "GET", path: "/tasks/:id/logs", streams: true, handle: getTaskLogs },
   ];
 }
 
-async function serviceLogs(manager: ManagerPort, call: Call): Promise<Answer> {
-  const wanted = selection(call.query);
+async function getServiceLogs(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const options = parseLogOptions(call.query);
   const service = findService(manager.view(), call.params["id"] ?? "");
   const isTerminal = service.spec.TaskTemplate.ContainerSpec.TTY === true;
-  return stream(manager, call, { request: { ...wanted, target: { kind: "service", id: service.id } }, isTerminal });
+  return streamLogs(manager, call, {
+    request: { ...options, target: { kind: "service", id: service.id } },
+    isTerminal,
+  });
 }
 
-async function taskLogs(manager: ManagerPort, call: Call): Promise<Answer> {
-  const wanted = selection(call.query);
+async function getTaskLogs(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const options = parseLogOptions(call.query);
   const task = findTask(manager.view(), call.params["id"] ?? "");
   const isTerminal = task.spec.ContainerSpec.TTY === true;
-  return stream(manager, call, { request: { ...wanted, target: { kind: "task", id: task.id } }, isTerminal });
+  return streamLogs(manager, call, { request: { ...options, target: { kind: "task", id: task.id } }, isTerminal });
 }
 
 /** Responds with records to a manager that can resume the stream, and otherwise in Docker's format. */
-function stream(manager: ManagerPort, call: Call, logs: { request: LogsRequest; isTerminal: boolean }): Answer {
+function streamLogs(
+  manager: ManagerBackend,
+  call: Call,
+  logs: { request: LogsRequest; isTerminal: boolean },
+): ApiResponse {
   const { request, isTerminal } = logs;
   if (request.follow && call.headers[recordsHeader] !== undefined) {
     const resume = parseResume(call, manager.now());
@@ -37,18 +44,18 @@ function stream(manager: ManagerPort, call: Call, logs: { request: LogsRequest; 
     return {
       status: 200,
       headers,
-      body: encoded(() => manager.logs({ ...request, resume }, call.signal), encodeRecord),
+      body: encodeRecords(() => manager.logs({ ...request, resume }, call.signal), encodeRecord),
     };
   }
-  const format = logFormatOf(call, isTerminal);
-  const body = encoded(
+  const format = getLogFormat(call, isTerminal);
+  const body = encodeRecords(
     () => manager.logs(request, call.signal),
     (record) => convertLog(record, format),
   );
-  return { status: 200, headers: logHeaders(call, format), body };
+  return { status: 200, headers: getLogHeaders(call, format), body };
 }
 
-async function* encoded(
+async function* encodeRecords(
   read: () => AsyncIterable<LogRecord>,
   encode: (record: LogRecord) => Uint8Array,
 ): AsyncGenerator<Uint8Array> {
@@ -58,17 +65,17 @@ async function* encoded(
   }
 }
 
-function selection(query: URLSearchParams): Omit<LogsRequest, "target"> {
-  const stdout = laxFlag(query, "stdout");
-  const stderr = laxFlag(query, "stderr");
-  if (!stdout && !stderr) throw refuse("Bad parameters: you must choose at least one stream");
+function parseLogOptions(query: URLSearchParams): Omit<LogsRequest, "target"> {
+  const stdout = parseLenientBoolean(query, "stdout");
+  const stderr = parseLenientBoolean(query, "stderr");
+  if (!stdout && !stderr) throw badRequest("Bad parameters: you must choose at least one stream");
   const tail = query.get("tail") ?? "";
-  if (!/^(?:|all|\d+)$/.test(tail)) throw refuse('tail value must be a positive integer or "all"');
+  if (!/^(?:|all|\d+)$/.test(tail)) throw badRequest('tail value must be a positive integer or "all"');
   const since = query.get("since") ?? "";
-  if (!/^(?:|\d+(?:\.\d{1,9})?)$/.test(since)) throw refuse(`invalid value for "since": ${since}`);
+  if (!/^(?:|\d+(?:\.\d{1,9})?)$/.test(since)) throw badRequest(`invalid value for "since": ${since}`);
   const isNone = /^0*(?:\.0*)?$/.test(since);
   return {
-    follow: laxFlag(query, "follow"),
+    follow: parseLenientBoolean(query, "follow"),
     stdout,
     stderr,
     tail: tail === "" ? "all" : tail,
@@ -76,6 +83,6 @@ function selection(query: URLSearchParams): Omit<LogsRequest, "target"> {
   };
 }
 
-function refuse(reason: string): SkeinError {
+function badRequest(reason: string): SkeinError {
   return new SkeinError("BAD_REQUEST", { reason });
 }

@@ -1,14 +1,14 @@
-import { MissingRight } from "../rights/route-right.ts";
-import type { Answer, Call, Here, LocalRoute } from "./call.ts";
+import { PermissionDeniedError } from "../rights/route-right.ts";
+import type { ApiResponse, Call, LocalContext, LocalRoute } from "./call.ts";
 import type { Metrics } from "./metrics.ts";
 
 /** `GET /skein/v1/metrics`: serves the same metrics as `--metrics-addr`, for clients that can reach only the API. */
 export function metricsRoutes(): readonly LocalRoute[] {
   let metrics: Promise<Metrics> | undefined;
-  const handle = async ({ node, version }: Here, { caller, query }: Call): Promise<Answer> => {
+  const handle = async ({ node, version }: LocalContext, { caller, query }: Call): Promise<ApiResponse> => {
     if (caller.stacks !== undefined) {
       const reason = `${caller.name} is limited to specific stacks: metrics cover all services and require a grant without --stack`;
-      throw new MissingRight(reason);
+      throw new PermissionDeniedError(reason);
     }
     // Imported lazily, because the metrics library adds startup time and memory.
     metrics ??= import("./metrics.ts").then((module) => new module.Metrics(node, version));

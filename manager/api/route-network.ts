@@ -7,37 +7,45 @@ import { parseNetworkSpec, validateNetworkSpec } from "../../model/parse/network
 import { flag, objectSchema, readDocument, text } from "../../model/parse/schema.ts";
 import { isStoppedContainer } from "../../model/task/standalone.ts";
 import { isLive } from "../../model/task/task.ts";
-import { attemptClusterUnparsed } from "./attempt.ts";
+import { tryClusterUnparsed } from "./attempt.ts";
 import {
-  type Answer,
-  bytesOf,
+  type ApiResponse,
   type Call,
   type ClusterRoute,
   empty,
-  type Here,
   json,
+  type LocalContext,
   type LocalRoute,
+  readBody,
   readRoute,
 } from "./call.ts";
-import { madeId } from "./convert-meta.ts";
+import { requireCreatedId } from "./convert-meta.ts";
 import { convertNetwork } from "./convert-network.ts";
-import { anyOf, booleanFilter, type Filters, filtersOf, hasExactLabels, parseFilters, wordsOf } from "./filters.ts";
+import {
+  type Filters,
+  hasExactLabels,
+  matchesAny,
+  parseBooleanFilter,
+  parseEnumFilter,
+  parseFilters,
+  readFilters,
+} from "./filters.ts";
 import { readJson } from "./http/body.ts";
-import { strictFlag } from "./http/query.ts";
-import { listOf, memberOf, objectOf, textOf } from "./json.ts";
+import { parseStrictBoolean } from "./http/query.ts";
+import { asArray, asObject, asString, getField } from "./json.ts";
 import { jsonList, prependToList } from "./json-list.ts";
 import {
-  asInSwarm,
-  findNamed,
-  isOwn,
+  getSwarmId,
   isPrivateGateway,
-  ownNetworks,
-  refuseTakenName,
-  swarmIdOf,
+  isSwarmNetwork,
+  listSwarmNetworksOnEngine,
+  rejectTakenName,
+  resolveNetwork,
+  toSwarmNetwork,
 } from "./network-lookup.ts";
-import { membersOf } from "./network-members.ts";
-import { networkStatus } from "./network-status.ts";
-import type { ManagerPort, ReadPort } from "./port.ts";
+import { getVerboseDetails } from "./network-members.ts";
+import { getNetworkStatus } from "./network-status.ts";
+import type { ManagerBackend, ReadBackend } from "./port.ts";
 import { pruneNetworks } from "./prune-networks.ts";
 import { connectRoutes } from "./route-connect.ts";
 import { findNetwork } from "./rows.ts";
@@ -55,23 +63,23 @@ export function clusterNetworkRoutes(): readonly ClusterRoute[] {
 /** Routes that combine swarm networks with the local engine's networks. */
 export function localNetworkRoutes(clock: Clock): readonly LocalRoute[] {
   return [
-    { method: "GET", path: "/networks", handle: listAll },
+    { method: "GET", path: "/networks", handle: listAllNetworks },
     // Docker accepts this path, too, for older clients.
-    { method: "GET", path: "/networks/", handle: (here, call) => listAll(here, withoutSlash(call)) },
-    { method: "POST", path: "/networks/create", handle: createAnywhere },
-    { method: "POST", path: "/networks/prune", handle: (here, call) => pruneNetworks(here, call, clock) },
-    { method: "GET", path: "/networks/:id", handle: getAnywhere },
-    { method: "DELETE", path: "/networks/:id", handle: removeAnywhere },
+    { method: "GET", path: "/networks/", handle: (context, call) => listAllNetworks(context, withoutSlash(call)) },
+    { method: "POST", path: "/networks/create", handle: createLocalOrSwarmNetwork },
+    { method: "POST", path: "/networks/prune", handle: (context, call) => pruneNetworks(context, call, clock) },
+    { method: "GET", path: "/networks/:id", handle: getLocalOrSwarmNetwork },
+    { method: "DELETE", path: "/networks/:id", handle: removeLocalOrSwarmNetwork },
     ...connectRoutes(),
   ];
 }
 
-async function listNetworks(manager: ReadPort, { query }: Call): Promise<Answer> {
-  const filters = filtersOf(query, ["driver", "id", "label", "name", "scope", "type", "dangling"]);
+async function listNetworks(manager: ReadBackend, { query }: Call): Promise<ApiResponse> {
+  const filters = readFilters(query, ["driver", "id", "label", "name", "scope", "type", "dangling"]);
   const view = manager.view();
-  const dangling = booleanFilter(filters, "dangling");
-  const used = dangling === undefined ? new Set<string>() : usedNetworks(view);
-  const types = wordsOf(filters, "type", ["builtin", "custom"]);
+  const dangling = parseBooleanFilter(filters, "dangling");
+  const used = dangling === undefined ? new Set<string>() : findUsedNetworks(view);
+  const types = parseEnumFilter(filters, "type", ["builtin", "custom"]);
   // Only predefined engine networks are "builtin". All swarm networks, including ingress, are "custom".
   const isShown = types.length === 0 || types.includes("custom");
   const rows = [...view.networks()].filter(
@@ -87,16 +95,16 @@ async function listNetworks(manager: ReadPort, { query }: Call): Promise<Answer>
 
 function matches({ id, spec }: Network, filters: Filters): boolean {
   return (
-    anyOf(filters, "id", (value) => isFoundIn(id, value)) &&
-    anyOf(filters, "name", (value) => isFoundIn(spec.Name, value)) &&
-    anyOf(filters, "driver", (value) => spec.Driver === value) &&
-    anyOf(filters, "scope", (value) => value === "swarm") &&
+    matchesAny(filters, "id", (value) => matchesRegex(id, value)) &&
+    matchesAny(filters, "name", (value) => matchesRegex(spec.Name, value)) &&
+    matchesAny(filters, "driver", (value) => spec.Driver === value) &&
+    matchesAny(filters, "scope", (value) => value === "swarm") &&
     hasExactLabels(filters, "label", spec.Labels)
   );
 }
 
 /** Treats the filter as a regular expression, as engines do. Scripts rely on patterns such as `^web$`. */
-function isFoundIn(name: string, value: string): boolean {
+function matchesRegex(name: string, value: string): boolean {
   try {
     return new RegExp(value).test(name);
   } catch {
@@ -105,26 +113,26 @@ function isFoundIn(name: string, value: string): boolean {
 }
 
 /** Returns the networks that are in use by a live task or by a service, even a service without tasks. */
-function usedNetworks(view: View): Set<string> {
+function findUsedNetworks(view: View): Set<string> {
   const tasks = [...view.tasks()].filter(isLive);
   const stopped = new Set(
     tasks.filter((task) => isStoppedContainer(view.service(task.serviceId), task)).map(({ serviceId }) => serviceId),
   );
   const services = [...view.services()].filter(({ id, removedAt }) => removedAt === undefined && !stopped.has(id));
-  const asked = services.flatMap(({ spec }) => [...(spec.TaskTemplate.Networks ?? []), ...(spec.Networks ?? [])]);
+  const requested = services.flatMap(({ spec }) => [...(spec.TaskTemplate.Networks ?? []), ...(spec.Networks ?? [])]);
   const held = tasks.filter(({ serviceId }) => !stopped.has(serviceId)).flatMap((task) => task.attachments);
-  return new Set([...asked.map(({ Target }) => Target), ...held.map(({ networkId }) => networkId)]);
+  return new Set([...requested.map(({ Target }) => Target), ...held.map(({ networkId }) => networkId)]);
 }
 
-async function createNetwork(manager: ManagerPort, call: Call): Promise<Answer> {
+async function createNetwork(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const spec = parseNetworkSpec(readJson(call));
   validateNetworkSpec(spec);
   const { id, warnings } = await manager.submit({ kind: "createNetwork", spec }, call.signal);
-  const created: answer.NetworkCreateResponse = { Id: madeId(id), Warning: warnings.join("; ") };
+  const created: answer.NetworkCreateResponse = { Id: requireCreatedId(id), Warning: warnings.join("; ") };
   return json(201, created);
 }
 
-async function getNetwork(manager: ReadPort, { params, query, minor }: Call): Promise<Answer> {
+async function getNetwork(manager: ReadBackend, { params, query, minor }: Call): Promise<ApiResponse> {
   const view = manager.view();
   const key = params["id"] ?? "";
   // As in Swarm, names in the scope "swarm" match in any letter case. The docker CLI sends `--network name=Name` in lower case.
@@ -134,12 +142,12 @@ async function getNetwork(manager: ReadPort, { params, query, minor }: Call): Pr
   const network = findNetwork(view, named?.id ?? key);
   return json(200, {
     ...convertNetwork(network),
-    ...(minor >= 52 && { Status: networkStatus(view, network) }),
-    ...(strictFlag(query, "verbose") && membersOf(view, network)),
+    ...(minor >= 52 && { Status: getNetworkStatus(view, network) }),
+    ...(parseStrictBoolean(query, "verbose") && getVerboseDetails(view, network)),
   });
 }
 
-async function removeNetwork(manager: ManagerPort, { params, signal }: Call): Promise<Answer> {
+async function removeNetwork(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {
   const network = findNetwork(manager.view(), params["id"] ?? "");
   if (network.kind === "predefined") {
     throw new SkeinError("FORBIDDEN", {
@@ -158,22 +166,22 @@ function withoutSlash(call: Call): Call {
  * Lists engine and swarm networks. If the managers are unavailable, falls back to the swarm networks on the local
  * engine.
  */
-async function listAll(here: Here, call: Call): Promise<Answer> {
+async function listAllNetworks(context: LocalContext, call: Call): Promise<ApiResponse> {
   const scopes = parseFilters(call.query.get("filters") ?? "").get("scope") ?? [];
   const wantsSwarm = scopes.length === 0 || scopes.includes("swarm");
   const isSwarmOnly = wantsSwarm && scopes.length === 1;
-  if (isSwarmOnly) return here.cluster(call);
-  const engine = await here.engine.relay(call);
+  if (isSwarmOnly) return context.cluster(call);
+  const engine = await context.engine.relay(call);
   if (engine.status !== 200) return engine;
-  const all = listOf(JSON.parse((await bytesOf(engine)).toString("utf8")));
-  const locals = all.filter((network) => !isPrivateGateway(network) && !isOwn(network));
+  const all = asArray(JSON.parse((await readBody(engine)).toString("utf8")));
+  const locals = all.filter((network) => !isPrivateGateway(network) && !isSwarmNetwork(network));
   if (!wantsSwarm) return json(200, locals);
-  const cluster = await attemptClusterUnparsed(here, call);
-  if (cluster.refusal !== undefined) return json(200, [...locals, ...all.filter(isOwn).map(asInSwarm)]);
+  const cluster = await tryClusterUnparsed(context, call);
+  if (cluster.refusal !== undefined) return json(200, [...locals, ...all.filter(isSwarmNetwork).map(toSwarmNetwork)]);
   return cluster.status === 200 ? prependToList(locals, cluster) : cluster;
 }
 
-interface Destination {
+interface NetworkScopeFields {
   readonly Name: string;
   readonly Driver: string;
   readonly Scope: string;
@@ -181,30 +189,31 @@ interface Destination {
   readonly ConfigOnly: boolean;
 }
 
-const destination = objectSchema<Destination>(
+const networkScopeSchema = objectSchema<NetworkScopeFields>(
   { Name: text, Driver: text, Scope: text, Ingress: flag, ConfigOnly: flag },
   { defaults: { Name: "", Driver: "", Scope: "", Ingress: false, ConfigOnly: false } },
 );
 
-async function createAnywhere(here: Here, call: Call): Promise<Answer> {
+async function createLocalOrSwarmNetwork(context: LocalContext, call: Call): Promise<ApiResponse> {
   const body = readJson(call);
-  const asked = readDocument(destination, body);
-  refuseMismatch(asked);
-  const isLocal = (asked.Driver !== "overlay" || asked.ConfigOnly) && asked.Scope !== "swarm" && !asked.Ingress;
-  if (asked.Name !== "") await refuseTakenName(here, call, asked.Name, isLocal ? "swarm" : "engine");
+  const requested = readDocument(networkScopeSchema, body);
+  rejectScopeMismatch(requested);
+  const isLocal =
+    (requested.Driver !== "overlay" || requested.ConfigOnly) && requested.Scope !== "swarm" && !requested.Ingress;
+  if (requested.Name !== "") await rejectTakenName(context, call, requested.Name, isLocal ? "swarm" : "engine");
   if (isLocal) {
     // Since API 1.44, clients no longer send CheckDuplicate, so an older engine would allow duplicate names.
-    const whole = Buffer.from(JSON.stringify({ CheckDuplicate: true, ...objectOf(body) }));
-    return here.engine.relay({ ...call, body: call.minor >= 44 ? whole : call.body });
+    const bodyWithCheck = Buffer.from(JSON.stringify({ CheckDuplicate: true, ...asObject(body) }));
+    return context.engine.relay({ ...call, body: call.minor >= 44 ? bodyWithCheck : call.body });
   }
-  return here.cluster(call).catch((error: unknown) => {
+  return context.cluster(call).catch((error: unknown) => {
     if (!(error instanceof SkeinError) || error.code !== "NOT_MANAGER") throw error;
     throw new SkeinError("FORBIDDEN", { reason: error.message }, error);
   });
 }
 
 /** Rejects a node-local overlay network and a non-overlay ingress network, with Docker's messages. */
-function refuseMismatch({ Driver: driver, Scope: scope, Ingress: ingress }: Destination): void {
+function rejectScopeMismatch({ Driver: driver, Scope: scope, Ingress: ingress }: NetworkScopeFields): void {
   if (driver === "overlay" && scope === "local") {
     throw new SkeinError("FORBIDDEN", { reason: "cannot downgrade network scope for overlay networks" });
   }
@@ -213,30 +222,32 @@ function refuseMismatch({ Driver: driver, Scope: scope, Ingress: ingress }: Dest
   }
 }
 
-async function getAnywhere(here: Here, call: Call): Promise<Answer> {
-  const found = await findNamed(here, call);
-  if (found.kind === "engine") return here.engine.relay(call);
-  const containers = await containersOf(here, { id: found.id, signal: call.signal });
-  return json(200, { ...objectOf(found.value), Containers: containers });
+async function getLocalOrSwarmNetwork(context: LocalContext, call: Call): Promise<ApiResponse> {
+  const found = await resolveNetwork(context, call);
+  if (found.kind === "engine") return context.engine.relay(call);
+  const containers = await listLocalContainers(context, { id: found.id, signal: call.signal });
+  return json(200, { ...asObject(found.value), Containers: containers });
 }
 
-async function removeAnywhere(here: Here, call: Call): Promise<Answer> {
-  const found = await findNamed(here, call);
-  if (found.kind === "engine") return here.engine.relay(call);
+async function removeLocalOrSwarmNetwork(context: LocalContext, call: Call): Promise<ApiResponse> {
+  const found = await resolveNetwork(context, call);
+  if (found.kind === "engine") return context.engine.relay(call);
   const path = `/networks/${encodeURIComponent(found.id)}`;
-  return here.cluster({ ...call, path, url: `/v1.${call.minor}${path}` });
+  return context.cluster({ ...call, path, url: `/v1.${call.minor}${path}` });
 }
 
 /** Returns the local engine's containers on a swarm network. */
-async function containersOf(
-  here: Here,
+async function listLocalContainers(
+  context: LocalContext,
   { id, signal }: { readonly id: string; readonly signal: AbortSignal },
 ): Promise<unknown> {
   try {
-    const side = (await ownNetworks(here.engine, signal)).find((network) => swarmIdOf(network) === id);
-    if (side === undefined) return {};
-    const path = `/networks/${textOf(memberOf(side, "Id"))}`;
-    return memberOf((await here.engine.get(path, signal)).value, "Containers") ?? {};
+    const engineNetwork = (await listSwarmNetworksOnEngine(context.engine, signal)).find(
+      (network) => getSwarmId(network) === id,
+    );
+    if (engineNetwork === undefined) return {};
+    const path = `/networks/${asString(getField(engineNetwork, "Id"))}`;
+    return getField((await context.engine.get(path, signal)).value, "Containers") ?? {};
   } catch (error) {
     // If the engine is unavailable, the network is returned without containers.
     if (error instanceof SkeinError && error.code === "UNAVAILABLE") return {};

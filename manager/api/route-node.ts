@@ -3,14 +3,14 @@ import type { View } from "../../model/cluster/view.ts";
 import type { Node } from "../../model/node/node.ts";
 import { findPreviousEntries } from "../../model/node/rejoin.ts";
 import { parseNodeSpec } from "../../model/parse/node-spec.ts";
-import { type Answer, type Call, type ClusterRoute, empty, json, readRoute } from "./call.ts";
+import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "./call.ts";
 import { convertNode } from "./convert-node.ts";
-import { anyOf, type Filters, filtersOf, hasLabels, wordsOf } from "./filters.ts";
+import { type Filters, hasLabels, matchesAny, parseEnumFilter, readFilters } from "./filters.ts";
 import { readJson } from "./http/body.ts";
-import { laxFlag, versionOf } from "./http/query.ts";
+import { parseLenientBoolean, parseObjectVersion } from "./http/query.ts";
 import { jsonList } from "./json-list.ts";
-import type { ManagerPort, ReadPort } from "./port.ts";
-import { findNode, hostnameOf } from "./rows.ts";
+import type { ManagerBackend, ReadBackend } from "./port.ts";
+import { findNode, getHostname } from "./rows.ts";
 
 export function nodeRoutes(): readonly ClusterRoute[] {
   return [
@@ -21,11 +21,11 @@ export function nodeRoutes(): readonly ClusterRoute[] {
   ];
 }
 
-async function listNodes(manager: ReadPort, { query }: Call): Promise<Answer> {
-  const filters = filtersOf(query, ["id", "name", "label", "node.label", "role", "membership"]);
+async function listNodes(manager: ReadBackend, { query }: Call): Promise<ApiResponse> {
+  const filters = readFilters(query, ["id", "name", "label", "node.label", "role", "membership"]);
   const states = manager.managerStates();
-  const roles = wordsOf(filters, "role", ["worker", "manager"]);
-  const memberships = wordsOf(filters, "membership", ["pending", "accepted"]);
+  const roles = parseEnumFilter(filters, "role", ["worker", "manager"]);
+  const memberships = parseEnumFilter(filters, "membership", ["pending", "accepted"]);
   // Every stored node has been accepted.
   const isNone = memberships.length > 0 && !memberships.includes("accepted");
   const nodes = [...(isNone ? [] : manager.view().nodes())].filter(
@@ -36,28 +36,28 @@ async function listNodes(manager: ReadPort, { query }: Call): Promise<Answer> {
 
 function matches(node: Node, filters: Filters): boolean {
   return (
-    anyOf(filters, "id", (value) => node.id.startsWith(value)) &&
-    anyOf(filters, "name", (value) => hostnameOf(node).startsWith(value)) &&
+    matchesAny(filters, "id", (value) => node.id.startsWith(value)) &&
+    matchesAny(filters, "name", (value) => getHostname(node).startsWith(value)) &&
     hasLabels(filters, "label", node.description?.engineLabels ?? {}) &&
     hasLabels(filters, "node.label", node.spec.Labels)
   );
 }
 
-async function getNode(manager: ReadPort, { params }: Call): Promise<Answer> {
+async function getNode(manager: ReadBackend, { params }: Call): Promise<ApiResponse> {
   const node = findNode(manager.view(), params["id"] ?? "");
   return json(200, convertNode(node, manager.managerStates().get(node.id)));
 }
 
-async function updateNode(manager: ManagerPort, call: Call): Promise<Answer> {
-  const version = versionOf(call.query, "node");
+async function updateNode(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const version = parseObjectVersion(call.query, "node");
   const spec = parseNodeSpec(readJson(call));
   const { id } = findNode(manager.view(), call.params["id"] ?? "");
   await manager.submit({ kind: "updateNode", id, version, spec }, call.signal);
   return empty(200);
 }
 
-async function removeNode(manager: ManagerPort, { params, query, signal }: Call): Promise<Answer> {
-  const force = laxFlag(query, "force");
+async function removeNode(manager: ManagerBackend, { params, query, signal }: Call): Promise<ApiResponse> {
+  const force = parseLenientBoolean(query, "force");
   const key = params["id"] ?? "";
   const node = findNode(manager.view(), key);
   rejectRejoined(manager.view(), node, { key, force });
@@ -71,7 +71,7 @@ function rejectRejoined(
   node: Node,
   { key, force }: { readonly key: string; readonly force: boolean },
 ): void {
-  const previous = [...findPreviousEntries(view.nodes())].filter((entry) => hostnameOf(entry) === key);
+  const previous = [...findPreviousEntries(view.nodes())].filter((entry) => getHostname(entry) === key);
   if (previous.length === 0 || key === node.id) return;
   const hint = `to remove the previous entry of ${key}, use its id: ${previous.map(({ id }) => id).join(" ")}`;
   if (!force && node.status.state !== "down")

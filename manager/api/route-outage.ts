@@ -2,33 +2,33 @@ import type * as answer from "../../model/api/responses.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { formatStatusMessage } from "../../model/node/full-disk.ts";
 import type { ServiceOutage } from "../../model/node/outage.ts";
-import { type Answer, type Call, type ClusterRoute, json } from "./call.ts";
-import { strictFlag } from "./http/query.ts";
-import type { ManagerPort } from "./port.ts";
-import { findNode, hostnameOf } from "./rows.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json } from "./call.ts";
+import { parseStrictBoolean } from "./http/query.ts";
+import type { ManagerBackend } from "./port.ts";
+import { findNode, getHostname } from "./rows.ts";
 
 /**
  * `GET /skein/v1/nodes/{id}/outage`: predicts the effect on tasks and quorum if the node failed or, with `drain=true`,
  * were drained.
  */
 export function outageRoutes(): readonly ClusterRoute[] {
-  return [{ method: "GET", path: "/skein/v1/nodes/:id/outage", handle: nodeOutage }];
+  return [{ method: "GET", path: "/skein/v1/nodes/:id/outage", handle: getNodeOutage }];
 }
 
-async function nodeOutage(manager: ManagerPort, { params, query }: Call): Promise<Answer> {
-  const isDrain = strictFlag(query, "drain");
+async function getNodeOutage(manager: ManagerBackend, { params, query }: Call): Promise<ApiResponse> {
+  const isDrain = parseStrictBoolean(query, "drain");
   const view = manager.view();
   const node = findNode(view, params["id"] ?? "");
   const states = manager.managerStates();
-  const left = [...states].filter(([id, { reachable }]) => reachable && id !== node.id).length;
+  const remaining = [...states].filter(([id, { reachable }]) => reachable && id !== node.id).length;
   const unhealthy = [...view.nodes()]
     .filter(({ id }) => id !== node.id && states.get(id)?.reachable === false)
-    .map((other) => `${hostnameOf(other)}: ${formatStatusMessage(other) || "unreachable"}`);
+    .map((other) => `${getHostname(other)}: ${formatStatusMessage(other) || "unreachable"}`);
   const outage: answer.Outage = {
     NodeID: node.id,
-    Hostname: hostnameOf(node),
+    Hostname: getHostname(node),
     ...(isDrain && { Drain: true }),
-    KeepsMajority: isDrain || !states.has(node.id) || left * 2 > states.size,
+    KeepsMajority: isDrain || !states.has(node.id) || remaining * 2 > states.size,
     ...(unhealthy.length > 0 && { UnhealthyManagers: unhealthy }),
     Services: manager.outage(node.id, isDrain ? "drain" : "failure").map((service) => convertOutage(service, view)),
   };
@@ -43,9 +43,9 @@ function convertOutage({ serviceId, tasks, moves, reasons }: ServiceOutage, view
     Moves: [...moves]
       .map(([id, moved]) => {
         const node = view.node(id);
-        return { NodeID: id, Hostname: node === undefined ? "" : hostnameOf(node), Tasks: moved };
+        return { NodeID: id, Hostname: node === undefined ? "" : getHostname(node), Tasks: moved };
       })
-      .sort((left, right) => (left.Hostname < right.Hostname ? -1 : 1)),
+      .sort((remaining, right) => (remaining.Hostname < right.Hostname ? -1 : 1)),
     Reasons: reasons,
   };
 }

@@ -3,22 +3,22 @@ import type { Command } from "../../model/cluster/command.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../model/parse/secret-spec.ts";
 import type { Config, Secret, SecretOrConfigSpec } from "../../model/service/secret.ts";
-import { type Answer, type Call, type ClusterRoute, empty, json, readRoute } from "./call.ts";
-import { madeId } from "./convert-meta.ts";
+import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "./call.ts";
+import { requireCreatedId } from "./convert-meta.ts";
 import { convertConfig, convertSecret } from "./convert-payload.ts";
-import { type Filters, filtersOf, hasLabels } from "./filters.ts";
+import { type Filters, hasLabels, readFilters } from "./filters.ts";
 import { readJson } from "./http/body.ts";
-import { versionOf } from "./http/query.ts";
+import { parseObjectVersion } from "./http/query.ts";
 import { jsonList } from "./json-list.ts";
-import type { ReadPort } from "./port.ts";
+import type { ReadBackend } from "./port.ts";
 import { findConfig, findSecret } from "./rows.ts";
 
 /** Secrets and configs each have the same five routes. */
-export function payloadRoutes(): readonly ClusterRoute[] {
-  return [...routesFor(secrets), ...routesFor(configs)];
+export function secretAndConfigRoutes(): readonly ClusterRoute[] {
+  return [...createRoutes(secrets), ...createRoutes(configs)];
 }
 
-interface Kind<Row extends Secret | Config> {
+interface ObjectKind<Row extends Secret | Config> {
   readonly noun: "secret" | "config";
   readonly filters: readonly string[];
   rows(view: View): Iterable<Row>;
@@ -29,7 +29,7 @@ interface Kind<Row extends Secret | Config> {
   remove(row: Row): Command;
 }
 
-const secrets: Kind<Secret> = {
+const secrets: ObjectKind<Secret> = {
   noun: "secret",
   filters: ["names", "name", "id", "label"],
   rows: (view) => view.secrets(),
@@ -40,7 +40,7 @@ const secrets: Kind<Secret> = {
   remove: ({ id }) => ({ kind: "removeSecret", id }),
 };
 
-const configs: Kind<Config> = {
+const configs: ObjectKind<Config> = {
   noun: "config",
   filters: ["name", "id", "label"],
   rows: (view) => view.configs(),
@@ -51,9 +51,9 @@ const configs: Kind<Config> = {
   remove: ({ id }) => ({ kind: "removeConfig", id }),
 };
 
-function routesFor<Row extends Secret | Config>(kind: Kind<Row>): readonly ClusterRoute[] {
+function createRoutes<Row extends Secret | Config>(kind: ObjectKind<Row>): readonly ClusterRoute[] {
   const base = `/${kind.noun}s`;
-  const find = (manager: ReadPort, call: Call): Row => kind.find(manager.view(), call.params["id"] ?? "");
+  const find = (manager: ReadBackend, call: Call): Row => kind.find(manager.view(), call.params["id"] ?? "");
   return [
     readRoute(base, async (rows, call) => list(kind, rows, call)),
     {
@@ -63,7 +63,7 @@ function routesFor<Row extends Secret | Config>(kind: Kind<Row>): readonly Clust
         const spec = parseSecretOrConfigSpec(readJson(call));
         validateSecretOrConfigSpec(kind.noun, spec);
         const { id } = await manager.submit(kind.create(spec), call.signal);
-        const created: answer.CreateResponse = { ID: madeId(id) };
+        const created: answer.CreateResponse = { ID: requireCreatedId(id) };
         return json(201, created);
       },
     },
@@ -72,7 +72,7 @@ function routesFor<Row extends Secret | Config>(kind: Kind<Row>): readonly Clust
       method: "POST",
       path: `${base}/:id/update`,
       async handle(manager, call) {
-        const version = versionOf(call.query, kind.noun);
+        const version = parseObjectVersion(call.query, kind.noun);
         const spec = parseSecretOrConfigSpec(readJson(call));
         await manager.submit(kind.update(find(manager, call), version, spec), call.signal);
         return empty(200);
@@ -89,10 +89,10 @@ function routesFor<Row extends Secret | Config>(kind: Kind<Row>): readonly Clust
   ];
 }
 
-function list<Row extends Secret | Config>(kind: Kind<Row>, manager: ReadPort, { query }: Call): Answer {
-  const filters = filtersOf(query, kind.filters);
+function list<Row extends Secret | Config>(kind: ObjectKind<Row>, manager: ReadBackend, { query }: Call): ApiResponse {
+  const filters = readFilters(query, kind.filters);
   const rows = [...kind.rows(manager.view())].filter(
-    (row) => isMeant(row, filters) && hasLabels(filters, "label", row.spec.Labels),
+    (row) => matchesIdOrName(row, filters) && hasLabels(filters, "label", row.spec.Labels),
   );
   return jsonList(rows, (row) => kind.convert(row));
 }
@@ -100,12 +100,12 @@ function list<Row extends Secret | Config>(kind: Kind<Row>, manager: ReadPort, {
 /**
  * As in Docker Swarm, a match on any given ID or name is enough. For other object types, every filter key must match.
  */
-function isMeant({ id, spec }: Secret | Config, filters: Filters): boolean {
+function matchesIdOrName({ id, spec }: Secret | Config, filters: Filters): boolean {
   const values = (key: string): readonly string[] => filters.get(key) ?? [];
-  const given = [
+  const matches = [
     ...values("id").map((value) => id.startsWith(value)),
     ...values("name").map((value) => spec.Name.startsWith(value)),
     ...values("names").map((value) => spec.Name === value),
   ];
-  return given.length === 0 || given.includes(true);
+  return matches.length === 0 || matches.includes(true);
 }

@@ -1,8 +1,8 @@
 import type * as answer from "../../model/api/responses.ts";
 import type { Move, RebalanceStatus } from "../../model/service/rebalance.ts";
-import { type Answer, type Call, type ClusterRoute, json } from "./call.ts";
-import { answerOf, convertWarnings, rfc3339, rfc3339IfAny } from "./convert-meta.ts";
-import type { ManagerPort } from "./port.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json } from "./call.ts";
+import { buildResponse, convertWarnings, formatOptionalRfc3339, formatRfc3339 } from "./convert-meta.ts";
+import type { ManagerBackend } from "./port.ts";
 import { findService } from "./rows.ts";
 
 /**
@@ -17,14 +17,14 @@ export function rebalanceRoutes(): readonly ClusterRoute[] {
   ];
 }
 
-async function getRebalance(manager: ManagerPort, call: Call): Promise<Answer> {
+async function getRebalance(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const service = findService(manager.view(), call.params["id"] ?? "");
   const { rebalance: status } = service;
   const moves = manager.moves(service.id).map(convertMove);
-  return json(200, answerOf<answer.Rebalance>({ Status: status && convertStatus(status), Moves: moves }));
+  return json(200, buildResponse<answer.Rebalance>({ Status: status && convertStatus(status), Moves: moves }));
 }
 
-async function postRebalance(manager: ManagerPort, call: Call): Promise<Answer> {
+async function postRebalance(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const { id } = findService(manager.view(), call.params["id"] ?? "");
   const { warnings } = await manager.submit({ kind: "rebalanceService", id }, call.signal);
   return json(200, convertWarnings(warnings));
@@ -41,10 +41,10 @@ function convertStatus({
   message,
   auto,
 }: RebalanceStatus): NonNullable<answer.Rebalance["Status"]> {
-  return answerOf<NonNullable<answer.Rebalance["Status"]>>({
+  return buildResponse<NonNullable<answer.Rebalance["Status"]>>({
     State: state,
-    StartedAt: rfc3339(startedAt),
-    EndedAt: rfc3339IfAny(endedAt),
+    StartedAt: formatRfc3339(startedAt),
+    EndedAt: formatOptionalRfc3339(endedAt),
     Message: message,
     Auto: auto === true,
   });

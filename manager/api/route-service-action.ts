@@ -1,8 +1,8 @@
 import type { ServiceId } from "../../base/id.ts";
 import type { Command } from "../../model/cluster/command.ts";
-import { type Answer, type Call, type ClusterRoute, json } from "./call.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json } from "./call.ts";
 import { convertWarnings } from "./convert-meta.ts";
-import type { ManagerPort } from "./port.ts";
+import type { ManagerBackend } from "./port.ts";
 import { findService } from "./rows.ts";
 
 /** Actions on a service that Docker's API does not have. */
@@ -18,7 +18,7 @@ export function serviceActionRoutes(): readonly ClusterRoute[] {
  * Creates the route `POST /skein/v1/services/{id}/{verb}`. It takes no body and returns warnings like an update does.
  */
 function action(verb: string, command: (id: ServiceId) => Command): ClusterRoute {
-  const handle = async (manager: ManagerPort, call: Call): Promise<Answer> => {
+  const handle = async (manager: ManagerBackend, call: Call): Promise<ApiResponse> => {
     const { id } = findService(manager.view(), call.params["id"] ?? "");
     const { warnings } = await manager.submit(command(id), call.signal);
     return json(200, convertWarnings(warnings));

@@ -3,9 +3,9 @@ import type * as answer from "../../model/api/responses.ts";
 import { getCurrentRevision, listRevisions } from "../../model/service/revision.ts";
 import type { Service } from "../../model/service/service.ts";
 import { describeChanges } from "../../model/service/spec-change.ts";
-import { type Answer, type Call, type ClusterRoute, json, readRoute } from "./call.ts";
-import { convertWarnings, rfc3339 } from "./convert-meta.ts";
-import type { ManagerPort, ReadPort } from "./port.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "./call.ts";
+import { convertWarnings, formatRfc3339 } from "./convert-meta.ts";
+import type { ManagerBackend, ReadBackend } from "./port.ts";
 import { findService } from "./rows.ts";
 
 /** `GET /skein/v1/services/{id}/history` and `POST /skein/v1/services/{id}/rollback?to=N`. */
@@ -16,11 +16,11 @@ export function serviceHistoryRoutes(): readonly ClusterRoute[] {
   ];
 }
 
-async function getHistory(manager: ReadPort, call: Call): Promise<Answer> {
+async function getHistory(manager: ReadBackend, call: Call): Promise<ApiResponse> {
   return json(200, convertHistory(findService(manager.view(), call.params["id"] ?? "")));
 }
 
-async function rollBack(manager: ManagerPort, call: Call): Promise<Answer> {
+async function rollBack(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const to = call.query.get("to") ?? "";
   if (!/^[1-9]\d{0,8}$/.test(to)) throw new SkeinError("BAD_REQUEST", { reason: `invalid revision '${to}'` });
   const { id } = findService(manager.view(), call.params["id"] ?? "");
@@ -39,7 +39,7 @@ function convertHistory(service: Service): readonly answer.Revision[] {
     const changes = before === undefined ? [] : describeChanges(before.spec, spec);
     return {
       Revision: number,
-      CreatedAt: rfc3339(at),
+      CreatedAt: formatRfc3339(at),
       ...(by !== undefined && { By: by }),
       Running: number === running,
       Changes: number === 1 ? ["created"] : changes,

@@ -10,10 +10,10 @@ beforeEach(async () => {
 afterEach(() => endpoint.stop());
 
 /** An invalid spec that an older version may have stored. */
-const unusable = { Name: "web", TaskTemplate: { ContainerSpec: { Image: "a", Dir: "relative" } } };
+const invalidSpec = { Name: "web", TaskTemplate: { ContainerSpec: { Image: "a", Dir: "relative" } } };
 
 test("rejects an update to a spec that no engine would accept", async () => {
-  expect(await endpoint.post("/services/web/update?version=7", unusable)).toMatchObject({
+  expect(await endpoint.post("/services/web/update?version=7", invalidSpec)).toMatchObject({
     status: 400,
     value: { message: expect.stringContaining('invalid Dir "relative": must be an absolute path') },
   });
@@ -21,7 +21,7 @@ test("rejects an update to a spec that no engine would accept", async () => {
 });
 
 test("allows a rollback from an invalid stored spec", async () => {
-  const reply = await endpoint.post("/services/web/update?version=7&rollback=previous", unusable);
+  const reply = await endpoint.post("/services/web/update?version=7&rollback=previous", invalidSpec);
   expect(reply).toMatchObject({ status: 200 });
   expect(endpoint.manager.commands).toMatchObject([{ kind: "updateService", rollback: true }]);
 });

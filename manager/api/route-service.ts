@@ -7,19 +7,19 @@ import { getMode, type Service } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { adjustSpec } from "./adjust-spec.ts";
-import { type Answer, type Call, type ClusterRoute, empty, json, readRoute } from "./call.ts";
-import { hasKey } from "./change-key.ts";
-import { convertWarnings, madeId } from "./convert-meta.ts";
+import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "./call.ts";
+import { hasIdempotencyKey } from "./change-key.ts";
+import { convertWarnings, requireCreatedId } from "./convert-meta.ts";
 import { convertRuns } from "./convert-runs.ts";
 import { convertService } from "./convert-service.ts";
-import { anyOf, type Filters, filtersOf, hasLabels } from "./filters.ts";
+import { type Filters, hasLabels, matchesAny, readFilters } from "./filters.ts";
 import { readJson } from "./http/body.ts";
-import { strictFlag, versionOf } from "./http/query.ts";
+import { parseObjectVersion, parseStrictBoolean } from "./http/query.ts";
 import { jsonList } from "./json-list.ts";
 import { withLimitWarnings } from "./limit-warnings.ts";
-import type { ManagerPort, ReadPort } from "./port.ts";
-import { randomName } from "./random-name.ts";
-import { findService, servicesOf } from "./rows.ts";
+import type { ManagerBackend, ReadBackend } from "./port.ts";
+import { generateServiceName } from "./random-name.ts";
+import { findService, listVisibleServices } from "./rows.ts";
 
 export function serviceRoutes(random: Random): readonly ClusterRoute[] {
   return [
@@ -32,11 +32,11 @@ export function serviceRoutes(random: Random): readonly ClusterRoute[] {
   ];
 }
 
-async function listServices(manager: ReadPort, { query, minor }: Call): Promise<Answer> {
-  const filters = filtersOf(query, ["id", "name", "label", "mode", "runtime"]);
-  const withStatus = minor >= 41 && strictFlag(query, "status");
+async function listServices(manager: ReadBackend, { query, minor }: Call): Promise<ApiResponse> {
+  const filters = readFilters(query, ["id", "name", "label", "mode", "runtime"]);
+  const withStatus = minor >= 41 && parseStrictBoolean(query, "status");
   const view = manager.view();
-  const services = servicesOf(view).filter((service) => matches(service, filters));
+  const services = listVisibleServices(view).filter((service) => matches(service, filters));
   return jsonList(services, (service) =>
     convertService(service, withStatus ? { tasks: view.tasksOfService(service.id) } : {}),
   );
@@ -45,40 +45,40 @@ async function listServices(manager: ReadPort, { query, minor }: Call): Promise<
 function matches(service: Service, filters: Filters): boolean {
   const { spec } = service;
   return (
-    anyOf(filters, "id", (value) => service.id.startsWith(value)) &&
-    anyOf(filters, "name", (value) => spec.Name.startsWith(value)) &&
-    anyOf(filters, "mode", (value) => getMode(spec.Mode).kind === value) &&
-    anyOf(filters, "runtime", (value) => spec.TaskTemplate.Runtime === value) &&
+    matchesAny(filters, "id", (value) => service.id.startsWith(value)) &&
+    matchesAny(filters, "name", (value) => spec.Name.startsWith(value)) &&
+    matchesAny(filters, "mode", (value) => getMode(spec.Mode).kind === value) &&
+    matchesAny(filters, "runtime", (value) => spec.TaskTemplate.Runtime === value) &&
     hasLabels(filters, "label", spec.Labels)
   );
 }
 
-async function createService(manager: ManagerPort, call: Call, random: Random): Promise<Answer> {
-  const parsed = specOf(call);
-  const spec = parsed.Name === "" ? { ...parsed, Name: randomName(random) } : parsed;
+async function createService(manager: ManagerBackend, call: Call, random: Random): Promise<ApiResponse> {
+  const parsed = parseSpec(call);
+  const spec = parsed.Name === "" ? { ...parsed, Name: generateServiceName(random) } : parsed;
   validateServiceSpec(spec);
-  const registryAuth = registryAuthOf(call);
+  const registryAuth = parseRegistryAuth(call);
   const auth = registryAuth === undefined ? {} : { registryAuth };
-  const command = { kind: "createService", spec, ...auth, ...overwriteOf(call) } as const;
+  const command = { kind: "createService", spec, ...auth, ...parseOverwrite(call) } as const;
   const { id, warnings } = withLimitWarnings(manager, spec, await manager.submit(command, call.signal));
-  const created: answer.ServiceCreateResponse = { ID: madeId(id), ...convertWarnings(warnings) };
+  const created: answer.ServiceCreateResponse = { ID: requireCreatedId(id), ...convertWarnings(warnings) };
   return json(201, created);
 }
 
-async function getService(manager: ReadPort, { params, query }: Call): Promise<Answer> {
-  const insertDefaults = strictFlag(query, "insertDefaults");
+async function getService(manager: ReadBackend, { params, query }: Call): Promise<ApiResponse> {
+  const insertDefaults = parseStrictBoolean(query, "insertDefaults");
   const service = findService(manager.view(), params["id"] ?? "");
   return json(200, convertService(service, { insertDefaults, wasAskedAgain: manager.wasAskedAgain(service) }));
 }
 
-async function updateService(manager: ManagerPort, call: Call): Promise<Answer> {
-  const version = versionOf(call.query, "service");
-  const registryAuthFrom = wordOf(call.query, "registryAuthFrom", ["spec", "previous-spec"]);
-  const rollback = wordOf(call.query, "rollback", ["none", "previous"]) === "previous";
-  const spec = specOf(call);
+async function updateService(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const version = parseObjectVersion(call.query, "service");
+  const registryAuthFrom = parseEnumParameter(call.query, "registryAuthFrom", ["spec", "previous-spec"]);
+  const rollback = parseEnumParameter(call.query, "rollback", ["none", "previous"]) === "previous";
+  const spec = parseSpec(call);
   // A rollback ignores the submitted spec, which may be an invalid spec that an older version accepted.
   if (!rollback) validateServiceSpec(spec);
-  const registryAuth = registryAuthOf(call);
+  const registryAuth = parseRegistryAuth(call);
   const { id, meta, spec: before } = findService(manager.view(), call.params["id"] ?? "");
   const updated = await manager.submit(
     {
@@ -90,7 +90,7 @@ async function updateService(manager: ManagerPort, call: Call): Promise<Answer> 
       registryAuthFrom,
       rollback,
       ...((spec.Mode.ReplicatedJob ?? spec.Mode.GlobalJob) !== undefined && { rerunsJob: rerunsJob(call) }),
-      ...overwriteOf(call),
+      ...parseOverwrite(call),
     },
     call.signal,
   );
@@ -100,32 +100,32 @@ async function updateService(manager: ManagerPort, call: Call): Promise<Answer> 
   if (now !== undefined && (now.meta.version === meta.version || isSame(now.spec, before))) manager.noteAskedAgain(now);
   if (now?.meta.version !== meta.version) return json(200, convertWarnings(warnings));
   // Of the docker commands, only `service update` sends this parameter. A no-op deploy needs no warning.
-  const isByFlags = !rollback && call.query.get("registryAuthFrom") === "spec";
-  return json(200, convertWarnings(isByFlags ? [...warnings, unchanged(now)] : warnings));
+  const isServiceUpdateCommand = !rollback && call.query.get("registryAuthFrom") === "spec";
+  return json(200, convertWarnings(isServiceUpdateCommand ? [...warnings, formatNoOpWarning(now)] : warnings));
 }
 
 /**
  * Returns the warning for a no-op update. If a removal flag matches nothing, the docker CLI reports no error and sends
  * the spec unchanged.
  */
-function unchanged({ spec }: Service): string {
+function formatNoOpWarning({ spec }: Service): string {
   return (
     `this update does not change service ${spec.Name}. A removal flag may have matched nothing: ` +
     "the docker CLI matches secrets and configs by name, not by ID"
   );
 }
 
-async function removeService(manager: ManagerPort, { params, signal }: Call): Promise<Answer> {
+async function removeService(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {
   const { id } = findService(manager.view(), params["id"] ?? "");
   await manager.submit({ kind: "removeService", id }, signal);
   return empty(200);
 }
 
-async function listRuns(manager: ReadPort, { params }: Call): Promise<Answer> {
+async function listRuns(manager: ReadBackend, { params }: Call): Promise<ApiResponse> {
   return json(200, convertRuns(findService(manager.view(), params["id"] ?? "")));
 }
 
-function specOf(call: Call): ServiceSpec {
+function parseSpec(call: Call): ServiceSpec {
   return adjustSpec(parseServiceSpec(readJson(call)), call.minor);
 }
 
@@ -133,7 +133,7 @@ function specOf(call: Call): ServiceSpec {
  * Parses `overwrite`, a Skein extension. `skein stack deploy` sends "false" after it has waited, because a newer deploy
  * may have finished by then.
  */
-function overwriteOf({ query }: Call): { readonly overwrite?: false } {
+function parseOverwrite({ query }: Call): { readonly overwrite?: false } {
   return query.get("overwrite") === "false" ? { overwrite: false } : {};
 }
 
@@ -142,20 +142,24 @@ function overwriteOf({ query }: Call): { readonly overwrite?: false } {
  * an unchanged job to run again only with Skein's parameter `rerun`.
  */
 function rerunsJob(call: Call): boolean {
-  return call.query.has("rerun") ? strictFlag(call.query, "rerun") : !hasKey(call);
+  return call.query.has("rerun") ? parseStrictBoolean(call.query, "rerun") : !hasIdempotencyKey(call);
 }
 
 /** A missing header and "e30=" (an empty object) both mean that no credentials were sent. */
-function registryAuthOf({ headers }: Call): string | undefined {
+function parseRegistryAuth({ headers }: Call): string | undefined {
   const auth = headers["x-registry-auth"] ?? "";
   return auth === "" || /^e30=*$/.test(auth) ? undefined : auth;
 }
 
 /** Parses an enum parameter. The first allowed value is the default. */
-function wordOf<Word extends string>(query: URLSearchParams, name: string, words: readonly [Word, Word]): Word {
+function parseEnumParameter<Word extends string>(
+  query: URLSearchParams,
+  name: string,
+  allowed: readonly [Word, Word],
+): Word {
   const value = query.get(name) ?? "";
-  if (value === "") return words[0];
-  const word = words.find((candidate) => candidate === value);
-  if (word === undefined) throw new SkeinError("BAD_REQUEST", { reason: `unsupported ${name} value: ${value}` });
-  return word;
+  if (value === "") return allowed[0];
+  const match = allowed.find((candidate) => candidate === value);
+  if (match === undefined) throw new SkeinError("BAD_REQUEST", { reason: `unsupported ${name} value: ${value}` });
+  return match;
 }

@@ -4,20 +4,20 @@ import type { Cluster } from "../../model/cluster/cluster.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { parseSwarmSpec, validateSwarmSpec } from "../../model/parse/swarm-spec.ts";
 import {
-  type Answer,
+  type ApiResponse,
   type Call,
   type ClusterRoute,
   empty,
-  type Here,
   json,
+  type LocalContext,
   type LocalRoute,
   readRoute,
 } from "./call.ts";
 import { convertSwarm } from "./convert-swarm.ts";
 import { readJson } from "./http/body.ts";
-import { laxFlag, strictFlag, versionOf } from "./http/query.ts";
+import { parseLenientBoolean, parseObjectVersion, parseStrictBoolean } from "./http/query.ts";
 import { parseInitRequest, parseJoinRequest } from "./parse-swarm-request.ts";
-import type { ManagerPort, ReadPort } from "./port.ts";
+import type { ManagerBackend, ReadBackend } from "./port.ts";
 
 /** Routes that make this node create, join or leave a swarm. */
 export function localSwarmRoutes(): readonly LocalRoute[] {
@@ -33,12 +33,12 @@ export function clusterSwarmRoutes(): readonly ClusterRoute[] {
 }
 
 /** Continues if the client disconnects, because a partially created swarm would be unusable. */
-async function init({ node }: Here, call: Call): Promise<Answer> {
+async function init({ node }: LocalContext, call: Call): Promise<ApiResponse> {
   const request = parseInitRequest(readJson(call));
   return json(200, await node.init(request, AbortSignal.timeout(times.requestMs)));
 }
 
-async function join({ node }: Here, call: Call): Promise<Answer> {
+async function join({ node }: LocalContext, call: Call): Promise<ApiResponse> {
   const request = parseJoinRequest(readJson(call));
   const signal = AbortSignal.timeout(times.requestMs);
   try {
@@ -53,23 +53,23 @@ async function join({ node }: Here, call: Call): Promise<Answer> {
   return empty(200);
 }
 
-async function leave({ node }: Here, { query }: Call): Promise<Answer> {
-  await node.leave(laxFlag(query, "force"), AbortSignal.timeout(3 * times.requestMs));
+async function leave({ node }: LocalContext, { query }: Call): Promise<ApiResponse> {
+  await node.leave(parseLenientBoolean(query, "force"), AbortSignal.timeout(3 * times.requestMs));
   return empty(200);
 }
 
-async function getSwarm(manager: ReadPort): Promise<Answer> {
+async function getSwarm(manager: ReadBackend): Promise<ApiResponse> {
   const view = manager.view();
-  return json(200, convertSwarm(clusterOf(view), view.nodes()));
+  return json(200, convertSwarm(getCluster(view), view.nodes()));
 }
 
-async function updateSwarm(manager: ManagerPort, call: Call): Promise<Answer> {
-  const version = versionOf(call.query, "swarm");
-  const rotateWorker = strictFlag(call.query, "rotateWorkerToken");
-  const rotateManager = strictFlag(call.query, "rotateManagerToken");
-  const rotatesUnlockKey = strictFlag(call.query, "rotateManagerUnlockKey");
+async function updateSwarm(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const version = parseObjectVersion(call.query, "swarm");
+  const rotateWorker = parseStrictBoolean(call.query, "rotateWorkerToken");
+  const rotateManager = parseStrictBoolean(call.query, "rotateManagerToken");
+  const rotatesUnlockKey = parseStrictBoolean(call.query, "rotateManagerUnlockKey");
   const wanted = parseSwarmSpec(readJson(call));
-  validateSwarmSpec(wanted, clusterOf(manager.view()).spec);
+  validateSwarmSpec(wanted, getCluster(manager.view()).spec);
   const { config, root } = await manager.prepareCa(wanted.CAConfig);
   const spec = { ...wanted, CAConfig: config };
   const newTokens = {
@@ -85,7 +85,7 @@ async function updateSwarm(manager: ManagerPort, call: Call): Promise<Answer> {
   return empty(200);
 }
 
-function clusterOf(view: View): Cluster {
+function getCluster(view: View): Cluster {
   const cluster = view.cluster();
   if (cluster === undefined) throw new SkeinError("MANAGER_STARTING", {});
   return cluster;

@@ -1,11 +1,11 @@
 import { formatTaskName } from "../../model/service/service.ts";
 import { type Task, taskStates } from "../../model/task/task.ts";
-import { type Answer, type Call, type ClusterRoute, json, readRoute } from "./call.ts";
-import { convertTask, shownDesired } from "./convert-task.ts";
-import { anyOf, booleanFilter, type Filters, filtersOf, hasLabels, wordsOf } from "./filters.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "./call.ts";
+import { convertTask, getReportedDesiredState } from "./convert-task.ts";
+import { type Filters, hasLabels, matchesAny, parseBooleanFilter, parseEnumFilter, readFilters } from "./filters.ts";
 import { createIngressLookup } from "./ingress-attachment.ts";
 import { jsonList } from "./json-list.ts";
-import type { ReadPort } from "./port.ts";
+import type { ReadBackend } from "./port.ts";
 import { findContainer, findNode, findService, findTask } from "./rows.ts";
 
 export function taskRoutes(): readonly ClusterRoute[] {
@@ -16,21 +16,21 @@ export function taskRoutes(): readonly ClusterRoute[] {
   ];
 }
 
-const known = ["id", "name", "label", "service", "node", "desired-state", "runtime", "_up-to-date"];
+const taskFilterKeys = ["id", "name", "label", "service", "node", "desired-state", "runtime", "_up-to-date"];
 
-async function listTasks(manager: ReadPort, { query }: Call): Promise<Answer> {
-  const filters = filtersOf(query, known);
+async function listTasks(manager: ReadBackend, { query }: Call): Promise<ApiResponse> {
+  const filters = readFilters(query, taskFilterKeys);
   const view = manager.view();
   const now = manager.now();
   const services = new Set(filters.get("service")?.map((key) => findService(view, key).id));
   const nodes = new Set(filters.get("node")?.map((key) => findNode(view, key).id));
-  const states = wordsOf(filters, "desired-state", Object.keys(taskStates));
-  const upToDate = booleanFilter(filters, "_up-to-date");
+  const states = parseEnumFilter(filters, "desired-state", Object.keys(taskStates));
+  const upToDate = parseBooleanFilter(filters, "_up-to-date");
   // Most calls filter by service, which has an index.
   const candidates = services.size === 0 ? view.tasks() : [...services].flatMap((id) => [...view.tasksOfService(id)]);
   const isListed = (task: Task): boolean =>
     (nodes.size === 0 || (task.nodeId !== undefined && nodes.has(task.nodeId))) &&
-    (states.length === 0 || states.includes(shownDesired(task, now))) &&
+    (states.length === 0 || states.includes(getReportedDesiredState(task, now))) &&
     (upToDate === undefined || manager.isUpToDate(task) === upToDate) &&
     matches(task, filters);
   const ingressOf = createIngressLookup(view);
@@ -39,7 +39,7 @@ async function listTasks(manager: ReadPort, { query }: Call): Promise<Answer> {
   );
 }
 
-async function getTask(manager: ReadPort, { params }: Call): Promise<Answer> {
+async function getTask(manager: ReadBackend, { params }: Call): Promise<ApiResponse> {
   const view = manager.view();
   const now = manager.now();
   const task = findTask(view, params["id"] ?? "");
@@ -50,7 +50,7 @@ async function getTask(manager: ReadPort, { params }: Call): Promise<Answer> {
 }
 
 /** Finds the node and task of a swarm container. */
-async function getContainer(manager: ReadPort, { params }: Call): Promise<Answer> {
+async function getContainer(manager: ReadBackend, { params }: Call): Promise<ApiResponse> {
   const { id, nodeId, status } = findContainer(manager.view(), params["id"] ?? "");
   return json(200, { ID: status.containerId, NodeID: nodeId, TaskID: id });
 }
@@ -58,10 +58,10 @@ async function getContainer(manager: ReadPort, { params }: Call): Promise<Answer
 function matches(task: Task, filters: Filters): boolean {
   const name = formatTaskName(task.serviceName, task.slot, task.nodeId, task.id);
   return (
-    anyOf(filters, "id", (value) => task.id.startsWith(value)) &&
-    anyOf(filters, "name", (value) => name.startsWith(value)) &&
+    matchesAny(filters, "id", (value) => task.id.startsWith(value)) &&
+    matchesAny(filters, "name", (value) => name.startsWith(value)) &&
     (filters.has("runtime")
-      ? anyOf(filters, "runtime", (value) => task.spec.Runtime === value)
+      ? matchesAny(filters, "runtime", (value) => task.spec.Runtime === value)
       : task.spec.Runtime === "container") &&
     (!filters.has("label") || hasLabels(filters, "label", { ...task.spec.ContainerSpec.Labels, ...task.serviceLabels }))
   );

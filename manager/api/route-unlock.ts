@@ -4,16 +4,25 @@ import { times } from "../../base/limit.ts";
 import type * as answer from "../../model/api/responses.ts";
 import { getNewestUnlockKey } from "../../model/cluster/unlock-keys.ts";
 import { objectSchema, readDocument, text } from "../../model/parse/schema.ts";
-import { type Answer, type Call, type ClusterRoute, empty, type Here, json, type LocalRoute, whole } from "./call.ts";
+import {
+  type ApiResponse,
+  bufferResponse,
+  type Call,
+  type ClusterRoute,
+  empty,
+  json,
+  type LocalContext,
+  type LocalRoute,
+} from "./call.ts";
 import { readJson } from "./http/body.ts";
-import { memberOf } from "./json.ts";
-import type { ManagerPort, ReadPort } from "./port.ts";
+import { getField } from "./json.ts";
+import type { ManagerBackend, ReadBackend } from "./port.ts";
 
 /** Routes that unlock this manager after a restart and return the unlock key. */
 export function localUnlockRoutes(): readonly LocalRoute[] {
   return [
     { method: "POST", path: "/swarm/unlock", handle: unlock },
-    { method: "GET", path: "/swarm/unlockkey", handle: tellUnlockKey },
+    { method: "GET", path: "/swarm/unlockkey", handle: revealUnlockKey },
   ];
 }
 
@@ -24,7 +33,7 @@ export function clusterUnlockRoutes(): readonly ClusterRoute[] {
 const unlockBody = objectSchema<answer.UnlockKey>({ UnlockKey: text }, { defaults: { UnlockKey: "" } });
 
 /** Continues if the client disconnects, because the manager is already starting. */
-async function unlock({ node }: Here, call: Call): Promise<Answer> {
+async function unlock({ node }: LocalContext, call: Call): Promise<ApiResponse> {
   const { UnlockKey } = readDocument(unlockBody, readJson(call));
   await node.unlock(UnlockKey.trim(), AbortSignal.timeout(times.requestMs));
   return empty(200);
@@ -34,34 +43,34 @@ async function unlock({ node }: Here, call: Call): Promise<Answer> {
  * Waits until the managers' disks are encrypted with the key before returning it, because any manager could fail right
  * afterwards.
  */
-async function tellUnlockKey(here: Here, call: Call): Promise<Answer> {
-  const told = await whole(here.cluster(call));
-  const key = told.status === 200 ? memberOf(JSON.parse(told.body.toString("utf8")), "UnlockKey") : "";
-  if (typeof key !== "string" || key === "") return told;
-  await withTimeout(times.requestMs, call.signal, (signal) => here.node.lockedWith(key, signal));
-  return told;
+async function revealUnlockKey(context: LocalContext, call: Call): Promise<ApiResponse> {
+  const response = await bufferResponse(context.cluster(call));
+  const key = response.status === 200 ? getField(JSON.parse(response.body.toString("utf8")), "UnlockKey") : "";
+  if (typeof key !== "string" || key === "") return response;
+  await withTimeout(times.requestMs, call.signal, (signal) => context.node.waitUntilLockedWith(key, signal));
+  return response;
 }
 
 /** A new key takes effect when it is first revealed to a user. Only the leader can record that. */
-async function getUnlockKey(manager: ManagerPort, { signal }: Call): Promise<Answer> {
-  const newest = newestOf(manager);
+async function getUnlockKey(manager: ManagerBackend, { signal }: Call): Promise<ApiResponse> {
+  const newest = getNewestKey(manager);
   if (newest?.isTold === false) await manager.submit({ kind: "tellUnlockKey", unlockKey: newest.key }, signal);
-  return answerWith(newest?.key);
+  return toUnlockKeyResponse(newest?.key);
 }
 
-async function readUnlockKey(rows: ReadPort): Promise<Answer> {
-  const newest = newestOf(rows);
+async function readUnlockKey(rows: ReadBackend): Promise<ApiResponse> {
+  const newest = getNewestKey(rows);
   if (newest?.isTold === false) throw new SkeinError("NO_LEADER", {});
-  return answerWith(newest?.key);
+  return toUnlockKeyResponse(newest?.key);
 }
 
-function newestOf(rows: ReadPort): ReturnType<typeof getNewestUnlockKey> {
+function getNewestKey(rows: ReadBackend): ReturnType<typeof getNewestUnlockKey> {
   const cluster = rows.view().cluster();
   if (cluster === undefined) throw new SkeinError("MANAGER_STARTING", {});
   return getNewestUnlockKey(cluster);
 }
 
-function answerWith(UnlockKey = ""): Answer {
+function toUnlockKeyResponse(UnlockKey = ""): ApiResponse {
   const key: answer.UnlockKey = { UnlockKey };
   return json(200, key);
 }

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { parseDescription } from "../../model/parse/node-message.ts";
-import { problemsOf } from "./overview/problem.ts";
+import { findProblems } from "./overview/problem.ts";
 import { FakeEndpoint } from "./test/fake-endpoint.ts";
 import { sample } from "./test/fake-manager.ts";
 
@@ -59,12 +59,12 @@ test("rejects an unsupported time span", async () => {
 });
 
 test("reports a problem for a node with a full disk", () => {
-  const said = { hostname: "w1", fullDisks: ["/var/lib/docker"] };
+  const problems = { hostname: "w1", fullDisks: ["/var/lib/docker"] };
   endpoint.manager.put(
     "node",
-    sample.node("n1", "w1", { description: parseDescription(Buffer.from(JSON.stringify(said))) }),
+    sample.node("n1", "w1", { description: parseDescription(Buffer.from(JSON.stringify(problems))) }),
   );
-  expect(problemsOf(endpoint.manager.view(), sample.at)).toMatchObject([
+  expect(findProblems(endpoint.manager.view(), sample.at)).toMatchObject([
     { title: "The disk on w1 is nearly full", cause: expect.stringContaining("/var/lib/docker") },
   ]);
 });

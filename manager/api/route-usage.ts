@@ -3,9 +3,9 @@ import { asId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getEnforcedMemoryLimit } from "../../model/service/unsupported-limits.ts";
 import type { NodeUsageSummary, TaskUsageSummary } from "../../model/usage/usage.ts";
-import { type Answer, type Call, type ClusterRoute, json } from "./call.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json } from "./call.ts";
 import { jsonList } from "./json-list.ts";
-import type { ManagerPort } from "./port.ts";
+import type { ManagerBackend } from "./port.ts";
 import { findNode, findService, findTask } from "./rows.ts";
 import type { UsageSubject } from "./usage-port.ts";
 
@@ -27,7 +27,7 @@ export function usageRoutes(): readonly ClusterRoute[] {
 }
 
 function chartRoute(noun: string, find: (view: View, key: string) => UsageSubject): ClusterRoute {
-  const handle = async (manager: ManagerPort, { params, query }: Call): Promise<Answer> => {
+  const handle = async (manager: ManagerBackend, { params, query }: Call): Promise<ApiResponse> => {
     const span = query.get("span") ?? "hour";
     if (span !== "hour" && span !== "day") {
       throw new SkeinError("BAD_REQUEST", { reason: `invalid span ${JSON.stringify(span)}: use hour or day` });
@@ -37,13 +37,13 @@ function chartRoute(noun: string, find: (view: View, key: string) => UsageSubjec
   return { method: "GET", path: `/skein/v1/${noun}/:id/usage`, handle };
 }
 
-async function listNodes(manager: ManagerPort): Promise<Answer> {
+async function listNodes(manager: ManagerBackend): Promise<ApiResponse> {
   const machines = [...(await manager.usage.machines())];
   return jsonList(machines, ([id, { usage, diskSize }]): NodeUsageSummary => ({ id, ...usage, diskSize }));
 }
 
 /** Lists the usage of running tasks, optionally limited to the comma-separated `services` parameter. */
-async function listTasks(manager: ManagerPort, { query }: Call): Promise<Answer> {
+async function listTasks(manager: ManagerBackend, { query }: Call): Promise<ApiResponse> {
   const view = manager.view();
   const keys = query.get("services")?.match(/[^,]+/g) ?? [];
   const services = new Set(keys.map((key) => findService(view, key).id));

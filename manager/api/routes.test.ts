@@ -22,7 +22,7 @@ function list(path: string, filters: Record<string, readonly string[]>, old = fa
   );
 }
 
-function membersOf(reply: Reply, key: string): unknown[] {
+function pluck(reply: Reply, key: string): unknown[] {
   expect(reply.status).toBe(200);
   // The cast is safe because the status was checked.
   return (reply.value as readonly Record<string, unknown>[]).map((member) => member[key]);
@@ -56,7 +56,7 @@ describe("services", () => {
     [{ runtime: ["plugin"] }, []],
   ] as [Record<string, string[]>, string[]][])("applies the filters %j", async (filters, names) => {
     for (const old of [false, true]) {
-      const specs = membersOf(await list("/services", filters, old), "Spec");
+      const specs = pluck(await list("/services", filters, old), "Spec");
       expect(specs).toEqual(names.map((Name) => expect.objectContaining({ Name })));
     }
   });
@@ -76,7 +76,7 @@ describe("services", () => {
   });
 
   test.each(["null", '{"name":null}', "{}"])("treats the filters %s as empty", async (filters) => {
-    expect(membersOf(await endpoint.get(`/services?filters=${filters}`), "ID")).toHaveLength(2);
+    expect(pluck(await endpoint.get(`/services?filters=${filters}`), "ID")).toHaveLength(2);
   });
 
   test("finds a service by ID, name or ID prefix", async () => {
@@ -112,10 +112,10 @@ describe("services", () => {
   });
 
   test("includes task counts only when requested", async () => {
-    const statuses = membersOf(await endpoint.get("/v1.41/services?status=true"), "ServiceStatus");
+    const statuses = pluck(await endpoint.get("/v1.41/services?status=true"), "ServiceStatus");
     expect(statuses[0]).toEqual({ RunningTasks: 1, DesiredTasks: 2, CompletedTasks: 0 });
     for (const path of ["/v1.41/services", "/v1.40/services?status=true"]) {
-      expect(membersOf(await endpoint.get(path), "ServiceStatus")).toEqual([undefined, undefined]);
+      expect(pluck(await endpoint.get(path), "ServiceStatus")).toEqual([undefined, undefined]);
     }
   });
 
@@ -237,7 +237,7 @@ describe("tasks", () => {
     [{ service: ["web"], "_up-to-date": ["false"] }, ["t2"]],
     [{ runtime: ["container"] }, ["t1", "t2", "t3"]],
   ] as [Record<string, string[]>, string[]][])("applies the filters %j", async (filters, ids) => {
-    const found = membersOf(await list("/tasks", filters), "ID");
+    const found = pluck(await list("/tasks", filters), "ID");
     expect(found.map((id) => String(id).slice(0, 2))).toEqual(ids);
   });
 
@@ -255,7 +255,7 @@ describe("tasks", () => {
     const [task] = [...manager.view().tasks()].filter(({ id }) => id.startsWith("t1"));
     manager.put("task", { ...assertPresent(task, "t1"), away: sample.at });
     const ids = async (state: string) =>
-      membersOf(await list("/tasks", { service: ["web"], "desired-state": [state] }), "ID");
+      pluck(await list("/tasks", { service: ["web"], "desired-state": [state] }), "ID");
     expect(await ids("running")).toEqual([]);
     expect(await ids("shutdown")).toHaveLength(2);
   });
@@ -290,11 +290,11 @@ describe("nodes", () => {
     const moves = new Map([[asId<"node">("n2aaaaaaaaaaaaaaaaaaaaaaa"), 2]]);
     const lost = { serviceId: asId<"service">("web1aaaaaaaaaaaaaaaaaaaaa"), tasks: 3, moves, reasons: ["no room"] };
     manager.outage = () => [lost];
-    const others = [true, false].map(
+    const otherManagers = [true, false].map(
       (reachable, at) => [asId<"node">(`m${at}`), { leader: false, reachable }] as const,
     );
     const self = [asId<"node">("n1aaaaaaaaaaaaaaaaaaaaaaa"), { leader: true, reachable: true }] as const;
-    for (const [id, state] of [self, ...others]) manager.states.set(id, state);
+    for (const [id, state] of [self, ...otherManagers]) manager.states.set(id, state);
     expect(await endpoint.get("/skein/v1/nodes/one/outage")).toMatchObject({
       status: 200,
       value: {
@@ -324,7 +324,7 @@ describe("nodes", () => {
     [{ membership: ["pending"] }, 0],
     [{ role: [""], membership: ["", "Accepted"] }, 3],
   ] as [Record<string, string[]>, number][])("applies the filters %j", async (filters, count) => {
-    expect(membersOf(await list("/nodes", filters), "ID")).toHaveLength(count);
+    expect(pluck(await list("/nodes", filters), "ID")).toHaveLength(count);
   });
 
   test("rejects an unknown role in a filter", async () => {
@@ -364,8 +364,8 @@ describe.each(["secret", "config"] as const)("%ss", (noun) => {
   });
 
   test("can be listed and inspected", async () => {
-    expect(membersOf(await list(base, { name: ["on"] }), "ID")).toEqual(["p1aaaaaaaaaaaaaaaaaaaaaaa"]);
-    expect(membersOf(await list(base, { name: ["two"] }), "ID")).toEqual([]);
+    expect(pluck(await list(base, { name: ["on"] }), "ID")).toEqual(["p1aaaaaaaaaaaaaaaaaaaaaaa"]);
+    expect(pluck(await list(base, { name: ["two"] }), "ID")).toEqual([]);
     expect(await endpoint.get(`${base}/one`)).toMatchObject({
       status: 200,
       value: { Spec: { Name: "one", Labels: {} } },
@@ -396,8 +396,8 @@ test("lists a secret that matches any of the given names or IDs", async () => {
   add("p1aaaaaaaaaaaaaaaaaaaaaaa", "one");
   add("p2aaaaaaaaaaaaaaaaaaaaaaa", "two");
   add("p3aaaaaaaaaaaaaaaaaaaaaaa", "three");
-  expect(membersOf(await list("/secrets", { id: ["p1"], name: ["th"] }), "ID")).toHaveLength(2);
-  expect(membersOf(await list("/secrets", { names: ["two", "th"] }), "ID")).toHaveLength(1);
+  expect(pluck(await list("/secrets", { id: ["p1"], name: ["th"] }), "ID")).toHaveLength(2);
+  expect(pluck(await list("/secrets", { names: ["two", "th"] }), "ID")).toHaveLength(1);
 });
 
 test("returns a config's data but never a secret's data", async () => {

@@ -6,7 +6,7 @@ import { findCurrentEntries } from "../../model/node/rejoin.ts";
 import type { Config, Secret } from "../../model/service/secret.ts";
 import { formatTaskName, type Service } from "../../model/service/service.ts";
 import type { Task } from "../../model/task/task.ts";
-import { findOne } from "./find.ts";
+import { findByIdOrName } from "./find.ts";
 
 /*
  * Lookups of client-visible rows by name or ID. Rows marked for removal (removedAt) are hidden. The full ID is tried
@@ -15,23 +15,28 @@ import { findOne } from "./find.ts";
 
 export function findService(view: View, key: string): Service {
   const direct = view.service(asId(key)) ?? view.serviceByName(key);
-  if (direct !== undefined && isShown(direct)) return direct;
-  return findOne(key, { kind: "service", rows: servicesOf(view), id: (row) => row.id, name: (row) => row.spec.Name });
+  if (direct !== undefined && isVisibleService(direct)) return direct;
+  return findByIdOrName(key, {
+    kind: "service",
+    rows: listVisibleServices(view),
+    id: (row) => row.id,
+    name: (row) => row.spec.Name,
+  });
 }
 
-export function servicesOf(view: View): Service[] {
-  return [...view.services()].filter(isShown);
+export function listVisibleServices(view: View): Service[] {
+  return [...view.services()].filter(isVisibleService);
 }
 
 /** False for removed services and for the internal services that represent standalone containers (attachedTo). */
-function isShown({ removedAt, attachedTo }: Service): boolean {
+function isVisibleService({ removedAt, attachedTo }: Service): boolean {
   return removedAt === undefined && attachedTo === undefined;
 }
 
 export function findTask(view: View, key: string): Task {
   return (
     view.task(asId(key)) ??
-    findOne(key, { kind: "task", rows: view.tasks(), id: (row) => row.id, name: () => undefined })
+    findByIdOrName(key, { kind: "task", rows: view.tasks(), id: (row) => row.id, name: () => undefined })
   );
 }
 
@@ -42,22 +47,22 @@ export function findTask(view: View, key: string): Task {
 export function findContainer(view: View, key: string): Task {
   const [, owner = "", last = ""] = /^(.+)\.([^.]+)$/.exec(key) ?? [];
   const named = view.task(asId(last));
-  if (named?.status.containerId !== undefined && nameOf(named) === key) return named;
+  if (named?.status.containerId !== undefined && getFullTaskName(named) === key) return named;
   const service = view.serviceByName(owner);
-  const there = [...(service === undefined ? [] : view.tasksOfService(service.id))].filter(
-    (task) => task.status.containerId !== undefined && nameOf(task) === `${key}.${task.id}`,
+  const candidates = [...(service === undefined ? [] : view.tasksOfService(service.id))].filter(
+    (task) => task.status.containerId !== undefined && getFullTaskName(task) === `${key}.${task.id}`,
   );
-  const [best] = there.sort(
+  const [best] = candidates.sort(
     (a, b) => Number(isRunning(b)) - Number(isRunning(a)) || b.meta.createdAt - a.meta.createdAt,
   );
   if (best !== undefined) return best;
   const rows = /^[0-9a-f]+$/.test(key) ? view.tasks() : [];
   // Standalone containers are reached through their own node only.
   const id = ({ spec, status }: Task): string => (spec.Runtime === "attachment" ? "" : (status.containerId ?? ""));
-  return findOne(key, { kind: "container", rows, id, name: () => undefined });
+  return findByIdOrName(key, { kind: "container", rows, id, name: () => undefined });
 }
 
-function nameOf({ serviceName, slot, nodeId, id }: Task): string {
+function getFullTaskName({ serviceName, slot, nodeId, id }: Task): string {
   return formatTaskName(serviceName, slot, nodeId, id);
 }
 
@@ -71,31 +76,33 @@ export function findNode(view: View, key: string): Node {
   if (direct !== undefined) return direct;
   const named = findCurrentEntries(view.nodes(), key);
   const rows = named.length > 0 ? named : view.nodes();
-  return findOne(key, { kind: "node", rows, id: (row) => row.id, name: hostnameOf });
+  return findByIdOrName(key, { kind: "node", rows, id: (row) => row.id, name: getHostname });
 }
 
 export function findNetwork(view: View, key: string): Network {
   const direct = view.network(asId(key));
   if (direct !== undefined && direct.removedAt === undefined) return direct;
   const rows = [...view.networks()].filter((network) => network.removedAt === undefined);
-  return findOne(key, { kind: "network", rows, id: (row) => row.id, name: (row) => row.spec.Name });
+  return findByIdOrName(key, { kind: "network", rows, id: (row) => row.id, name: (row) => row.spec.Name });
 }
 
 export function findSecret(view: View, key: string): Secret {
   const direct = view.secret(asId(key));
   return (
-    direct ?? findOne(key, { kind: "secret", rows: view.secrets(), id: (row) => row.id, name: (row) => row.spec.Name })
+    direct ??
+    findByIdOrName(key, { kind: "secret", rows: view.secrets(), id: (row) => row.id, name: (row) => row.spec.Name })
   );
 }
 
 export function findConfig(view: View, key: string): Config {
   const direct = view.config(asId(key));
   return (
-    direct ?? findOne(key, { kind: "config", rows: view.configs(), id: (row) => row.id, name: (row) => row.spec.Name })
+    direct ??
+    findByIdOrName(key, { kind: "config", rows: view.configs(), id: (row) => row.id, name: (row) => row.spec.Name })
   );
 }
 
 /** A node's name is its hostname, as in Docker. */
-export function hostnameOf(node: Node): string {
+export function getHostname(node: Node): string {
   return node.description?.hostname ?? "";
 }

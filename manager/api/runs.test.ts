@@ -11,13 +11,13 @@ afterEach(() => endpoint.stop());
 
 const [one, two] = [Date.parse("2026-01-01T01:00:00Z"), Date.parse("2026-01-01T02:00:00Z")];
 
-const going: JobRuns = {
+const activeRuns: JobRuns = {
   due: two + 3_600_000,
   queued: two,
   history: [{ due: one, iteration: 4, startedAt: one, outcome: "running" }],
 };
 
-function put(labels: Record<string, string>, runs = going): void {
+function put(labels: Record<string, string>, runs = activeRuns): void {
   const spec = sample.spec("backup", { Labels: labels, Mode: { ReplicatedJob: {} } });
   endpoint.manager.put("service", sample.service("job1aaaaaaaaaaaaaaaaaaaaa", spec, { jobIteration: 4, runs }));
 }

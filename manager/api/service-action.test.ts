@@ -30,11 +30,11 @@ test("returns 404 for an unknown service", async () => {
 test("lists each revision's changes newest first and rolls back to a revision", async () => {
   const [first, second, third] = [sample.spec("web"), sample.spec("web", { Labels: { a: "b" } }), sample.spec("web")];
   const running = { number: 2, at: sample.at };
-  const others = [
+  const rest = [
     { number: 1, at: sample.at, spec: first, specVersion: 1 },
     { number: 3, at: sample.at, spec: third, specVersion: 1 },
   ];
-  endpoint.manager.put("service", sample.service(id, second, { revision: running, revisions: others }));
+  endpoint.manager.put("service", sample.service(id, second, { revision: running, revisions: rest }));
   const { status, value } = await endpoint.get("/skein/v1/services/web/history");
   expect(status).toBe(200);
   expect(value).toMatchObject([

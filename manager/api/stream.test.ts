@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { Readable } from "node:stream";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
-import type { HandedRequest, SwarmEvent } from "./port.ts";
+import type { ForwardedRequest, SwarmEvent } from "./port.ts";
 import { FakeEndpoint } from "./test/fake-endpoint.ts";
 import { sample } from "./test/fake-manager.ts";
 
@@ -31,7 +31,7 @@ describe("events", () => {
     const { lines, engine } = await watch();
     engine.write('{"Type":"container","Action":"start"}\n{"Type":"con');
     expect((await lines.next()).value).toEqual({ Type: "container", Action: "start" });
-    endpoint.manager.announce({ change: { table: "service", id: web.id, row: web }, at: sample.at });
+    endpoint.manager.emitChange({ change: { table: "service", id: web.id, row: web }, at: sample.at });
     expect((await lines.next()).value).toEqual({
       Type: "service",
       Action: "create",
@@ -49,9 +49,13 @@ describe("events", () => {
   test("are filtered by the request's filters", async () => {
     const filters = { type: ["service"], event: { remove: true } };
     const { lines, engine } = await watch(`?filters=${encodeURIComponent(JSON.stringify(filters))}`);
-    endpoint.manager.announce({ change: { table: "service", id: web.id, row: web }, at: sample.at });
-    endpoint.manager.announce({ change: { table: "secret", id: "x" }, before: sample.secret("x", "s"), at: sample.at });
-    endpoint.manager.announce({ change: { table: "service", id: web.id }, before: web, at: sample.at });
+    endpoint.manager.emitChange({ change: { table: "service", id: web.id, row: web }, at: sample.at });
+    endpoint.manager.emitChange({
+      change: { table: "secret", id: "x" },
+      before: sample.secret("x", "s"),
+      at: sample.at,
+    });
+    endpoint.manager.emitChange({ change: { table: "service", id: web.id }, before: web, at: sample.at });
     expect((await lines.next()).value).toMatchObject({
       Type: "service",
       Action: "remove",
@@ -74,7 +78,7 @@ describe("events", () => {
     endpoint.manager.events = events;
     const { lines, engine } = await watch(`?since=${seconds(sample.at - 1_000)}`);
     expect([(await lines.next()).value, (await lines.next()).value]).toEqual(events.slice(1));
-    endpoint.manager.announce({ change: { table: "service", id: web.id, row: web }, at: sample.at });
+    endpoint.manager.emitChange({ change: { table: "service", id: web.id, row: web }, at: sample.at });
     expect((await lines.next()).value).toMatchObject({ Action: "create" });
     engine.end();
   });
@@ -88,17 +92,17 @@ describe("events", () => {
     };
     const headers = { accept: "application/json-seq" };
     const reply = await endpoint.open("GET", `/events?until=${seconds(sample.at - 1)}`, { headers });
-    const shown = (await bytesOf(reply)).toString().trim().split("\n");
+    const shown = (await getBytes(reply)).toString().trim().split("\n");
     expect(shown.map((line): unknown => JSON.parse(line.replace("\u001e", "")))).toEqual([events[0], own, events[1]]);
     expect((await endpoint.get("/events?until=yesterday")).status).toBe(400);
   });
 
   test("resume from the last event after a leader change", async () => {
-    const asked: string[] = [];
+    const requested: string[] = [];
     const again = new Promise<void>((resolve) => {
-      const forward = async ({ path }: HandedRequest) => {
-        if (asked.push(path) === 2) resolve();
-        const [event] = asked.length === 1 ? events : [];
+      const forward = async ({ path }: ForwardedRequest) => {
+        if (requested.push(path) === 2) resolve();
+        const [event] = requested.length === 1 ? events : [];
         return {
           status: 200,
           headers: {},
@@ -111,7 +115,7 @@ describe("events", () => {
     expect((await lines.next()).value).toEqual(events[0]);
     await again;
     const since = ((sample.at - 2_000 + 1) / 1_000).toFixed(3);
-    expect(asked).toEqual(["/v1.50/events?since=1", `/v1.50/events?since=${since}`]);
+    expect(requested).toEqual(["/v1.50/events?since=1", `/v1.50/events?since=${since}`]);
     engine.end();
   });
 
@@ -145,7 +149,7 @@ describe("logs", () => {
   test("are framed with stream and length, and errors use stream 3", async () => {
     const reply = await endpoint.open("GET", "/v1.42/services/web/logs?stdout=1&stderr=1&tail=5&since=1767323045.5");
     expect(reply.headers["content-type"]).toBe("application/vnd.docker.multiplexed-stream");
-    expect(framesOf(await bytesOf(reply))).toEqual([
+    expect(getFrames(await getBytes(reply))).toEqual([
       [1, "out\n"],
       [2, "err\n"],
       [3, "Error grabbing logs: warning: incomplete log stream\n"],
@@ -164,7 +168,7 @@ describe("logs", () => {
 
   test("put the timestamp before the details and the text", async () => {
     const reply = await endpoint.open("GET", "/tasks/taskone/logs?stdout=true&timestamps=1&details=1");
-    const [first] = framesOf(await bytesOf(reply));
+    const [first] = getFrames(await getBytes(reply));
     const details = "com.docker.swarm.node.id=n1,com.docker.swarm.service.id=s1,com.docker.swarm.task.id=t1";
     expect(first).toEqual([1, `2026-01-02T03:04:05.000000001Z ${details} out\n`]);
     expect(endpoint.manager.logRequests).toMatchObject([
@@ -175,7 +179,7 @@ describe("logs", () => {
   test("use the older content type before API 1.42", async () => {
     const reply = await endpoint.open("GET", "/v1.41/services/web/logs?stdout=1");
     expect(reply.headers["content-type"]).toBe("application/vnd.docker.raw-stream");
-    expect(framesOf(await bytesOf(reply))[0]).toEqual([1, "out\n"]);
+    expect(getFrames(await getBytes(reply))[0]).toEqual([1, "out\n"]);
   });
 
   test("from a TTY are not framed", async () => {
@@ -185,7 +189,7 @@ describe("logs", () => {
     endpoint.manager.put("service", sample.service("bbb1aaaaaaaaaaaaaaaaaaaaa", spec));
     const reply = await endpoint.open("GET", "/v1.50/services/tty/logs?stdout=1");
     expect(reply.headers["content-type"]).toBe("application/vnd.docker.raw-stream");
-    expect((await bytesOf(reply)).toString()).toMatch(/^out\nerr\n/);
+    expect((await getBytes(reply)).toString()).toMatch(/^out\nerr\n/);
   });
 
   test.each([
@@ -200,7 +204,7 @@ describe("logs", () => {
     endpoint.manager.logRecords = [];
     const reply = await endpoint.open("GET", "/services/web/logs?stdout=1&follow=1");
     expect(reply.statusCode).toBe(200);
-    const gone = endpoint.manager.followersGone();
+    const gone = endpoint.manager.waitForFollowerDisconnect();
     reply.destroy();
     await gone;
   });
@@ -215,13 +219,13 @@ async function* jsonLines(reply: IncomingMessage): AsyncGenerator<unknown> {
   }
 }
 
-async function bytesOf(reply: IncomingMessage): Promise<Buffer> {
+async function getBytes(reply: IncomingMessage): Promise<Buffer> {
   const parts: Buffer[] = [];
   for await (const part of reply) parts.push(Buffer.from(part as Uint8Array)); // The chunks are bytes because no encoding is set.
   return Buffer.concat(parts);
 }
 
-function framesOf(bytes: Buffer): [number, string][] {
+function getFrames(bytes: Buffer): [number, string][] {
   const frames: [number, string][] = [];
   for (let at = 0; at < bytes.length; ) {
     const end = at + 8 + bytes.readUInt32BE(at + 4);

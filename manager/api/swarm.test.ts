@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { SkeinError } from "../../base/error.ts";
-import type { HandedRequest } from "./port.ts";
+import type { ForwardedRequest } from "./port.ts";
 import { FakeEndpoint } from "./test/fake-endpoint.ts";
 import { sample } from "./test/fake-manager.ts";
 
@@ -140,7 +140,7 @@ describe("a node that is not a manager", () => {
 
 describe("a follower", () => {
   let leader: FakeEndpoint;
-  const handed: HandedRequest[] = [];
+  const handed: ForwardedRequest[] = [];
   beforeEach(async () => {
     leader = await FakeEndpoint.start();
     handed.length = 0;
@@ -206,7 +206,7 @@ describe("a follower", () => {
     leader.manager.put("service", service);
     const reply = await endpoint.open("GET", "/services/web/logs?stdout=1&follow=1");
     expect(reply.statusCode).toBe(200);
-    const ended = leader.manager.followersGone();
+    const ended = leader.manager.waitForFollowerDisconnect();
     reply.destroy();
     await ended;
   });

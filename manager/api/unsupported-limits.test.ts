@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
-import { problemsOfNodes } from "./overview/problem.ts";
+import { findNodeProblems } from "./overview/problem.ts";
 import { FakeEndpoint } from "./test/fake-endpoint.ts";
 import { sample } from "./test/fake-manager.ts";
 
@@ -40,7 +40,7 @@ test("does not warn about limits that all nodes enforce", async () => {
 
 test("reports a disabled controller as a problem of its node, but not cgroup v2", () => {
   addNode("old", ["pids"]);
-  const problems = problemsOfNodes(endpoint.manager.view(), sample.at).filter(({ id }) => id.startsWith("cgroup"));
+  const problems = findNodeProblems(endpoint.manager.view(), sample.at).filter(({ id }) => id.startsWith("cgroup"));
   expect(problems).toMatchObject([
     { title: "Node pi does not enforce memory limits", cause: expect.stringContaining("cgroup_enable=memory") },
     { title: "Node old does not enforce pids limits", cause: expect.stringContaining("cgroup_disable=pids") },

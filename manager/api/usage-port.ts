@@ -8,7 +8,7 @@ export type UsageSubject = { readonly service: ServiceId } | { readonly node: No
  * Provides the resource usage of nodes and tasks. Nodes that are unresponsive or too old are omitted. It does no access
  * control, so routes must request only objects that the caller may see.
  */
-export interface UsagePort {
+export interface UsageBackend {
   /** Requests the usage over the last few seconds from these nodes. */
   current(nodes: readonly NodeId[]): Promise<ReadonlyMap<NodeId, CurrentUsage>>;
   /** Returns each host's usage over the last minute. */

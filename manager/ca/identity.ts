@@ -33,7 +33,7 @@ const units = {
 } as const satisfies Record<CertificateRole, string>;
 
 /** The organizational unit for a role, the same as in Swarm. */
-export function unitOf(role: CertificateRole): string {
+export function getOrganizationalUnit(role: CertificateRole): string {
   return units[role];
 }
 
@@ -41,13 +41,13 @@ export function unitOf(role: CertificateRole): string {
  * Parses the identity in a certificate's subject. Returns undefined if it is not a node certificate. A locked manager's
  * certificate is excluded, so that no version lets it be renewed or exchanged for a manager certificate.
  */
-export function identityOf(subject: Subject): Identity | undefined {
-  const identity = workerIdentityOf(subject);
+export function parseIdentity(subject: Subject): Identity | undefined {
+  const identity = parseWorkerIdentity(subject);
   return identity === undefined || identity.role === "locked" ? undefined : { ...identity, role: identity.role };
 }
 
 /** Like identityOf, but also accepts a locked manager's certificate. */
-export function workerIdentityOf(subject: Subject): WorkerIdentity | undefined {
+export function parseWorkerIdentity(subject: Subject): WorkerIdentity | undefined {
   const { CN, OU, O } = subject;
   if (typeof CN !== "string" || typeof O !== "string" || CN === "" || O === "") return undefined;
   const role = (["manager", "worker", "locked"] as const).find((candidate) => units[candidate] === OU);

@@ -2,36 +2,36 @@ import { describe, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import type { Node, Role } from "../../model/node/node.ts";
-import { identityOf, unitOf } from "./identity.ts";
+import { getOrganizationalUnit, parseIdentity } from "./identity.ts";
 import { decideIssue, type IssueRequest, requireNotRemoved } from "./issue.ts";
-import { joinTokenFor } from "./join-token.ts";
-import { dayMs, nodeValidity, renewAt, renewalRetryMs } from "./renewal.ts";
+import { createJoinToken } from "./join-token.ts";
+import { dayMs, getNodeValidity, getRenewalTime, renewalRetryMs } from "./renewal.ts";
 
 const now = 1_800_000_000_000;
 const tokens = {
-  worker: joinTokenFor("root", new Uint8Array(16)),
-  manager: joinTokenFor("root", new Uint8Array(16).fill(1)),
+  worker: createJoinToken("root", new Uint8Array(16)),
+  manager: createJoinToken("root", new Uint8Array(16).fill(1)),
 };
 const removed = [{ id: asId<"node">("gone"), until: now + dayMs }];
 // The decision uses only these fields.
 const cluster = { joinTokens: tokens, removedNodes: removed } as unknown as Cluster;
 const row = (id: string, wanted: Role): Node => ({ id, spec: { Role: wanted } }) as unknown as Node;
 const caller = (id: string, role: Role) => ({ nodeId: asId<"node">(id), role, clusterId: asId<"cluster">("c") });
-const ask = (part: Partial<IssueRequest>) => decideIssue({ cluster, token: "", ...part });
+const request = (part: Partial<IssueRequest>) => decideIssue({ cluster, token: "", ...part });
 
 describe("certificate issuance", () => {
   test("grants the role of the join token", () => {
-    expect(ask({ token: tokens.manager })).toEqual({ kind: "join", role: "manager" });
-    expect(ask({ token: tokens.worker })).toEqual({ kind: "join", role: "worker" });
+    expect(request({ token: tokens.manager })).toEqual({ kind: "join", role: "manager" });
+    expect(request({ token: tokens.worker })).toEqual({ kind: "join", role: "worker" });
   });
 
   test("keeps the node ID and uses the current desired role on renewal", () => {
-    const answer = ask({ caller: caller("n1", "worker"), node: row("n1", "manager") });
-    expect(answer).toEqual({ kind: "renew", nodeId: "n1", role: "manager" });
+    const response = request({ caller: caller("n1", "worker"), node: row("n1", "manager") });
+    expect(response).toEqual({ kind: "renew", nodeId: "n1", role: "manager" });
   });
 
   test("rejects a caller with neither a token nor a certificate", () => {
-    expect(() => ask({})).toThrow("a join token or a valid certificate is required");
+    expect(() => request({})).toThrow("a join token or a valid certificate is required");
   });
 
   test("rejects a removed node for as long as its certificate could be valid", () => {
@@ -40,8 +40,8 @@ describe("certificate issuance", () => {
   });
 
   test("rejects a renewal when the node's row is missing or belongs to another node", () => {
-    expect(() => ask({ caller: caller("n1", "worker") })).toThrow("is not part of this swarm");
-    expect(() => ask({ caller: caller("n1", "worker"), node: row("n2", "manager") })).toThrow(
+    expect(() => request({ caller: caller("n1", "worker") })).toThrow("is not part of this swarm");
+    expect(() => request({ caller: caller("n1", "worker"), node: row("n2", "manager") })).toThrow(
       "is not part of this swarm",
     );
   });
@@ -49,8 +49,8 @@ describe("certificate issuance", () => {
 
 describe("certificate identities", () => {
   test("are parsed from the subject", () => {
-    const subject = { CN: "n1", OU: unitOf("manager"), O: "c1" };
-    expect(identityOf(subject)).toEqual({ nodeId: "n1", role: "manager", clusterId: "c1" });
+    const subject = { CN: "n1", OU: getOrganizationalUnit("manager"), O: "c1" };
+    expect(parseIdentity(subject)).toEqual({ nodeId: "n1", role: "manager", clusterId: "c1" });
   });
 
   test.each([
@@ -59,17 +59,17 @@ describe("certificate identities", () => {
     { CN: "", OU: "swarm-worker", O: "c1" },
     { OU: "swarm-worker", O: "c1" },
   ])("are undefined for the subject %j", (subject) => {
-    expect(identityOf(subject)).toBeUndefined();
+    expect(parseIdentity(subject)).toBeUndefined();
   });
 });
 
 describe("certificate renewal", () => {
   test("is scheduled between 50% and 80% of the validity period", () => {
-    const validity = nodeValidity(now, 0);
+    const validity = getNodeValidity(now, 0);
     const length = validity.notAfter - validity.notBefore;
     expect(length).toBe(90 * dayMs + 3_600_000);
-    expect(renewAt(validity, 0)).toBe(validity.notBefore + length * 0.5);
-    expect(renewAt(validity, 0.999_999)).toBeLessThan(validity.notBefore + length * 0.8);
+    expect(getRenewalTime(validity, 0)).toBe(validity.notBefore + length * 0.5);
+    expect(getRenewalTime(validity, 0.999_999)).toBeLessThan(validity.notBefore + length * 0.8);
   });
 
   test("backs off from five seconds to an hour", () => {
@@ -77,6 +77,6 @@ describe("certificate renewal", () => {
   });
 
   test("uses the cluster's certificate expiry setting", () => {
-    expect(nodeValidity(now, 3_600_000 * 1_000_000).notAfter).toBe(now + 3_600_000);
+    expect(getNodeValidity(now, 3_600_000 * 1_000_000).notAfter).toBe(now + 3_600_000);
   });
 });

@@ -4,7 +4,7 @@ import type { NodeId } from "../../base/id.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import type { Node, Role } from "../../model/node/node.ts";
 import type { Identity } from "./identity.ts";
-import { roleOfToken } from "./join-token.ts";
+import { getTokenRole } from "./join-token.ts";
 
 export interface IssueRequest {
   readonly cluster: Cluster;
@@ -26,25 +26,25 @@ export type IssueDecision =
  * Throws SkeinError if the request is denied.
  */
 export function decideIssue({ cluster, token, caller, node }: IssueRequest): IssueDecision {
-  if (token !== "") return { kind: "join", role: roleOfToken(token, cluster.joinTokens) };
-  if (caller === undefined) throw refuseStranger();
+  if (token !== "") return { kind: "join", role: getTokenRole(token, cluster.joinTokens) };
+  if (caller === undefined) throw createUnauthenticatedError();
   if (node === undefined || node.id !== caller.nodeId) {
-    throw new SkeinError("FORBIDDEN", { reason: `node ${caller.nodeId} is not part of this swarm. ${remedy}` });
+    throw new SkeinError("FORBIDDEN", { reason: `node ${caller.nodeId} is not part of this swarm. ${rejoinHint}` });
   }
   // The node gets the role that its spec has now, so a promotion or demotion takes effect with the next certificate.
   return { kind: "renew", nodeId: node.id, role: node.spec.Role };
 }
 
-const remedy = "Leave the swarm and join again";
+const rejoinHint = "Leave the swarm and join again";
 
-export function refuseStranger(): SkeinError {
+export function createUnauthenticatedError(): SkeinError {
   return new SkeinError("UNAUTHENTICATED", { reason: "a join token or a valid certificate is required" });
 }
 
 /** Throws FORBIDDEN if the node was removed from the cluster. */
 export function requireNotRemoved(cluster: Cluster, nodeId: NodeId, now: Instant): void {
   if (!isRemoved(cluster, nodeId, now)) return;
-  throw new SkeinError("FORBIDDEN", { reason: `node ${nodeId} was removed from this swarm. ${remedy}` });
+  throw new SkeinError("FORBIDDEN", { reason: `node ${nodeId} was removed from this swarm. ${rejoinHint}` });
 }
 
 /** Whether the node was removed from the cluster. If so, its certificate is rejected even if it is still valid. */

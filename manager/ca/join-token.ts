@@ -12,38 +12,38 @@ export interface JoinToken {
 const digestLength = 50;
 const secretLength = 25;
 export const secretBytes = 16;
-const form = /^SWMTKN-1-([0-9a-z]{50})-([0-9a-z]{25})$/;
+const tokenPattern = /^SWMTKN-1-([0-9a-z]{50})-([0-9a-z]{25})$/;
 
 /** Creates a token for the cluster with this root (PEM) from 16 random bytes, in Swarm's format. */
-export function joinTokenFor(root: string, random: Uint8Array): string {
-  return `SWMTKN-1-${base36(rootDigest(root), digestLength)}-${base36(toHex(random.subarray(0, secretBytes)), secretLength)}`;
+export function createJoinToken(root: string, random: Uint8Array): string {
+  return `SWMTKN-1-${toBase36(hashRoot(root), digestLength)}-${toBase36(toHex(random.subarray(0, secretBytes)), secretLength)}`;
 }
 
 /** Throws SkeinError UNKNOWN (status 500, like Docker) if the text is not a token. */
 export function parseJoinToken(text: string): JoinToken {
-  const match = form.exec(text.trim());
+  const match = tokenPattern.exec(text.trim());
   if (match?.[1] === undefined || match[2] === undefined)
     throw new SkeinError("UNKNOWN", { reason: "invalid join token" });
-  return { digest: hexOf(match[1]).padStart(64, "0"), secret: match[2] };
+  return { digest: base36ToHex(match[1]).padStart(64, "0"), secret: match[2] };
 }
 
 /** The SHA-256 of the PEM bytes exactly as they are sent, which is Swarm's fingerprint. */
-export function rootDigest(root: string): string {
+export function hashRoot(root: string): string {
   return createHash("sha256").update(root).digest("hex");
 }
 
 /** The role that a token grants in a cluster with these tokens. Throws SkeinError INVALID for any other text. */
-export function roleOfToken(token: string, tokens: { readonly worker: string; readonly manager: string }): Role {
-  if (sameText(token.trim(), tokens.manager)) return "manager";
-  if (sameText(token.trim(), tokens.worker)) return "worker";
+export function getTokenRole(token: string, tokens: { readonly worker: string; readonly manager: string }): Role {
+  if (isEqualConstantTime(token.trim(), tokens.manager)) return "manager";
+  if (isEqualConstantTime(token.trim(), tokens.worker)) return "worker";
   throw new SkeinError("INVALID", { reason: "A valid join token is necessary to join this cluster" });
 }
 
-function base36(hex: string, length: number): string {
+function toBase36(hex: string, length: number): string {
   return BigInt(`0x${hex}`).toString(36).padStart(length, "0");
 }
 
-function hexOf(text: string): string {
+function base36ToHex(text: string): string {
   let value = 0n;
   for (const digit of text) value = value * 36n + BigInt(Number.parseInt(digit, 36));
   return value.toString(16);
@@ -54,7 +54,7 @@ function toHex(bytes: Uint8Array): string {
 }
 
 /** Compares in constant time, so that the duration does not reveal how much of a guess is right. */
-function sameText(left: string, right: string): boolean {
+function isEqualConstantTime(left: string, right: string): boolean {
   const [first, second] = [left, right].map((text) => createHash("sha256").update(text).digest());
   return first !== undefined && second !== undefined && timingSafeEqual(first, second);
 }

@@ -18,7 +18,7 @@ export interface Validity {
  * Returns the renewal time, at 50–80% of the validity period. Each node passes a random `fraction` in [0, 1), so that
  * nodes do not all renew at once.
  */
-export function renewAt({ notBefore, notAfter }: Validity, fraction: number): Instant {
+export function getRenewalTime({ notBefore, notAfter }: Validity, fraction: number): Instant {
   return notBefore + (notAfter - notBefore) * (0.5 + 0.3 * fraction);
 }
 
@@ -28,22 +28,22 @@ export function renewalRetryMs(failures: number): number {
 }
 
 /** The validity of a node's certificate that is signed now. `expiryNanos` is the cluster's setting; 0 means the default. */
-export function nodeValidity(now: Instant, expiryNanos: number): Validity {
+export function getNodeValidity(now: Instant, expiryNanos: number): Validity {
   const lengthMs = expiryNanos > 0 ? expiryNanos / 1_000_000 : nodeValidMs;
   return { notBefore: now - backdateMs, notAfter: now + lengthMs };
 }
 
 /** Formats a time to the minute, for messages that help to diagnose clock skew. */
-export function clockText(time: Instant): string {
+export function formatClockTime(time: Instant): string {
   return new Date(time).toISOString().replace(/:\d\d\.\d+Z$/, "Z");
 }
 
 /** When a node's certificate was signed, computed from the start of its validity. */
-export function signedAt(notBefore: Instant): Instant {
+export function getSigningTime(notBefore: Instant): Instant {
   return notBefore + backdateMs;
 }
 
 /** The validity of a root certificate that is created now. */
-export function rootValidity(now: Instant): Validity {
+export function getRootValidity(now: Instant): Validity {
   return { notBefore: now - backdateMs, notAfter: now + rootValidMs };
 }

@@ -3,7 +3,7 @@ import { SkeinError } from "../../base/error.ts";
 export const unlockKeyBytes = 32;
 
 /** Formats random bytes as an unlock key in Swarm's format. */
-export function unlockKeyFrom(random: Uint8Array): string {
+export function formatUnlockKey(random: Uint8Array): string {
   return `SWMKEY-1-${Buffer.from(random).toString("base64").replace(/=+$/, "")}`;
 }
 

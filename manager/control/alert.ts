@@ -10,8 +10,8 @@ import type { Context } from "./context.ts";
 
 export function addAlert(draft: Draft, alert: Pick<Alert, "url" | "format">, context: Context): CommandResult {
   const alerts = [...draft.alerts()];
-  const same = alerts.find(({ url }) => url === alert.url);
-  if (same !== undefined) return { id: same.id, warnings: ["this webhook is already configured"] };
+  const existing = alerts.find(({ url }) => url === alert.url);
+  if (existing !== undefined) return { id: existing.id, warnings: ["this webhook is already configured"] };
   if (alerts.length >= limits.alertsMax) {
     throw invalid(
       `the limit of ${limits.alertsMax} alert webhooks has been reached: remove some with \`skein alert rm\``,
@@ -28,7 +28,7 @@ export function removeAlert(draft: Draft, id: AlertId): CommandResult {
 }
 
 /** Records the alerts delivered to a webhook. The webhook may have been removed since the delivery. */
-export function noteTold(draft: Draft, command: Command & { kind: "noteTold" }): CommandResult {
+export function recordAlertDelivery(draft: Draft, command: Command & { kind: "noteTold" }): CommandResult {
   const { id, told, isGreeted, failure } = command;
   const alert = draft.get("alert", id);
   if (alert === undefined) return done;

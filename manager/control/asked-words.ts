@@ -13,7 +13,7 @@ import { describeChanges, findChangedFields } from "../../model/service/spec-cha
 /**
  * The user commands that appear in the audit log, with the table that each changes. All other commands are internal.
  */
-const asked = {
+const auditedCommands = {
   createService: { table: "service", words: "service create" },
   updateService: { table: "service", words: "service update" },
   removeService: { table: "service", words: "service rm" },
@@ -45,56 +45,56 @@ const asked = {
   removeGrant: { table: "grant", words: "access revoke" },
 } as const satisfies Partial<Record<Command["kind"], { readonly table: TableName; readonly words: string }>>;
 
-export type AskedCommand = Command & { readonly kind: keyof typeof asked };
+export type AuditedCommand = Command & { readonly kind: keyof typeof auditedCommands };
 
-export function isAsked(command: Command): command is AskedCommand {
-  return Object.hasOwn(asked, command.kind);
+export function isAudited(command: Command): command is AuditedCommand {
+  return Object.hasOwn(auditedCommands, command.kind);
 }
 
 /** The table with the objects that the command changes. */
-export function tableOf({ kind }: AskedCommand): (typeof asked)[keyof typeof asked]["table"] {
-  return asked[kind].table;
+export function getTable({ kind }: AuditedCommand): (typeof auditedCommands)[keyof typeof auditedCommands]["table"] {
+  return auditedCommands[kind].table;
 }
 
 /**
  * A command's target object before and after the command. `after` is undefined if the object was removed or the command
  * was rejected.
  */
-export interface Seen {
+export interface RowChange {
   readonly before: Rows[TableName] | undefined;
   readonly after: Rows[TableName] | undefined;
 }
 
 /** Formats the command like its CLI equivalent, such as "service update shop_web". */
-export function commandWords(command: AskedCommand, { before, after }: Seen): string {
+export function describeCommand(command: AuditedCommand, { before, after }: RowChange): string {
   const row = after ?? before;
-  const name = row === undefined ? nameIn(command) : nameOf(tableOf(command), row);
-  return `${verbOf(command)} ${name}`;
+  const name = row === undefined ? getNameFromCommand(command) : getName(getTable(command), row);
+  return `${getVerb(command)} ${name}`;
 }
 
-function verbOf(command: AskedCommand): string {
-  if (command.kind === "updateService" && command.rollback) return asked.rollBackService.words;
+function getVerb(command: AuditedCommand): string {
+  if (command.kind === "updateService" && command.rollback) return auditedCommands.rollBackService.words;
   if (command.kind === "stopService" && !command.stopped) return "service start";
-  return asked[command.kind].words;
+  return auditedCommands[command.kind].words;
 }
 
-function nameOf(table: TableName, row: Rows[TableName]): string {
+function getName(table: TableName, row: Rows[TableName]): string {
   // The casts are safe because callers pass a row of that table.
   if (table === "node") return getHostname(row as Rows["node"]) || row.id;
   if (table === "volume") return (row as Rows["volume"]).name;
   if (table === "grant") return (row as Grant).name;
-  if (table === "alert") return hostOf(row as Alert);
+  if (table === "alert") return getHost(row as Alert);
   return (row as Rows["service" | "network" | "secret" | "config" | "cluster"]).spec.Name;
 }
 
 /** Returns only the host, because the rest of a webhook URL is a secret. */
-function hostOf({ url }: Pick<Alert, "url">): string {
+function getHost({ url }: Pick<Alert, "url">): string {
   return new URL(url).host;
 }
 
-function nameIn(command: AskedCommand): string {
+function getNameFromCommand(command: AuditedCommand): string {
   if (command.kind === "putGrant") return command.grant.name;
-  if (command.kind === "addAlert") return hostOf(command.alert);
+  if (command.kind === "addAlert") return getHost(command.alert);
   if (command.kind === "useVolume" || command.kind === "forgetVolume") return command.name;
   if ("id" in command) return command.id;
   if (command.kind === "joinNode") return command.description?.hostname ?? command.nodeId;
@@ -106,18 +106,18 @@ function nameIn(command: AskedCommand): string {
  * Summarizes each change briefly, such as "image web:1 → web:2" or "env TOKEN". Environment variables, settings and
  * labels are listed by name only, because their values may be secret.
  */
-export function changeWords(command: AskedCommand, { before, after }: Seen, view: View): readonly string[] {
+export function changeWords(command: AuditedCommand, { before, after }: RowChange, view: View): readonly string[] {
   // The casts are safe because both rows are from the command's table.
   switch (command.kind) {
     case "createService":
     case "updateService": {
       const spec = (after as Rows["service"] | undefined)?.spec ?? withNetworkIds(command.spec, view);
-      return serviceWords((before as Rows["service"] | undefined)?.spec, spec);
+      return describeServiceChanges((before as Rows["service"] | undefined)?.spec, spec);
     }
     case "rollBackService":
       return [`to revision ${command.revision}`];
     case "updateNode":
-      return nodeWords((before as Rows["node"] | undefined)?.spec, command.spec);
+      return describeNodeChanges((before as Rows["node"] | undefined)?.spec, command.spec);
     case "useVolume":
     case "forgetVolume": {
       const node = view.node(command.nodeId);
@@ -130,15 +130,15 @@ export function changeWords(command: AskedCommand, { before, after }: Seen, view
     case "restoreBackup":
       return [`backup of ${command.backupCreatedAt}`];
     case "updateCluster":
-      return clusterWords(before as Cluster | undefined, command);
+      return describeClusterChanges(before as Cluster | undefined, command);
     case "putGrant":
-      return grantWords(command.grant);
+      return describeGrant(command.grant);
     default:
       return [];
   }
 }
 
-function serviceWords(before: ServiceSpec | undefined, after: ServiceSpec): readonly string[] {
+function describeServiceChanges(before: ServiceSpec | undefined, after: ServiceSpec): readonly string[] {
   if (before === undefined) return [`image ${after.TaskTemplate.ContainerSpec.Image}`];
   try {
     return describeChanges(before, after);
@@ -159,7 +159,10 @@ function withNetworkIds(spec: ServiceSpec, view: View): ServiceSpec {
   } as ServiceSpec; // The cast is safe because defined network lists stay defined.
 }
 
-function nodeWords(before: NodeSpec | undefined, { Availability, Role, Labels }: NodeSpec): readonly string[] {
+function describeNodeChanges(
+  before: NodeSpec | undefined,
+  { Availability, Role, Labels }: NodeSpec,
+): readonly string[] {
   if (before === undefined) return [];
   return [
     ...(before.Availability === Availability ? [] : [`availability ${before.Availability} → ${Availability}`]),
@@ -168,10 +171,13 @@ function nodeWords(before: NodeSpec | undefined, { Availability, Role, Labels }:
   ];
 }
 
-function clusterWords(before: Cluster | undefined, command: Command & { kind: "updateCluster" }): readonly string[] {
+function describeClusterChanges(
+  before: Cluster | undefined,
+  command: Command & { kind: "updateCluster" },
+): readonly string[] {
   const { newTokens, rotatesUnlockKey } = command;
   return [
-    ...(before === undefined ? [] : settingWords(before.spec, command.spec)),
+    ...(before === undefined ? [] : describeSettingChanges(before.spec, command.spec)),
     ...(newTokens?.worker === undefined ? [] : ["worker token"]),
     ...(newTokens?.manager === undefined ? [] : ["manager token"]),
     ...(rotatesUnlockKey === true ? ["unlock key"] : []),
@@ -179,18 +185,20 @@ function clusterWords(before: Cluster | undefined, command: Command & { kind: "u
 }
 
 /** Encryption settings are stored in labels. Their values are not secret, and an omitted label keeps its value. */
-function settingWords(before: SwarmSpec, after: SwarmSpec): readonly string[] {
+function describeSettingChanges(before: SwarmSpec, after: SwarmSpec): readonly string[] {
   const names = Object.values(encryptionLabels);
-  const others = (spec: SwarmSpec): object => ({ ...spec, Labels: omit(spec.Labels, names) });
+  const withoutEncryptionLabels = (spec: SwarmSpec): object => ({ ...spec, Labels: omit(spec.Labels, names) });
   const changed = names.filter((name) => name in after.Labels && after.Labels[name] !== before.Labels[name]);
   return [
-    ...findChangedFields(others(before), others(after)).map((name) => settings[name] ?? name),
+    ...findChangedFields(withoutEncryptionLabels(before), withoutEncryptionLabels(after)).map(
+      (name) => settingNames[name] ?? name,
+    ),
     ...changed.map((name) => `${name}=${after.Labels[name]}`),
   ];
 }
 
 /** User-facing names for swarm settings whose Docker API names are obscure. */
-const settings: Readonly<Record<string, string>> = {
+const settingNames: Readonly<Record<string, string>> = {
   "container labels": "labels",
   orchestration: "task history limit",
   dispatcher: "heartbeat",
@@ -198,7 +206,7 @@ const settings: Readonly<Record<string, string>> = {
   "encryption config": "autolock",
 };
 
-function grantWords({ role, stacks = [], privileged }: Omit<Grant, "id" | "meta">): readonly string[] {
+function describeGrant({ role, stacks = [], privileged }: Omit<Grant, "id" | "meta">): readonly string[] {
   return [
     `role ${role}`,
     ...(stacks.length === 0 ? [] : [`stacks ${stacks.join(" ")}`]),

@@ -24,25 +24,31 @@ import { reserveForStart } from "./standalone.ts";
 export function attach(draft: Draft, command: Command & { kind: "attach" }, context: Context): CommandResult {
   const node = requireRow(draft, "node", command.nodeId);
   const before = command.id === undefined ? undefined : requireRow(draft, "service", command.id);
-  if (before === undefined) requireRoom(draft, node.id);
+  if (before === undefined) requireAttachmentCapacity(draft, node.id);
   else if (before.attachedTo !== node.id) throw new SkeinError("NOT_FOUND", { kind: "service", name: before.id });
-  const held = before?.spec.TaskTemplate.Networks ?? [];
+  const current = before?.spec.TaskTemplate.Networks ?? [];
   if (command.networks.length > limits.networksMax)
     throw invalid(`a container can be connected to at most ${limits.networksMax} networks`);
   // Keeps the stored entry for a network that the container is already on, because the node's copy may be stale, for
   // example after a rename.
   const networks = command.networks.map(
-    (wanted) => held.find(({ Target }) => Target === wanted.Target) ?? admit(draft, byIpv4(draft, wanted), command),
+    (requested) =>
+      current.find(({ Target }) => Target === requested.Target) ??
+      validateAttachment(draft, toIpv4Request(draft, requested), command),
   );
-  const added = networks.filter((network) => !held.includes(network));
+  const added = networks.filter((network) => !current.includes(network));
   const { containerId, bindings, phase } = command;
   if (before !== undefined) {
     if (new Set(command.networks.map(({ Target }) => Target)).size < command.networks.length)
       throw new SkeinError("FORBIDDEN", { reason: "the container is already connected to that network" });
     const TaskTemplate = { ...before.spec.TaskTemplate, Networks: networks };
     // Checks the node here, because the scheduler does not re-evaluate a task that is already assigned.
-    const [lack] = findUnmetRequirements(getNetworkRequirements({ ...TaskTemplate, Networks: added }, draft), node);
-    if (added.length > 0 && lack !== undefined) throw precondition(`this node cannot join the network: ${lack}`);
+    const [unmetNeed] = findUnmetRequirements(
+      getNetworkRequirements({ ...TaskTemplate, Networks: added }, draft),
+      node,
+    );
+    if (added.length > 0 && unmetNeed !== undefined)
+      throw precondition(`this node cannot join the network: ${unmetNeed}`);
     const changed = { ...before, spec: { ...before.spec, TaskTemplate } };
     draft.put("service", changed);
     if (phase === "start") reserveForStart(draft, changed, bindings ?? before.standalone?.bindings ?? []);
@@ -61,44 +67,47 @@ export function attach(draft: Draft, command: Command & { kind: "attach" }, cont
     Mode: { Replicated: { Replicas: 1 } },
     EndpointSpec: { Mode: "dnsrr", Ports: bindings === undefined ? command.ports : [] },
   } as const;
-  const made = createService(draft, { kind: "createService", spec }, context);
-  const service = requireRow(draft, "service", made.id ?? "");
+  const created = createService(draft, { kind: "createService", spec }, context);
+  const service = requireRow(draft, "service", created.id ?? "");
   draft.put("service", { ...service, attachedTo: node.id, ...(bindings && { standalone: { bindings } }) });
-  return made;
+  return created;
 }
 
 /** Limits the attachments of a node, so that one node cannot fill the swarm's state. */
-function requireRoom(draft: Draft, nodeId: NodeId): void {
+function requireAttachmentCapacity(draft: Draft, nodeId: NodeId): void {
   const { attachmentsPerNodeMax: max } = limits;
   // Each container also holds one of the node's 253 mesh addresses, which tasks need too.
   const stopped = findReleasable(draft, draft.tasksOfNode(nodeId));
   for (const task of stopped.slice(0, 1 - limits.stoppedContainersPerNodeMax)) releaseContainer(draft, task);
-  const own = [...draft.tasksOfNode(nodeId)].filter(({ spec }) => spec.Runtime === "attachment");
-  if (own.length < max) return;
+  const attachments = [...draft.tasksOfNode(nodeId)].filter(({ spec }) => spec.Runtime === "attachment");
+  if (attachments.length < max) return;
   throw new SkeinError("BUSY", {
     queue: `the list of containers attached to swarm networks on node ${nodeId}`,
     limit: `${max}`,
   });
 }
 
-function byIpv4(draft: Draft, { IPv6Address, ...wanted }: NetworkAttachmentConfig): NetworkAttachmentConfig {
-  if (IPv6Address === undefined) return wanted;
-  return { ...wanted, Address: addressForIpv6(resolveNetwork(draft, wanted.Target), IPv6Address, wanted.Address) };
+function toIpv4Request(draft: Draft, { IPv6Address, ...requested }: NetworkAttachmentConfig): NetworkAttachmentConfig {
+  if (IPv6Address === undefined) return requested;
+  return {
+    ...requested,
+    Address: addressForIpv6(resolveNetwork(draft, requested.Target), IPv6Address, requested.Address),
+  };
 }
 
 /**
  * Validates a network that the container joins, and frees its requested static address if a stopped container holds it.
  */
-function admit(
+function validateAttachment(
   draft: Draft,
-  wanted: NetworkAttachmentConfig,
+  requested: NetworkAttachmentConfig,
   { phase }: Command & { kind: "attach" },
 ): NetworkAttachmentConfig {
-  const { Address: address, ...withAnyAddress } = wanted;
-  const network = resolveNetwork(draft, wanted.Target);
+  const { Address: address, ...withAnyAddress } = requested;
+  const network = resolveNetwork(draft, requested.Target);
   const { Name, Attachable } = network.spec;
   if (!Attachable) throw new SkeinError("FORBIDDEN", { reason: `network ${Name} not manually attachable` });
-  if (address === undefined) return wanted;
+  if (address === undefined) return requested;
   if (network.subnet === "") throw invalid(`--ip: network ${Name} was not created with --subnet`);
   const { subnet, gateway } = poolAt(network, address);
   hostIn(subnet, address, "--ip");
@@ -108,6 +117,6 @@ function admit(
   if (holder?.spec.Runtime === "attachment" && phase === "stopped") return withAnyAddress;
   if (holder !== undefined && isReleasable(draft, holder)) releaseContainer(draft, holder);
   if (![gateway, ...reservedAddresses(network)].includes(address) && !isAddressTaken(draft, network.id, address))
-    return wanted;
+    return requested;
   throw new SkeinError("CONFLICT", { reason: `address ${address} of network ${Name} is already in use` });
 }

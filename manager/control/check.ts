@@ -37,26 +37,26 @@ export function requireInSequence(draft: Draft, table: TableName, row: Rows[Tabl
 }
 
 /** Returns the cluster row, which exists for every command after the first. */
-export function clusterOf(draft: Draft): Cluster {
+export function getCluster(draft: Draft): Cluster {
   return assertPresent(draft.cluster(), "the cluster's row");
 }
 
 /** The subnets of all networks, including those that are being removed. */
-export function subnetsOf(draft: Draft): readonly string[] {
-  return subnetsOfNetworks([...draft.networks()]);
+export function listSubnets(draft: Draft): readonly string[] {
+  return getNetworkSubnets([...draft.networks()]);
 }
 
 /** The networks that have not been removed. A user may request the subnet or VXLAN ID of a removed network at once. */
-export function activeNetworks(draft: Draft): readonly Network[] {
+export function listActiveNetworks(draft: Draft): readonly Network[] {
   return [...draft.networks()].filter(({ removedAt }) => removedAt === undefined);
 }
 
-export function subnetsOfNetworks(networks: readonly Network[]): readonly string[] {
+export function getNetworkSubnets(networks: readonly Network[]): readonly string[] {
   return networks.flatMap(getIpv4Pools).flatMap(({ subnet }) => (isSubnet(subnet) ? [subnet] : []));
 }
 
 /** Returns the subnets of the nodes' host networks, without duplicates. */
-export function machineNetworksOf(draft: Draft): readonly string[] {
+export function listHostNetworks(draft: Draft): readonly string[] {
   return [...new Set([...draft.nodes()].flatMap(getHostSubnets))].filter(isSubnet);
 }
 

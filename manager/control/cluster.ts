@@ -7,12 +7,12 @@ import { chooseMeshPool } from "../../overlay-net/slice.ts";
 import { allocateSubnet, gatewayOf, type SubnetRequest } from "../../overlay-net/subnet.ts";
 import { ingressVni } from "../../overlay-net/vni.ts";
 import type { Draft } from "../store/draft.ts";
-import { clusterOf, done, requireInSequence } from "./check.ts";
+import { done, getCluster, requireInSequence } from "./check.ts";
 import type { Context } from "./context.ts";
 import { updateEncryption, withEncryptionLabels } from "./encryption.ts";
-import { joinNode, lastExpiryOf, setManager } from "./node.ts";
-import { withRoot } from "./root.ts";
-import { unlockKeysAfter } from "./unlock-keys.ts";
+import { getLatestCertificateExpiry, joinNode, setManager } from "./node.ts";
+import { applyRootChange } from "./root.ts";
+import { getUpdatedUnlockKeys } from "./unlock-keys.ts";
 
 /** Runs the first command of a new cluster, which creates the cluster row, the default networks and the first node. */
 export function seedCluster(draft: Draft, command: SeedCommand, context: Context): CommandResult {
@@ -48,17 +48,17 @@ export function updateCluster(
   command: Command & { kind: "updateCluster" },
   context: Context,
 ): CommandResult {
-  const cluster = clusterOf(draft);
+  const cluster = getCluster(draft);
   requireInSequence(draft, "cluster", cluster, command.version);
   if (command.spec.Name !== cluster.spec.Name) {
     throw new SkeinError("INVALID", { reason: "modification of cluster name is not allowed" });
   }
   const joinTokens = { ...cluster.joinTokens, ...command.newTokens };
   const isShorter = command.spec.CAConfig.NodeCertExpiry < cluster.spec.CAConfig.NodeCertExpiry;
-  const older = isShorter ? { olderCertificatesUntil: lastExpiryOf(cluster, context.now) } : {};
+  const older = isShorter ? { olderCertificatesUntil: getLatestCertificateExpiry(cluster, context.now) } : {};
   const spec = withEncryptionLabels(command.spec, cluster.spec);
-  const changed = { ...cluster, ...older, ...unlockKeysAfter(draft, command), spec, joinTokens };
-  draft.put("cluster", command.root === undefined ? changed : withRoot(draft, changed, command.root));
+  const changed = { ...cluster, ...older, ...getUpdatedUnlockKeys(draft, command), spec, joinTokens };
+  draft.put("cluster", command.root === undefined ? changed : applyRootChange(draft, changed, command.root));
   updateEncryption(draft, context);
   return done;
 }

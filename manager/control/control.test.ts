@@ -8,8 +8,8 @@ import type { PortConfig, ServiceSpec } from "../../model/service/spec.ts";
 import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
 import { joining, nodeStatus, World } from "../plan/scenario/world.ts";
 
-function outcome(world: World, command: Command): string | CommandResult | undefined {
-  const [result] = world.turn([command]).results;
+function outcome(harness: World, command: Command): string | CommandResult | undefined {
+  const [result] = harness.turn([command]).results;
   return result instanceof SkeinError ? `${result.http} ${result.clientText}` : result;
 }
 
@@ -70,23 +70,23 @@ test.each<[string, Partial<NetworkSpec>, string]>([
 });
 
 test("attaches standalone containers only to attachable networks", () => {
-  const world = new World();
+  const harness = new World();
   const attach = (Target: string) =>
-    outcome(world, { kind: "attach", nodeId: asId("m1"), networks: [{ Target }], ports: [] });
-  world.must({ kind: "createNetwork", spec: networkSpec("closed", []) });
-  world.must({ kind: "createNetwork", spec: networkSpec("open", ["attachable"]) });
+    outcome(harness, { kind: "attach", nodeId: asId("m1"), networks: [{ Target }], ports: [] });
+  harness.must({ kind: "createNetwork", spec: networkSpec("closed", []) });
+  harness.must({ kind: "createNetwork", spec: networkSpec("open", ["attachable"]) });
   expect(attach("closed")).toBe("403 network closed not manually attachable");
   expect(attach("nowhere")).toBe("500 network nowhere not found");
   expect(attach("open")).toMatchObject({ warnings: [] });
 });
 
 test("gives a standalone container its requested address if it is free", () => {
-  const world = new World();
-  world.must({ kind: "createNetwork", spec: networkSpec("open", ["attachable", "subnet=10.9.0.0/24"]) });
+  const harness = new World();
+  harness.must({ kind: "createNetwork", spec: networkSpec("open", ["attachable", "subnet=10.9.0.0/24"]) });
   const attach = (Address: string) =>
-    outcome(world, { kind: "attach", nodeId: asId("m1"), networks: [{ Target: "open", Address }], ports: [] });
+    outcome(harness, { kind: "attach", nodeId: asId("m1"), networks: [{ Target: "open", Address }], ports: [] });
   expect(attach("10.9.0.77")).toMatchObject({ warnings: [] });
-  expect([...world.state.tasks()].flatMap((task) => task.attachments)).toMatchObject([{ address: "10.9.0.77/24" }]);
+  expect([...harness.state.tasks()].flatMap((task) => task.attachments)).toMatchObject([{ address: "10.9.0.77/24" }]);
   expect(attach("10.9.0.77")).toBe("409 address 10.9.0.77 of network open is already in use");
   expect(attach("10.9.0.1")).toBe("409 address 10.9.0.1 of network open is already in use");
   expect(attach("10.8.0.5")).toContain("--ip 10.8.0.5 is not a host address in subnet 10.9.0.0/24");
@@ -94,24 +94,24 @@ test("gives a standalone container its requested address if it is free", () => {
 });
 
 test("names the container and node when a standalone container blocks a network's removal", () => {
-  const world = new World();
-  world.must({ kind: "createNetwork", spec: networkSpec("open", ["attachable"]) });
-  const { id } = assertPresent(world.state.networkByName("open"), "the network");
+  const harness = new World();
+  harness.must({ kind: "createNetwork", spec: networkSpec("open", ["attachable"]) });
+  const { id } = assertPresent(harness.state.networkByName("open"), "the network");
   const networks = [{ Target: id, Aliases: ["guest"] }];
-  world.must({ kind: "attach", nodeId: asId("m1"), networks, ports: [] });
-  const removed = outcome(world, { kind: "removeNetwork", id });
+  harness.must({ kind: "attach", nodeId: asId("m1"), networks, ports: [] });
+  const removed = outcome(harness, { kind: "removeNetwork", id });
   expect(removed).toContain("network open is in use by container guest on node m1");
 });
 
-test.each<[string, (world: World, spec: ServiceSpec) => ServiceSpec, string]>([
+test.each<[string, (harness: World, spec: ServiceSpec) => ServiceSpec, string]>([
   ["an unknown secret", (_, spec) => withFiles(spec, { Secrets: ["a"] }), "secret not found: a"],
   ["unknown secrets", (_, spec) => withFiles(spec, { Secrets: ["a", "b"] }), "secrets not found: a, b"],
   ["an unknown config", (_, spec) => withFiles(spec, { Configs: ["c"] }), "config not found: c"],
   [
     "a secret by another name than its own",
-    (world, spec) => {
-      world.must({ kind: "createSecret", spec: { Name: "key", Labels: {}, Data: "eA==" } });
-      const [key] = world.state.secrets();
+    (harness, spec) => {
+      harness.must({ kind: "createSecret", spec: { Name: "key", Labels: {}, Data: "eA==" } });
+      const [key] = harness.state.secrets();
       return serviceSpec("web", [`secret=${key?.id}:lock`], spec);
     },
     "secret not found: lock",
@@ -119,26 +119,26 @@ test.each<[string, (world: World, spec: ServiceSpec) => ServiceSpec, string]>([
   ["unknown configs", (_, spec) => withFiles(spec, { Configs: ["c", "d"] }), "configs not found: c, d"],
   [
     "a published port, where there is no ingress network,",
-    (world, spec) => {
-      const ingress = assertPresent(world.state.networkByName("ingress"), "ingress");
-      world.must({ kind: "removeNetwork", id: ingress.id });
+    (harness, spec) => {
+      const ingress = assertPresent(harness.state.networkByName("ingress"), "ingress");
+      harness.must({ kind: "removeNetwork", id: ingress.id });
       return serviceSpec("web", ["port=80:80"], spec);
     },
     "service needs ingress network, but no ingress network is present",
   ],
 ])("rejects a service with %s", (_, change, reason) => {
-  const world = new World();
-  const spec = change(world, serviceSpec("web", []));
-  const before = world.state.index;
-  expect(outcome(world, { kind: "createService", spec })).toMatch(
+  const harness = new World();
+  const spec = change(harness, serviceSpec("web", []));
+  const before = harness.state.index;
+  expect(outcome(harness, { kind: "createService", spec })).toMatch(
     new RegExp(`^400 rpc error: code = (InvalidArgument|FailedPrecondition) desc = ${reason}$`),
   );
-  expect(world.state.index).toBe(before);
+  expect(harness.state.index).toBe(before);
 });
 
 test("rejects publishing the cluster's own ports", () => {
-  const world = new World();
-  world.must({ kind: "setManager", nodeId: asId("m1"), manager: { raftId: 1, address: "192.168.0.1:2377" } });
+  const harness = new World();
+  harness.must({ kind: "setManager", nodeId: asId("m1"), manager: { raftId: 1, address: "192.168.0.1:2377" } });
   const create = (published: number, part: Partial<PortConfig>) => {
     const port: PortConfig = {
       Protocol: "tcp",
@@ -147,7 +147,7 @@ test("rejects publishing the cluster's own ports", () => {
       PublishMode: "ingress",
       ...part,
     };
-    return outcome(world, {
+    return outcome(harness, {
       kind: "createService",
       spec: { ...serviceSpec("web", []), EndpointSpec: { Ports: [port] } },
     });
@@ -162,20 +162,20 @@ test("rejects publishing the cluster's own ports", () => {
 });
 
 test("rejects publishing a port that a host process listens on unless explicitly allowed", () => {
-  const world = new World();
+  const harness = new World();
   const listens = (name: string, listening: readonly number[]): void => {
     const description = { ...assertPresent(joining(name, "worker").description, "a description"), listening };
-    world.turn([], [{ kind: "nodeStatus", nodeId: asId(name), state: "ready", message: "", description }]);
+    harness.turn([], [{ kind: "nodeStatus", nodeId: asId(name), state: "ready", message: "", description }]);
   };
   for (const name of ["w1", "w2", "w3", "w4"]) {
-    world.must(joining(name, "worker"));
+    harness.must(joining(name, "worker"));
     listens(name, [22]);
   }
   const create = (name: string, ...words: readonly string[]) => {
-    return outcome(world, { kind: "createService", spec: serviceSpec(name, words) });
+    return outcome(harness, { kind: "createService", spec: serviceSpec(name, words) });
   };
   const update = (name: string, ...words: readonly string[]) => {
-    const { id, meta } = assertPresent(world.state.serviceByName(name), name);
+    const { id, meta } = assertPresent(harness.state.serviceByName(name), name);
     const call = {
       kind: "updateService",
       id,
@@ -183,7 +183,7 @@ test("rejects publishing a port that a host process listens on unless explicitly
       registryAuthFrom: "spec",
       rollback: false,
     } as const;
-    return outcome(world, { ...call, spec: serviceSpec(name, words) });
+    return outcome(harness, { ...call, spec: serviceSpec(name, words) });
   };
   const refusal =
     "port '22' is in use by a host process on w1, w2, w3 and 1 more, which would stop receiving connections";
@@ -197,13 +197,13 @@ test("rejects publishing a port that a host process listens on unless explicitly
 });
 
 test("passes network driver options to the task's attachment from either Networks field", () => {
-  const world = new World();
-  world.must({ kind: "createNetwork", spec: networkSpec("one", []) });
+  const harness = new World();
+  harness.must({ kind: "createNetwork", spec: networkSpec("one", []) });
   const Networks = [{ Target: "one", DriverOpts: { a: "b" } }];
   const [old, spec] = [serviceSpec("old", []), serviceSpec("web", [])];
-  world.must({ kind: "createService", spec: { ...old, Networks } });
-  world.must({ kind: "createService", spec: { ...spec, TaskTemplate: { ...spec.TaskTemplate, Networks } } });
-  const tasks = [...world.state.tasks()];
+  harness.must({ kind: "createService", spec: { ...old, Networks } });
+  harness.must({ kind: "createService", spec: { ...spec, TaskTemplate: { ...spec.TaskTemplate, Networks } } });
+  const tasks = [...harness.state.tasks()];
   expect(tasks.map(({ attachments }) => attachments.map(({ driverOptions }) => driverOptions))).toEqual([
     [{ a: "b" }],
     [{ a: "b" }],
@@ -222,7 +222,7 @@ function withFiles(
 }
 
 test("honors a network's requested VNI, gateway, IP range and auxiliary addresses", () => {
-  const world = new World();
+  const harness = new World();
   const Config = [
     {
       Subnet: "10.7.0.0/24",
@@ -232,45 +232,45 @@ test("honors a network's requested VNI, gateway, IP range and auxiliary addresse
     },
   ];
   const Options = { "com.docker.network.driver.overlay.vxlanid_list": "7000", encrypted: "false" };
-  world.must({
+  harness.must({
     kind: "createNetwork",
     spec: { ...networkSpec("net", []), Options, IPAM: { Driver: "default", Config } },
   });
-  world.must({ kind: "createService", spec: serviceSpec("web", ["replicas=9", "network=net"]) });
-  const network = world.state.networkByName("net");
+  harness.must({ kind: "createService", spec: serviceSpec("web", ["replicas=9", "network=net"]) });
+  const network = harness.state.networkByName("net");
   expect([network?.vni, network?.gateway]).toEqual([7000, "10.7.0.254"]);
-  const legs = [...world.state.tasks()].flatMap((task) => task.attachments.map(({ address }) => address));
+  const legs = [...harness.state.tasks()].flatMap((task) => task.attachments.map(({ address }) => address));
   expect(legs.sort()).toEqual(["10", "11", "12", "13", "14", "15"].map((byte) => `10.7.0.${byte}/24`));
 });
 
 test("swarm update changes the spec and tokens, but rejects a rename or a stale version", () => {
-  const world = new World();
+  const harness = new World();
   const update = (Name: string, version: number): Command => {
-    const spec = world.state.cluster()?.spec;
+    const spec = harness.state.cluster()?.spec;
     if (spec === undefined) throw new Error("no cluster");
     return { kind: "updateCluster", version, spec: { ...spec, Name }, newTokens: { worker: "SWMTKN-new" } };
   };
-  const version = world.state.cluster()?.meta.version ?? 0;
-  expect(outcome(world, update("other", version))).toBe(
+  const version = harness.state.cluster()?.meta.version ?? 0;
+  expect(outcome(harness, update("other", version))).toBe(
     "400 rpc error: code = InvalidArgument desc = modification of cluster name is not allowed",
   );
-  expect(outcome(world, update("default", version - 1))).toBe(
+  expect(outcome(harness, update("default", version - 1))).toBe(
     "500 rpc error: code = Unknown desc = update out of sequence",
   );
-  expect(outcome(world, update("default", version))).toEqual({ warnings: [] });
-  expect(world.state.cluster()?.joinTokens).toEqual({ worker: "SWMTKN-new", manager: "" });
+  expect(outcome(harness, update("default", version))).toEqual({ warnings: [] });
+  expect(harness.state.cluster()?.joinTokens).toEqual({ worker: "SWMTKN-new", manager: "" });
 });
 
 test("keeps a service's registry credentials across updates and can restore the previous credentials", () => {
-  const world = new World();
+  const harness = new World();
   const spec = serviceSpec("web", []);
-  world.must({ kind: "createService", spec, registryAuth: "one" });
+  harness.must({ kind: "createService", spec, registryAuth: "one" });
   const update = (registryAuthFrom: "spec" | "previous-spec", registryAuth?: string): string | undefined => {
-    const service = world.state.serviceByName("web");
+    const service = harness.state.serviceByName("web");
     const base = { kind: "updateService", spec, registryAuthFrom, rollback: false } as const;
     const which = { id: asId<"service">(service?.id ?? ""), version: service?.meta.version ?? 0 };
-    world.must({ ...base, ...which, ...(registryAuth === undefined ? {} : { registryAuth }) });
-    return world.state.serviceByName("web")?.registryAuth;
+    harness.must({ ...base, ...which, ...(registryAuth === undefined ? {} : { registryAuth }) });
+    return harness.state.serviceByName("web")?.registryAuth;
   };
   expect([update("spec"), update("spec", "two"), update("previous-spec")]).toEqual(["one", "two", "one"]);
 });
@@ -281,25 +281,25 @@ test.each([
   ["one.example/web:1", "two.example/web:1", "one"],
   ["localhost/web:1", "web:1", "one"],
 ])("a rollback from %s to %s pulls with the newest credentials for its registry", (former, image, expected) => {
-  const world = new World();
+  const harness = new World();
   const imaged = (name: string) => serviceSpec("web", [`image=${name}`]);
-  world.must({ kind: "createService", spec: imaged(former), registryAuth: "one" });
+  harness.must({ kind: "createService", spec: imaged(former), registryAuth: "one" });
   const update = (rollback: boolean, registryAuth?: string): string | undefined => {
-    const { id, meta } = assertPresent(world.state.serviceByName("web"), "web");
+    const { id, meta } = assertPresent(harness.state.serviceByName("web"), "web");
     const command = { kind: "updateService", id, version: meta.version, spec: imaged(image) } as const;
-    world.must({ ...command, registryAuthFrom: "spec", rollback, ...(registryAuth && { registryAuth }) });
-    return world.state.serviceByName("web")?.registryAuth;
+    harness.must({ ...command, registryAuthFrom: "spec", rollback, ...(registryAuth && { registryAuth }) });
+    return harness.state.serviceByName("web")?.registryAuth;
   };
   expect([update(false, "two"), update(true), update(true)]).toEqual(["two", expected, "two"]);
 });
 
 test("allows only label updates on a secret, and only with its current version", () => {
-  const world = new World();
+  const harness = new World();
   const spec = { Name: "key", Labels: {}, Data: "eA==", Templating: { Name: "golang" } };
-  world.must({ kind: "createSecret", spec });
-  const [secret] = world.state.secrets();
+  harness.must({ kind: "createSecret", spec });
+  const [secret] = harness.state.secrets();
   const update = (part: object): ReturnType<typeof outcome> =>
-    outcome(world, {
+    outcome(harness, {
       kind: "updateSecret",
       id: asId(secret?.id ?? ""),
       version: secret?.meta.version ?? 0,
@@ -310,27 +310,27 @@ test("allows only label updates on a secret, and only with its current version",
   );
   expect(update({ Name: "other" })).toContain("only updates to Labels are allowed");
   expect(update({ Templating: undefined, Data: undefined, Labels: { a: "b" } })).toEqual({ warnings: [] });
-  expect([...world.state.secrets()][0]?.spec).toEqual({ ...spec, Labels: { a: "b" } });
+  expect([...harness.state.secrets()][0]?.spec).toEqual({ ...spec, Labels: { a: "b" } });
   expect(update({})).toContain("update out of sequence");
 });
 
 test("reports missing objects as not found", () => {
-  const world = new World();
+  const harness = new World();
   for (const kind of ["removeService", "removeNetwork", "removeSecret", "removeConfig"] as const) {
-    expect(outcome(world, { kind, id: asId<never>("nothing") })).toMatch(/^404 \w+ nothing not found$/);
+    expect(outcome(harness, { kind, id: asId<never>("nothing") })).toMatch(/^404 \w+ nothing not found$/);
   }
 });
 
 test("extends the routing mesh into the next free /16 and reserves that range", () => {
-  const world = new World();
+  const harness = new World();
   const subnet = (Subnet: string) => ({
     ...networkSpec("net", []),
     Name: Subnet,
     IPAM: { Driver: "", Config: [{ Subnet }] },
   });
-  world.must({ kind: "createNetwork", spec: subnet("10.201.7.0/24") });
+  harness.must({ kind: "createNetwork", spec: subnet("10.201.7.0/24") });
   const join = (number: number) =>
-    world.must({
+    harness.must({
       kind: "joinNode",
       nodeId: asId<"node">(`w${number}`),
       role: "worker",
@@ -338,16 +338,16 @@ test("extends the routing mesh into the next free /16 and reserves that range", 
       dataPathAddress: "1.2.3.4",
     });
   for (let number = 2; number <= 300; number += 1) join(number);
-  const sliceOf = (number: number) => world.state.node(asId(`w${number}`))?.slice;
+  const sliceOf = (number: number) => harness.state.node(asId(`w${number}`))?.slice;
   expect([sliceOf(2), sliceOf(255), sliceOf(256), sliceOf(300)]).toEqual([2, 255, 512, 556]);
-  const refused = (text: string) => outcome(world, { kind: "createNetwork", spec: subnet(text) });
+  const refused = (text: string) => outcome(harness, { kind: "createNetwork", spec: subnet(text) });
   expect(refused("10.202.9.0/24")).toContain("Pool overlaps with other one on this address space");
   expect(refused("10.200.9.0/24")).toContain("Pool overlaps with other one on this address space");
   expect(refused("10.203.9.0/24")).toMatchObject({ warnings: [] });
 });
 
 test("does not duplicate a node that repeats its join request", () => {
-  const world = new World();
+  const harness = new World();
   const join = {
     kind: "joinNode",
     nodeId: asId<"node">("w1"),
@@ -355,10 +355,10 @@ test("does not duplicate a node that repeats its join request", () => {
     availability: "active",
     dataPathAddress: "1.2.3.4",
   } as const;
-  world.must(join);
-  const slice = world.state.node(asId("w1"))?.slice;
-  world.must({ ...join, dataPathAddress: "1.2.3.5" });
-  expect([slice, world.state.node(asId("w1"))?.slice, world.state.node(asId("w1"))?.dataPathAddress]).toEqual([
+  harness.must(join);
+  const slice = harness.state.node(asId("w1"))?.slice;
+  harness.must({ ...join, dataPathAddress: "1.2.3.5" });
+  expect([slice, harness.state.node(asId("w1"))?.slice, harness.state.node(asId("w1"))?.dataPathAddress]).toEqual([
     2,
     2,
     "1.2.3.5",
@@ -366,12 +366,12 @@ test("does not duplicate a node that repeats its join request", () => {
 });
 
 test("marks a removed node's tasks as orphaned, with the reason", () => {
-  const world = new World();
-  world.must(joining("w1", "worker"));
-  world.observe(nodeStatus(asId("w1"), "ready"));
-  world.must({ kind: "createService", spec: serviceSpec("web", ["constraint=node.hostname==w1"]) });
-  world.observe(nodeStatus(asId("w1"), "down"));
-  world.must({ kind: "removeNode", id: asId("w1"), force: false });
-  const orphans = [...world.state.tasks()].filter(({ status }) => status.state === "orphaned");
+  const harness = new World();
+  harness.must(joining("w1", "worker"));
+  harness.observe(nodeStatus(asId("w1"), "ready"));
+  harness.must({ kind: "createService", spec: serviceSpec("web", ["constraint=node.hostname==w1"]) });
+  harness.observe(nodeStatus(asId("w1"), "down"));
+  harness.must({ kind: "removeNode", id: asId("w1"), force: false });
+  const orphans = [...harness.state.tasks()].filter(({ status }) => status.state === "orphaned");
   expect(orphans.map(({ status }) => status.message)).toEqual(["Task belonged to a node that has been deleted"]);
 });

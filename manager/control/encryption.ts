@@ -13,7 +13,7 @@ import type { NetworkSpec } from "../../model/network/network.ts";
 import type { Node, Role } from "../../model/node/node.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import type { Draft } from "../store/draft.ts";
-import { clusterOf, precondition } from "./check.ts";
+import { getCluster, precondition } from "./check.ts";
 import type { Context } from "./context.ts";
 
 /**
@@ -21,9 +21,9 @@ import type { Context } from "./context.ts";
  * if a node cannot support encryption.
  */
 export function updateEncryption(draft: Draft, context: Context): void {
-  const cluster = clusterOf(draft);
+  const cluster = getCluster(draft);
   const before = cluster.encryption;
-  const [covers, port, generation] = [coverageOf(draft), portOf(cluster), generationOf(cluster.spec)];
+  const [covers, port, generation] = [getCoverage(draft), getPort(cluster), getGeneration(cluster.spec)];
   if (before === undefined && covers === "nothing" && !(encryptionLabels.everything in cluster.spec.Labels)) return;
   // Two IDs contain more than 256 bits from the system's secure random generator.
   const secret = before?.generation === generation ? before.secret : `${context.mint()}${context.mint()}`;
@@ -31,7 +31,7 @@ export function updateEncryption(draft: Draft, context: Context): void {
   if (isSame(before, encryption)) return;
   draft.put("cluster", { ...cluster, encryption });
   if (covers === "nothing") return;
-  refusePublished(draft, port);
+  rejectPublishedPort(draft, port);
   if (before?.covers === covers || before?.covers === "mesh") return;
   for (const node of draft.nodes()) requireEncryption(draft, node, node.manager ? "manager" : node.spec.Role);
 }
@@ -41,7 +41,7 @@ export function updateEncryption(draft: Draft, context: Context): void {
  * assumed to be capable.
  */
 export function requireEncryption(draft: Draft, node: Pick<Node, "id" | "description">, role: Role): void {
-  const cluster = clusterOf(draft);
+  const cluster = getCluster(draft);
   const problem = getEncryptionProblem(node);
   if (getEncryption(cluster) === undefined || node.description === undefined || problem === undefined) return;
   const name = node.description.hostname || node.id;
@@ -73,7 +73,7 @@ export function withEncryptionLabels(spec: SwarmSpec, before: SwarmSpec): SwarmS
  */
 export function withSwarmEncryption(draft: Draft, spec: NetworkSpec): NetworkSpec {
   const isOverlay = !spec.Ingress && ["", "overlay"].includes(spec.Driver);
-  if (!isOverlay || !encryptsEverything(clusterOf(draft).spec) || requestsEncryption(spec.Options)) return spec;
+  if (!isOverlay || !encryptsEverything(getCluster(draft).spec) || requestsEncryption(spec.Options)) return spec;
   if (!("encrypted" in spec.Options)) return { ...spec, Options: { ...spec.Options, encrypted: "" } };
   throw invalid("Options.encrypted: this swarm encrypts all new networks: omit the option");
 }
@@ -82,13 +82,13 @@ export function withSwarmEncryption(draft: Draft, spec: NetworkSpec): NetworkSpe
  * Warns about a new network that a swarm with `--encrypt` cannot encrypt. Bridge networks are exempt, because their
  * traffic stays on the node.
  */
-export function clearTextWarnings(draft: Draft, { Driver, Name }: NetworkSpec): readonly string[] {
-  if (Driver === "bridge" || !encryptsEverything(clusterOf(draft).spec)) return [];
+export function getUnencryptedWarnings(draft: Draft, { Driver, Name }: NetworkSpec): readonly string[] {
+  if (Driver === "bridge" || !encryptsEverything(getCluster(draft).spec)) return [];
   return [`only overlay networks are encrypted: traffic on the ${Driver} network ${Name} is unencrypted`];
 }
 
-function coverageOf(draft: Draft): ClusterEncryption["covers"] {
-  if (encryptsEverything(clusterOf(draft).spec)) return "mesh";
+function getCoverage(draft: Draft): ClusterEncryption["covers"] {
+  if (encryptsEverything(getCluster(draft).spec)) return "mesh";
   const networks = [...draft.networks()].filter((network) => isEncrypted(network) && network.removedAt === undefined);
   if (networks.some(({ kind }) => kind === "ingress")) return "mesh";
   return networks.length > 0 ? "networks" : "nothing";
@@ -100,7 +100,7 @@ function encryptsEverything({ Labels }: SwarmSpec): boolean {
   throw invalid(`Labels.${encryptionLabels.everything}: "${value}" must be true or false`);
 }
 
-function portOf({ spec, dataPathPort }: Cluster): number {
+function getPort({ spec, dataPathPort }: Cluster): number {
   const { [encryptionLabels.port]: value = `${dataPathPort + 1}` } = spec.Labels;
   const port = /^\d{1,5}$/.test(value) ? Number(value) : 0;
   if (port >= 1_024 && port <= 65_535 && port !== dataPathPort) return port;
@@ -108,15 +108,15 @@ function portOf({ spec, dataPathPort }: Cluster): number {
   throw invalid(`Labels.${encryptionLabels.port}: "${value}" is not ${wanted}`);
 }
 
-function generationOf({ Labels }: SwarmSpec): number {
+function getGeneration({ Labels }: SwarmSpec): number {
   const { [encryptionLabels.generation]: value = "0" } = Labels;
   if (/^\d{1,9}$/.test(value)) return Number(value);
   throw invalid(`Labels.${encryptionLabels.generation}: "${value}" is not a whole number of up to nine digits`);
 }
 
 /** A service that publishes this port would intercept WireGuard's packets. */
-function refusePublished(draft: Draft, port: number): void {
+function rejectPublishedPort(draft: Draft, port: number): void {
   if (!draft.has("service", "port", `udp/${port}`)) return;
-  const remedy = "choose another port with skein swarm update --encryption-port";
-  throw precondition(`encryption needs UDP port ${port}, which a service publishes: ${remedy}`);
+  const hint = "choose another port with skein swarm update --encryption-port";
+  throw precondition(`encryption needs UDP port ${port}, which a service publishes: ${hint}`);
 }

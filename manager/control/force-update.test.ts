@@ -5,11 +5,11 @@ import { World } from "../plan/scenario/world.ts";
 import { withForcedRestart } from "./force-update.ts";
 
 test("raises ForceUpdate above every task's counter, even with a very large number of tasks", () => {
-  const world = new World();
+  const harness = new World();
   const spec = serviceSpec("web", ["replicas=1"]);
-  world.must({ kind: "createService", spec });
-  const service = assertPresent(world.state.serviceByName("web"), "the service");
-  const task = assertPresent(world.state.tasksOfService(service.id)[0], "its task");
+  harness.must({ kind: "createService", spec });
+  const service = assertPresent(harness.state.serviceByName("web"), "the service");
+  const task = assertPresent(harness.state.tasksOfService(service.id)[0], "its task");
   const restarted = { ...task, spec: { ...task.spec, ForceUpdate: 7 } };
   const tasks = [restarted, ...Array.from({ length: 200_000 }, () => task)];
   const { TaskTemplate } = withForcedRestart(

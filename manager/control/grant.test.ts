@@ -11,46 +11,46 @@ function grant(name: string, more: Partial<Grant> = {}): Omit<Grant, "id" | "met
 }
 
 /** Returns the warnings. */
-function put(world: World, name: string, more: Partial<Grant> = {}): readonly string[] | undefined {
-  const [result] = world.must({ kind: "putGrant", grant: grant(name, more) }).results;
+function put(harness: World, name: string, more: Partial<Grant> = {}): readonly string[] | undefined {
+  const [result] = harness.must({ kind: "putGrant", grant: grant(name, more) }).results;
   return result instanceof SkeinError ? undefined : result?.warnings;
 }
 
-const namesIn = (world: World): readonly string[] => [...world.state.grants()].map(({ name }) => name);
+const namesIn = (harness: World): readonly string[] => [...harness.state.grants()].map(({ name }) => name);
 
 test("replaces a grant with the same name and returns a warning", () => {
-  const world = new World();
-  expect(put(world, "ci")).toEqual([]);
-  expect(put(world, "ci", { role: "deploy", credential: { kind: "key", digest: "new" } })).toEqual([
+  const harness = new World();
+  expect(put(harness, "ci")).toEqual([]);
+  expect(put(harness, "ci", { role: "deploy", credential: { kind: "key", digest: "new" } })).toEqual([
     "replaced the existing grant for ci (role view); the previous token is no longer valid",
   ]);
-  expect([...world.state.grants()]).toMatchObject([{ role: "deploy", credential: { digest: "new" } }]);
+  expect([...harness.state.grants()]).toMatchObject([{ role: "deploy", credential: { digest: "new" } }]);
 });
 
 test("rejects a credential that another grant already uses", () => {
-  const world = new World();
-  put(world, "ci");
+  const harness = new World();
+  put(harness, "ci");
   const stolen = grant("other", { role: "admin", credential: { kind: "token", digest: "digest of ci" } });
-  const [result] = world.turn([{ kind: "putGrant", grant: stolen }]).results;
+  const [result] = harness.turn([{ kind: "putGrant", grant: stolen }]).results;
   expect(result).toBeInstanceOf(SkeinError);
   expect(result).toMatchObject({ message: expect.stringContaining("ci has this token already") });
-  expect(namesIn(world)).toEqual(["ci"]);
+  expect(namesIn(harness)).toEqual(["ci"]);
 });
 
 test("removes grants that expired a month ago when a new grant is stored", () => {
-  const world = new World();
-  put(world, "old", { expiresAt: world.now + dayMs });
-  put(world, "newer", { expiresAt: world.now + 2 * dayMs });
-  world.now += 31 * dayMs;
-  put(world, "ci");
-  expect(namesIn(world).toSorted()).toEqual(["ci", "newer"]);
+  const harness = new World();
+  put(harness, "old", { expiresAt: harness.now + dayMs });
+  put(harness, "newer", { expiresAt: harness.now + 2 * dayMs });
+  harness.now += 31 * dayMs;
+  put(harness, "ci");
+  expect(namesIn(harness).toSorted()).toEqual(["ci", "newer"]);
 });
 
 test("limits the number of grants to 1,000 but still allows replacing a grant", () => {
-  const world = new World();
+  const harness = new World();
   const all = Array.from({ length: limits.grantsMax }, (_, index) => grant(`user${index}`));
-  world.turn(all.map((one) => ({ kind: "putGrant", grant: one })));
-  const [result] = world.turn([{ kind: "putGrant", grant: grant("more") }]).results;
+  harness.turn(all.map((one) => ({ kind: "putGrant", grant: one })));
+  const [result] = harness.turn([{ kind: "putGrant", grant: grant("more") }]).results;
   expect(result).toMatchObject({ message: expect.stringContaining("1000 grants already") });
-  expect(put(world, "user7")).toHaveLength(1);
+  expect(put(harness, "user7")).toHaveLength(1);
 });

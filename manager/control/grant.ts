@@ -9,7 +9,7 @@ import { done, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
 
 /** How long an expired grant is still listed. */
-const expiredKeptMs = 30 * 24 * 3_600_000;
+const expiredRetentionMs = 30 * 24 * 3_600_000;
 
 /**
  * Creates a grant. An existing grant with the same name is replaced, which revokes its credential. Also removes
@@ -17,22 +17,24 @@ const expiredKeptMs = 30 * 24 * 3_600_000;
  */
 export function putGrant(draft: Draft, grant: Omit<Grant, "id" | "meta">, context: Context): CommandResult {
   for (const { id, expiresAt } of [...draft.grants()])
-    if (expiresAt !== undefined && expiresAt + expiredKeptMs <= context.now) draft.drop("grant", id);
+    if (expiresAt !== undefined && expiresAt + expiredRetentionMs <= context.now) draft.drop("grant", id);
   const grants = [...draft.grants()];
-  const former = grants.find(({ name }) => name === grant.name);
-  if (former === undefined && grants.length >= limits.grantsMax)
+  const existing = grants.find(({ name }) => name === grant.name);
+  if (existing === undefined && grants.length >= limits.grantsMax)
     throw invalid(`the limit of ${limits.grantsMax} grants has been reached: revoke some with \`skein access revoke\``);
   const other = grants.find(
     ({ name, credential }) => name !== grant.name && credential.digest === grant.credential.digest,
   );
   if (other !== undefined) {
-    const what = other.credential.kind === "key" ? "key" : "token";
-    throw invalid(`Credential.Digest: ${other.name} already uses this ${what}; create a new ${what} for ${grant.name}`);
+    const credentialKind = other.credential.kind === "key" ? "key" : "token";
+    throw invalid(
+      `Credential.Digest: ${other.name} already uses this ${credentialKind}; create a new ${credentialKind} for ${grant.name}`,
+    );
   }
-  if (former !== undefined) draft.drop("grant", former.id);
+  if (existing !== undefined) draft.drop("grant", existing.id);
   const id = context.mint<"grant">();
   draft.put("grant", { ...grant, id, meta: newMeta(context.now) });
-  return { id, warnings: former === undefined ? [] : [replaced(former)] };
+  return { id, warnings: existing === undefined ? [] : [formatReplacedWarning(existing)] };
 }
 
 export function removeGrant(draft: Draft, id: GrantId): CommandResult {
@@ -40,7 +42,7 @@ export function removeGrant(draft: Draft, id: GrantId): CommandResult {
   return done;
 }
 
-function replaced({ name, role, credential }: Grant): string {
-  const what = credential.kind === "key" ? "certificate" : "token";
-  return `replaced the existing grant for ${name} (role ${role}); the previous ${what} is no longer valid`;
+function formatReplacedWarning({ name, role, credential }: Grant): string {
+  const credentialKind = credential.kind === "key" ? "certificate" : "token";
+  return `replaced the existing grant for ${name} (role ${role}); the previous ${credentialKind} is no longer valid`;
 }

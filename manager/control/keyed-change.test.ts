@@ -8,26 +8,26 @@ const create = (id: string, digest = "d", name = "net"): Command => ({
   spec: networkSpec(name, []),
   key: { id, digest },
 });
-const keysOf = ({ state }: World): readonly string[] => [...state.all("keyedChange")].map(({ id }) => id);
+const getKeys = ({ state }: World): readonly string[] => [...state.all("keyedChange")].map(({ id }) => id);
 
 test("applies a repeated change only once, in the same planning cycle or a later cycle", () => {
-  const world = new World();
-  const before = [...world.state.networks()].length;
-  const { results } = world.turn([create("k1"), create("k1")]);
+  const harness = new World();
+  const before = [...harness.state.networks()].length;
+  const { results } = harness.turn([create("k1"), create("k1")]);
   expect(results[0]).toEqual(results[1]);
-  expect(world.turn([create("k1")]).results).toEqual([results[0]]);
-  expect([...world.state.networks()]).toHaveLength(before + 1);
+  expect(harness.turn([create("k1")]).results).toEqual([results[0]]);
+  expect([...harness.state.networks()]).toHaveLength(before + 1);
 });
 
 test("rejects a different change with the same key", () => {
-  const world = new World();
-  world.turn([create("k1")]);
-  expect(world.turn([create("k1", "other", "two")]).results).toMatchObject([{ code: "CONFLICT" }]);
+  const harness = new World();
+  harness.turn([create("k1")]);
+  expect(harness.turn([create("k1", "other", "two")]).results).toMatchObject([{ code: "CONFLICT" }]);
 });
 
 test("does not store errors, so a retry is evaluated again", () => {
-  const world = new World();
-  world.turn([create("k1")]);
-  expect(world.turn([create("k2")]).results).toMatchObject([{ code: "NETWORK_EXISTS" }]);
-  expect(keysOf(world)).toEqual(["k1"]);
+  const harness = new World();
+  harness.turn([create("k1")]);
+  expect(harness.turn([create("k2")]).results).toMatchObject([{ code: "NETWORK_EXISTS" }]);
+  expect(getKeys(harness)).toEqual(["k1"]);
 });

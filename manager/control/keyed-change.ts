@@ -10,25 +10,20 @@ import type { Draft } from "../store/draft.ts";
  * share a draft, so the Raft entry contains both or neither. Errors are not stored, because nothing changed and a retry
  * is evaluated again.
  */
-export function changeOnce(
-  draft: Draft,
-  key: IdempotencyKey,
-  now: Instant,
-  change: () => CommandResult,
-): CommandResult {
-  const made = getStoredResult(key, draft.keyedChange(key.id));
-  if (made !== undefined) return made;
+export function applyOnce(draft: Draft, key: IdempotencyKey, now: Instant, change: () => CommandResult): CommandResult {
+  const stored = getStoredResult(key, draft.keyedChange(key.id));
+  if (stored !== undefined) return stored;
   const result = change();
   draft.put("keyedChange", { id: key.id, meta: newMeta(now), digest: key.digest, result });
   return result;
 }
 
 /** Evicts stored results by age and by count. */
-export function forgetKeyedChanges(draft: Draft, now: Instant): void {
+export function evictIdempotencyKeys(draft: Draft, now: Instant): void {
   // Rows are ordered by creation.
-  const made: readonly IdempotencyRecord[] = [...draft.all("keyedChange")];
-  const surplus = made.length - limits.keyedChangesMax;
-  for (const [at, { id, meta }] of made.entries()) {
+  const stored: readonly IdempotencyRecord[] = [...draft.all("keyedChange")];
+  const surplus = stored.length - limits.keyedChangesMax;
+  for (const [at, { id, meta }] of stored.entries()) {
     if (at >= surplus && meta.createdAt > now - times.keyedChangeMs) return;
     draft.drop("keyedChange", id);
   }

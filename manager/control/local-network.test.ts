@@ -9,11 +9,11 @@ import { joining, World } from "../plan/scenario/world.ts";
 
 const lan = parseNetworkSpec({ Name: "lan", Driver: "macvlan", ConfigFrom: { Network: "config" } });
 
-function withFormer(role: "manager" | "worker"): World {
-  const world = new World();
+function withOlderNode(role: "manager" | "worker"): World {
+  const harness = new World();
   const node = joining("old", role);
-  world.must({ ...node, description: omit(assertPresent(node.description, "a description"), ["hasLocalNetworks"]) });
-  return world;
+  harness.must({ ...node, description: omit(assertPresent(node.description, "a description"), ["hasLocalNetworks"]) });
+  return harness;
 }
 
 function serviceOn(targets: readonly string[], Ports: readonly object[] = []) {
@@ -22,25 +22,25 @@ function serviceOn(targets: readonly string[], Ports: readonly object[] = []) {
 }
 
 test("rejects a local network while an older manager could become the leader", () => {
-  expect(() => withFormer("manager").must({ kind: "createNetwork", spec: lan })).toThrow(
+  expect(() => withOlderNode("manager").must({ kind: "createNetwork", spec: lan })).toThrow(
     "manager old knows no macvlan",
   );
 });
 
 test("rejects promoting an older node while a local network exists", () => {
-  const world = withFormer("worker");
-  const { id, meta, spec, description } = assertPresent(world.state.node(asId("old")), "the node");
-  world.must({ kind: "createNetwork", spec: lan });
+  const harness = withOlderNode("worker");
+  const { id, meta, spec, description } = assertPresent(harness.state.node(asId("old")), "the node");
+  harness.must({ kind: "createNetwork", spec: lan });
   const promotion = { kind: "updateNode", id, version: meta.version, spec: { ...spec, Role: "manager" } } as const;
   const join = { ...joining("next", "manager"), description: assertPresent(description, "a description") };
-  for (const command of [promotion, join]) expect(() => world.must(command)).toThrow("knows no macvlan networks");
-  world.must({ kind: "removeNetwork", id: assertPresent(world.state.find("network", "name", "lan")[0], "lan").id });
-  world.must(promotion);
+  for (const command of [promotion, join]) expect(() => harness.must(command)).toThrow("knows no macvlan networks");
+  harness.must({ kind: "removeNetwork", id: assertPresent(harness.state.find("network", "name", "lan")[0], "lan").id });
+  harness.must(promotion);
 });
 
 test("rejects publishing ports from the bridge network while an older node could get the task", () => {
   const spec = serviceOn(["bridge"], [{ TargetPort: 80 }]);
-  expect(() => withFormer("worker").must({ kind: "createService", spec })).toThrow("node old cannot publish ports");
+  expect(() => withOlderNode("worker").must({ kind: "createService", spec })).toThrow("node old cannot publish ports");
 });
 
 test.each([
@@ -49,14 +49,14 @@ test.each([
   [["bridge"], []],
   [["shop"], []],
 ])("does not schedule tasks that use %j on %j", (networks, nodes) => {
-  const world = withFormer("worker");
-  for (const spec of [lan, parseNetworkSpec({ Name: "shop" })]) world.must({ kind: "createNetwork", spec });
-  world.must({ kind: "createService", spec: serviceOn(networks) });
+  const harness = withOlderNode("worker");
+  for (const spec of [lan, parseNetworkSpec({ Name: "shop" })]) harness.must({ kind: "createNetwork", spec });
+  harness.must({ kind: "createService", spec: serviceOn(networks) });
   const needs = getNetworkRequirements(
-    assertPresent(world.state.serviceByName("web"), "the service").spec.TaskTemplate,
-    world.state,
+    assertPresent(harness.state.serviceByName("web"), "the service").spec.TaskTemplate,
+    harness.state,
   );
   expect(
-    [...world.state.nodes()].filter((node) => findUnmetRequirements(needs, node).length > 0).map(({ id }) => id),
+    [...harness.state.nodes()].filter((node) => findUnmetRequirements(needs, node).length > 0).map(({ id }) => id),
   ).toEqual(nodes);
 });

@@ -17,13 +17,15 @@ test("chooses default networks and a routing mesh range that avoid the first nod
 });
 
 test("rejects a node whose host network overlaps the routing mesh, and later mesh ranges avoid host networks", () => {
-  const world = new World();
-  const join = (...networks: string[]) => outcome(world, joining("w1", "worker", networks));
-  expect(join("192.168.1.0/24", "10.200.3.0/24")).toContain("this host's network 10.200.3.0/24 overlaps with the swarm's routing mesh");
-  expect(world.state.node(asId("w1"))).toBeUndefined();
+  const harness = new World();
+  const join = (...networks: string[]) => outcome(harness, joining("w1", "worker", networks));
+  expect(join("192.168.1.0/24", "10.200.3.0/24")).toContain(
+    "this host's network 10.200.3.0/24 overlaps with the swarm's routing mesh",
+  );
+  expect(harness.state.node(asId("w1"))).toBeUndefined();
   expect(join("10.1.3.0/24")).toMatchObject({ warnings: [] });
   const create = (Subnet: string) =>
-    outcome(world, {
+    outcome(harness, {
       kind: "createNetwork",
       spec: { ...networkSpec("lan", []), IPAM: { Driver: "", Config: [{ Subnet }] } },
     });
@@ -32,23 +34,23 @@ test("rejects a node whose host network overlaps the routing mesh, and later mes
 });
 
 test("rejects a node whose address is in a different IP family than the swarm", () => {
-  const world = new World();
-  const refusal = outcome(world, { ...joining("w1", "worker", []), dataPathAddress: "fd00::7" });
+  const harness = new World();
+  const refusal = outcome(harness, { ...joining("w1", "worker", []), dataPathAddress: "fd00::7" });
   expect(refusal).toContain("over IPv4, and so cannot use fd00::7: join with an IPv4 address as --advertise-addr");
-  expect(world.state.node(asId("w1"))).toBeUndefined();
+  expect(harness.state.node(asId("w1"))).toBeUndefined();
 });
 
 test("does not block joins when a worker reports an address in the other IP family", () => {
-  const world = new World();
+  const harness = new World();
   const status = { kind: "nodeStatus", state: "ready", message: "" } as const;
   // The first node with an address is a worker, as in a swarm whose first managers were replaced.
-  world.observe({ ...status, nodeId: asId("m1"), dataPathAddress: "" });
-  for (const join of [joining("w1", "worker", []), joining("m2", "manager", [])]) world.must(join);
-  world.observe({ ...status, nodeId: asId("w1"), dataPathAddress: "fd00::7" });
-  expect(outcome(world, joining("w2", "worker", []))).toMatchObject({ id: "w2" });
+  harness.observe({ ...status, nodeId: asId("m1"), dataPathAddress: "" });
+  for (const join of [joining("w1", "worker", []), joining("m2", "manager", [])]) harness.must(join);
+  harness.observe({ ...status, nodeId: asId("w1"), dataPathAddress: "fd00::7" });
+  expect(outcome(harness, joining("w2", "worker", []))).toMatchObject({ id: "w2" });
 });
 
-function outcome(world: World, command: Command): unknown {
-  const [result] = world.turn([command]).results;
+function outcome(harness: World, command: Command): unknown {
+  const [result] = harness.turn([command]).results;
   return result instanceof SkeinError ? result.message : result;
 }

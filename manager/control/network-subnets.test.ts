@@ -14,25 +14,25 @@ import { joining, World } from "../plan/scenario/world.ts";
 
 type Configs = NetworkSpec["IPAM"]["Config"];
 
-function submit(world: World, command: Command): string {
-  const [result] = world.turn([command]).results;
+function submit(harness: World, command: Command): string {
+  const [result] = harness.turn([command]).results;
   if (result instanceof SkeinError) throw result;
   return result?.id ?? "";
 }
 
-function create(world: World, Config: Configs, more: Partial<NetworkSpec> = {}): Network {
+function create(harness: World, Config: Configs, more: Partial<NetworkSpec> = {}): Network {
   const spec = { ...networkSpec("net", ["attachable"]), IPAM: { Driver: "default", Config }, ...more };
   validateNetworkSpec(spec);
-  return assertPresent(world.state.get("network", submit(world, { kind: "createNetwork", spec })), "the network");
+  return assertPresent(harness.state.get("network", submit(harness, { kind: "createNetwork", spec })), "the network");
 }
 
 /** Omitting `hasIpv6` simulates a node that runs an older version. */
-function withNode(world: World, name: string, able: { readonly hasIpv6?: boolean } = {}): World {
+function withNode(harness: World, name: string, able: { readonly hasIpv6?: boolean } = {}): World {
   const join = joining(name, name.startsWith("m") ? "manager" : "worker");
   const description = { ...assertPresent(join.description, "a description"), ...able };
-  if (world.state.node(join.nodeId) === undefined) submit(world, { ...join, description });
-  world.observe({ kind: "nodeStatus", nodeId: join.nodeId, state: "ready", message: "", description });
-  return world;
+  if (harness.state.node(join.nodeId) === undefined) submit(harness, { ...join, description });
+  harness.observe({ kind: "nodeStatus", nodeId: join.nodeId, state: "ready", message: "", description });
+  return harness;
 }
 
 function upgraded(): World {
@@ -46,11 +46,11 @@ function addresses({ state }: World): readonly string[] {
 }
 
 test("allocates non-overlapping IPv6 unique local subnets", () => {
-  const world = upgraded();
-  const [first, second] = ["a", "b"].map((Name) => create(world, [], { Name, EnableIPv6: true }).ipv6?.subnet ?? "");
+  const harness = upgraded();
+  const [first, second] = ["a", "b"].map((Name) => create(harness, [], { Name, EnableIPv6: true }).ipv6?.subnet ?? "");
   expect(first).toMatch(/^fd\w\w:\w+:\w+:1::\/64$/);
   expect(second).toBe(first?.replace(":1::", ":2::"));
-  expect(() => create(world, [{ Subnet: first ?? "" }])).toThrow("overlaps");
+  expect(() => create(harness, [{ Subnet: first ?? "" }])).toThrow("overlaps");
 });
 
 test("accepts a spec with only an IPv6 subnet and lists it after the IPv4 subnet", () => {
@@ -63,12 +63,12 @@ test("accepts a spec with only an IPv6 subnet and lists it after the IPv4 subnet
 });
 
 test("skips the IPv6 gateway and auxiliary addresses, and continues in the next subnet", () => {
-  const world = upgraded();
+  const harness = upgraded();
   const ipv6 = { Subnet: "fd00::/64", Gateway: "fd00::3", AuxiliaryAddresses: { printer: "fd00:0::5" } };
-  create(world, [ipv6, { Subnet: "10.1.0.0/29" }, { Subnet: "10.2.0.0/28" }]);
-  submit(world, { kind: "createService", spec: serviceSpec("web", ["network=net", "replicas=3"]) });
-  expect(addresses(world)).toEqual(["10.1.0.4/29 fd00::4/64", "10.1.0.6/29 fd00::6/64", "10.2.0.2/28 fd00::a/64"]);
-  expect(() => create(world, [{ Subnet: "10.2.0.0/24" }], { Name: "other" })).toThrow("overlaps");
+  create(harness, [ipv6, { Subnet: "10.1.0.0/29" }, { Subnet: "10.2.0.0/28" }]);
+  submit(harness, { kind: "createService", spec: serviceSpec("web", ["network=net", "replicas=3"]) });
+  expect(addresses(harness)).toEqual(["10.1.0.4/29 fd00::4/64", "10.1.0.6/29 fd00::6/64", "10.2.0.2/28 fd00::a/64"]);
+  expect(() => create(harness, [{ Subnet: "10.2.0.0/24" }], { Name: "other" })).toThrow("overlaps");
 });
 
 test.each<[string, Configs, Partial<NetworkSpec>?]>([
@@ -89,14 +89,14 @@ test.each<[string, Configs, Partial<NetworkSpec>?]>([
 });
 
 test("--ip6 also assigns the corresponding IPv4 address", () => {
-  const world = upgraded();
-  create(world, [{ Subnet: "fd00::/64", Gateway: "fd00::fe" }]);
-  create(world, [], { Name: "plain" });
-  const nodeId = assertPresent([...world.state.nodes()][0], "a node").id;
+  const harness = upgraded();
+  create(harness, [{ Subnet: "fd00::/64", Gateway: "fd00::fe" }]);
+  create(harness, [], { Name: "plain" });
+  const nodeId = assertPresent([...harness.state.nodes()][0], "a node").id;
   const attach = (wanted: Partial<NetworkAttachmentConfig>): string =>
-    submit(world, { kind: "attach", nodeId, networks: [{ Target: "net", ...wanted }], ports: [] });
+    submit(harness, { kind: "attach", nodeId, networks: [{ Target: "net", ...wanted }], ports: [] });
   attach({ IPv6Address: "fd00::10" });
-  expect(addresses(world)).toEqual(["10.0.1.16/24 fd00::10/64"]);
+  expect(addresses(harness)).toEqual(["10.0.1.16/24 fd00::10/64"]);
   expect(() => attach({ IPv6Address: "fd00::10" })).toThrow("already in use");
   expect(() => attach({ IPv6Address: "fd00::fe" })).toThrow("already in use");
   expect(() => attach({ IPv6Address: "fd00::ff" })).toThrow("choose an address from fd00::1 to fd00::fe");
@@ -105,11 +105,11 @@ test("--ip6 also assigns the corresponding IPv4 address", () => {
 });
 
 test.each(["overlay", "macvlan"])("rejects --ip with an auxiliary address of a %s network", (Driver) => {
-  const world = upgraded();
-  create(world, [{ Subnet: "10.9.0.0/24", AuxiliaryAddresses: { printer: "10.9.0.7" } }], { Driver });
-  const nodeId = assertPresent([...world.state.nodes()][0], "a node").id;
+  const harness = upgraded();
+  create(harness, [{ Subnet: "10.9.0.0/24", AuxiliaryAddresses: { printer: "10.9.0.7" } }], { Driver });
+  const nodeId = assertPresent([...harness.state.nodes()][0], "a node").id;
   const networks = [{ Target: "net", Address: "10.9.0.7" }];
-  expect(() => submit(world, { kind: "attach", nodeId, networks, ports: [] })).toThrow("already in use");
+  expect(() => submit(harness, { kind: "attach", nodeId, networks, ports: [] })).toThrow("already in use");
 });
 
 test.each([
@@ -117,33 +117,33 @@ test.each([
   ["network=net skein.publish-ipv6=relay", "relay"],
   ["network=inner", undefined],
   ["network=net,bridge", undefined],
-])("ports of a service with %s are published over IPv6: %s", (words, way) => {
-  const world = upgraded();
-  create(world, [], { EnableIPv6: true });
-  create(world, [], { Name: "inner", EnableIPv6: true, Internal: true });
-  submit(world, { kind: "createService", spec: serviceSpec("web", ["port=80:80", ...words.split(" ")]) });
-  const items = [...world.state.services()].flatMap((service) => ingressItems(world.state, service));
-  expect(items.map(({ ipv6 }) => ipv6)).toEqual([way]);
+])("ports of a service with %s are published over IPv6: %s", (words, variant) => {
+  const harness = upgraded();
+  create(harness, [], { EnableIPv6: true });
+  create(harness, [], { Name: "inner", EnableIPv6: true, Internal: true });
+  submit(harness, { kind: "createService", spec: serviceSpec("web", ["port=80:80", ...words.split(" ")]) });
+  const items = [...harness.state.services()].flatMap((service) => ingressItems(harness.state, service));
+  expect(items.map(({ ipv6 }) => ipv6)).toEqual([variant]);
 });
 
 test.each([
   ["fd00::/64", ["m1"]],
   ["10.2.0.0/24", ["m1", "w2"]],
 ])("with a second subnet %s, schedules tasks only on nodes that support it", (Subnet, nodes) => {
-  const world = withNode(withNode(upgraded(), "w1"), "w2", { hasIpv6: false });
-  create(world, [{ Subnet: "10.1.0.0/24" }, { Subnet }]);
-  submit(world, { kind: "createService", spec: serviceSpec("web", ["network=net", "replicas=6"]) });
-  expect(new Set([...world.state.tasks()].map(({ nodeId }) => nodeId))).toEqual(new Set(nodes));
+  const harness = withNode(withNode(upgraded(), "w1"), "w2", { hasIpv6: false });
+  create(harness, [{ Subnet: "10.1.0.0/24" }, { Subnet }]);
+  submit(harness, { kind: "createService", spec: serviceSpec("web", ["network=net", "replicas=6"]) });
+  expect(new Set([...harness.state.tasks()].map(({ nodeId }) => nodeId))).toEqual(new Set(nodes));
 });
 
 test("does not allow dual-stack networks together with older managers", () => {
   expect(() => create(withNode(upgraded(), "m2"), [], { EnableIPv6: true })).toThrow("upgrade node m2");
-  const world = withNode(upgraded(), "w1");
-  create(world, [], { EnableIPv6: true });
-  expect(() => withNode(world, "m2")).toThrow("upgrade node m2");
-  const { id, meta, spec } = assertPresent(world.state.get("node", "w1"), "the worker");
+  const harness = withNode(upgraded(), "w1");
+  create(harness, [], { EnableIPv6: true });
+  expect(() => withNode(harness, "m2")).toThrow("upgrade node m2");
+  const { id, meta, spec } = assertPresent(harness.state.get("node", "w1"), "the worker");
   const promotion = { kind: "updateNode", id, version: meta.version, spec: { ...spec, Role: "manager" } } as const;
-  expect(() => submit(world, promotion)).toThrow("upgrade node w1");
+  expect(() => submit(harness, promotion)).toThrow("upgrade node w1");
 });
 
 test.each([
@@ -151,23 +151,23 @@ test.each([
   ["fd99::1", 1_350, []],
   ["10.99.0.1", 1_280, []],
 ])("reports why a node at %s with path MTU %d cannot run dual-stack networks", (dataPathAddress, pathMtu, lacks) => {
-  const world = upgraded();
-  const Networks = [{ Target: create(world, [], { EnableIPv6: true }).id }];
-  const needs = getNetworkRequirements({ ...serviceSpec("web", []).TaskTemplate, Networks }, world.state);
-  const node = assertPresent(world.state.get("node", "m1"), "the node");
+  const harness = upgraded();
+  const Networks = [{ Target: create(harness, [], { EnableIPv6: true }).id }];
+  const needs = getNetworkRequirements({ ...serviceSpec("web", []).TaskTemplate, Networks }, harness.state);
+  const node = assertPresent(harness.state.get("node", "m1"), "the node");
   const description = { ...assertPresent(node.description, "a description"), pathMtu };
   expect(findUnmetRequirements(needs, { ...node, dataPathAddress, description })).toEqual(lacks);
 });
 
 test("reuses all requested subnets of a removed network that still has tasks, but does not choose them automatically", () => {
-  const world = upgraded();
+  const harness = upgraded();
   const Config = [{ Subnet: "10.0.1.0/24" }, { Subnet: "10.84.2.0/24" }, { Subnet: "fd00:84::/64" }];
-  const removed = create(world, Config);
-  const service = submit(world, { kind: "createService", spec: serviceSpec("web", ["network=net"]) });
-  submit(world, { kind: "removeService", id: asId(service) });
-  submit(world, { kind: "removeNetwork", id: removed.id });
-  expect(create(world, [], { Name: "automatic" }).subnet).toBe("10.0.2.0/24");
+  const removed = create(harness, Config);
+  const service = submit(harness, { kind: "createService", spec: serviceSpec("web", ["network=net"]) });
+  submit(harness, { kind: "removeService", id: asId(service) });
+  submit(harness, { kind: "removeNetwork", id: removed.id });
+  expect(create(harness, [], { Name: "automatic" }).subnet).toBe("10.0.2.0/24");
   const { subnet, morePools, ipv6 } = removed;
-  expect(create(world, Config)).toMatchObject({ subnet, morePools, ipv6 });
-  expect(world.state.network(removed.id)).toBeDefined();
+  expect(create(harness, Config)).toMatchObject({ subnet, morePools, ipv6 });
+  expect(harness.state.network(removed.id)).toBeDefined();
 });

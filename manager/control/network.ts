@@ -19,45 +19,45 @@ import type { Draft } from "../store/draft.ts";
 import { nameKey } from "../store/index.ts";
 import { isReleasable, releaseContainer } from "../store/stopped-containers.ts";
 import {
-  activeNetworks,
-  clusterOf,
   done,
+  getCluster,
+  getNetworkSubnets,
+  listActiveNetworks,
   notImplemented,
   precondition,
   requireRow,
-  subnetsOfNetworks,
 } from "./check.ts";
 import type { Context } from "./context.ts";
-import { clearTextWarnings, updateEncryption, withSwarmEncryption } from "./encryption.ts";
-import { allocateSubnets, refuseForeignRange, refuseMachineNetwork } from "./network-subnets.ts";
+import { getUnencryptedWarnings, updateEncryption, withSwarmEncryption } from "./encryption.ts";
+import { allocateSubnets, rejectHostNetworkOverlap, rejectRangeOutsideSubnet } from "./network-subnets.ts";
 import { isSameStackObject } from "./stack.ts";
 
 /**
  * Creates a network. An overlay's subnet and VNI are allocated immediately, so that an overlap is reported as an error
  * instead of producing a broken network.
  */
-export function createNetwork(draft: Draft, asked: NetworkSpec, context: Context): CommandResult {
-  const spec = withSwarmEncryption(draft, asked);
-  refuseWhatWeCannot(spec);
+export function createNetwork(draft: Draft, requested: NetworkSpec, context: Context): CommandResult {
+  const spec = withSwarmEncryption(draft, requested);
+  rejectUnsupportedDrivers(spec);
   const [existing] = draft.find("network", "name", nameKey(spec.Name));
   if (existing !== undefined && isSameStackObject(existing.spec, spec)) {
     // A deploy that had seen the existing network would also have left it unchanged, regardless of the compose file.
     const warning = `network ${spec.Name} already exists with different settings and was not changed`;
     return { id: existing.id, warnings: isSame(existing.spec, spec) ? [] : [warning] };
   }
-  refuseTaken(draft, spec);
+  rejectDuplicate(draft, spec);
   if (localDrivers.includes(spec.Driver)) {
-    const made = createLocalNetwork(draft, spec, context);
-    return { ...made, warnings: [...made.warnings, ...clearTextWarnings(draft, spec)] };
+    const created = createLocalNetwork(draft, spec, context);
+    return { ...created, warnings: [...created.warnings, ...getUnencryptedWarnings(draft, spec)] };
   }
   const subnets = allocateSubnets(draft, spec);
   const id = context.mint<"network">();
-  const free = vniFor(draft, spec);
+  const free = chooseVni(draft, spec);
   const vni = requestsEncryption(spec.Options) ? -free : free;
   const kind = spec.Ingress ? "ingress" : "overlay";
   draft.put("network", { id, meta: newMeta(context.now), spec, kind, vni, ...subnets, nextHost: 2 });
   updateEncryption(draft, context);
-  return { id, warnings: unusedOptions(spec) };
+  return { id, warnings: getIgnoredOptionWarnings(spec) };
 }
 
 /**
@@ -68,7 +68,7 @@ export function removeNetwork(draft: Draft, id: NetworkId, context: Context): Co
   const network = requireRow(draft, "network", id);
   const name = network.spec.Name;
   if (network.kind === "predefined") throw forbidden(`${name} is a pre-defined network and cannot be removed`);
-  if (network.kind === "ingress") refuseNeededIngress(draft);
+  if (network.kind === "ingress") rejectIngressInUse(draft);
   // As in Docker, stopped containers do not keep a network in use.
   for (const task of draft.find("task", "network", id)) {
     const owner = draft.service(task.serviceId);
@@ -79,7 +79,7 @@ export function removeNetwork(draft: Draft, id: NetworkId, context: Context): Co
   const service = draft.find("service", "network", id).find((user) => user.removedAt === undefined);
   if (service?.attachedTo !== undefined) {
     const hostname = draft.get("node", service.attachedTo)?.description?.hostname ?? service.attachedTo;
-    throw precondition(`network ${name} is in use by ${containerOf(service, id)} on node ${hostname}`);
+    throw precondition(`network ${name} is in use by ${describeContainer(service, id)} on node ${hostname}`);
   }
   if (service !== undefined) throw precondition(`network ${id} is in use by service ${service.id}`);
   const task = draft.find("task", "network", id).find(usesNetwork);
@@ -92,12 +92,12 @@ export function removeNetwork(draft: Draft, id: NetworkId, context: Context): Co
 /**
  * Describes the standalone container that a hidden service represents. The container's name is its first network alias.
  */
-function containerOf({ spec }: Service, id: NetworkId): string {
+function describeContainer({ spec }: Service, id: NetworkId): string {
   const name = spec.TaskTemplate.Networks?.find(({ Target }) => Target === id)?.Aliases?.[0];
   return name === undefined ? "a container" : `container ${name}`;
 }
 
-function refuseWhatWeCannot(spec: NetworkSpec): void {
+function rejectUnsupportedDrivers(spec: NetworkSpec): void {
   const { Driver, IPAM } = spec;
   if (Driver !== "" && Driver !== "overlay" && (spec.Ingress || !localDrivers.includes(Driver))) {
     const code = spec.Ingress ? "NOT_IMPLEMENTED" : "INVALID";
@@ -108,7 +108,7 @@ function refuseWhatWeCannot(spec: NetworkSpec): void {
   }
 }
 
-function refuseTaken(draft: Draft, spec: NetworkSpec): void {
+function rejectDuplicate(draft: Draft, spec: NetworkSpec): void {
   const [existing] = draft.find("network", "name", nameKey(spec.Name));
   if (existing?.kind === "predefined") {
     throw forbidden(`${spec.Name} is a pre-defined network and cannot be created`);
@@ -122,7 +122,7 @@ function refuseTaken(draft: Draft, spec: NetworkSpec): void {
   }
 }
 
-function refuseNeededIngress(draft: Draft): void {
+function rejectIngressInUse(draft: Draft): void {
   const user = draft.find("service", "trait", "ingress")[0];
   if (user !== undefined) {
     throw precondition(`ingress network cannot be removed because service ${user.id} depends on it`);
@@ -138,12 +138,12 @@ function usesNetwork(task: Task): boolean {
  * addresses, so that nodes on the same physical network never use the same address.
  */
 function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): CommandResult {
-  const former = [...draft.nodes()].find(
+  const olderManager = [...draft.nodes()].find(
     (node) => (node.manager || node.spec.Role === "manager") && lacksLocalNetworks(node),
   );
-  if (former !== undefined)
+  if (olderManager !== undefined)
     throw precondition(
-      `Driver: manager ${getHostname(former)} does not support ${spec.Driver} networks: upgrade it first`,
+      `Driver: manager ${getHostname(olderManager)} does not support ${spec.Driver} networks: upgrade it first`,
     );
   const [{ Subnet = "", Gateway, IPRange = "" } = {}] = spec.IPAM.Config;
   const row = {
@@ -154,34 +154,34 @@ function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): 
     vni: 0,
     nextHost: 2,
   } as const;
-  const isOnCable = spec.Driver !== "bridge" && Object.hasOwn(spec.Options, "parent");
+  const hasParentInterface = spec.Driver !== "bridge" && Object.hasOwn(spec.Options, "parent");
   if (Subnet === "") {
     draft.put("network", { ...row, subnet: "", gateway: "" });
     return {
       id: row.id,
-      warnings: isOnCable ? ["without --subnet, tasks on different nodes may get the same address"] : [],
+      warnings: hasParentInterface ? ["without --subnet, tasks on different nodes may get the same address"] : [],
     };
   }
-  const { meshPool, subnetSize: size } = clusterOf(draft);
+  const { meshPool, subnetSize: size } = getCluster(draft);
   const mesh = blocksInUse(meshPool, (block) => draft.has("node", "block", `${block}`));
   const subnet = allocateSubnet({
     pools: [],
     size,
-    taken: [...mesh, ...subnetsOfNetworks(activeNetworks(draft))],
+    taken: [...mesh, ...getNetworkSubnets(listActiveNetworks(draft))],
     requested: Subnet,
   });
-  if (spec.Driver === "bridge") refuseMachineNetwork(draft, subnet);
-  refuseForeignRange(subnet, IPRange);
+  if (spec.Driver === "bridge") rejectHostNetworkOverlap(draft, subnet);
+  rejectRangeOutsideSubnet(subnet, IPRange);
   draft.put("network", { ...row, subnet, gateway: gatewayOf(subnet, Gateway) });
   const warning = `without --ip-range, tasks may get addresses in ${subnet} that other hosts already use`;
-  return { id: row.id, warnings: isOnCable && IPRange === "" ? [warning] : [] };
+  return { id: row.id, warnings: hasParentInterface && IPRange === "" ? [warning] : [] };
 }
 
 /**
  * Throws PRECONDITION if the node is too old to be a manager, because as the leader it would treat a local network as
  * an overlay.
  */
-export function requireLocalNetworks(draft: Draft, node: Pick<Node, "description">): void {
+export function requireLocalNetworkSupport(draft: Draft, node: Pick<Node, "description">): void {
   if (!lacksLocalNetworks(node)) return;
   const network = [...draft.networks()].find(({ kind }) => kind === "local");
   if (network === undefined) return;
@@ -194,7 +194,7 @@ export function requireLocalNetworks(draft: Draft, node: Pick<Node, "description
 const vniOption = "com.docker.network.driver.overlay.vxlanid_list";
 
 /** Returns warnings about Docker Swarm options that have no effect in Skein. */
-function unusedOptions({ Ingress, Options }: NetworkSpec): readonly string[] {
+function getIgnoredOptionWarnings({ Ingress, Options }: NetworkSpec): readonly string[] {
   if (Ingress) {
     const unused = [mtuOption, vniOption].filter((option) => Object.hasOwn(Options, option));
     return unused.map(
@@ -206,14 +206,14 @@ function unusedOptions({ Ingress, Options }: NetworkSpec): readonly string[] {
 }
 
 /** Returns the requested VNI, or the next free VNI. */
-function vniFor(draft: Draft, spec: NetworkSpec): number {
-  const asked = spec.Options[vniOption];
+function chooseVni(draft: Draft, spec: NetworkSpec): number {
+  const requested = spec.Options[vniOption];
   if (spec.Ingress) return ingressVni;
-  if (asked === undefined || asked === "") return allocateVni(new Set([...draft.networks()].map(getVni)));
-  const vni = Number.parseInt(asked, 10);
-  const usable = asked.split(",").every((one) => /^\d+$/.test(one)) && vni >= 1 && vni < 2 ** 24;
-  if (!usable) throw invalid(`vxlanid_list "${asked}" is not a valid VXLAN identifier from 1 to ${2 ** 24 - 1}`);
-  if (vni === meshVni || vni === ingressVni || activeNetworks(draft).some((network) => getVni(network) === vni))
+  if (requested === undefined || requested === "") return allocateVni(new Set([...draft.networks()].map(getVni)));
+  const vni = Number.parseInt(requested, 10);
+  const usable = requested.split(",").every((one) => /^\d+$/.test(one)) && vni >= 1 && vni < 2 ** 24;
+  if (!usable) throw invalid(`vxlanid_list "${requested}" is not a valid VXLAN identifier from 1 to ${2 ** 24 - 1}`);
+  if (vni === meshVni || vni === ingressVni || listActiveNetworks(draft).some((network) => getVni(network) === vni))
     throw invalid(`VXLAN identifier ${vni} is used by another network`);
   return vni;
 }

@@ -12,13 +12,21 @@ import { compareStates } from "../../model/task/task.ts";
 import { allocateSlice, blockOf, blocksInUse, foreignBlocks } from "../../overlay-net/slice.ts";
 import type { Draft } from "../store/draft.ts";
 import { EntrySize } from "../store/entry-size.ts";
-import { clusterOf, done, machineNetworksOf, precondition, requireInSequence, requireRow, subnetsOf } from "./check.ts";
+import {
+  done,
+  getCluster,
+  listHostNetworks,
+  listSubnets,
+  precondition,
+  requireInSequence,
+  requireRow,
+} from "./check.ts";
 import type { Context } from "./context.ts";
 import { requireEncryption } from "./encryption.ts";
-import { requireLocalNetworks } from "./network.ts";
-import { requireSeveralSubnets } from "./network-subnets.ts";
+import { requireLocalNetworkSupport } from "./network.ts";
+import { requireMultiSubnetSupport } from "./network-subnets.ts";
 import { keepsQuorum } from "./quorum.ts";
-import { onRoot } from "./root.ts";
+import { withTlsInfo } from "./root.ts";
 import { isAutolocked, requireAutolock } from "./unlock-keys.ts";
 
 /** Called when a node gets its certificate: creates the node's row, or updates it if the node repeats its request. */
@@ -31,13 +39,13 @@ export function joinNode(draft: Draft, command: JoinCommand, context: Context): 
     draft.put("node", { ...existing, ...described, ...certified, dataPathAddress });
     return { ...done, id: nodeId };
   }
-  refuseOtherFamily(draft, dataPathAddress);
-  refuseOnMesh(draft, description?.networks ?? []);
+  rejectOtherIpFamily(draft, dataPathAddress);
+  rejectMeshOverlap(draft, description?.networks ?? []);
   if (role === "manager" && isAutolocked(draft)) requireAutolock({ id: nodeId, ...described });
   requireEncryption(draft, { id: nodeId, ...described }, role);
-  if (role === "manager") requireSeveralSubnets(draft, described);
-  if (role === "manager") requireLocalNetworks(draft, described);
-  const slice = freeSlice(draft);
+  if (role === "manager") requireMultiSubnetSupport(draft, described);
+  if (role === "manager") requireLocalNetworkSupport(draft, described);
+  const slice = allocateFreeNodeIndex(draft);
   draft.put("node", {
     id: nodeId,
     meta: newMeta(context.now),
@@ -55,12 +63,12 @@ export function joinNode(draft: Draft, command: JoinCommand, context: Context): 
 export function updateNode(draft: Draft, command: Command & { kind: "updateNode" }, context: Context): CommandResult {
   const node = requireRow(draft, "node", command.id);
   requireInSequence(draft, "node", node, command.version);
-  if (node.spec.Role === "manager" && command.spec.Role === "worker") refuseDemotion(draft, node, context);
+  if (node.spec.Role === "manager" && command.spec.Role === "worker") validateDemotion(draft, node, context);
   if (node.spec.Role === "worker" && command.spec.Role === "manager") {
     if (isAutolocked(draft)) requireAutolock(node);
     requireEncryption(draft, node, "manager");
-    requireSeveralSubnets(draft, node);
-    requireLocalNetworks(draft, node);
+    requireMultiSubnetSupport(draft, node);
+    requireLocalNetworkSupport(draft, node);
   }
   draft.put("node", { ...node, spec: command.spec });
   return done;
@@ -78,8 +86,8 @@ export function removeNode(draft: Draft, command: Command & { kind: "removeNode"
     throw precondition(`node ${node.id} is not down and can't be removed`);
   }
   orphanTasks(draft, node, context.now);
-  const cluster = clusterOf(draft);
-  const until = lastExpiryOf(cluster, context.now) + blacklistSlackMs;
+  const cluster = getCluster(draft);
+  const until = getLatestCertificateExpiry(cluster, context.now) + blocklistGraceMs;
   const current = cluster.removedNodes.filter((removed) => removed.until > context.now);
   draft.put("cluster", { ...cluster, removedNodes: [...current, { id: node.id, until }] });
   draft.drop("node", node.id);
@@ -106,7 +114,7 @@ export function takeOver(draft: Draft, { nodeId, manager, lost }: Command & { ki
 export function setRole(draft: Draft, command: Command & { kind: "setRole" }): CommandResult {
   const node = requireRow(draft, "node", command.nodeId);
   const { role, issued } = command;
-  if (issued !== undefined) draft.put("node", { ...onRoot(node, issued.tls), role, certificate: issued.record });
+  if (issued !== undefined) draft.put("node", { ...withTlsInfo(node, issued.tls), role, certificate: issued.record });
   else if (node.role !== role) draft.put("node", { ...node, role });
   return done;
 }
@@ -115,15 +123,13 @@ export function setRole(draft: Draft, command: Command & { kind: "setRole" }): C
  * Rejects a node whose host network overlaps the routing mesh, because the mesh routes would cut the host off from that
  * network.
  */
-function refuseOnMesh(draft: Draft, networks: readonly string[]): void {
-  const blocks = blocksInUse(clusterOf(draft).meshPool, (block) => draft.has("node", "block", `${block}`));
+function rejectMeshOverlap(draft: Draft, networks: readonly string[]): void {
+  const blocks = blocksInUse(getCluster(draft).meshPool, (block) => draft.has("node", "block", `${block}`));
   for (const network of networks) {
     const block = blocks.find((one) => overlaps(parseSubnet(one), parseSubnet(network)));
     if (block === undefined) continue;
-    const advice = "a swarm initialized on this host would avoid that network";
-    throw precondition(
-      `this host's network ${network} overlaps with the swarm's routing mesh range ${block}: ${advice}`,
-    );
+    const hint = "a swarm initialized on this host would avoid that network";
+    throw precondition(`this host's network ${network} overlaps with the swarm's routing mesh range ${block}: ${hint}`);
   }
 }
 
@@ -131,40 +137,38 @@ function refuseOnMesh(draft: Draft, networks: readonly string[]): void {
  * All VXLAN endpoints must use the same address family. A manager's address determines it, because a worker could
  * report any address.
  */
-function refuseOtherFamily(draft: Draft, address: string): void {
+function rejectOtherIpFamily(draft: Draft, address: string): void {
   if (address === "") return;
   for (const { role, dataPathAddress } of draft.nodes()) {
     if (role !== "manager" || dataPathAddress === "") continue;
     const family = familyOf(dataPathAddress);
     if (family === familyOf(address)) return;
-    const advice = `join with an IPv${family} address as --advertise-addr`;
-    throw precondition(
-      `cannot use ${address}, because the nodes of this swarm communicate over IPv${family}: ${advice}`,
-    );
+    const hint = `join with an IPv${family} address as --advertise-addr`;
+    throw precondition(`cannot use ${address}, because the nodes of this swarm communicate over IPv${family}: ${hint}`);
   }
 }
 
 /** Allocates a node index. Outside the mesh pool, its subnet must not overlap swarm networks or host networks. */
-function freeSlice(draft: Draft): number {
+function allocateFreeNodeIndex(draft: Draft): number {
   let foreign: ReadonlySet<number> | undefined;
   const isForeign = (block: number): boolean => {
     // If nodes already use this block, it was free when they joined, and later networks avoid it.
     if (block === 0 || draft.has("node", "block", `${block}`)) return false;
-    foreign ??= foreignBlocks(clusterOf(draft).meshPool, [...subnetsOf(draft), ...machineNetworksOf(draft)]);
+    foreign ??= foreignBlocks(getCluster(draft).meshPool, [...listSubnets(draft), ...listHostNetworks(draft)]);
     return foreign.has(block);
   };
   return allocateSlice((slice) => draft.has("node", "slice", `${slice}`) || isForeign(blockOf(slice)));
 }
 
 /** Returns the latest time at which any currently issued node certificate can expire. */
-export function lastExpiryOf({ spec, olderCertificatesUntil = 0 }: Cluster, now: Instant): Instant {
+export function getLatestCertificateExpiry({ spec, olderCertificatesUntil = 0 }: Cluster, now: Instant): Instant {
   return Math.max(olderCertificatesUntil, now + spec.CAConfig.NodeCertExpiry / nanosPerMs);
 }
 
 /** Removed nodes stay blocked for this long after their certificate expires, to allow for clock skew. */
-const blacklistSlackMs = 7 * 24 * 3_600_000;
+const blocklistGraceMs = 7 * 24 * 3_600_000;
 
-function refuseDemotion(draft: Draft, node: Node, { voters }: Context): void {
+function validateDemotion(draft: Draft, node: Node, { voters }: Context): void {
   const nodes = [...draft.nodes()];
   const managers = nodes.filter(({ spec }) => spec.Role === "manager").length;
   if (managers <= 1) throw precondition("attempting to demote the last manager of the swarm");

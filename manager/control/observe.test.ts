@@ -42,9 +42,9 @@ test.each([
   ["running", "orphaned"],
   ["running", "remove"],
   ["assigned", "pending"],
-] as const)("does not move a task from %s to %s", (before, said) => {
+] as const)("does not move a task from %s to %s", (before, fields) => {
   const draft = draftWith(before);
-  expect(report(draft, said)).toBe(before);
+  expect(report(draft, fields)).toBe(before);
   expect(draft.empty).toBe(true);
 });
 
@@ -56,9 +56,9 @@ test("records once why a task cannot be stopped", () => {
     observe(next, { kind: "reports", nodeId: asId("n1"), reports: [one] }, context);
     return next;
   };
-  const told = say("it cannot be killed");
-  expect(told.task(asId("t"))?.status).toMatchObject({ state: "running", error: "it cannot be killed" });
-  absorb(draft, told);
+  const reported = say("it cannot be killed");
+  expect(reported.task(asId("t"))?.status).toMatchObject({ state: "running", error: "it cannot be killed" });
+  absorb(draft, reported);
   expect(say("it cannot be killed").empty).toBe(true);
 });
 

@@ -28,9 +28,9 @@ function observeLogDisk(draft: Draft, node: Node, fullLogDirectory: string | und
   draft.put("node", fullLogDirectory === undefined ? rest : { ...rest, fullLogDirectory });
 }
 
-function observeStatus(draft: Draft, node: Node, seen: Observation & { kind: "nodeStatus" }, now: Instant): void {
-  const { state, message, address = node.status.address, dataPathAddress = node.dataPathAddress } = seen;
-  const description = seen.description ?? node.description;
+function observeStatus(draft: Draft, node: Node, observed: Observation & { kind: "nodeStatus" }, now: Instant): void {
+  const { state, message, address = node.status.address, dataPathAddress = node.dataPathAddress } = observed;
+  const description = observed.description ?? node.description;
   const downSince = node.status.state === "down" ? (node.status.downSince ?? now) : now;
   const next: Node = {
     ...node,
@@ -46,19 +46,19 @@ function observeReport(draft: Draft, nodeId: NodeId, report: TaskReport, now: In
   if (task === undefined || task.nodeId !== nodeId) return;
   const { away, ...present } = task; // A report about the task means that its node is back.
   if (isForward(task, report)) {
-    const status = withPullStatus(withReportedNames(statusFrom(task, report, now), report), report);
+    const status = withPullStatus(withReportedNames(buildStatus(task, report, now), report), report);
     // A task that exited while its node was down keeps `away`, because the node was at fault rather than the task.
     draft.put("task", isTerminal({ status }) ? { ...task, status } : { ...present, status });
   } else if (report.state === task.status.state) {
     const named = withPullStatus(withReportedNames(task.status, report), report);
-    const status = isTrouble(task, report) ? { ...named, error: report.error } : named;
+    const status = hasNewError(task, report) ? { ...named, error: report.error } : named;
     if (away !== undefined || status !== task.status) draft.put("task", { ...present, status });
   }
   observeStandalone(draft, task, report);
 }
 
 /** Whether a worker reports an error about a task that it cannot stop. */
-function isTrouble(task: Task, report: TaskReport): report is TaskReport & { readonly error: string } {
+function hasNewError(task: Task, report: TaskReport): report is TaskReport & { readonly error: string } {
   return !isTerminal(task) && report.error !== undefined && report.error !== task.status.error;
 }
 
@@ -69,7 +69,7 @@ function isForward(task: Task, { state }: TaskReport): boolean {
 }
 
 /** Uses the leader's clock instead of the worker's, because delays and time windows must be computed from times of one clock. */
-function statusFrom(task: Task, report: TaskReport, now: Instant): TaskStatus {
+function buildStatus(task: Task, report: TaskReport, now: Instant): TaskStatus {
   const { state, message, error, containerId, pid, exitCode, hostPorts = [] } = report;
   const { error: _, ...kept } = task.status;
   // There is at most one host port for each port of the task, so that a node cannot make the row larger than the user did.

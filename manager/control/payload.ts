@@ -9,11 +9,11 @@ import type { Context } from "./context.ts";
 import { isSameStackObject } from "./stack.ts";
 
 /** Secrets and configs differ in what can be read back, but are created, updated and removed alike. */
-export type PayloadKind = "secret" | "config";
+export type SecretOrConfigKind = "secret" | "config";
 
-export function createPayload(
+export function createSecretOrConfig(
   draft: Draft,
-  kind: PayloadKind,
+  kind: SecretOrConfigKind,
   spec: SecretOrConfigSpec,
   context: Context,
 ): CommandResult {
@@ -35,34 +35,34 @@ export function createPayload(
   return { id, warnings: [] };
 }
 
-export function updatePayload(
+export function updateSecretOrConfig(
   draft: Draft,
-  kind: PayloadKind,
+  kind: SecretOrConfigKind,
   command: { readonly id: string; readonly version: number; readonly spec: SecretOrConfigSpec },
 ): CommandResult {
   const row = requireRow(draft, kind, command.id);
   if (!isSameStackObject(row.spec, command.spec)) requireInSequence(draft, kind, row, command.version);
-  const { Data = row.spec.Data, Templating = row.spec.Templating, ...asked } = command.spec;
-  if (asked.Name !== row.spec.Name || !isSameContent(row.spec, { ...asked, Data, Templating }))
+  const { Data = row.spec.Data, Templating = row.spec.Templating, ...requested } = command.spec;
+  if (requested.Name !== row.spec.Name || !isSameContent(row.spec, { ...requested, Data, Templating }))
     throw invalid("only updates to Labels are allowed");
-  relabel(draft, kind, row, asked.Labels);
+  relabel(draft, kind, row, requested.Labels);
   return done;
 }
 
 type Content = { readonly [Field in "Driver" | "Templating" | "Data"]?: SecretOrConfigSpec[Field] | undefined };
 
-function isSameContent(there: Content, asked: Content): boolean {
+function isSameContent(existing: Content, requested: Content): boolean {
   const textOf = ({ Driver, Templating, Data }: Content): string => JSON.stringify([Driver, Templating, Data]);
-  return textOf(there) === textOf(asked);
+  return textOf(existing) === textOf(requested);
 }
 
-function relabel(draft: Draft, kind: PayloadKind, { id, spec }: Secret | Config, labels: Labels): void {
+function relabel(draft: Draft, kind: SecretOrConfigKind, { id, spec }: Secret | Config, labels: Labels): void {
   if (JSON.stringify(labels) === JSON.stringify(spec.Labels)) return; // Skips the write so that no event is emitted.
   if (kind === "secret") draft.put("secret", { ...requireRow(draft, "secret", id), spec: { ...spec, Labels: labels } });
   else draft.put("config", { ...requireRow(draft, "config", id), spec: { ...spec, Labels: labels } });
 }
 
-export function removePayload(draft: Draft, kind: PayloadKind, id: string): CommandResult {
+export function removeSecretOrConfig(draft: Draft, kind: SecretOrConfigKind, id: string): CommandResult {
   const row = requireRow(draft, kind, id);
   const users = draft
     .find("service", kind, id)

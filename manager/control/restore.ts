@@ -4,7 +4,7 @@ import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { Draft } from "../store/draft.ts";
-import { clusterOf, done } from "./check.ts";
+import { done, getCluster } from "./check.ts";
 import type { Context } from "./context.ts";
 import { joinNode, takeOver } from "./node.ts";
 
@@ -17,25 +17,25 @@ export function adoptBackup(
   { node, manager }: { readonly node: JoinCommand; readonly manager: NonNullable<Node["manager"]> },
   context: Context,
 ): CommandResult {
-  const others = [...draft.nodes()];
+  const backupNodes = [...draft.nodes()];
   // A rebuilt server keeps its labels, so that placement constraints still match it.
-  const labels = predecessorOf(node, others)?.spec.Labels ?? {};
+  const labels = findPredecessor(node, backupNodes)?.spec.Labels ?? {};
   joinNode(draft, { ...node, labels }, context);
-  const lost = others.filter(isManager).map(({ id }) => id);
+  const lost = backupNodes.filter(isManager).map(({ id }) => id);
   takeOver(draft, { kind: "takeOver", nodeId: node.nodeId, manager, lost });
-  if (scheduledJobsOf(draft).length > 0)
-    draft.put("cluster", { ...clusterOf(draft), schedulesSuspendedAt: context.now });
+  if (listScheduledJobs(draft).length > 0)
+    draft.put("cluster", { ...getCluster(draft), schedulesSuspendedAt: context.now });
   return { ...done, id: node.nodeId };
 }
 
 export function resumeSchedules(draft: Draft): CommandResult {
-  const { schedulesSuspendedAt, ...cluster } = clusterOf(draft);
+  const { schedulesSuspendedAt, ...cluster } = getCluster(draft);
   if (schedulesSuspendedAt === undefined) return { warnings: ["scheduled jobs are not suspended"] };
   draft.put("cluster", cluster);
   return done;
 }
 
-export function scheduledJobsOf(view: View): readonly Service[] {
+export function listScheduledJobs(view: View): readonly Service[] {
   return [...view.services()].filter(({ runs, removedAt }) => runs !== undefined && removedAt === undefined);
 }
 
@@ -46,7 +46,10 @@ export function isManager({ spec, manager }: Node): boolean {
 /**
  * Finds this host's previous node in the backup. Hostnames need not be unique, so an ambiguous match returns undefined.
  */
-export function predecessorOf({ description, dataPathAddress }: JoinCommand, nodes: readonly Node[]): Node | undefined {
+export function findPredecessor(
+  { description, dataPathAddress }: JoinCommand,
+  nodes: readonly Node[],
+): Node | undefined {
   const named = nodes.filter((node) => getHostname(node) === description?.hostname);
   const matches = named.length > 1 ? named.filter((node) => node.dataPathAddress === dataPathAddress) : named;
   return matches.length === 1 ? matches[0] : undefined;

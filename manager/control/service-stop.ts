@@ -3,7 +3,7 @@ import { getStartedAt, isStopped, withStopped } from "../../model/labels/stopped
 import type { Draft } from "../store/draft.ts";
 import { done, precondition, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
-import { resumedJob } from "./job.ts";
+import { getResumedJobFields } from "./job.ts";
 import { updateService } from "./service.ts";
 
 /**
@@ -21,7 +21,7 @@ export function stopService(
     ...service,
     spec,
     ...getStartedAt(service.spec, spec, now),
-    ...resumedJob(service, spec, now),
+    ...getResumedJobFields(service, spec, now),
   });
   return done;
 }

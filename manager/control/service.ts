@@ -32,9 +32,9 @@ import { resolvedSpec } from "../store/references.ts";
 import { done, isInSequence, notImplemented, precondition, requireInSequence, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
 import { withForcedRestart } from "./force-update.ts";
-import { isJob, newJob, repeatedJob, rolledBackJob, updatedJob } from "./job.ts";
-import { deployedSpec } from "./stack.ts";
-import { volumeWarnings } from "./volume.ts";
+import { getNewJobFields, getRerunJobFields, getRolledBackJobFields, getUpdatedJobFields, isJob } from "./job.ts";
+import { asComposeSpec } from "./stack.ts";
+import { getVolumeWarnings } from "./volume.ts";
 
 /** Creates a service's row. The planner adds its addresses, dynamic ports and tasks in the same planning cycle. */
 export function createService(
@@ -46,13 +46,13 @@ export function createService(
   const name = command.spec.Name;
   const [existing] = draft.find("service", "name", nameKey(name));
   if (existing !== undefined) {
-    const deployed = deployedSpec(draft, existing, command.spec);
+    const deployed = asComposeSpec(draft, existing, command.spec);
     if (deployed === undefined) throw new SkeinError("EXISTS", { kind: "service", name });
     const replacement = { ...command, spec: deployed, registryAuthFrom: "spec" } as const;
     const { warnings } = replaceUnseen(draft, existing, replacement, context);
     return { id: existing.id, warnings };
   }
-  const scaled = applyRequestedReplicas(checkedSpec(draft, command.spec, undefined));
+  const scaled = applyRequestedReplicas(validateAndResolveSpec(draft, command.spec, undefined));
   const { spec } = scaled;
   const id = context.mint<"service">();
   draft.put("service", {
@@ -62,10 +62,10 @@ export function createService(
     specVersion: 1,
     ...(by === undefined ? {} : { revision: newRevision(1, { now: context.now, by }) }),
     endpoint: { ports: [], virtualIps: [] },
-    ...newJob(spec, context.now),
+    ...getNewJobFields(spec, context.now),
     ...(registryAuth === undefined ? {} : { registryAuth: bindAuth(registryAuth, spec) }),
   });
-  return { id, warnings: volumeWarnings(draft, requireRow(draft, "service", id)) };
+  return { id, warnings: getVolumeWarnings(draft, requireRow(draft, "service", id)) };
 }
 
 export function updateService(
@@ -74,7 +74,7 @@ export function updateService(
   context: Context,
 ): CommandResult {
   const service = requireRow(draft, "service", command.id);
-  const deployed = command.rollback ? undefined : deployedSpec(draft, service, command.spec);
+  const deployed = command.rollback ? undefined : asComposeSpec(draft, service, command.spec);
   if (deployed === undefined) requireInSequence(draft, "service", service, command.version);
   if (command.rollback) return rollBack(draft, service, { now: context.now, by: command.by });
   if (deployed !== undefined && !isInSequence(draft, "service", service, command.version))
@@ -82,7 +82,7 @@ export function updateService(
   const reruns = command.rerunsJob === true && !hasUnseenRun(draft, service, command.version);
   const result = replaceSpec(draft, service, command, context);
   const updated = requireRow(draft, "service", service.id);
-  const run = reruns && updated.spec === service.spec ? repeatedJob(updated, context.now) : undefined;
+  const run = reruns && updated.spec === service.spec ? getRerunJobFields(updated, context.now) : undefined;
   if (run !== undefined) draft.put("service", { ...updated, ...run });
   return result;
 }
@@ -112,17 +112,17 @@ type Replacement = Pick<
 
 function replaceSpec(draft: Draft, stored: Service, command: Replacement, context: Context): CommandResult {
   const service = withBoundAuth(stored);
-  refuseChangeOfKind(service.spec, command.spec);
-  const { spec: asked, ...scale } = applyRequestedReplicas(
-    withForcedRestart(draft, service, checkedSpec(draft, command.spec, service)),
+  rejectNameOrModeChange(service.spec, command.spec);
+  const { spec: requested, ...scale } = applyRequestedReplicas(
+    withForcedRestart(draft, service, validateAndResolveSpec(draft, command.spec, service)),
     service,
   );
-  const sent = command.registryAuth && bindAuth(command.registryAuth, asked);
-  const registryAuth = sent ?? authFrom(service, command.registryAuthFrom);
-  if (holds(isSameSpec, service.spec, asked)) return keepSpec(draft, service, registryAuth);
-  const isClean = holds(hasSameTasks, service.spec, asked);
-  const spec = isClean ? withWorkOf(service.spec, asked) : asked;
-  const specVersion = isClean ? service.specVersion : nextSpecVersion(draft, service);
+  const sent = command.registryAuth && bindAuth(command.registryAuth, requested);
+  const registryAuth = sent ?? selectRegistryAuth(service, command.registryAuthFrom);
+  if (compareSafely(isSameSpec, service.spec, requested)) return keepSpec(draft, service, registryAuth);
+  const keepsTasks = compareSafely(hasSameTasks, service.spec, requested);
+  const spec = keepsTasks ? withTaskFieldsFrom(service.spec, requested) : requested;
+  const specVersion = keepsTasks ? service.specVersion : nextSpecVersion(draft, service);
   // A new update cancels any running update.
   const rest = omit(service, ["updateStatus", "runs", "previousRegistryAuth", "scale"]);
   draft.put("service", {
@@ -132,7 +132,7 @@ function replaceSpec(draft: Draft, stored: Service, command: Replacement, contex
     previousSpec: service.spec,
     previousSpecVersion: service.specVersion,
     ...getStartedAt(service.spec, spec, context.now),
-    ...updatedJob(service, spec, context.now),
+    ...getUpdatedJobFields(service, spec, context.now),
     ...(registryAuth === undefined ? {} : { registryAuth }),
     ...(service.registryAuth === undefined ? {} : { previousRegistryAuth: service.registryAuth }),
   });
@@ -140,7 +140,11 @@ function replaceSpec(draft: Draft, stored: Service, command: Replacement, contex
 }
 
 /** An older version may have stored an invalid spec, which counts as different from any other. */
-function holds(isAlike: (before: ServiceSpec, after: ServiceSpec) => boolean, before: ServiceSpec, after: ServiceSpec) {
+function compareSafely(
+  isAlike: (before: ServiceSpec, after: ServiceSpec) => boolean,
+  before: ServiceSpec,
+  after: ServiceSpec,
+) {
   try {
     return isAlike(before, after);
   } catch {
@@ -161,19 +165,19 @@ export function removeService(
 
 function rollBack(draft: Draft, service: Service, origin: Origin): CommandResult {
   const { now } = origin;
-  const former = getRollbackTarget(service);
-  if (former === undefined) throw precondition(`service ${service.id} does not have a previous spec`);
+  const previous = getRollbackTarget(service);
+  if (previous === undefined) throw precondition(`service ${service.id} does not have a previous spec`);
   // The networks, secrets and configs of the previous spec may have been removed.
-  const previousSpec = checkedSpec(draft, keepCurrentReplicas(former.spec, service), service);
+  const previousSpec = validateAndResolveSpec(draft, keepCurrentReplicas(previous.spec, service), service);
   const { runs: _, ...rest } = withRollbackAuth(service, previousSpec);
   draft.put("service", {
     ...rest,
-    ...reviseForRollback(service, { spec: previousSpec, specVersion: former.specVersion }, origin),
+    ...reviseForRollback(service, { spec: previousSpec, specVersion: previous.specVersion }, origin),
     previousSpec: service.spec,
     previousSpecVersion: service.specVersion,
     ...getStartedAt(service.spec, previousSpec, now),
-    ...rollbackStatus(service, "manually requested rollback", now),
-    ...rolledBackJob(service, previousSpec, now),
+    ...getRollbackStatus(service, "manually requested rollback", now),
+    ...getRolledBackJobFields(service, previousSpec, now),
   });
   return done;
 }
@@ -182,12 +186,12 @@ function rollBack(draft: Draft, service: Service, origin: Origin): CommandResult
  * Returns the update status at the start of a rollback. Jobs have none, because they are rerun rather than updated task
  * by task.
  */
-export function rollbackStatus({ spec }: Service, message: string, now: Instant): Pick<Service, "updateStatus"> {
+export function getRollbackStatus({ spec }: Service, message: string, now: Instant): Pick<Service, "updateStatus"> {
   return isJob(spec) ? {} : { updateStatus: { state: "rollback_started", startedAt: now, message } };
 }
 
 /** Validates a spec against the cluster state and returns it in stored form, with network IDs. */
-export function checkedSpec(draft: Draft, spec: ServiceSpec, service: Service | undefined): ServiceSpec {
+export function validateAndResolveSpec(draft: Draft, spec: ServiceSpec, service: Service | undefined): ServiceSpec {
   parseConstraints(spec.TaskTemplate.Placement?.Constraints ?? []);
   validateTaskCount(spec);
   validateSchedule(spec.Labels, isJob(spec));
@@ -196,13 +200,13 @@ export function checkedSpec(draft: Draft, spec: ServiceSpec, service: Service | 
   validateMinAvailable(spec);
   validateAutoscale(spec);
   const resolved = resolvedSpec(draft, spec, service);
-  refuseBesideExclusive(draft, resolved);
-  refuseBridgePortsOnFormer(draft, resolved);
+  rejectExclusiveNetworkConflicts(draft, resolved);
+  rejectBridgePortsOnOlderNodes(draft, resolved);
   return resolved;
 }
 
 /** The engine cannot connect a container on `host` or `none` to any other network, including the routing mesh. */
-function refuseBesideExclusive(draft: Draft, spec: ServiceSpec): void {
+function rejectExclusiveNetworkConflicts(draft: Draft, spec: ServiceSpec): void {
   const networks = networksOf({ spec }).map(({ Target }) => draft.get("network", Target));
   const name = networks.find(isExclusive)?.spec.Name;
   if (name === undefined) return;
@@ -213,17 +217,17 @@ function refuseBesideExclusive(draft: Draft, spec: ServiceSpec): void {
 }
 
 /** Older versions can run a task on `bridge` but do not route published ports to it. */
-function refuseBridgePortsOnFormer(draft: Draft, spec: ServiceSpec): void {
+function rejectBridgePortsOnOlderNodes(draft: Draft, spec: ServiceSpec): void {
   const isOnBridge = networksOf({ spec }).some(({ Target }) => draft.get("network", Target)?.spec.Name === "bridge");
   if (!isOnBridge || (spec.EndpointSpec?.Ports ?? []).length === 0) return;
-  const former = [...draft.nodes()].find(lacksLocalNetworks);
-  if (former !== undefined)
+  const previous = [...draft.nodes()].find(lacksLocalNetworks);
+  if (previous !== undefined)
     throw precondition(
-      `EndpointSpec.Ports: node ${getHostname(former)} cannot publish ports on network bridge: upgrade it first`,
+      `EndpointSpec.Ports: node ${getHostname(previous)} cannot publish ports on network bridge: upgrade it first`,
     );
 }
 
-function refuseChangeOfKind(before: ServiceSpec, after: ServiceSpec): void {
+function rejectNameOrModeChange(before: ServiceSpec, after: ServiceSpec): void {
   if (before.Name !== after.Name) throw unsupported("renaming services is not supported");
   if (getMode(before.Mode).kind !== getMode(after.Mode).kind) throw unsupported("service mode change is not allowed");
 }
@@ -248,7 +252,7 @@ function keepSpec(draft: Draft, service: Service, registryAuth: string | undefin
  * Returns the new spec with the old spec's TaskTemplate, Networks and EndpointSpec. Used for changes to labels, scale
  * and update settings, which do not restart tasks.
  */
-function withWorkOf(before: ServiceSpec, after: ServiceSpec): ServiceSpec {
+function withTaskFieldsFrom(before: ServiceSpec, after: ServiceSpec): ServiceSpec {
   const { TaskTemplate, Networks, EndpointSpec } = before;
   return {
     ...omit(after, ["Networks", "EndpointSpec"]),
@@ -267,7 +271,7 @@ function nextSpecVersion(draft: Draft, service: Service): number {
   return maxOf([service.specVersion, service.previousSpecVersion ?? 0, ...used]) + 1;
 }
 
-function authFrom(service: Service, from: "spec" | "previous-spec"): string | undefined {
+function selectRegistryAuth(service: Service, from: "spec" | "previous-spec"): string | undefined {
   return from === "spec" ? service.registryAuth : service.previousRegistryAuth;
 }
 

@@ -20,15 +20,15 @@ export function enforceSizeLimits(draft: Draft, command: Command): void {
   if (!checkedCommands.has(command.kind) || (command.kind === "updateService" && command.rollback)) return;
   if ("registryAuth" in command) {
     const bytes = textBytes(command.registryAuth);
-    if (bytes > limits.specBytesMax) throw tooLarge("X-Registry-Auth", bytes, limits.specBytesMax);
+    if (bytes > limits.specBytesMax) throw tooLargeError("X-Registry-Auth", bytes, limits.specBytesMax);
   }
   for (const { table, id, row } of draft.changes()) {
     if (row === undefined) continue;
     if (table === "service") enforceServiceLimits(draft, row, draft.before(table, id));
     if (table !== "network" && table !== "node" && table !== "cluster") continue;
     const [bytes, stored] = [jsonBytes(row.spec), jsonBytes(draft.before(table, id)?.spec)];
-    if (crosses(limits.specBytesMax, bytes, stored))
-      throw tooLarge(
+    if (newlyExceeds(limits.specBytesMax, bytes, stored))
+      throw tooLargeError(
         `${table === "cluster" ? "swarm" : table} spec`,
         bytes,
         limits.specBytesMax,
@@ -63,7 +63,7 @@ const serviceLimits: readonly ServiceLimit[] = [
     subject: "total size of the service's secrets and configs",
     bytesMax: limits.servicePayloadBytesMax,
     fix: "put large files into the image or a volume",
-    measure: payloadBytes,
+    measure: measureSecretsAndConfigs,
   },
   {
     subject: "total size of the service's networks",
@@ -75,26 +75,26 @@ const serviceLimits: readonly ServiceLimit[] = [
     subject: "total size of the ports and network attachments of the service's tasks",
     bytesMax: limits.serviceEndpointBytesMax,
     fix: "use fewer replicas, ports or aliases",
-    measure: endpointBytes,
+    measure: measureEndpoints,
   },
 ];
 
 function enforceServiceLimits(draft: Draft, { spec }: Service, stored: Service | undefined): void {
   for (const { subject, bytesMax, fix, measure } of serviceLimits) {
     const bytes = measure(spec, draft);
-    if (bytes > bytesMax && crosses(bytesMax, bytes, stored === undefined ? 0 : measure(stored.spec, draft)))
-      throw tooLarge(subject, bytes, bytesMax, fix);
+    if (bytes > bytesMax && newlyExceeds(bytesMax, bytes, stored === undefined ? 0 : measure(stored.spec, draft)))
+      throw tooLargeError(subject, bytes, bytesMax, fix);
   }
   requireDynamicPorts(draft, spec, stored);
 }
 
 /** An object that an older version stored beyond a limit can still be changed, for example to scale it down or to drain it. */
-function crosses(bytesMax: number, bytes: number, storedBytes: number): boolean {
+function newlyExceeds(bytesMax: number, bytes: number, storedBytes: number): boolean {
   return bytes > bytesMax && storedBytes <= bytesMax;
 }
 
 /** A node writes one file for each reference, even if several references name the same secret or config. */
-function payloadBytes({ TaskTemplate }: ServiceSpec, draft: Draft): number {
+function measureSecretsAndConfigs({ TaskTemplate }: ServiceSpec, draft: Draft): number {
   const { Secrets = [], Configs = [] } = TaskTemplate.ContainerSpec;
   const rows = [
     ...Secrets.map(({ SecretID }) => draft.get("secret", SecretID)),
@@ -104,7 +104,7 @@ function payloadBytes({ TaskTemplate }: ServiceSpec, draft: Draft): number {
 }
 
 /** Each task's row has a copy of the ports and attachments, and each port's assignment lists every task. */
-function endpointBytes(spec: ServiceSpec, draft: Draft): number {
+function measureEndpoints(spec: ServiceSpec, draft: Draft): number {
   const mode = getMode(spec.Mode);
   const bytes = jsonBytes(spec.EndpointSpec?.Ports) + jsonBytes(networksOf({ spec }));
   if (mode.kind === "replicated") return bytes * (parseAutoscale(spec)?.max ?? mode.replicas);
@@ -114,21 +114,21 @@ function endpointBytes(spec: ServiceSpec, draft: Draft): number {
 /** Without this check, a port would silently stay unpublished when the dynamic range is exhausted. */
 function requireDynamicPorts(draft: Draft, spec: ServiceSpec, stored: Service | undefined): void {
   const ports = spec.EndpointSpec?.Ports ?? [];
-  for (const [protocol, { length: wanted }] of Map.groupBy(ports.filter(isDynamic), ({ Protocol }) => Protocol)) {
+  for (const [protocol, { length: needed }] of Map.groupBy(ports.filter(isDynamic), ({ Protocol }) => Protocol)) {
     const before = (stored?.spec.EndpointSpec?.Ports ?? []).filter(
       (port) => isDynamic(port) && port.Protocol === protocol,
     );
-    if (wanted <= before.length) continue;
+    if (needed <= before.length) continue;
     const [named, own] = [new Set(ports.map(portKey)), new Set(stored?.endpoint.ports.map(portKey))];
     let free = 0;
-    for (let port: number = dynamicPorts.first; port <= dynamicPorts.last && free < wanted; port += 1) {
+    for (let port: number = dynamicPorts.first; port <= dynamicPorts.last && free < needed; port += 1) {
       const key = `${protocol}/${port}`;
       if (!named.has(key) && (own.has(key) || !isPortTaken(draft, key))) free += 1;
     }
-    if (free >= wanted) continue;
+    if (free >= needed) continue;
     const range = `${dynamicPorts.first}-${dynamicPorts.last}`;
     throw precondition(
-      `EndpointSpec.Ports: not enough free ${protocol} ports in ${range} (${wanted} needed, ${free} free): set PublishedPort`,
+      `EndpointSpec.Ports: not enough free ${protocol} ports in ${range} (${needed} needed, ${free} free): set PublishedPort`,
     );
   }
 }
@@ -141,7 +141,7 @@ function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, number) => total + number, 0);
 }
 
-function tooLarge(subject: string, bytes: number, bytesMax: number, fix?: string): Error {
+function tooLargeError(subject: string, bytes: number, bytesMax: number, fix?: string): Error {
   return invalid(
     `${subject} exceeds the limit of ${bytesMax} bytes (${bytes} bytes)${fix === undefined ? "" : `: ${fix}`}`,
   );

@@ -22,9 +22,9 @@ interface Named {
 }
 
 /** Whether an existing object and a requested object have the same name and stack. */
-export function isSameStackObject(there: Named, asked: Named): boolean {
-  const stack = asked.Labels[stackLabel];
-  return stack !== undefined && stack === there.Labels[stackLabel] && asked.Name === there.Name;
+export function isSameStackObject(existing: Named, requested: Named): boolean {
+  const stack = requested.Labels[stackLabel];
+  return stack !== undefined && stack === existing.Labels[stackLabel] && requested.Name === existing.Name;
 }
 
 /**
@@ -32,12 +32,16 @@ export function isSameStackObject(there: Named, asked: Named): boolean {
  * unseen changes, because the file defines all of it. A compose file refers to networks by name, whereas a spec that a
  * client read and modified has network IDs.
  */
-export function deployedSpec(draft: Draft, { spec: there }: Service, asked: ServiceSpec): ServiceSpec | undefined {
-  if (!isSameStackObject(there, asked) || asked.Labels[imageLabel] === undefined) return undefined;
-  const { Networks = [], ForceUpdate } = asked.TaskTemplate;
+export function asComposeSpec(
+  draft: Draft,
+  { spec: existing }: Service,
+  requested: ServiceSpec,
+): ServiceSpec | undefined {
+  if (!isSameStackObject(existing, requested) || requested.Labels[imageLabel] === undefined) return undefined;
+  const { Networks = [], ForceUpdate } = requested.TaskTemplate;
   if (Networks.length === 0 || Networks.some(({ Target }) => draft.get("network", Target) !== undefined))
     return undefined;
   // Keeps a restart that was requested after the deploy had read the service.
-  const newest = Math.max(ForceUpdate, there.TaskTemplate.ForceUpdate);
-  return { ...asked, TaskTemplate: { ...asked.TaskTemplate, ForceUpdate: newest } };
+  const newest = Math.max(ForceUpdate, existing.TaskTemplate.ForceUpdate);
+  return { ...requested, TaskTemplate: { ...requested.TaskTemplate, ForceUpdate: newest } };
 }

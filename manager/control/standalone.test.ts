@@ -13,26 +13,26 @@ const http = { Protocol: "tcp", TargetPort: 80, PublishedPort: 8080 } as const;
 type Attach = Command & { kind: "attach" };
 
 function cluster() {
-  const world = new World();
-  world.must({ kind: "createNetwork", spec: networkSpec("apps", ["attachable", "subnet=10.9.0.0/24"]) });
-  const network = assertPresent(world.state.networkByName("apps"), "the network").id;
-  const submit = (command: Command) => assertPresent(world.turn([command]).results[0], "a result");
+  const harness = new World();
+  harness.must({ kind: "createNetwork", spec: networkSpec("apps", ["attachable", "subnet=10.9.0.0/24"]) });
+  const network = assertPresent(harness.state.networkByName("apps"), "the network").id;
+  const submit = (command: Command) => assertPresent(harness.turn([command]).results[0], "a result");
   const networks = [{ Target: network, DriverOpts: { [requestOption]: "{}" } }];
   /** Creates a container, as a node does for `docker create`. */
   const create = (part: Partial<Attach> = { bindings: [], phase: "stopped" }) => {
     const command: Attach = { kind: "attach", nodeId, networks, ports: [], ...part };
     const id = asId<"service">((submit(command) as { id: string }).id);
-    const task = () => [...world.state.tasksOfService(id)][0];
+    const task = () => [...harness.state.tasksOfService(id)][0];
     const report = (more: Partial<TaskReport>) => {
       const taskId = assertPresent(task(), "the task").id;
       const reports = [{ taskId, state: "running", timestamp: 0, message: "attached", ...more } as const];
-      world.observe({ kind: "reports", nodeId, reports });
+      harness.observe({ kind: "reports", nodeId, reports });
     };
     report(part.bindings ? { isStopped: true } : {});
     const start = () => submit({ ...command, id, phase: "start" });
     return { task, report, start, ports: () => task()?.ports.map(({ PublishedPort }) => PublishedPort) };
   };
-  return { world, network, submit, create };
+  return { world: harness, network, submit, create };
 }
 
 test("rejects the second of two containers that start concurrently with the same port", () => {
@@ -73,11 +73,11 @@ test("a container that is about to start keeps its network in use", () => {
 });
 
 test("keeps addresses for all running containers but only for a limited number of stopped containers", () => {
-  const { create, world } = cluster();
+  const { create, world: harness } = cluster();
   const running = create();
   running.report({ isStopped: false });
   for (let count = 0; count < limits.stoppedContainersPerNodeMax + 5; count += 1) create();
-  expect([...world.state.tasks()]).toHaveLength(limits.stoppedContainersPerNodeMax + 1);
+  expect([...harness.state.tasks()]).toHaveLength(limits.stoppedContainersPerNodeMax + 1);
   expect(running.task()).toBeDefined();
 });
 

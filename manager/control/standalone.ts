@@ -57,8 +57,8 @@ function putPorts(draft: Draft, service: Service, task: Task, ports: readonly Po
 function bindPorts(draft: Draft, task: Task, bindings: readonly PortBinding[]): readonly (PortConfig | undefined)[] {
   if (bindings.length === 0 || task.nodeId === undefined) return [];
   const node = draft.node(task.nodeId);
-  const others = [...draft.tasksOfNode(task.nodeId)].filter((other) => other.id !== task.id && !isTerminal(other));
-  const used = new Set(others.flatMap(({ ports }) => hostPortsOf(ports)));
+  const otherTasks = [...draft.tasksOfNode(task.nodeId)].filter((other) => other.id !== task.id && !isTerminal(other));
+  const used = new Set(otherTasks.flatMap(({ ports }) => hostPortsOf(ports)));
   const fixed = new Set(bindings.map(({ Protocol, PublishedPort }) => `${Protocol}/${PublishedPort}`));
   return bindings.map((binding) => {
     const { Protocol, TargetPort, PublishedPort, LastPublishedPort, HostIps } = binding;

@@ -6,27 +6,27 @@ import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import { getNewestUnlockKey } from "../../model/cluster/unlock-keys.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { Draft } from "../store/draft.ts";
-import { clusterOf, done, precondition } from "./check.ts";
+import { done, getCluster, precondition } from "./check.ts";
 
 /**
  * Returns the cluster's autolock fields after a swarm update. A new key takes effect only once it is revealed to a
  * user. Throws PRECONDITION if a manager does not support autolock.
  */
-export function unlockKeysAfter(
+export function getUpdatedUnlockKeys(
   draft: Draft,
   command: Command & { kind: "updateCluster" },
 ): Pick<Cluster, "unlockKeys" | "toldUnlockKey"> {
   if (!command.spec.EncryptionConfig.AutoLockManagers) return isAutolocked(draft) ? { toldUnlockKey: "" } : {};
-  const begins = !isAutolocked(draft);
-  if (!begins && command.rotatesUnlockKey !== true) return {};
-  if (begins) for (const node of draft.nodes()) if (isManager(node)) requireAutolock(node);
+  const isEnabling = !isAutolocked(draft);
+  if (!isEnabling && command.rotatesUnlockKey !== true) return {};
+  if (isEnabling) for (const node of draft.nodes()) if (isManager(node)) requireAutolock(node);
   const newest = assertPresent(command.newUnlockKey, "a new unlock key");
-  return { unlockKeys: [newest, ...(clusterOf(draft).unlockKeys ?? [])].slice(0, limits.unlockKeysMax) };
+  return { unlockKeys: [newest, ...(getCluster(draft).unlockKeys ?? [])].slice(0, limits.unlockKeysMax) };
 }
 
 /** Activates the unlock key, so that managers encrypt their disks with it. Fails if the key has since been replaced. */
-export function tellUnlockKey(draft: Draft, { unlockKey }: Command & { kind: "tellUnlockKey" }): CommandResult {
-  const cluster = clusterOf(draft);
+export function activateUnlockKey(draft: Draft, { unlockKey }: Command & { kind: "tellUnlockKey" }): CommandResult {
+  const cluster = getCluster(draft);
   const newest = getNewestUnlockKey(cluster);
   if (newest?.key !== unlockKey) throw new SkeinError("UNAVAILABLE", { reason: "the unlock key has just changed" });
   if (!newest.isTold) draft.put("cluster", { ...cluster, toldUnlockKey: unlockKey });
@@ -35,7 +35,7 @@ export function tellUnlockKey(draft: Draft, { unlockKey }: Command & { kind: "te
 
 /** Whether autolock is enabled, even if the key has not been revealed to a user yet. */
 export function isAutolocked(draft: Draft): boolean {
-  return clusterOf(draft).spec.EncryptionConfig.AutoLockManagers;
+  return getCluster(draft).spec.EncryptionConfig.AutoLockManagers;
 }
 
 /**

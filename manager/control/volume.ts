@@ -75,8 +75,8 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   const node = requireRow(draft, "node", command.nodeId);
   const hostname = getHostname(node);
   const copies = requireCopies(draft, name, now);
-  const own = copies.find(({ nodeId }) => nodeId === node.id);
-  const present = own === undefined || isDetached(draft, own) ? undefined : own;
+  const nodeCopy = copies.find(({ nodeId }) => nodeId === node.id);
+  const present = nodeCopy === undefined || isDetached(draft, nodeCopy) ? undefined : nodeCopy;
   if (!allowEmpty && (present === undefined || present.content === "empty")) {
     const fix = "copy the data there first, or add --empty to start without it";
     throw precondition(`volume ${name} has no data on ${hostname}: ${fix}`);
@@ -86,8 +86,8 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
     const service = draft.service(task.serviceId);
     return service !== undefined && !meets(constraintsOf(service.spec.TaskTemplate), node);
   };
-  const others = copies.filter((copy) => copy !== own && !tasksMounting(draft, copy).some(isSeparate));
-  const warnings = others.flatMap((copy) => abandonCopy(draft, copy, now));
+  const otherCopies = copies.filter((copy) => copy !== nodeCopy && !tasksMounting(draft, copy).some(isSeparate));
+  const warnings = otherCopies.flatMap((copy) => abandonCopy(draft, copy, now));
   const storeId = draft.volumeReport(node.id)?.storeId;
   const created = { id: volumeId(node.id, name), meta: newMeta(now), name, nodeId: node.id, hostname };
   const chosen: Volume = present ?? { ...created, content: "empty", ...(storeId !== undefined && { storeId }) };
@@ -136,7 +136,7 @@ function abandonCopy(draft: Draft, copy: Volume, now: Instant): readonly string[
 }
 
 /** The docker CLI prints no warnings for `node rm`, so the removal of data that services need requires --force. */
-export function refuseRemovalWithData(
+export function rejectRemovalWithData(
   draft: Draft,
   { id, force }: Command & { kind: "removeNode" },
   { now }: Context,
@@ -155,7 +155,7 @@ export function refuseRemovalWithData(
 }
 
 /** Warnings for a new service whose first task will wait for its data, or will not use the existing data. */
-export function volumeWarnings(draft: Draft, service: Service): readonly string[] {
+export function getVolumeWarnings(draft: Draft, service: Service): readonly string[] {
   if (!followsVolumes(service)) return [];
   const locator = new VolumeLocator(draft, service, service.spec.TaskTemplate);
   const location = locator.locate(1, undefined);
@@ -169,13 +169,13 @@ export function volumeWarnings(draft: Draft, service: Service): readonly string[
     ];
   }
   const node = requireRow(draft, "node", location.nodeId);
-  const obstacle = obstacleOn(node, service);
+  const obstacle = describeObstacle(node, service);
   return obstacle === undefined
     ? []
     : [`${subject} is waiting: its volume data is on ${getHostname(node)}, which ${obstacle}`];
 }
 
-function obstacleOn(node: Node, { spec }: Service): string | undefined {
+function describeObstacle(node: Node, { spec }: Service): string | undefined {
   if (node.status.state === "down") return "is down";
   if (node.spec.Availability !== "active") return node.spec.Availability === "drain" ? "is drained" : "is paused";
   return meets(constraintsOf(spec.TaskTemplate), node) ? undefined : "its constraints exclude";

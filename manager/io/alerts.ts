@@ -7,8 +7,8 @@ import type { Problem } from "../../model/api/live.ts";
 import type { Alert, NotifiedProblem } from "../../model/cluster/alert.ts";
 import type { Command } from "../../model/cluster/command.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { type AlertMessage, requestFor, type WebhookRequest } from "../api/overview/alert-message.ts";
-import { problemsOf } from "../api/overview/problem.ts";
+import { type AlertMessage, buildWebhookRequest, type WebhookRequest } from "../api/overview/alert-message.ts";
+import { findProblems } from "../api/overview/problem.ts";
 
 export interface AlertsPort {
   readonly view: () => View;
@@ -48,7 +48,7 @@ export class Alerts {
     const alerts = [...view().alerts()];
     if (alerts.length === 0) return this.#changedAt.clear();
     const now = clock.now();
-    const problems = new Map(problemsOf(view(), now).map((problem) => [problem.id, problem]));
+    const problems = new Map(findProblems(view(), now).map((problem) => [problem.id, problem]));
     const told = new Set(alerts.flatMap((alert) => alert.told.map(({ id }) => id)));
     const moving = [...problems.keys()]
       .filter((id) => !told.has(id))
@@ -68,7 +68,8 @@ export class Alerts {
     if (pause !== undefined && pause.until > now) return;
     let { told, isGreeted } = alert;
     let failure: string | undefined;
-    const send = async (message: AlertMessage): Promise<void> => this.#port.post(requestFor(alert, message), signal);
+    const send = async (message: AlertMessage): Promise<void> =>
+      this.#port.post(buildWebhookRequest(alert, message), signal);
     try {
       if (!isGreeted) await send({ kind: "greeting" });
       isGreeted = true;

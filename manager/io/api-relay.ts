@@ -9,7 +9,7 @@ import type { View } from "../../model/cluster/view.ts";
 import { getHost } from "../../model/network/host-port.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
-import { workerIdentityOf } from "../ca/identity.ts";
+import { parseWorkerIdentity } from "../ca/identity.ts";
 import type { ServerNames } from "../ca/io/server-certificate.ts";
 import type { SignerOptions } from "../ca/io/signer.ts";
 
@@ -73,7 +73,7 @@ export class ApiRelayHandler {
     // An unauthenticated peer, such as a locked manager after a reboot, gets a certificate only for the names stored in
     // the cluster state.
     const isAuthenticated =
-      socket.authorized && workerIdentityOf(socket.getPeerCertificate().subject)?.nodeId === node.id;
+      socket.authorized && parseWorkerIdentity(socket.getPeerCertificate().subject)?.nodeId === node.id;
     const subject = isAuthenticated ? { names: request.names, addresses: request.addresses } : storedNamesOf(node);
     const server = await this.#serverFor(`${node.id}/${request.reason}/${isAuthenticated}`, {
       cluster,

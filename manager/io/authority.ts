@@ -9,11 +9,11 @@ import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
 import type { Availability, Role } from "../../model/node/node.ts";
 import { parseDataPathAddress, parseDescription } from "../../model/parse/node-message.ts";
 import type { skein } from "../../proto/gen/skein.js";
-import { identityOfCall } from "../access/access.ts";
-import { apiChain } from "../ca/api-chain.ts";
+import { getCallerIdentity } from "../access/access.ts";
+import { getApiChain } from "../ca/api-chain.ts";
 import type { Identity } from "../ca/identity.ts";
-import { decideIssue, type IssueDecision, refuseStranger, requireNotRemoved } from "../ca/issue.ts";
-import { nodeValidity } from "../ca/renewal.ts";
+import { createUnauthenticatedError, decideIssue, type IssueDecision, requireNotRemoved } from "../ca/issue.ts";
+import { getNodeValidity } from "../ca/renewal.ts";
 import type { Leader } from "./leader.ts";
 import { addressOf } from "./session.ts";
 import { type Leaderless, signAgain } from "./sign-again.ts";
@@ -50,7 +50,7 @@ export async function issue(
   // Checked first, so that a caller with neither a token nor a certificate causes no further work.
   const known = request.expiredCertificate ? undefined : decide(port, question, callerOf(question));
   // Imported lazily, because a node that is only restarting does not need it.
-  const { publicKeyOf } = await import("../ca/io/request.ts");
+  const { readRequestKey: publicKeyOf } = await import("../ca/io/request.ts");
   const publicKey = publicKeyOf(request.request ?? "");
   const right = known ?? decide(port, question, await shownBy(question, publicKey, leading));
   const nodeId = right.kind === "join" ? idOfKey(publicKey) : right.nodeId;
@@ -58,7 +58,7 @@ export async function issue(
   const now = port.clock.now();
   requireNotRemoved(cluster, nodeId, now);
   if (right.kind === "renew") requireOutOfRaft(leading, { nodeId, role });
-  const validity = nodeValidity(now, cluster.spec.CAConfig.NodeCertExpiry);
+  const validity = getNodeValidity(now, cluster.spec.CAConfig.NodeCertExpiry);
   const signer = await leading.signer(cluster);
   // Sign before storing anything, because an external CA may reject the request.
   const certificate = await signer.sign({
@@ -76,7 +76,7 @@ export async function issue(
     nodeId,
     clusterId: cluster.id,
     role,
-    certificate: `${certificate.trimEnd()}\n${apiChain(cluster)}`,
+    certificate: `${certificate.trimEnd()}\n${getApiChain(cluster)}`,
     rootCertificate: roots,
     // The leader comes first, so that the new node connects to it.
     managers: [...leading.managers].sort(
@@ -97,7 +97,8 @@ async function issueWithoutLeader(
   const leaderless = port.leaderless();
   if (leaderless === undefined) return undefined;
   // Fail immediately, so that the caller retries with its expired certificate instead of waiting for a leader.
-  if (!request.token && !request.expiredCertificate && identityOfCall(call) === undefined) throw refuseStranger();
+  if (!request.token && !request.expiredCertificate && getCallerIdentity(call) === undefined)
+    throw createUnauthenticatedError();
   return await signAgain(leaderless, request);
 }
 
@@ -109,13 +110,13 @@ interface Question {
 
 /** Identifies the caller from its TLS-verified certificate. */
 function callerOf({ cluster, call }: Question): Identity | undefined {
-  const caller = identityOfCall(call);
+  const caller = getCallerIdentity(call);
   return caller?.clusterId === cluster.id ? caller : undefined;
 }
 
 /** Identifies the caller from a certificate that TLS no longer accepts. Throws UNAUTHENTICATED. */
 async function shownBy({ cluster, request }: Question, publicKey: Buffer, leading: Leader): Promise<Identity> {
-  const { shownCertificate } = await import("../ca/io/shown-certificate.ts");
+  const { verifyPresentedCertificate: shownCertificate } = await import("../ca/io/shown-certificate.ts");
   const shown = shownCertificate(request.expiredCertificate ?? "", publicKey, cluster);
   const { identity } = shown;
   if (identity.clusterId !== cluster.id) {
@@ -140,11 +141,11 @@ function decide(port: AuthorityPort, { cluster, request }: Question, caller: Ide
  * the response is lost.
  */
 async function recordOf({ call, publicKey, roots, now }: Issued): Promise<IssuedCertificate> {
-  const [{ keyDigest, keyDigestOf }, { tlsOf }] = await Promise.all([
+  const [{ hashPublicKey: keyDigest, hashCertificateKey: keyDigestOf }, { describeTls: tlsOf }] = await Promise.all([
     import("../ca/io/shown-certificate.ts"),
     import("../ca/io/certificate.ts"),
   ]);
-  const shown = identityOfCall(call) === undefined ? undefined : call.getAuthContext().sslPeerCertificate?.raw;
+  const shown = getCallerIdentity(call) === undefined ? undefined : call.getAuthContext().sslPeerCertificate?.raw;
   const keys = [...(shown === undefined ? [] : [keyDigestOf(shown)]), keyDigest(publicKey)];
   return { record: { issuedAt: now, keys }, tls: tlsOf(roots) };
 }

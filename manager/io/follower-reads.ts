@@ -9,7 +9,7 @@ import type { Service } from "../../model/service/service.ts";
 import type { Task } from "../../model/task/task.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import type { RaftNode } from "../../raft/io/types.ts";
-import type { ReadPort } from "../api/port.ts";
+import type { ReadBackend } from "../api/port.ts";
 import { isUpToDate } from "./up-to-date.ts";
 
 export interface FollowerReadsOptions {
@@ -29,7 +29,7 @@ export class FollowerReads {
   readonly #options: FollowerReadsOptions;
   #last: Promise<unknown> = Promise.resolve();
   /** The next request. It has not been sent yet, so reads can still join it. */
-  #next: Promise<ReadPort | undefined> | undefined;
+  #next: Promise<ReadBackend | undefined> | undefined;
   /**
    * Set when the local state lags too far behind. Until this index is applied, forwarding reads to the leader is
    * faster.
@@ -44,13 +44,13 @@ export class FollowerReads {
    * Returns the local state, including everything committed before the call, or undefined if the read must be forwarded
    * to the leader.
    */
-  async rows(signal: AbortSignal): Promise<ReadPort | undefined> {
+  async rows(signal: AbortSignal): Promise<ReadBackend | undefined> {
     if (this.#options.raft.status().appliedIndex < this.#awaited) return undefined;
     this.#next ??= this.#askNext();
     return await abortable(this.#next, signal);
   }
 
-  async #askNext(): Promise<ReadPort | undefined> {
+  async #askNext(): Promise<ReadBackend | undefined> {
     await this.#last;
     // Let reads that have already arrived join this request. Otherwise the first read of a burst would be sent alone.
     await setImmediate();
@@ -60,7 +60,7 @@ export class FollowerReads {
     return await asked;
   }
 
-  async #ask(): Promise<ReadPort | undefined> {
+  async #ask(): Promise<ReadBackend | undefined> {
     const point = await this.#options.ask();
     if (point === undefined || !(await this.#reach(point.index ?? 0))) return undefined;
     return new FollowerRows(this.#options.view, point);
@@ -83,7 +83,7 @@ export class FollowerReads {
 /** A healthy follower applies an entry within a few milliseconds of the leader. */
 const lagMsMax = 100;
 
-class FollowerRows implements ReadPort {
+class FollowerRows implements ReadBackend {
   readonly view: () => View;
   readonly #now: Instant;
   readonly #managers: ReadonlyMap<NodeId, { readonly leader: boolean; readonly reachable: boolean }>;

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
-import { nameOfUnlockKey, proofOf, seal, unseal } from "../ca/io/seal.ts";
-import { unlockKeyFrom } from "../ca/unlock-key.ts";
+import { createProof, fingerprintUnlockKey, seal, unseal } from "../ca/io/seal.ts";
+import { formatUnlockKey } from "../ca/unlock-key.ts";
 import { FormerKeys } from "./former-key.ts";
 
 const [current, former, foreign] = [newKey(), newKey(), newKey()];
@@ -9,12 +9,12 @@ const from = (peer: string) => ({ getPeer: () => peer });
 const here = from("10.0.0.3:41000");
 
 function newKey(): string {
-  return unlockKeyFrom(randomBytes(32));
+  return formatUnlockKey(randomBytes(32));
 }
 
-function asked(by: string, lockedBy = nameOfUnlockKey(former), nodeId = "m3") {
+function asked(by: string, lockedBy = fingerprintUnlockKey(former), nodeId = "m3") {
   const question = { nodeId, lockedBy, nonce: randomBytes(32) };
-  return { ...question, proof: proofOf(by, question) };
+  return { ...question, proof: createProof(by, question) };
 }
 
 function keeper(keys: readonly string[] = [current, former], pauseMs = 5): FormerKeys {
@@ -35,7 +35,7 @@ test.each([
   ["another swarm's key", asked(foreign), "incorrect unlock key for this swarm"],
   ["a proof for another node", { ...asked(current), nodeId: "m4" }, "incorrect unlock key for this swarm"],
   ["a proof for another key", { ...asked(current), lockedBy: "x" }, "incorrect unlock key for this swarm"],
-  ["a disk with a key that nobody knows", asked(current, nameOfUnlockKey(foreign)), "unlock key"],
+  ["a disk with a key that nobody knows", asked(current, fingerprintUnlockKey(foreign)), "unlock key"],
   ["a removed node", asked(current, undefined, "gone"), "node gone was removed from this swarm"],
   ["no proof", { ...asked(current), proof: null }, "are required"],
   ["a short nonce", { ...asked(current), nonce: new Uint8Array(3) }, "are required"],

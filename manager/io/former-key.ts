@@ -2,7 +2,7 @@ import type * as grpc from "@grpc/grpc-js";
 import { SkeinError } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
 import type { skein } from "../../proto/gen/skein.js";
-import { isProof, nameOfUnlockKey, seal } from "../ca/io/seal.ts";
+import { fingerprintUnlockKey, seal, verifyProof } from "../ca/io/seal.ts";
 
 export interface FormerKeyOptions {
   /** The unlock keys on this manager, starting with the current key. Empty while autolock is off. */
@@ -41,13 +41,13 @@ export class FormerKeys {
     if (this.#wrong.has(caller)) throw new SkeinError("BUSY", { queue: `the request queue for ${caller}`, limit: "1" });
     const { keys, isRemoved } = this.#options;
     const [current] = keys();
-    if (current === undefined || !isProof(proof, current, { nodeId, lockedBy, nonce }))
+    if (current === undefined || !verifyProof(proof, current, { nodeId, lockedBy, nonce }))
       return await this.#refuse(caller);
     if (isRemoved(nodeId)) {
       const remedy = "run `docker swarm leave --force` on that node";
       throw new SkeinError("CONFLICT", { reason: `node ${nodeId} was removed from this swarm: ${remedy}` });
     }
-    const former = keys().find((key) => nameOfUnlockKey(key) === lockedBy);
+    const former = keys().find((key) => fingerprintUnlockKey(key) === lockedBy);
     if (former === undefined) throw new SkeinError("NOT_FOUND", { kind: "unlock key", name: lockedBy });
     return { sealed: Buffer.from(seal(former, current, "a former unlock key")) };
   }

@@ -10,10 +10,10 @@ import {
 } from "../../proto/grpc-error.ts";
 import { managers } from "../../proto/rpc.ts";
 import { isRead } from "../api/change-key.ts";
-import type { HandedRequest, HandedResponse } from "../api/port.ts";
+import type { ForwardedRequest, ForwardedResponse } from "../api/port.ts";
 
 type ForwardCall = grpc.ServerWritableStream<skein.v1.ForwardRequest.$Properties, skein.v1.ForwardResponse.$Properties>;
-type Handle = (request: HandedRequest, signal: AbortSignal) => Promise<HandedResponse>;
+type Handle = (request: ForwardedRequest, signal: AbortSignal) => Promise<ForwardedResponse>;
 
 /** The maximum body bytes per message, well below gRPC's limit. */
 const partBytes = 256 * 1024;
@@ -76,7 +76,7 @@ async function write(
 
 /** The result of forwarding a request to the presumed leader once. */
 export type Attempt =
-  | { readonly kind: "answered"; readonly response: HandedResponse }
+  | { readonly kind: "answered"; readonly response: ForwardedResponse }
   /** The request had no effect and can be sent to another manager. */
   | { readonly kind: "notDone" };
 
@@ -90,7 +90,7 @@ export interface ForwardSignals {
 /** Runs on a follower: forwards a request once. Throws SkeinError if the request may have had an effect. */
 export async function forwardOnce(
   client: grpc.Client,
-  request: HandedRequest,
+  request: ForwardedRequest,
   { signal, deposed }: ForwardSignals,
 ): Promise<Attempt> {
   const headers = Object.entries(request.headers).map(([name, value]) => ({ name, value }));

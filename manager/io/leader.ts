@@ -17,11 +17,11 @@ import type { Service } from "../../model/service/service.ts";
 import type { Task } from "../../model/task/task.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import type { RaftNode } from "../../raft/io/types.ts";
-import type { CommittedChange, LogRecord, LogsRequest, ManagerPort, NodeQuestions, SwarmEvent } from "../api/port.ts";
+import type { CommittedChange, LogRecord, LogsRequest, ManagerBackend, NodeClient, SwarmEvent } from "../api/port.ts";
 import { Assigner } from "../assign/assigner.ts";
 import type { Signer, SignerOptions } from "../ca/io/signer.ts";
-import { joinTokenFor, secretBytes } from "../ca/join-token.ts";
-import { unlockKeyBytes, unlockKeyFrom } from "../ca/unlock-key.ts";
+import { createJoinToken, secretBytes } from "../ca/join-token.ts";
+import { formatUnlockKey, unlockKeyBytes } from "../ca/unlock-key.ts";
 import { explainService } from "../plan/explain.ts";
 import { outageOf } from "../plan/outage.ts";
 import { movesNow } from "../plan/reconcile/rebalance.ts";
@@ -72,7 +72,7 @@ const upkeepMs = 2_000;
  * Owns the components that run only on the leader. Created when this manager is elected, and discarded when it loses
  * leadership.
  */
-export class Leader implements ManagerPort {
+export class Leader implements ManagerBackend {
   readonly loop: Loop;
   readonly sessions: Sessions;
   readonly relay: LogRelay;
@@ -248,7 +248,7 @@ export class Leader implements ManagerPort {
     return outageOf(this.#options.store.state, node, this.#options.clock.now(), cause);
   }
 
-  questionsOf(node: NodeId): NodeQuestions | undefined {
+  questionsOf(node: NodeId): NodeClient | undefined {
     return this.sessions.get(node)?.questions;
   }
 
@@ -256,7 +256,7 @@ export class Leader implements ManagerPort {
   async signer(cluster: Cluster): Promise<Signer> {
     if (this.#signer?.cluster === cluster) return this.#signer.signer;
     // Imported lazily, because a node that is only restarting does not need it.
-    const { signerOf } = await import("../ca/io/signer.ts");
+    const { createSigner: signerOf } = await import("../ca/io/signer.ts");
     const signer = signerOf(cluster, this.#options);
     this.#signer = { cluster, signer };
     return signer;
@@ -272,11 +272,11 @@ export class Leader implements ManagerPort {
   }
 
   #tokenFor(root: string): string {
-    return joinTokenFor(root, this.#options.random.bytes(secretBytes));
+    return createJoinToken(root, this.#options.random.bytes(secretBytes));
   }
 
   mintUnlockKey(): string {
-    return unlockKeyFrom(this.#options.random.bytes(unlockKeyBytes));
+    return formatUnlockKey(this.#options.random.bytes(unlockKeyBytes));
   }
 
   logs(request: LogsRequest, signal: AbortSignal): AsyncIterable<LogRecord> {
@@ -302,7 +302,7 @@ export class Leader implements ManagerPort {
     return this.#options.store.latestEvents;
   }
 
-  snapshot(): ReturnType<ManagerPort["snapshot"]> {
+  snapshot(): ReturnType<ManagerBackend["snapshot"]> {
     const { state } = this.#options.store;
     return { index: state.index, chunks: captureSnapshot(state) };
   }
@@ -407,7 +407,7 @@ export class Leader implements ManagerPort {
       this.#options.log("CA rotation completed; the join tokens have changed", {});
     }
     if (step?.kind === "expect") {
-      const { tlsOf } = await import("../ca/io/certificate.ts");
+      const { describeTls: tlsOf } = await import("../ca/io/certificate.ts");
       await this.submit({ ...step, kind: "expectOnRoot", tls: tlsOf(getTrustedRoots(cluster)) }, signal);
     }
   }

@@ -4,7 +4,7 @@ import { SkeinError } from "../../base/error.ts";
 import { enableWindowScaling } from "../../base/io/http2-window.ts";
 import { limits } from "../../base/limit.ts";
 import type { Role } from "../../model/node/node.ts";
-import { workerIdentityOf } from "../ca/identity.ts";
+import { parseWorkerIdentity } from "../ca/identity.ts";
 import { apiRelayProtocol, apiRelaysMax } from "./api-relay.ts";
 import { type Credentials, type Trust, tlsVersion } from "./trust.ts";
 
@@ -121,7 +121,7 @@ function admit(socket: TLSSocket, open: Set<TLSSocket>, max: number): boolean {
 }
 
 function callerKindOf(socket: TLSSocket): CallerKind {
-  const role = socket.authorized ? workerIdentityOf(socket.getPeerCertificate().subject)?.role : undefined;
+  const role = socket.authorized ? parseWorkerIdentity(socket.getPeerCertificate().subject)?.role : undefined;
   return role === "locked" ? "worker" : (role ?? "anonymous");
 }
 

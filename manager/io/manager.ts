@@ -12,9 +12,9 @@ import { managers } from "../../proto/rpc.ts";
 import { RaftError } from "../../raft/io/errors.ts";
 import { addRaftService, startRaft } from "../../raft/io/raft-node.ts";
 import type { Log, RaftNode, RaftStatus, ReadOptions } from "../../raft/io/types.ts";
-import { accessInterceptor } from "../access/access.ts";
+import { createAccessInterceptor } from "../access/access.ts";
 import { isRead } from "../api/change-key.ts";
-import type { ClusterAccess, HandedRequest, HandedResponse, PresumedLeader } from "../api/port.ts";
+import type { ClusterAccess, ForwardedRequest, ForwardedResponse, PresumedLeader } from "../api/port.ts";
 import { ApiRelayHandler } from "./api-relay.ts";
 import { FollowerReads } from "./follower-reads.ts";
 import { type Attempt, forwardOnce } from "./forward.ts";
@@ -53,7 +53,7 @@ export interface ManagerOptions {
   readonly random: Random;
   readonly log: Log;
   /** Handles a client request that a follower forwarded. Must not forward it again. */
-  readonly handle: (request: HandedRequest, signal: AbortSignal) => Promise<HandedResponse>;
+  readonly handle: (request: ForwardedRequest, signal: AbortSignal) => Promise<ForwardedResponse>;
   /** Called on a fatal error. */
   readonly onFatal: (error: unknown) => void;
   /** Called when Raft has removed this member. */
@@ -108,7 +108,9 @@ export class Manager {
     const serverFor = (kind: CallerKind): grpc.Server => {
       const server = new grpc.Server({
         ...channelOptions,
-        interceptors: [accessInterceptor({ clusterId, view: () => store.state, knowsAll, clock })],
+        interceptors: [
+          createAccessInterceptor({ clusterId, view: () => store.state, hasCompleteState: knowsAll, clock }),
+        ],
         // Detects dead connections. The timeout is generous, because nodes respond slowly when thousands reconnect at
         // once.
         "grpc.keepalive_time_ms": 10_000,
@@ -396,7 +398,7 @@ export class Manager {
   }
 
   /** Forwards a request to the leader. If that manager is no longer the leader, retries with the next leader. */
-  async #forward(request: HandedRequest, signal: AbortSignal): Promise<HandedResponse> {
+  async #forward(request: ForwardedRequest, signal: AbortSignal): Promise<ForwardedResponse> {
     const patience = AbortSignal.any([signal, this.#stopped.signal, AbortSignal.timeout(leaderPatienceMs)]);
     for (;;) {
       const address = this.#leaderElsewhere();
@@ -416,7 +418,7 @@ export class Manager {
    * Handles the request locally, because this manager has since been elected. Returns undefined if it loses leadership
    * before changing anything.
    */
-  async #handled(request: HandedRequest, signal: AbortSignal): Promise<HandedResponse | undefined> {
+  async #handled(request: ForwardedRequest, signal: AbortSignal): Promise<ForwardedResponse | undefined> {
     try {
       return await this.#options.handle(request, signal);
     } catch (error) {
@@ -428,7 +430,7 @@ export class Manager {
   /**
    * Forwards a request once. If the target leader is deposed, waits only long enough to learn the outcome of a write.
    */
-  #attempt(address: string, request: HandedRequest, signal: AbortSignal): Promise<Attempt> {
+  #attempt(address: string, request: ForwardedRequest, signal: AbortSignal): Promise<Attempt> {
     return this.#whileLeading(address, isRead(request) ? 0 : lastWordMs, (deposed) =>
       forwardOnce(this.#clientTo(address), request, { signal, deposed }),
     );

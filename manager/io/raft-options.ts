@@ -5,7 +5,7 @@ import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
 import { PeerRemovedError } from "../../raft/io/errors.ts";
 import type { startRaft } from "../../raft/io/raft-node.ts";
 import type { PeerCall } from "../../raft/io/types.ts";
-import { identityOfCall, wasManager } from "../access/access.ts";
+import { getCallerIdentity, isDemotedManager } from "../access/access.ts";
 import { commonServerName } from "../ca/identity.ts";
 import type { ManagerOptions } from "./manager.ts";
 import type { Store } from "./store.ts";
@@ -67,9 +67,9 @@ export function snapshotEntriesOf(interval: number, snapshotBytes: number): numb
  * the local state may be behind.
  */
 function authorize(store: Store, call: PeerCall, from: number): void {
-  if (wasManager(store.state, call)) throw new PeerRemovedError(from);
+  if (isDemotedManager(store.state, call)) throw new PeerRemovedError(from);
   const owner = nodeOfMember(store, from);
-  const caller = identityOfCall(call)?.nodeId;
+  const caller = getCallerIdentity(call)?.nodeId;
   if (owner !== undefined && owner !== caller) {
     throw new SkeinError("FORBIDDEN", {
       reason: `Raft member ${from} does not belong to node ${caller ?? "none"}`,

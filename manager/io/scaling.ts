@@ -10,7 +10,7 @@ import { isStopped } from "../../model/labels/stopped.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import type { Task } from "../../model/task/task.ts";
 import { createEngine } from "../api/engine/engine.ts";
-import { memberOf, textOf } from "../api/json.ts";
+import { asString, getField } from "../api/json.ts";
 import { Autoscaler } from "../plan/reconcile/autoscale.ts";
 
 /** The CPU time of a container, as its engine reports it. */
@@ -114,11 +114,11 @@ export function usageFrom(engineOf: (node: NodeId) => Duplex): ScalingPort["usag
     const engine = createEngine(() => engineOf(nodeId));
     const within = AbortSignal.any([signal, AbortSignal.timeout(periodMs)]);
     const { value } = await engine.get(`/containers/${status.containerId}/stats?stream=false&one-shot=true`, within);
-    const at = Date.parse(textOf(memberOf(value, "read")));
-    const cpuNanos = memberOf(memberOf(memberOf(value, "cpu_stats"), "cpu_usage"), "total_usage");
+    const at = Date.parse(asString(getField(value, "read")));
+    const cpuNanos = getField(getField(getField(value, "cpu_stats"), "cpu_usage"), "total_usage");
     if (typeof cpuNanos === "number" && cpuNanos > 0 && !Number.isNaN(at)) return { at, cpuNanos };
     throw new SkeinError("UNAVAILABLE", {
-      reason: `the container is not running: ${textOf(memberOf(value, "message"))}`,
+      reason: `the container is not running: ${asString(getField(value, "message"))}`,
     });
   };
 }

@@ -123,7 +123,7 @@ function rootOf({ store, options }: Manager): string {
 function authorityPort(manager: Manager): Parameters<typeof issue>[0] {
   const { clock, random, trust } = manager.options;
   const signer = async (cluster: Cluster): Promise<Signer> => {
-    const { signerOf } = await import("../ca/io/signer.ts");
+    const { createSigner: signerOf } = await import("../ca/io/signer.ts");
     return signerOf(cluster, { clock, random, credentials: () => trust.credentials });
   };
   const leaderless = () => (manager.hasLeader ? undefined : { view: manager.store.state, clock, signer });

@@ -6,11 +6,11 @@ import type { Cluster } from "../../model/cluster/cluster.ts";
 import type { Node } from "../../model/node/node.ts";
 import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
 import { createRoot, Issuer, signNode } from "../ca/io/certificate.ts";
-import { newKey, publicHalf } from "../ca/io/key.ts";
+import { generateKey, getPublicKey } from "../ca/io/key.ts";
 import { createRequest } from "../ca/io/request.ts";
-import { keyDigest } from "../ca/io/shown-certificate.ts";
-import { signerOf } from "../ca/io/signer.ts";
-import { validityOf } from "../ca/io/validity.ts";
+import { hashPublicKey } from "../ca/io/shown-certificate.ts";
+import { createSigner } from "../ca/io/signer.ts";
+import { getValidity } from "../ca/io/validity.ts";
 import { dayMs } from "../ca/renewal.ts";
 import { createState } from "../store/state.ts";
 import { signAgain } from "./sign-again.ts";
@@ -20,8 +20,8 @@ import { signAgain } from "./sign-again.ts";
 const now = Math.floor(realClock.now() / 1_000) * 1_000;
 const [former, current] = [createRoot(now - 50 * dayMs, realRandom), createRoot(now, realRandom)];
 const successor = new Issuer(former).signRoot(current.certificate, realRandom);
-const key = newKey();
-const own = keyDigest(publicHalf(key));
+const key = generateKey();
+const own = hashPublicKey(getPublicKey(key));
 const who = { nodeId: asId<"node">("m3"), clusterId: asId<"cluster">("c1"), role: "manager" } as const;
 const valid = { notBefore: now - 40 * dayMs, notAfter: now + 50 * dayMs };
 
@@ -49,8 +49,8 @@ async function answerTo({ by = former, validity = valid, role = "manager", keys 
     certificate: { issuedAt: now - 30 * dayMs, keys },
   } as unknown as Node;
   const view = { ...createState(), cluster: () => cluster, node: () => node, nodes: () => [node].values() };
-  const signer = async () => signerOf(cluster, { clock: realClock, random: realRandom, credentials: () => ({}) });
-  const expiredCertificate = signNode(by, { ...who, publicKey: publicHalf(key), validity }, realRandom);
+  const signer = async () => createSigner(cluster, { clock: realClock, random: realRandom, credentials: () => ({}) });
+  const expiredCertificate = signNode(by, { ...who, publicKey: getPublicKey(key), validity }, realRandom);
   return await signAgain({ view, clock: realClock, signer }, { request: createRequest(key), expiredCertificate });
 }
 
@@ -58,8 +58,8 @@ test("reissues the same certificate from the current root CA when there is no le
   const { certificate = "", ...rest } = (await answerTo({})) ?? {};
   const leaf = new X509Certificate(certificate ?? "");
   expect(leaf.verify(new X509Certificate(current.certificate).publicKey)).toBe(true);
-  expect(validityOf(certificate ?? "")).toEqual(valid);
-  expect(leaf.publicKey.export({ type: "spki", format: "der" })).toEqual(publicHalf(key));
+  expect(getValidity(certificate ?? "")).toEqual(valid);
+  expect(leaf.publicKey.export({ type: "spki", format: "der" })).toEqual(getPublicKey(key));
   const managers = [{ nodeId: "m3", address: "10.0.0.3:2377" }];
   expect(rest).toEqual({ ...who, rootCertificate: current.certificate, managers });
 });

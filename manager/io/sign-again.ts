@@ -4,7 +4,7 @@ import type { Cluster } from "../../model/cluster/cluster.ts";
 import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
 import type { View } from "../../model/cluster/view.ts";
 import type { skein } from "../../proto/gen/skein.js";
-import { apiChain } from "../ca/api-chain.ts";
+import { getApiChain } from "../ca/api-chain.ts";
 import type { Signer } from "../ca/io/signer.ts";
 import { requireNotRemoved } from "../ca/issue.ts";
 import { managerAddresses } from "./manager-addresses.ts";
@@ -28,7 +28,7 @@ export async function signAgain(
 ): Promise<skein.v1.IssueResponse.$Properties | undefined> {
   const cluster = view.cluster();
   if (cluster === undefined || !expiredCertificate || !request) return undefined;
-  const [{ publicKeyOf }, { shownCertificate }] = await Promise.all([
+  const [{ readRequestKey: publicKeyOf }, { verifyPresentedCertificate: shownCertificate }] = await Promise.all([
     import("../ca/io/request.ts"),
     import("../ca/io/shown-certificate.ts"),
   ]);
@@ -49,7 +49,7 @@ export async function signAgain(
   const certificate = await (await signer(cluster)).sign({ ...identity, request, validity });
   return {
     ...identity,
-    certificate: `${certificate.trimEnd()}\n${apiChain(cluster)}`,
+    certificate: `${certificate.trimEnd()}\n${getApiChain(cluster)}`,
     rootCertificate: getTrustedRoots(cluster),
     managers: [...managerAddresses(view)],
   };

@@ -1,6 +1,6 @@
 import tls from "node:tls";
 import * as grpc from "@grpc/grpc-js";
-import { commonServerName, identityOf } from "../ca/identity.ts";
+import { commonServerName, parseIdentity } from "../ca/identity.ts";
 
 /** A node's certificate, private key and trusted root CA certificate, all PEM-encoded. */
 export interface Credentials {
@@ -79,6 +79,6 @@ export function channelToManagers({ certificate, key, root }: Credentials): grpc
 export function requireManager(host: string, certificate: tls.PeerCertificate): Error | undefined {
   const wrongName = tls.checkServerIdentity(host, certificate);
   if (wrongName !== undefined) return wrongName;
-  if (identityOf(certificate.subject)?.role === "manager") return undefined;
+  if (parseIdentity(certificate.subject)?.role === "manager") return undefined;
   return new Error("the peer's certificate is not a manager certificate");
 }

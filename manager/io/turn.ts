@@ -4,10 +4,10 @@ import { limits } from "../../base/limit.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import type { Change } from "../../model/cluster/view.ts";
-import { forgetAudited } from "../control/audit.ts";
+import { trimAuditLog } from "../control/audit.ts";
 import type { Context } from "../control/context.ts";
 import { execute } from "../control/control.ts";
-import { forgetKeyedChanges } from "../control/keyed-change.ts";
+import { evictIdempotencyKeys } from "../control/keyed-change.ts";
 import { observe } from "../control/observe.ts";
 import { UnplannableError } from "../plan/fault/unplannable.ts";
 import { type Entry, encodeEntry } from "../store/codec.ts";
@@ -123,8 +123,8 @@ function attempt(state: State, inputs: readonly Input[], { context, plan, onMist
     if (size.bytes >= limits.entryBytesMax) break;
     outcomes.push(take(draft, input, { context, onMistake, size }));
   }
-  if (inputs.some(isKeyed)) forgetKeyedChanges(draft, context.now);
-  if (inputs.some(isAsked) && context.now % forgettingEvery === 0) forgetAudited(draft, context.now);
+  if (inputs.some(isKeyed)) evictIdempotencyKeys(draft, context.now);
+  if (inputs.some(isAsked) && context.now % forgettingEvery === 0) trimAuditLog(draft, context.now);
   const unplanned = draft.changes();
   const wakeAt = plan(draft);
   const changes = draft.changes();

@@ -7,7 +7,7 @@ import { parseCurrentUsage, parsePastUsage } from "../../model/parse/usage-messa
 import { getStepAt, minuteMs, spans, UsageHistory } from "../../model/usage/history.ts";
 import { buildUsage } from "../../model/usage/track.ts";
 import type { CurrentUsage, MachineUsage, Span, Usage, UsageChart } from "../../model/usage/usage.ts";
-import type { UsagePort, UsageSubject } from "../api/usage-port.ts";
+import type { UsageBackend, UsageSubject } from "../api/usage-port.ts";
 import type { Questions } from "./questions.ts";
 
 type Asked = Pick<Questions, "knows" | "ask">;
@@ -41,7 +41,7 @@ const seriesAtOnce = 100;
  * Copies each node's usage history into the leader's memory once a minute, so that it stays available if the node
  * fails. A new leader fetches the whole day with its first query.
  */
-export class UsageCollector implements UsagePort {
+export class UsageCollector implements UsageBackend {
   readonly #port: CollectorPort;
   readonly #copies = new Map<NodeId, Copy>();
   /** Each session is queried at most once a minute, regardless of the number of readers. */

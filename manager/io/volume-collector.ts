@@ -4,11 +4,11 @@ import { wait } from "../../base/io/wait.ts";
 import type { Command } from "../../model/cluster/command.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import { parseInventoryReply } from "../../model/parse/volume-message.ts";
-import type { NodeQuestions } from "../api/port.ts";
+import type { NodeClient } from "../api/port.ts";
 
 interface CollectorPort {
   /** Each session has a distinct object. */
-  questionsOf(node: NodeId): NodeQuestions | undefined;
+  questionsOf(node: NodeId): NodeClient | undefined;
   submit(command: Command, signal: AbortSignal): Promise<unknown>;
 }
 
@@ -25,7 +25,7 @@ const retryMs = 2_000;
 /** Keeps one long poll for the volume inventory open in each session, and submits the replies. */
 export class VolumeCollector {
   readonly #port: CollectorPort;
-  readonly #polled = new WeakSet<NodeQuestions>();
+  readonly #polled = new WeakSet<NodeClient>();
   readonly #options: CollectorOptions;
 
   constructor(port: CollectorPort, options: CollectorOptions) {
@@ -42,7 +42,7 @@ export class VolumeCollector {
   }
 
   /** Runs until the session ends. Never rejects. */
-  async #poll(nodeId: NodeId, questions: NodeQuestions): Promise<void> {
+  async #poll(nodeId: NodeId, questions: NodeClient): Promise<void> {
     // Thousands of polls must not all listen on one signal.
     const signal = AbortSignal.any([this.#options.signal]);
     const isOpen = (): boolean => !signal.aborted && questions.knows("volumes");

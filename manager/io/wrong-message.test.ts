@@ -2,8 +2,8 @@ import * as grpc from "@grpc/grpc-js";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { authority } from "../../proto/rpc.ts";
-import { callers } from "../access/access.ts";
-import { newKey } from "../ca/io/key.ts";
+import { allowedCallers } from "../access/access.ts";
+import { generateKey } from "../ca/io/key.ts";
 import { createRequest } from "../ca/io/request.ts";
 import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
 import type { State } from "../store/state.ts";
@@ -72,7 +72,7 @@ afterAll(() => lone.close());
 const callerOf = { anybody: "nobody", node: "worker", manager: "manager", peer: "manager" } as const;
 
 test.each(methods.map((method) => ({ path: method.path, method })))("$path", async ({ path, method }) => {
-  const kind = callerOf[callers[path] ?? "anybody"];
+  const kind = callerOf[allowedCallers[path] ?? "anybody"];
   const client = new grpc.Client(lone.address, callerKinds[kind](), { ...channelNames });
   const before = rowsOf(lone.manager.store.state);
   const say = (...messages: readonly Buffer[]): Promise<grpc.status> => {
@@ -107,7 +107,7 @@ test.each([
 ])("creates no node when a join with a valid token has an invalid %s", async (name, value, why) => {
   const before = lone.manager.store.state.count("node");
   const settings = { address: lone.address, credentials: callerKinds.nobody(), signal: AbortSignal.timeout(10_000) };
-  const question = { token: "w", request: createRequest(newKey()), [name]: value };
+  const question = { token: "w", request: createRequest(generateKey()), [name]: value };
   await expect(callOnce(authority.issue, question, settings)).rejects.toThrow(why);
   expect(lone.manager.store.state.count("node")).toBe(before);
 });

@@ -4,12 +4,12 @@ import type { Caller } from "../../model/cluster/access.ts";
 import type { Command } from "../../model/cluster/command.ts";
 import type { ContainerSpec, ServiceSpec, TaskSpec } from "../../model/service/spec.ts";
 import { FakeManager, sample } from "../api/test/fake-manager.ts";
-import { requireRightTo } from "./change-right.ts";
+import { authorizeCommand } from "./change-right.ts";
 
 const deployer: Caller = { name: "ci", role: "deploy" };
-const ofShop: Caller = { ...deployer, stacks: ["shop"] };
-const inShop = { "com.docker.stack.namespace": "shop" };
-const inOther = { "com.docker.stack.namespace": "shop_admin" };
+const shopDeployer: Caller = { ...deployer, stacks: ["shop"] };
+const shopLabels = { "com.docker.stack.namespace": "shop" };
+const otherStackLabels = { "com.docker.stack.namespace": "shop_admin" };
 const socket = { Type: "bind", Source: "/var/run/docker.sock", Target: "/s", ReadOnly: true } as const;
 
 let cluster: FakeManager;
@@ -17,20 +17,20 @@ beforeEach(() => {
   cluster = new FakeManager();
   const network = (id: string, name: string, Labels = {}) =>
     cluster.put("network", sample.network(id, name, { spec: { Labels } }));
-  network("shopnet", "shop_net", inShop);
-  network("othernet", "shop_admin_net", inOther);
+  network("shopnet", "shop_net", shopLabels);
+  network("othernet", "shop_admin_net", otherStackLabels);
   network("proxynet", "proxy");
   cluster.put("network", sample.network("hostnet", "host", { kind: "predefined" }));
-  cluster.put("service", sample.service("other", sample.spec("shop_admin_db", { Labels: inOther })));
+  cluster.put("service", sample.service("other", sample.spec("shop_admin_db", { Labels: otherStackLabels })));
   cluster.put("secret", { ...sample.secret("othersecret", "shop_admin_key") });
 });
 
 function create(caller: Caller, spec: ServiceSpec): () => void {
-  return () => requireRightTo(caller, { kind: "createService", spec }, cluster.view());
+  return () => authorizeCommand(caller, { kind: "createService", spec }, cluster.view());
 }
 
 function withContainer(more: Partial<ContainerSpec>, task: Partial<TaskSpec> = {}): ServiceSpec {
-  const { TaskTemplate, ...rest } = sample.spec("shop_web", { Labels: inShop });
+  const { TaskTemplate, ...rest } = sample.spec("shop_web", { Labels: shopLabels });
   return { ...rest, TaskTemplate: { ...TaskTemplate, ...task, ContainerSpec: { Image: "busybox", ...more } } };
 }
 
@@ -82,9 +82,9 @@ describe("settings that give root access to a node", () => {
       `the log option ${option}`,
       withContainer({}, { LogDriver: { Name, Options: { [option]: value } } }),
     ]),
-    ["skein.take-ports", { ...withContainer({}), Labels: { ...inShop, "skein.take-ports": "true" } }],
-  ])("require a privileged grant: %s", (words, spec) => {
-    expect(create(deployer, spec)).toThrow(`ci (role deploy) lacks permission to use ${words}`);
+    ["skein.take-ports", { ...withContainer({}), Labels: { ...shopLabels, "skein.take-ports": "true" } }],
+  ])("require a privileged grant: %s", (expected, spec) => {
+    expect(create(deployer, spec)).toThrow(`ci (role deploy) lacks permission to use ${expected}`);
     expect(create({ ...deployer, privileged: true }, spec)).not.toThrow();
   });
 
@@ -94,7 +94,10 @@ describe("settings that give root access to a node", () => {
     ["a tmpfs mount", withContainer({ Mounts: [{ Type: "tmpfs", Target: "/data" }] })],
     ["default capabilities", withContainer({ CapabilityAdd: ["NET_BIND_SERVICE", "NET_RAW"] })],
     ["namespaced sysctls", withContainer({ Sysctls: { "net.core.somaxconn": "1024" } })],
-    ["a remote log driver", withContainer({}, { LogDriver: { Name: "gelf", Options: { "gelf-address": "udp://h:1" } } })],
+    [
+      "a remote log driver",
+      withContainer({}, { LogDriver: { Name: "gelf", Options: { "gelf-address": "udp://h:1" } } }),
+    ],
     ["a read-only Docker socket", withContainer({ Mounts: [socket], Labels: { "skein.docker-socket": "view" } })],
   ])("do not include %s", (_, spec) => {
     expect(create(deployer, spec)).not.toThrow();
@@ -112,30 +115,36 @@ describe("a caller limited to one stack", () => {
     ["{{.Service.Name}}_{{.Node.Hostname}}", "proxy"],
     ['blog_{{index .Service.Labels "zone"}}', "shop_net"],
   ])("may use the hostname %s on network %s", (hostname, network) => {
-    expect(create(ofShop, named(hostname, network))).not.toThrow();
+    expect(create(shopDeployer, named(hostname, network))).not.toThrow();
   });
 
   const labelled = (Labels: Readonly<Record<string, string>>) => ({
     ...withContainer({}),
-    Labels: { ...inShop, ...Labels },
+    Labels: { ...shopLabels, ...Labels },
   });
   const mounted = (Source: string, Labels = {}) =>
     withContainer({ Mounts: [{ Type: "volume", Source, Target: "/data", VolumeOptions: { Labels } }] });
 
   test.each<[string, ServiceSpec]>([
     ["permission to put service shop_web outside stack shop", { ...withContainer({}), Labels: {} }],
-    ["permission to put service shop_web outside stack shop", { ...withContainer({}), Labels: inOther }],
+    ["permission to put service shop_web outside stack shop", { ...withContainer({}), Labels: otherStackLabels }],
     ['permission to create service web (names must begin with "shop_")', { ...withContainer({}), Name: "web" }],
-    ['permission to create service shop_admin_web (names must begin with "shop_")', { ...withContainer({}), Name: "shop_admin_web" }],
-    ["permission to label containers for stack shop_admin", withContainer({ Labels: inOther })],
-    ["permission to label a volume for stack shop_admin", mounted("shop_data", inOther)],
+    [
+      'permission to create service shop_admin_web (names must begin with "shop_")',
+      { ...withContainer({}), Name: "shop_admin_web" },
+    ],
+    ["permission to label containers for stack shop_admin", withContainer({ Labels: otherStackLabels })],
+    ["permission to label a volume for stack shop_admin", mounted("shop_data", otherStackLabels)],
     ["permission to use volume data", mounted("data")],
     ["permission to use volume shop_admin_data", mounted("shop_admin_data")],
     ["permission to use volume shop_{{", mounted('shop_{{"admin_data"}}')],
     ["permission to use volume shop_ {{-", mounted('shop_ {{- "admin_data"}}')],
     ["permission to use volume shop_a\n{{-", mounted('shop_a\n{{- "dmin_data"}}')],
     ["permission to use volume shop{{", mounted('shop{{"_admin_data"}}')],
-    ["permission to place tasks relative to service shop_admin_db", labelled({ "skein.affinity": "service!=shop_admin_db" })],
+    [
+      "permission to place tasks relative to service shop_admin_db",
+      labelled({ "skein.affinity": "service!=shop_admin_db" }),
+    ],
     ["permission to place tasks relative to service admin_db:", labelled({ "skein.prefer": "service==admin_db" })],
     ["permission to use the DNS name shop_admin_db", onNetwork("proxy", ["shop_admin_db"])],
     ["permission to use the DNS name shop_admin_db on a network: use a hostname", named("shop_admin_db")],
@@ -145,22 +154,22 @@ describe("a caller limited to one stack", () => {
       "permission to use a Docker socket, which exposes all stacks",
       withContainer({ Mounts: [socket], Labels: { "skein.docker-socket": "view" } }),
     ],
-  ])("is denied %s", (words, spec) => {
-    expect(create(ofShop, spec)).toThrow(`ci (role deploy) lacks ${words}`);
+  ])("is denied %s", (expected, spec) => {
+    expect(create(shopDeployer, spec)).toThrow(`ci (role deploy) lacks ${expected}`);
   });
 
   test('gets "not found" for another stack\'s objects', () => {
-    expect(create(ofShop, onNetwork("othernet"))).toThrow("network othernet not found");
-    expect(create(ofShop, onNetwork("shop_admin_net"))).toThrow("network shop_admin_net not found");
+    expect(create(shopDeployer, onNetwork("othernet"))).toThrow("network othernet not found");
+    expect(create(shopDeployer, onNetwork("shop_admin_net"))).toThrow("network shop_admin_net not found");
     const File = { Name: "key", UID: "0", GID: "0", Mode: 0o400 };
     const Secrets = [{ File, SecretID: "othersecret", SecretName: "shop_admin_key" }];
-    expect(create(ofShop, withContainer({ Secrets }))).toThrow("secret shop_admin_key not found");
+    expect(create(shopDeployer, withContainer({ Secrets }))).toThrow("secret shop_admin_key not found");
     for (const command of [
       { kind: "removeService", id: asId<"service">("other") },
       { kind: "stopService", id: asId<"service">("other"), stopped: true },
       { kind: "removeSecret", id: asId<"secret">("othersecret") },
     ] as const satisfies readonly Command[]) {
-      expect(() => requireRightTo(ofShop, command, cluster.view())).toThrow("not found");
+      expect(() => authorizeCommand(shopDeployer, command, cluster.view())).toThrow("not found");
     }
   });
 
@@ -168,12 +177,12 @@ describe("a caller limited to one stack", () => {
     for (const spec of [
       onNetwork("shop_net", ["web"]),
       onNetwork("proxy", ["web"]),
-      mounted("shop_data", inShop),
+      mounted("shop_data", shopLabels),
       mounted(""),
       mounted("shop_data{{.Task.Slot}}"),
       labelled({ "skein.affinity": "service==db" }),
     ]) {
-      expect(create(ofShop, spec)).not.toThrow();
+      expect(create(shopDeployer, spec)).not.toThrow();
     }
   });
 });
@@ -182,32 +191,34 @@ describe("a privileged service created by an admin", () => {
   const update = (before: ServiceSpec, spec: ServiceSpec) => () => {
     cluster.put("service", sample.service("web", before));
     const command = { kind: "updateService", version: 1, registryAuthFrom: "spec", rollback: false, spec } as const;
-    requireRightTo(ofShop, { ...command, id: asId("web") }, cluster.view());
+    authorizeCommand(shopDeployer, { ...command, id: asId("web") }, cluster.view());
   };
   const onHost = withContainer({ Mounts: [{ Type: "bind", Source: "/srv/{{.Service.Labels.dir}}", Target: "/x" }] });
   const fixed = withContainer({ Mounts: [{ Type: "bind", Source: "/srv", Target: "/x" }] });
 
   test("can be scaled and relabeled by a deployer, but its containers cannot be changed", () => {
     expect(update(fixed, { ...fixed, Mode: { Replicated: { Replicas: 5 } } })).not.toThrow();
-    expect(update(fixed, { ...fixed, Labels: { ...inShop, tier: "a" } })).not.toThrow();
+    expect(update(fixed, { ...fixed, Labels: { ...shopLabels, tier: "a" } })).not.toThrow();
     const { TaskTemplate } = fixed;
     const ContainerSpec = { ...TaskTemplate.ContainerSpec, Image: "mine" };
     expect(update(fixed, { ...fixed, TaskTemplate: { ...TaskTemplate, ContainerSpec } })).toThrow("/srv from the host");
   });
 
   test("keeps its name and its affinity to other stacks' services", () => {
-    const Labels = { ...inShop, "skein.affinity": "service==shop_admin_db" };
-    const beside = { ...fixed, Name: "frontend", Labels };
-    expect(update(beside, { ...beside, Mode: { Replicated: { Replicas: 5 } } })).not.toThrow();
+    const Labels = { ...shopLabels, "skein.affinity": "service==shop_admin_db" };
+    const withAffinity = { ...fixed, Name: "frontend", Labels };
+    expect(update(withAffinity, { ...withAffinity, Mode: { Replicated: { Replicas: 5 } } })).not.toThrow();
     expect(update(fixed, { ...fixed, Labels })).toThrow("permission to place tasks relative to service shop_admin_db");
-    expect(update(beside, { ...beside, Labels: inOther })).toThrow("lacks permission to put service frontend outside stack shop");
+    expect(update(withAffinity, { ...withAffinity, Labels: otherStackLabels })).toThrow(
+      "lacks permission to put service frontend outside stack shop",
+    );
   });
 
   describe("with templates that read the service's labels", () => {
     const { ContainerSpec: onSrv } = fixed.TaskTemplate;
     const File = { Name: "/run.sh", UID: "0", GID: "0", Mode: 0o555 };
     const withConfig = (text: string): Partial<ContainerSpec> => {
-      const spec = { Name: "shop_run", Labels: inShop, Data: btoa(text), Templating: { Name: "golang" } };
+      const spec = { Name: "shop_run", Labels: shopLabels, Data: btoa(text), Templating: { Name: "golang" } };
       cluster.put("config", { ...sample.secret("run", "shop_run"), id: asId<"config">("run"), spec });
       return { Configs: [{ File, ConfigID: "run", ConfigName: "shop_run" }] };
     };
@@ -220,7 +231,7 @@ describe("a privileged service created by an admin", () => {
     test.each(places)("cannot be relabeled when the template is in %s", (_, put) => {
       const relabel = (text: string) => {
         const spec = withContainer({ ...onSrv, ...put(text) });
-        return update(spec, { ...spec, Labels: { ...inShop, hook: "mine" } });
+        return update(spec, { ...spec, Labels: { ...shopLabels, hook: "mine" } });
       };
       expect(relabel("{{.Service.Labels.hook}}")).toThrow("from the host");
       expect(relabel("{{.Node.Hostname}}")).not.toThrow();
@@ -228,8 +239,8 @@ describe("a privileged service created by an admin", () => {
   });
 
   test("cannot have a mount redirected by a label change", () => {
-    expect(update(onHost, { ...onHost, Labels: { ...inShop, dir: "../etc" } })).toThrow("from the host");
-    const taking = { ...fixed, Labels: { ...inShop, "skein.take-ports": "true" } };
+    expect(update(onHost, { ...onHost, Labels: { ...shopLabels, dir: "../etc" } })).toThrow("from the host");
+    const taking = { ...fixed, Labels: { ...shopLabels, "skein.take-ports": "true" } };
     expect(update(fixed, taking)).toThrow("skein.take-ports");
     expect(update(taking, { ...taking, Mode: { Replicated: { Replicas: 5 } } })).not.toThrow();
   });
@@ -237,9 +248,13 @@ describe("a privileged service created by an admin", () => {
 
 test("denies all changes to viewers, and node and swarm changes to non-admins", () => {
   const removal = { kind: "removeService", id: asId<"service">("other") } as const;
-  expect(() => requireRightTo({ ...deployer, role: "view" }, removal, cluster.view())).toThrow("lacks the deploy role");
+  expect(() => authorizeCommand({ ...deployer, role: "view" }, removal, cluster.view())).toThrow(
+    "lacks the deploy role",
+  );
   const node = { kind: "removeNode", id: asId<"node">("n1"), force: true } as const;
-  expect(() => requireRightTo({ ...deployer, privileged: true }, node, cluster.view())).toThrow("lacks the admin role");
+  expect(() => authorizeCommand({ ...deployer, privileged: true }, node, cluster.view())).toThrow(
+    "lacks the admin role",
+  );
 });
 
 test.each(["macvlan", "ipvlan", "bridge"])(
@@ -253,7 +268,7 @@ test.each(["macvlan", "ipvlan", "bridge"])(
       { kind: "removeNetwork", id: lan.id },
     ];
     for (const command of commands)
-      expect(() => requireRightTo(privileged, command, cluster.view())).toThrow("the admin role");
+      expect(() => authorizeCommand(privileged, command, cluster.view())).toThrow("the admin role");
     for (const Target of [lan.id, "lan"]) {
       const spec = withContainer({}, { Networks: [{ Target }] });
       expect(create(deployer, spec)).toThrow(`permission to use the ${Driver} network lan`);

@@ -7,23 +7,23 @@ import { isVisible } from "./visible-view.ts";
  * Returns a reusable function that redacts the names, IDs and subnets of objects hidden from a caller with these
  * permissions.
  */
-export function hidingNames(rights: Permissions, all: View): (text: string) => string {
-  if (rights.stacks === undefined) return (text) => text;
+export function createNameRedactor(permissions: Permissions, all: View): (text: string) => string {
+  if (permissions.stacks === undefined) return (text) => text;
   const hidden = new Set<string>();
-  for (const row of all.services()) if (!isVisible(rights, "service", row)) hidden.add(row.id).add(row.spec.Name);
-  for (const row of all.secrets()) if (!isVisible(rights, "secret", row)) hidden.add(row.id).add(row.spec.Name);
-  for (const row of all.configs()) if (!isVisible(rights, "config", row)) hidden.add(row.id).add(row.spec.Name);
-  for (const row of all.tasks()) if (!isVisible(rights, "task", row)) hidden.add(row.id);
+  for (const row of all.services()) if (!isVisible(permissions, "service", row)) hidden.add(row.id).add(row.spec.Name);
+  for (const row of all.secrets()) if (!isVisible(permissions, "secret", row)) hidden.add(row.id).add(row.spec.Name);
+  for (const row of all.configs()) if (!isVisible(permissions, "config", row)) hidden.add(row.id).add(row.spec.Name);
+  for (const row of all.tasks()) if (!isVisible(permissions, "task", row)) hidden.add(row.id);
   for (const row of all.networks()) {
-    if (!isVisible(rights, "network", row))
+    if (!isVisible(permissions, "network", row))
       for (const name of [row.id, row.spec.Name, ...getPools(row).map(({ subnet }) => subnet)]) hidden.add(name);
   }
   hidden.delete("");
   // Also matches a hidden name that is followed by a separator, as in "web.1", "web." or "10.0.0.0/24".
-  const hide = (word: string): string => {
-    if (hidden.has(word)) return replacement;
-    const end = Math.max(word.lastIndexOf("."), word.lastIndexOf("/"), word.lastIndexOf("-"));
-    return end <= 0 ? word : hide(word.slice(0, end)) + word.slice(end);
+  const hide = (token: string): string => {
+    if (hidden.has(token)) return replacement;
+    const end = Math.max(token.lastIndexOf("."), token.lastIndexOf("/"), token.lastIndexOf("-"));
+    return end <= 0 ? token : hide(token.slice(0, end)) + token.slice(end);
   };
   const hideSubnet = (subnet: string): string => (hidden.has(subnet) ? replacement : subnet);
   return (text) => text.replace(ipv6Subnet, hideSubnet).replace(/\w[\w./-]*/g, hide);

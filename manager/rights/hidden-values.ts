@@ -10,10 +10,10 @@ import type { Task } from "../../model/task/task.ts";
 /* Functions that redact sensitive values from rows. Rows are immutable, so the results are memoized. */
 
 /** Removes the keys and join tokens from the cluster row, because they give root access to every node. */
-export const withoutKeys = once(({ unlockKeys: _, ...cluster }: Cluster): Cluster => {
+export const withoutKeys = memoize(({ unlockKeys: _, ...cluster }: Cluster): Cluster => {
   const { certificate } = cluster.rootCa;
   const { LogDriver } = cluster.spec.TaskDefaults;
-  const TaskDefaults = LogDriver === undefined ? {} : { LogDriver: bareDriver(LogDriver) };
+  const TaskDefaults = LogDriver === undefined ? {} : { LogDriver: redactDriver(LogDriver) };
   return {
     ...withoutSecret(cluster),
     spec: { ...cluster.spec, TaskDefaults },
@@ -23,69 +23,71 @@ export const withoutKeys = once(({ unlockKeys: _, ...cluster }: Cluster): Cluste
 });
 
 /** Redacts a service's environment variable values and driver option values, keeping their names. */
-export const withoutValues = once((service: Service): Service => {
+export const withoutValues = memoize((service: Service): Service => {
   const { registryAuth: _, previousRegistryAuth: __, previousSpec, revisions, ...rest } = service;
   return {
     ...rest,
-    spec: bareSpec(service.spec),
-    ...(previousSpec !== undefined && { previousSpec: bareSpec(previousSpec) }),
-    ...(revisions !== undefined && { revisions: revisions.map(bareRevision) }),
+    spec: redactSpec(service.spec),
+    ...(previousSpec !== undefined && { previousSpec: redactSpec(previousSpec) }),
+    ...(revisions !== undefined && { revisions: revisions.map(redactRevision) }),
   };
 });
 
-export const withoutValuesInTask = once((task: Task): Task => ({ ...task, spec: bareTaskSpec(task.spec) }));
+export const withoutValuesInTask = memoize((task: Task): Task => ({ ...task, spec: redactTaskSpec(task.spec) }));
 
-export const withoutLogOptions = once((task: Task): Task => {
+export const withoutLogOptions = memoize((task: Task): Task => {
   const { LogDriver } = task.spec;
-  return LogDriver === undefined ? task : { ...task, spec: { ...task.spec, LogDriver: bareDriver(LogDriver) } };
+  return LogDriver === undefined ? task : { ...task, spec: { ...task.spec, LogDriver: redactDriver(LogDriver) } };
 });
 
 /** Removes the content of a secret or config. */
 export function withoutContent<Row extends Secret | Config>(row: Row): Row {
   const { Data: _, Driver, ...spec } = row.spec;
-  return { ...row, spec: { ...spec, ...(Driver !== undefined && { Driver: bareDriver(Driver) }) } };
+  return { ...row, spec: { ...spec, ...(Driver !== undefined && { Driver: redactDriver(Driver) }) } };
 }
 
-const bareSpec = once((spec: ServiceSpec): ServiceSpec => ({ ...spec, TaskTemplate: bareTaskSpec(spec.TaskTemplate) }));
+const redactSpec = memoize(
+  (spec: ServiceSpec): ServiceSpec => ({ ...spec, TaskTemplate: redactTaskSpec(spec.TaskTemplate) }),
+);
 
-const bareTaskSpec = once((spec: TaskSpec): TaskSpec => {
+const redactTaskSpec = memoize((spec: TaskSpec): TaskSpec => {
   const { ContainerSpec, LogDriver } = spec;
   const { Env, Mounts } = ContainerSpec;
   return {
     ...spec,
     ContainerSpec: {
       ...ContainerSpec,
-      ...(Env !== undefined && { Env: Env.map(nameAlone) }),
-      ...(Mounts !== undefined && { Mounts: Mounts.map(bareMount) }),
+      ...(Env !== undefined && { Env: Env.map(redactEnvValue) }),
+      ...(Mounts !== undefined && { Mounts: Mounts.map(redactMount) }),
     },
-    ...(LogDriver !== undefined && { LogDriver: bareDriver(LogDriver) }),
+    ...(LogDriver !== undefined && { LogDriver: redactDriver(LogDriver) }),
   };
 });
 
-function bareMount(mount: Mount): Mount {
+function redactMount(mount: Mount): Mount {
   const { VolumeOptions } = mount;
   const driver = VolumeOptions?.DriverConfig;
   return driver === undefined
     ? mount
-    : { ...mount, VolumeOptions: { ...VolumeOptions, DriverConfig: bareDriver(driver) } };
+    : { ...mount, VolumeOptions: { ...VolumeOptions, DriverConfig: redactDriver(driver) } };
 }
 
 /** Driver options can hold network file system passwords and log server tokens. */
-function bareDriver<Driver extends { readonly Options?: Labels }>(driver: Driver): Driver {
+function redactDriver<Driver extends { readonly Options?: Labels }>(driver: Driver): Driver {
   if (driver.Options === undefined) return driver;
   return { ...driver, Options: Object.fromEntries(Object.keys(driver.Options).map((name) => [name, ""])) };
 }
 
-function bareRevision(revision: Revision): Revision {
-  return { ...revision, spec: bareSpec(revision.spec) };
+function redactRevision(revision: Revision): Revision {
+  return { ...revision, spec: redactSpec(revision.spec) };
 }
 
 /** Turns "TOKEN=abc" into "TOKEN=". */
-function nameAlone(variable: string): string {
+function redactEnvValue(variable: string): string {
   return variable.replace(/=.*$/s, "=");
 }
 
-function once<Row extends object>(convert: (row: Row) => Row): (row: Row) => Row {
+function memoize<Row extends object>(convert: (row: Row) => Row): (row: Row) => Row {
   const converted = new WeakMap<Row, Row>();
   return (row) => {
     const known = converted.get(row) ?? convert(row);

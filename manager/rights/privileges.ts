@@ -17,12 +17,12 @@ import type { ContainerSpec, Mount, NetworkAttachmentConfig, ServiceSpec, TaskSp
  * Lists the service's settings that could give root access to its nodes. Empty if the service is confined to its
  * containers. Networks must be given by name.
  */
-export function privilegesOf(rights: Permissions, spec: ServiceSpec): readonly string[] {
+export function listServicePrivileges(permissions: Permissions, spec: ServiceSpec): readonly string[] {
   const networks = [...(spec.Networks ?? []), ...(spec.TaskTemplate.Networks ?? [])];
   return [
-    ...privilegesOfTask(rights, { spec: spec.TaskTemplate, networks: networks.map(({ Target }) => Target) }),
-    ...ofLogDriver(spec.TaskTemplate.LogDriver),
-    ...networks.flatMap((network) => ofEndpoint(network)),
+    ...listTaskPrivileges(permissions, { spec: spec.TaskTemplate, networks: networks.map(({ Target }) => Target) }),
+    ...listLogDriverPrivileges(spec.TaskTemplate.LogDriver),
+    ...networks.flatMap((network) => listEndpointPrivileges(network)),
     ...(spec.Labels[takePortsLabel] === "true" ? [takePortsLabel] : []),
   ];
 }
@@ -34,12 +34,12 @@ interface RunningTask {
 }
 
 /** Lists the privileges that a user gains by running commands in the task's container. */
-export function privilegesOfTask(rights: Permissions, { spec, networks }: RunningTask): readonly string[] {
+export function listTaskPrivileges(permissions: Permissions, { spec, networks }: RunningTask): readonly string[] {
   const { ContainerSpec: container } = spec;
   return [
-    ...(container.Mounts ?? []).flatMap((mount) => ofMount(rights, mount, container)),
-    ...ofLabels(container),
-    ...ofSecurity(container),
+    ...(container.Mounts ?? []).flatMap((mount) => listMountPrivileges(permissions, mount, container)),
+    ...listLabelPrivileges(container),
+    ...listSecurityPrivileges(container),
     ...(networks.includes("host") ? ["the host network"] : []),
   ];
 }
@@ -48,19 +48,23 @@ export function privilegesOfTask(rights: Permissions, { spec, networks }: Runnin
  * Lists the networks that put a task on a host network, where it could take over a neighbor's address. Bridge networks
  * count, because the host's own interface may be part of the bridge.
  */
-export function privilegesOfNetworks(networks: readonly (Network | undefined)[]): readonly string[] {
+export function listNetworkPrivileges(networks: readonly (Network | undefined)[]): readonly string[] {
   return networks.flatMap((one) => (one?.kind === "local" ? [`the ${one.spec.Driver} network ${one.spec.Name}`] : []));
 }
 
-function ofMount(rights: Permissions, { Type, Source = "", Target, VolumeOptions }: Mount, container: ContainerSpec) {
+function listMountPrivileges(
+  permissions: Permissions,
+  { Type, Source = "", Target, VolumeOptions }: Mount,
+  container: ContainerSpec,
+) {
   if (Type === "tmpfs" || Type === "image") return [];
   if (Type === "bind" && isDockerSocket(Source) && usesReadOnlySocket(container.Labels ?? {})) {
-    return rights.stacks === undefined ? [] : ["a Docker socket, which exposes all stacks"];
+    return permissions.stacks === undefined ? [] : ["a Docker socket, which exposes all stacks"];
   }
   if (Type !== "volume") return [`a bind mount of ${Source} from the host`];
   const { Name = "", Options = {} } = VolumeOptions?.DriverConfig ?? {};
   if (!["", "local"].includes(Name)) return [`the volume driver ${Name}`];
-  return Object.keys(Options).length === 0 || isElsewhere(Options)
+  return Object.keys(Options).length === 0 || isRemoteOrTmpfs(Options)
     ? []
     : [`a volume with custom driver options at ${Target}`];
 }
@@ -69,11 +73,11 @@ function ofMount(rights: Permissions, { Type, Source = "", Target, VolumeOptions
  * The local volume driver can mount anything, so only remote and in-memory file systems are safe. Flags such as `bind`
  * override the type, and a template could expand to such a flag.
  */
-function isElsewhere({ type = "", o = "" }: Readonly<Record<string, string>>): boolean {
+function isRemoteOrTmpfs({ type = "", o = "" }: Readonly<Record<string, string>>): boolean {
   return /^(?:nfs4?|cifs|tmpfs)$/.test(type) && !/\b(?:r?bind|remount|move)\b|\{\{/.test(o);
 }
 
-function ofLabels({ Labels = {} }: ContainerSpec): readonly string[] {
+function listLabelPrivileges({ Labels = {} }: ContainerSpec): readonly string[] {
   return [
     ...(isPrivileged(Labels) ? ["skein.privileged"] : []),
     ...(parseDevices(Labels).length > 0 ? ["skein.devices"] : []),
@@ -85,7 +89,7 @@ function ofLabels({ Labels = {} }: ContainerSpec): readonly string[] {
 }
 
 /** Capabilities that containers have by default or that have no effect outside the container. */
-const harmless: ReadonlySet<string> = new Set([
+const safeCapabilities: ReadonlySet<string> = new Set([
   "AUDIT_WRITE",
   "CHOWN",
   "DAC_OVERRIDE",
@@ -103,9 +107,13 @@ const harmless: ReadonlySet<string> = new Set([
   "SYS_CHROOT",
 ]);
 
-function ofSecurity({ CapabilityAdd = [], Privileges = {}, OomScoreAdj = 0 }: ContainerSpec): readonly string[] {
+function listSecurityPrivileges({
+  CapabilityAdd = [],
+  Privileges = {},
+  OomScoreAdj = 0,
+}: ContainerSpec): readonly string[] {
   const added = CapabilityAdd.map((name) => name.toUpperCase().replace(/^CAP_/, "")).filter(
-    (name) => !harmless.has(name),
+    (name) => !safeCapabilities.has(name),
   );
   const { Seccomp, AppArmor, SELinuxContext } = Privileges;
   return [
@@ -124,18 +132,21 @@ const logDrivers: readonly string[] = [
 ];
 
 /** The engine writes logs as root, with access to the node's files, sockets and credentials. */
-function ofLogDriver({ Name = "", Options = {} }: NonNullable<TaskSpec["LogDriver"]> = {}): readonly string[] {
+function listLogDriverPrivileges({
+  Name = "",
+  Options = {},
+}: NonNullable<TaskSpec["LogDriver"]> = {}): readonly string[] {
   if (!logDrivers.includes(Name)) return [`the log driver ${Name}`];
-  const onHost = Object.entries(Options).find(([name, value]) => namesHostFile(name, value.trim()));
+  const onHost = Object.entries(Options).find(([name, value]) => refersToHostFile(name, value.trim()));
   return onHost === undefined ? [] : [`the log option ${onHost[0]}, which refers to a file on the host`];
 }
 
 /** The engine matches URL schemes case-insensitively and also opens relative paths. */
-function namesHostFile(option: string, value: string): boolean {
+function refersToHostFile(option: string, value: string): boolean {
   return /^(?:unix|\/)/i.test(value) || (value !== "" && /-(?:cert|key|capath)$/.test(option));
 }
 
 /** These options tell Skein's network driver which mesh address a container has. */
-function ofEndpoint({ DriverOpts = {} }: NetworkAttachmentConfig): readonly string[] {
+function listEndpointPrivileges({ DriverOpts = {} }: NetworkAttachmentConfig): readonly string[] {
   return Object.keys(DriverOpts).filter((option) => option.startsWith("skein."));
 }

@@ -2,7 +2,7 @@ import { SkeinError } from "../../base/error.ts";
 import { type AccessRole, type Caller, isAtLeast } from "../../model/cluster/access.ts";
 
 /** Skein's routes that non-admin roles may call. Unlisted routes require the admin role. */
-const routesOf = {
+const routesByRole = {
   view: [
     "GET /_ping",
     "HEAD /_ping",
@@ -68,7 +68,7 @@ const routesOf = {
 } as const satisfies Partial<Record<AccessRole, readonly string[]>>;
 
 /** The engine's routes that non-admin roles may call. "*" matches a name that may contain slashes. */
-const engineRoutesOf = {
+const engineRoutesByRole = {
   view: [
     "GET /containers/:id/top",
     "GET /containers/:id/logs",
@@ -93,19 +93,19 @@ const engineRoutesOf = {
   ],
 } as const satisfies Partial<Record<AccessRole, readonly string[]>>;
 
-const limited = ["view", "deploy"] as const;
+const nonAdminRoles = ["view", "deploy"] as const;
 const roles: ReadonlyMap<string, AccessRole> = new Map(
-  limited.flatMap((role) => routesOf[role].map((route) => [route, role] as const)),
+  nonAdminRoles.flatMap((role) => routesByRole[role].map((route) => [route, role] as const)),
 );
-const engineRoles = limited.flatMap((role) =>
-  engineRoutesOf[role].map((route) => {
+const engineRoles = nonAdminRoles.flatMap((role) =>
+  engineRoutesByRole[role].map((route) => {
     const pattern = route.replace(/:id/g, "[^/]+").replace("*", ".+");
     return { role, pattern: new RegExp(`^${pattern}$`) };
   }),
 );
 
 /** A permission error raised before a request becomes a command, so the leader has not recorded it. */
-export class MissingRight extends SkeinError<"FORBIDDEN"> {
+export class PermissionDeniedError extends SkeinError<"FORBIDDEN"> {
   constructor(reason: string) {
     super("FORBIDDEN", { reason });
   }
@@ -117,26 +117,26 @@ interface Route {
 }
 
 /** Returns the role that a route requires. Unknown routes require the admin role. */
-function roleFor(route: Route | undefined): AccessRole {
+function getRequiredRole(route: Route | undefined): AccessRole {
   return (route && roles.get(`${route.method} ${route.path}`)) ?? "admin";
 }
 
 /** Throws FORBIDDEN, naming the missing role, unless the caller may call the route. */
-export function requireRole(caller: Caller, route: Route | undefined, asked: Route): void {
-  requireAtLeast(roleFor(route), caller, asked);
+export function requireRole(caller: Caller, route: Route | undefined, request: Route): void {
+  requireAtLeast(getRequiredRole(route), caller, request);
 }
 
 /** Like requireRole, but for routes that the engine serves. `path` has no version prefix or query. */
-export function requireEngineRole(caller: Caller, asked: Route): void {
+export function requireEngineRole(caller: Caller, request: Route): void {
   if (caller.role === "admin") return;
-  const route = `${asked.method} ${decoded(asked.path)}`;
-  requireAtLeast(engineRoles.find(({ pattern }) => pattern.test(route))?.role ?? "admin", caller, asked);
+  const route = `${request.method} ${decodeCanonicalPath(request.path)}`;
+  requireAtLeast(engineRoles.find(({ pattern }) => pattern.test(route))?.role ?? "admin", caller, request);
 }
 
 /**
  * Decodes the path as an engine would. Returns "" for a non-canonical path such as "/images/../containers/web/json".
  */
-function decoded(path: string): string {
+function decodeCanonicalPath(path: string): string {
   try {
     const plain = decodeURIComponent(path);
     return plain
@@ -150,8 +150,8 @@ function decoded(path: string): string {
   }
 }
 
-function requireAtLeast(wanted: AccessRole, caller: Caller, asked: Route): void {
-  if (isAtLeast(caller.role, wanted)) return;
-  const reason = `${caller.name} has the role ${caller.role}: ${asked.method} ${asked.path} requires the ${wanted} role`;
-  throw new MissingRight(reason);
+function requireAtLeast(required: AccessRole, caller: Caller, request: Route): void {
+  if (isAtLeast(caller.role, required)) return;
+  const reason = `${caller.name} has the role ${caller.role}: ${request.method} ${request.path} requires the ${required} role`;
+  throw new PermissionDeniedError(reason);
 }

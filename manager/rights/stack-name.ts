@@ -1,14 +1,14 @@
 import type { View } from "../../model/cluster/view.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
-import { hasStackPrefix, ownerOf } from "./stack-owner.ts";
+import { getOwner, hasStackPrefix } from "./stack-owner.ts";
 
 /** The names of all stacks that have objects. */
-export function stacksOf(all: View): ReadonlySet<string> {
+export function listStacks(all: View): ReadonlySet<string> {
   const stacks = new Set<string>();
   for (const rows of [all.services(), all.networks()]) {
     for (const { spec } of rows) stacks.add(spec.Labels[stackLabel] ?? "");
   }
-  for (const { spec } of [...all.secrets(), ...all.configs()]) stacks.add(ownerOf(spec.Labels));
+  for (const { spec } of [...all.secrets(), ...all.configs()]) stacks.add(getOwner(spec.Labels));
   stacks.delete("");
   return stacks;
 }

@@ -10,7 +10,7 @@ import { stackLabel } from "../../model/labels/affinity.ts";
 export const ownerLabel = "skein.stack";
 
 /** The stack whose deployers may use a secret or config with these labels; empty if there is none. */
-export function ownerOf(labels: Labels): string {
+export function getOwner(labels: Labels): string {
   return labels[stackLabel] ?? labels[ownerLabel] ?? "";
 }
 
@@ -20,19 +20,19 @@ export function hasStackPrefix(name: string, stack: string): boolean {
 }
 
 /** The caller's stack that an object of this name would belong to. The longest matching name wins. */
-export function stackByName({ stacks = [] }: Permissions, name: string): string | undefined {
+export function findStackByPrefix({ stacks = [] }: Permissions, name: string): string | undefined {
   return stacks.filter((stack) => hasStackPrefix(name, stack)).sort((left, right) => right.length - left.length)[0];
 }
 
 /** Adds the owner label when a caller limited to stacks sends a secret or config without a stack label. */
-export function withOwnerLabel(rights: Permissions, command: Command): Command {
+export function withOwnerLabel(permissions: Permissions, command: Command): Command {
   switch (command.kind) {
     case "createSecret":
     case "createConfig":
     case "updateSecret":
     case "updateConfig": {
       const { Name, Labels } = command.spec;
-      const stack = ownerOf(Labels) === "" ? stackByName(rights, Name) : undefined;
+      const stack = getOwner(Labels) === "" ? findStackByPrefix(permissions, Name) : undefined;
       return stack === undefined
         ? command
         : { ...command, spec: { ...command.spec, Labels: { ...Labels, [ownerLabel]: stack } } };

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { visibleAuthor } from "./visible-author.ts";
+import { getVisibleAuthor } from "./visible-author.ts";
 
 test.each([
   ["alice", "alice"],
@@ -7,6 +7,6 @@ test.each([
   ["service blog_proxy", "a service of another stack"],
   ["service shopping_proxy", "a service of another stack"],
 ])("shows a caller limited to stack shop the author %s as %s", (by, shown) => {
-  expect(visibleAuthor({ role: "deploy", stacks: ["shop"] }, by)).toBe(shown);
-  expect(visibleAuthor({ role: "view" }, by)).toBe(by);
+  expect(getVisibleAuthor({ role: "deploy", stacks: ["shop"] }, by)).toBe(shown);
+  expect(getVisibleAuthor({ role: "view" }, by)).toBe(by);
 });

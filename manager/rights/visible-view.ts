@@ -14,9 +14,9 @@ import type { Service } from "../../model/service/service.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import type { Task } from "../../model/task/task.ts";
 import { withoutContent, withoutKeys, withoutLogOptions, withoutValues, withoutValuesInTask } from "./hidden-values.ts";
-import { isNamedAfter, stacksOf } from "./stack-name.ts";
-import { ownerOf } from "./stack-owner.ts";
-import { visibleAuthor } from "./visible-author.ts";
+import { isNamedAfter, listStacks } from "./stack-name.ts";
+import { getOwner } from "./stack-owner.ts";
+import { getVisibleAuthor } from "./visible-author.ts";
 
 /** Whether these permissions cover the stack in an object's labels. */
 export function isOfOwnStack({ stacks }: Permissions, labels: Labels): boolean {
@@ -24,20 +24,20 @@ export function isOfOwnStack({ stacks }: Permissions, labels: Labels): boolean {
 }
 
 /** Whether a caller with these permissions may see the row. */
-export function isVisible<Table extends TableName>(rights: Permissions, table: Table, row: Rows[Table]): boolean {
-  if (rights.role === "admin") return true;
+export function isVisible<Table extends TableName>(permissions: Permissions, table: Table, row: Rows[Table]): boolean {
+  if (permissions.role === "admin") return true;
   switch (table) {
     case "task":
-      return isOfOwnStack(rights, (row as Rows["task"]).serviceLabels);
+      return isOfOwnStack(permissions, (row as Rows["task"]).serviceLabels);
     case "service":
-      return isOfOwnStack(rights, (row as Rows["service"]).spec.Labels);
+      return isOfOwnStack(permissions, (row as Rows["service"]).spec.Labels);
     case "secret":
     case "config":
-      return isOfOwnStack(rights, { [stackLabel]: ownerOf((row as Rows["secret" | "config"]).spec.Labels) });
+      return isOfOwnStack(permissions, { [stackLabel]: getOwner((row as Rows["secret" | "config"]).spec.Labels) });
     case "network":
-      return isSharedNetwork(row as Rows["network"]) || isOfOwnStack(rights, (row as Rows["network"]).spec.Labels);
+      return isSharedNetwork(row as Rows["network"]) || isOfOwnStack(permissions, (row as Rows["network"]).spec.Labels);
     case "volume":
-      return isOfOwnStack(rights, { [stackLabel]: (row as Volume).stack ?? "" });
+      return isOfOwnStack(permissions, { [stackLabel]: (row as Volume).stack ?? "" });
     case "grant":
     case "alert":
     case "audit":
@@ -57,11 +57,11 @@ function isSharedNetwork({ spec }: Network): boolean {
  * read-only users it also hides environment variable values and config contents.
  */
 export class VisibleView implements View {
-  readonly #rights: Permissions;
+  readonly #permissions: Permissions;
   readonly #all: View;
 
-  constructor(rights: Permissions, all: View) {
-    this.#rights = rights;
+  constructor(permissions: Permissions, all: View) {
+    this.#permissions = permissions;
     this.#all = all;
   }
 
@@ -78,11 +78,11 @@ export class VisibleView implements View {
     return this.#service(this.#all.serviceByName(name));
   }
   *services(): Generator<Service> {
-    for (const row of this.#all.services()) yield* listed(this.#service(row));
+    for (const row of this.#all.services()) yield* toArray(this.#service(row));
   }
   task: View["task"] = (id) => this.#task(this.#all.task(id));
   *tasks(): Generator<Task> {
-    for (const row of this.#all.tasks()) yield* listed(this.#task(row));
+    for (const row of this.#all.tasks()) yield* toArray(this.#task(row));
   }
   tasksOfService: View["tasksOfService"] = (id) => this.#tasks(this.#all.tasksOfService(id));
   tasksOfNode: View["tasksOfNode"] = (id) => this.#tasks(this.#all.tasksOfNode(id));
@@ -91,44 +91,44 @@ export class VisibleView implements View {
     return this.#network(this.#all.networkByName(name));
   }
   *networks(): Generator<Network> {
-    for (const row of this.#all.networks()) yield* listed(this.#network(row));
+    for (const row of this.#all.networks()) yield* toArray(this.#network(row));
   }
-  secret: View["secret"] = (id) => this.#payload("secret", this.#all.secret(id));
+  secret: View["secret"] = (id) => this.#secretOrConfig("secret", this.#all.secret(id));
   *secrets(): Generator<Secret> {
-    for (const row of this.#all.secrets()) yield* listed(this.#payload("secret", row));
+    for (const row of this.#all.secrets()) yield* toArray(this.#secretOrConfig("secret", row));
   }
-  config: View["config"] = (id) => this.#payload("config", this.#all.config(id));
+  config: View["config"] = (id) => this.#secretOrConfig("config", this.#all.config(id));
   *configs(): Generator<Config> {
-    for (const row of this.#all.configs()) yield* listed(this.#payload("config", row));
+    for (const row of this.#all.configs()) yield* toArray(this.#secretOrConfig("config", row));
   }
-  volume: View["volume"] = (id) => this.#volumes(listed(this.#all.volume(id)))[0];
+  volume: View["volume"] = (id) => this.#volumes(toArray(this.#all.volume(id)))[0];
   volumes: View["volumes"] = () => this.#volumes(this.#all.volumes());
   volumesNamed: View["volumesNamed"] = (name) => this.#volumes(this.#all.volumesNamed(name));
   volumeReport: View["volumeReport"] = (id) => this.#all.volumeReport(id);
   servicesMounting: View["servicesMounting"] = (source) =>
-    [...this.#all.servicesMounting(source)].flatMap((row) => listed(this.#service(row)));
+    [...this.#all.servicesMounting(source)].flatMap((row) => toArray(this.#service(row)));
   *alerts(): Generator<Alert> {
-    if (this.#rights.role === "admin") yield* this.#all.alerts();
+    if (this.#permissions.role === "admin") yield* this.#all.alerts();
   }
   *grants(): Generator<Grant> {
-    if (this.#rights.role === "admin") yield* this.#all.grants();
+    if (this.#permissions.role === "admin") yield* this.#all.grants();
   }
   *auditBatches(): Generator<AuditBatch> {
-    if (this.#rights.role === "admin") yield* this.#all.auditBatches();
+    if (this.#permissions.role === "admin") yield* this.#all.auditBatches();
   }
   keyedChange(id: string): IdempotencyRecord | undefined {
     return this.#all.keyedChange(id);
   }
 
   #service(row: Service | undefined): Service | undefined {
-    if (row === undefined || !isVisible(this.#rights, "service", row)) return undefined;
-    const shown = this.#rights.role === "view" ? withoutValues(row) : row;
-    return this.#rights.stacks === undefined ? shown : withVisibleAuthors(this.#rights, shown);
+    if (row === undefined || !isVisible(this.#permissions, "service", row)) return undefined;
+    const shown = this.#permissions.role === "view" ? withoutValues(row) : row;
+    return this.#permissions.stacks === undefined ? shown : withVisibleAuthors(this.#permissions, shown);
   }
 
   #task(row: Task | undefined): Task | undefined {
-    if (row === undefined || !isVisible(this.#rights, "task", row)) return undefined;
-    if (this.#rights.role === "view") return withoutValuesInTask(row);
+    if (row === undefined || !isVisible(this.#permissions, "task", row)) return undefined;
+    if (this.#permissions.role === "view") return withoutValuesInTask(row);
     const { LogDriver } = row.spec;
     if (LogDriver?.Options === undefined) return row;
     // A log driver that the service did not set is the swarm's default, whose options only admins may see.
@@ -137,38 +137,38 @@ export class VisibleView implements View {
   }
 
   *#tasks(rows: Iterable<Task>): Generator<Task> {
-    for (const row of rows) yield* listed(this.#task(row));
+    for (const row of rows) yield* toArray(this.#task(row));
   }
 
   /** A volume without a stack label belongs to the stack that it is named after, as in the engine's list. */
   #volumes(rows: Iterable<Volume>): readonly Volume[] {
-    const { stacks } = this.#rights;
+    const { stacks } = this.#permissions;
     if (stacks === undefined) return [...rows];
-    const allStacks = stacksOf(this.#all);
+    const allStacks = listStacks(this.#all);
     return [...rows].filter(({ stack, name }) =>
       stack === undefined ? stacks.some((own) => isNamedAfter(own, name, allStacks)) : stacks.includes(stack),
     );
   }
 
   #network(row: Network | undefined): Network | undefined {
-    return row !== undefined && isVisible(this.#rights, "network", row) ? row : undefined;
+    return row !== undefined && isVisible(this.#permissions, "network", row) ? row : undefined;
   }
 
-  #payload<Row extends Secret | Config>(table: "secret" | "config", row: Row | undefined): Row | undefined {
-    if (row === undefined || !isVisible(this.#rights, table, row)) return undefined;
-    return this.#rights.role === "view" ? withoutContent(row) : row;
+  #secretOrConfig<Row extends Secret | Config>(table: "secret" | "config", row: Row | undefined): Row | undefined {
+    if (row === undefined || !isVisible(this.#permissions, table, row)) return undefined;
+    return this.#permissions.role === "view" ? withoutContent(row) : row;
   }
 }
 
-function listed<Row>(row: Row | undefined): readonly Row[] {
+function toArray<Row>(row: Row | undefined): readonly Row[] {
   return row === undefined ? [] : [row];
 }
 
-function withVisibleAuthors(rights: Permissions, service: Service): Service {
+function withVisibleAuthors(permissions: Permissions, service: Service): Service {
   const { revision, revisions } = service;
   if (revision?.by === undefined && revisions === undefined) return service;
-  const shown = <Made extends { readonly by?: string | undefined }>(made: Made): Made =>
-    made.by === undefined ? made : { ...made, by: visibleAuthor(rights, made.by) };
+  const shown = <Made extends { readonly by?: string | undefined }>(entry: Made): Made =>
+    entry.by === undefined ? entry : { ...entry, by: getVisibleAuthor(permissions, entry.by) };
   return {
     ...service,
     ...(revision && { revision: shown(revision) }),

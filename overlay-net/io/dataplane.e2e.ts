@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Lab } from "../../deploy/lab/lab.ts";
-import { olderNftables } from "../../deploy/setup/older-nftables.ts";
+import { prepareOlderNftables } from "../../deploy/setup/older-nftables.ts";
 import { until } from "../../deploy/tools/until.ts";
 import { startUdpClient, startUdpEcho } from "./test/udp.ts";
 import { hosts, type Plan, type PlannedTask, World } from "./test/world.ts";
@@ -64,7 +64,7 @@ const lab = new Lab("ovlnet");
 let world: World;
 
 beforeAll(async () => {
-  world = await World.open(lab.name, { w2: await olderNftables() });
+  world = await World.open(lab.name, { w2: await prepareOlderNftables() });
   await world.apply(base);
   // Starts all containers at once like a worker does, so that the engine calls the driver concurrently.
   await Promise.all(base.tasks.map((task) => world.startContainer(task.name, serve)));

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { demoImages } from "../../deploy/images/build.ts";
+import { buildDemoImages } from "../../deploy/images/build.ts";
 import { Lab } from "../../deploy/lab/lab.ts";
-import { firewalldFiles } from "../../deploy/setup/firewalld.ts";
+import { prepareFirewalld } from "../../deploy/setup/firewalld.ts";
 import { run } from "../../deploy/tools/command.ts";
 import { silentSteps } from "../../deploy/tools/steps.ts";
 
@@ -12,7 +12,7 @@ const hosts = ["m1", "w1"];
 const soon = { timeout: 60_000, interval: 300 };
 
 async function on(host: string, script: string): Promise<string> {
-  return (await run(lab.inside(host, ["sh", "-ec", script]))).stdout.trim();
+  return (await run(lab.wrapCommand(host, ["sh", "-ec", script]))).stdout.trim();
 }
 
 /** Overlays the files onto the host's /usr and gives the host a private system bus. */
@@ -32,8 +32,13 @@ async function startFirewalld(host: string): Promise<void> {
 }
 
 beforeAll(async () => {
-  const files = await firewalldFiles();
-  await lab.up({ managers: 1, workers: 1, agents: true, images: await silentSteps.step("demo images", demoImages) });
+  const files = await prepareFirewalld();
+  await lab.up({
+    managers: 1,
+    workers: 1,
+    agents: true,
+    images: await silentSteps.step("demo images", buildDemoImages),
+  });
   const create = "docker service create -d --mode global --hostname {{.Node.Hostname}} --stop-signal KILL";
   const serve = "busybox sh -c 'mkdir /w; hostname >/w/index.html; exec httpd -f -h /w'";
   await on("m1", "docker network create -d overlay app");

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { olderNftables } from "../../deploy/setup/older-nftables.ts";
+import { prepareOlderNftables } from "../../deploy/setup/older-nftables.ts";
 import { probeFailures } from "../../model/network/doctor.ts";
 import { nextHop6 } from "../dual-stack.ts";
 import { clientAddress, NamespaceCluster, virtualIp } from "./test/namespace-cluster.ts";
@@ -14,7 +14,7 @@ const dnsServer = `
 
 describe.runIf(isRoot).each([
   { nftables: "the host's nftables", env: async () => ({}) },
-  { nftables: "nftables 0.9.8, which has no feature of kernels after 5.10", env: () => olderNftables() },
+  { nftables: "nftables 0.9.8, which has no feature of kernels after 5.10", env: () => prepareOlderNftables() },
 ])("with $nftables", { timeout: 120_000 }, ({ env }) => {
   let cluster: NamespaceCluster;
   beforeAll(async () => {

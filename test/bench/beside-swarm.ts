@@ -1,6 +1,6 @@
 import { wait } from "../../base/io/wait.ts";
 import type { Lab } from "../../deploy/lab/lab.ts";
-import { hostProcesses, readProcesses } from "../../deploy/lab/processes.ts";
+import { findHostProcesses, readProcesses } from "../../deploy/lab/processes.ts";
 import { secondsOf } from "../e2e/world.ts";
 import { byBareEngines } from "./bare-engines.ts";
 import { type Cluster, skeinCluster, swarmCluster } from "./cluster.ts";
@@ -51,7 +51,7 @@ async function atRest(): Promise<Row> {
 /** Includes programs that have ended, by way of those who started them. */
 function secondsOfAll(lab: Lab): number {
   const table = readProcesses();
-  const pids = lab.nodes.flatMap((host) => hostProcesses(table, host).all.map(({ pid }) => pid));
+  const pids = lab.nodes.flatMap((host) => findHostProcesses(table, host).all.map(({ pid }) => pid));
   return pids.reduce((sum, pid) => sum + familySeconds(pid), 0);
 }
 

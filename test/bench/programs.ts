@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { readFileSync, rmSync } from "node:fs";
 import { basename } from "node:path";
 import { wait } from "../../base/io/wait.ts";
-import { hostProcesses, readProcesses } from "../../deploy/lab/processes.ts";
+import { findHostProcesses, readProcesses } from "../../deploy/lab/processes.ts";
 import { attempt } from "../../deploy/tools/command.ts";
 import { until } from "../../deploy/tools/until.ts";
 import { lab } from "../e2e/world.ts";
@@ -92,14 +92,14 @@ async function traceOf(name: string, pid: number): Promise<Trace> {
 }
 
 function daemons(): readonly { readonly name: string; readonly pid: number }[] {
-  const { engine, all } = hostProcesses(readProcesses(), lab.host(host));
+  const { engine, all } = findHostProcesses(readProcesses(), lab.host(host));
   const containerd = all.find(({ argv }) => basename(argv[0] ?? "") === "containerd");
   if (engine === undefined || containerd === undefined) throw new Error(`the engine of ${host} does not run`);
   return [skeind(), { name: "dockerd", pid: engine.pid }, { name: "containerd", pid: containerd.pid }];
 }
 
 function skeind(): { readonly name: string; readonly pid: number } {
-  const { agent } = hostProcesses(readProcesses(), lab.host(host));
+  const { agent } = findHostProcesses(readProcesses(), lab.host(host));
   if (agent === undefined) throw new Error(`skeind of ${host} does not run`);
   return { name: "skeind", pid: agent.pid };
 }

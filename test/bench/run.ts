@@ -1,9 +1,9 @@
 import { getErrorMessage } from "../../base/error.ts";
-import { demoImages } from "../../deploy/images/build.ts";
+import { buildDemoImages } from "../../deploy/images/build.ts";
 import { requirements } from "../../deploy/setup/requirements.ts";
 import { setUp } from "../../deploy/setup/setup.ts";
 import { run } from "../../deploy/tools/command.ts";
-import { printedSteps } from "../../deploy/tools/steps.ts";
+import { createStepPrinter } from "../../deploy/tools/steps.ts";
 import { lab, root } from "../e2e/world.ts";
 import { besideSwarm } from "./beside-swarm.ts";
 import { startSwarm, swarmCluster } from "./cluster.ts";
@@ -32,7 +32,7 @@ export interface Row {
 export type Measure = (say: (words: string) => void) => Promise<readonly Row[]>;
 export type Measures = readonly (readonly [string, Measure])[];
 
-const steps = printedSteps(process.stdout);
+const steps = createStepPrinter(process.stdout);
 const words = process.argv.slice(2);
 const wanted = words.filter((word) => !word.startsWith("rounds="));
 const rounds = Number(words.find((word) => word.startsWith("rounds="))?.slice("rounds=".length) ?? 3);
@@ -52,7 +52,7 @@ for (const word of wanted) {
   if (!names.some((name) => name.includes(word))) refuse(`no measure has "${word}" in its name: ${names.join("; ")}`);
 }
 await setUp(steps, [requirements.wg, requirements.wireguard]);
-const images = await steps.step("demo images", demoImages);
+const images = await steps.step("demo images", buildDemoImages);
 // What is measured is the program that machines install, not its sources.
 await steps.step("build", () => run(["sh", `${root}/deploy/run`, "build"]));
 process.env["SKEIN_LAB_SKEIND"] ??= `${root}/dist/skein/bin/skeind`;

@@ -79,7 +79,7 @@ async function taskOn({ lab }: Cluster, host: string): Promise<End> {
       State: { Pid: number };
       NetworkSettings: { Networks: { stream: { IPAddress: string } } };
     };
-    const enter = lab.inside(host, ["nsenter", "--net", `--target=${State.Pid}`]);
+    const enter = lab.wrapCommand(host, ["nsenter", "--net", `--target=${State.Pid}`]);
     return { address: NetworkSettings.Networks.stream.IPAddress, enter };
   } finally {
     await engine.close();
@@ -91,8 +91,8 @@ async function overBareVxlan(): Promise<StreamReport> {
   const { lab } = swarmCluster;
   const end = async (host: string, other: string, address: string): Promise<End> => {
     const link = `link add bare up type vxlan id 7 dstport 4777 dev eth0 remote ${lab.host(other).address}`;
-    await run(lab.inside(host, ["ip", "-batch", "-"]), { input: `${link}\naddress add ${address}/24 dev bare\n` });
-    return { address, enter: lab.inside(host, []) };
+    await run(lab.wrapCommand(host, ["ip", "-batch", "-"]), { input: `${link}\naddress add ${address}/24 dev bare\n` });
+    return { address, enter: lab.wrapCommand(host, []) };
   };
   try {
     return await measure(await end("w1", "w2", "192.0.2.1"), await end("w2", "w1", "192.0.2.2"));

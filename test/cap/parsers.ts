@@ -4,16 +4,21 @@ import { isIpAddress } from "../../base/ip/address.ts";
 import { parseIpRange } from "../../base/ip/range.ts";
 import { limits } from "../../base/limit.ts";
 import { parseSize } from "../../base/size.ts";
-import { attachmentOf, legsOf } from "../../manager/api/engine/container-legs.ts";
-import { inOlderWords } from "../../manager/api/engine/older-engine.ts";
-import { filtersOf, hasLabels } from "../../manager/api/filters.ts";
+import { getRequestedEndpoints, toAttachmentRequest } from "../../manager/api/engine/container-legs.ts";
+import { translateForOlderEngine } from "../../manager/api/engine/older-engine.ts";
+import { hasLabels, readFilters } from "../../manager/api/filters.ts";
 import { splitVersion } from "../../manager/api/http/api-version.ts";
 import { readJson } from "../../manager/api/http/body.ts";
 import { createMatcher } from "../../manager/api/http/match-route.ts";
-import { instantOf, laxFlag, strictFlag, versionOf } from "../../manager/api/http/query.ts";
+import {
+  parseLenientBoolean,
+  parseObjectVersion,
+  parseStrictBoolean,
+  parseTimestamp,
+} from "../../manager/api/http/query.ts";
 import { parseInitRequest, parseJoinRequest } from "../../manager/api/parse-swarm-request.ts";
 import { parseBindings } from "../../manager/api/standalone/port-bindings.ts";
-import { publicKeyOf } from "../../manager/ca/io/request.ts";
+import { readRequestKey } from "../../manager/ca/io/request.ts";
 import { parseJoinToken } from "../../manager/ca/join-token.ts";
 import { affinityLabels, validateAffinity } from "../../model/labels/affinity.ts";
 import { autoscaleLabels, validateAutoscale } from "../../model/labels/autoscale.ts";
@@ -130,7 +135,7 @@ export const hardCases: readonly HardCase[] = [
   {
     name: "certificate request",
     length: limits.certificateRequestLengthMax,
-    parse: publicKeyOf,
+    parse: readRequestKey,
     shapes: [
       ["-----BEGIN CERTIFICATE REQUEST-----", " ", ""],
       ["-----BEGIN CERTIFICATE REQUEST-----\n", "MIAw", "\n-----END CERTIFICATE REQUEST-----"],
@@ -153,19 +158,19 @@ export const hardCases: readonly HardCase[] = [
       const members = Object.fromEntries([...text].map((_, at) => [`${at}/tcp`, [{ HostPort: text.slice(0, 9) }]]));
       const EndpointsConfig = { a: { Aliases: [text], IPAMConfig: { IPv4Address: text } } };
       const body = { HostConfig: { NetworkMode: text, PortBindings: members }, NetworkingConfig: { EndpointsConfig } };
-      return [parseBindings(body.HostConfig), legsOf(body).map((leg) => attachmentOf(leg, text))];
+      return [parseBindings(body.HostConfig), getRequestedEndpoints(body).map((leg) => toAttachmentRequest(leg, text))];
     },
   },
-  { name: "filters", length: longLength, parse: (filters) => filtersOf(new URLSearchParams({ filters }), []) },
+  { name: "filters", length: longLength, parse: (filters) => readFilters(new URLSearchParams({ filters }), []) },
   {
     name: "filter's values",
     length: limits.filterValuesMax,
     parse(text) {
       const query = new URLSearchParams({ filters: JSON.stringify({ label: [text, ...text] }) });
-      return hasLabels(filtersOf(query, ["label"]), "label", {});
+      return hasLabels(readFilters(query, ["label"]), "label", {});
     },
   },
-  ...[strictFlag, laxFlag, instantOf, versionOf].map((read) => ({
+  ...[parseStrictBoolean, parseLenientBoolean, parseTimestamp, parseObjectVersion].map((read) => ({
     name: `query's ${read.name}`,
     length: longLength,
     parse: (version: string) => read(new URLSearchParams({ version }), "version"),
@@ -176,7 +181,7 @@ export const hardCases: readonly HardCase[] = [
     parse: (text) => [
       match("GET", `/${text}`),
       splitVersion(`/v${text}`),
-      inOlderWords(`/images/${text}?a=${text}`, 41),
+      translateForOlderEngine(`/images/${text}?a=${text}`, 41),
     ],
   },
   {

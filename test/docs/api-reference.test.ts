@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { realClock, realRandom } from "../../base/io/real.ts";
-import { clusterRoutesWith, localRoutesWith } from "../../manager/api/api.ts";
+import { createClusterRoutes, createLocalRoutes } from "../../manager/api/api.ts";
 import { requireRole } from "../../manager/rights/route-right.ts";
 import { root } from "./code-blocks.ts";
 
@@ -20,8 +20,8 @@ function findMinimumRole(route: { readonly method: string; readonly path: string
 test("documents every /skein/v1 route with its minimum role, and no other route", () => {
   const log = { warn: () => undefined, error: () => undefined };
   const routes = [
-    ...localRoutesWith({ clock: realClock, log }),
-    ...clusterRoutesWith({ clock: realClock, random: realRandom }),
+    ...createLocalRoutes({ clock: realClock, log }),
+    ...createClusterRoutes({ clock: realClock, random: realRandom }),
   ].filter(({ path }) => path.startsWith("/skein/v1/"));
   const served = routes.map(
     (route) => `${route.method} ${route.path.replace(/:(\w+)/g, "{$1}")} ${findMinimumRole(route)}`,

@@ -1,6 +1,6 @@
 import { mkdirSync } from "node:fs";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { demoImages } from "../../deploy/images/build.ts";
+import { buildDemoImages } from "../../deploy/images/build.ts";
 import { Lab } from "../../deploy/lab/lab.ts";
 import { eventually, labName } from "../e2e/world.ts";
 import { readCodeBlocks } from "./code-blocks.ts";
@@ -26,7 +26,7 @@ function execute(line: string): ReturnType<Lab["exec"]> {
 
 beforeAll(async () => {
   await lab.down();
-  const images = (await demoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
+  const images = (await buildDemoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
   await lab.up({ managers: 1, workers: 2, agents: true, images });
   mkdirSync(getWorkingDirectory());
 });

@@ -95,7 +95,7 @@ async function runPrometheus({ text }: CodeBlock, cluster: ExampleCluster): Prom
   const files = { config: JSON.stringify({ scrape_configs: [job] }), rules: `${directory}/rules.yml` };
   const prometheus = await Prometheus.start(`${directory}/prometheus`, files);
   const { labels, discoveredLabels } = await until("Prometheus to discover the task", async () => {
-    const { activeTargets } = (await prometheus.ask("targets")) as { activeTargets: Record<string, Labels>[] };
+    const { activeTargets } = (await prometheus.request("targets")) as { activeTargets: Record<string, Labels>[] };
     return activeTargets[0];
   }).finally(() => prometheus.stop());
   expect(discoveredLabels?.["__meta_dockerswarm_service_name"]).toBe("web");

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { demoImages } from "../../deploy/images/build.ts";
+import { buildDemoImages } from "../../deploy/images/build.ts";
 import { startDaemons } from "../../deploy/lab/daemons.ts";
 import { Lab } from "../../deploy/lab/lab.ts";
 import { labName } from "../e2e/world.ts";
@@ -19,7 +19,7 @@ const readOnlyCommand = /^curl |^skein \w+ (ls|ps) /;
 
 beforeAll(async () => {
   await lab.down();
-  const images = (await demoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
+  const images = (await buildDemoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
   // With `agents: true`, the lab would also create the cluster, which is the tutorial's first step.
   await lab.up({ managers: 3, workers: 0, agents: false, images });
   await Promise.all(lab.nodes.map((host) => startDaemons(host, true)));

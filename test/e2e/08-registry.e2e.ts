@@ -38,7 +38,7 @@ afterAll(async () => {
 /** Starts a registry on the client host. Returns the address where engines find it. */
 async function registry(port: number, ...credentials: readonly string[]): Promise<string> {
   const words = [process.execPath, `${root}/test/e2e/registry.ts`, String(port), ...credentials];
-  const [program = "", ...rest] = lab.inside("client", words);
+  const [program = "", ...rest] = lab.wrapCommand("client", words);
   const started = spawn(program, rest, { stdio: ["pipe", "pipe", "inherit"] });
   registries.push(started);
   await once(started.stdout, "data");

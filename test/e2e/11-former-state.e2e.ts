@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { run } from "../../deploy/tools/command.ts";
-import { ask } from "../../deploy/tools/unix-http.ts";
+import { tryGetJson } from "../../deploy/tools/unix-http.ts";
 import {
   converged,
   docker,
@@ -74,7 +74,7 @@ function specsOf(rows: readonly Row[]): readonly Row[] {
 test.each(["services", "networks", "secrets", "configs", "nodes"])("%s are as they were left", async (route) => {
   const before = specsOf(JSON.parse(readFileSync(join(kept, "answers", `${route}.json`), "utf8")));
   expect(before.length).toBeGreaterThan(0);
-  const now = specsOf((await ask(lab.host("m1").skeinSocket, `/${route}`)) as Row[]);
+  const now = specsOf((await tryGetJson(lab.host("m1").skeinSocket, `/${route}`)) as Row[]);
   expect(now).toHaveLength(before.length);
   expect(now).toEqual(expect.arrayContaining([...before]));
 });

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { demoImages } from "../../deploy/images/build.ts";
+import { buildDemoImages } from "../../deploy/images/build.ts";
 import { installPackages } from "../../deploy/setup/packages.ts";
 import { run } from "../../deploy/tools/command.ts";
 import { DebianMachine } from "./debian-machine.ts";
@@ -21,7 +21,7 @@ let fresh: string;
 beforeAll(async () => {
   await installPackages(["systemd", "lintian"]);
   file = `/mnt/${await debianPackage()}`;
-  const images = await demoImages(() => undefined);
+  const images = await buildDemoImages(() => undefined);
   await machine.start(`dpkg --install ${file}`);
   for (const { path } of images) await machine.sh(`docker load --quiet --input /mnt/${relative(root, path)}`);
   fresh = await engineState();

@@ -56,7 +56,7 @@ test("every manager serves it, with containers on other nodes and input to its e
 
 test("a revoked grant ends its open streams on every manager", async () => {
   const streams = ["m1", "m2", "m3"].map((manager) => {
-    const [program = "", ...rest] = lab.inside("client", words(manager, "service", "logs", "--follow", "ticking"));
+    const [program = "", ...rest] = lab.wrapCommand("client", words(manager, "service", "logs", "--follow", "ticking"));
     return spawn(program, rest, { stdio: ["ignore", "pipe", "ignore"] });
   });
   const ended = streams.map((stream) =>

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { Lab } from "../../deploy/lab/lab.ts";
-import { labPaths } from "../../deploy/lab/plan.ts";
+import { getLabPaths } from "../../deploy/lab/plan.ts";
 import { run } from "../../deploy/tools/command.ts";
 import type { DoctorReport } from "../../model/network/doctor.ts";
 import { restartWithClock, startSmallLab } from "./small-lab.ts";
@@ -12,7 +12,7 @@ const lab = new Lab(`${labName}doc`);
 const addressOf = (host: string): string => lab.host(host).address;
 
 async function sh(host: string, line: string): Promise<string> {
-  return (await run(lab.inside(host, ["sh", "-ec", line]))).stdout.trim();
+  return (await run(lab.wrapCommand(host, ["sh", "-ec", line]))).stdout.trim();
 }
 
 async function report(...words: readonly string[]): Promise<DoctorReport> {
@@ -38,7 +38,7 @@ async function drop(host: string, rule: string): Promise<void> {
 
 /** The same on the way to the host. */
 async function dropBefore(host: string, match: string): Promise<void> {
-  const nft = (line: string) => run(["nsenter", `--net=/run/netns/${labPaths(lab.name).underlay}`, "nft", line]);
+  const nft = (line: string) => run(["nsenter", `--net=/run/netns/${getLabPaths(lab.name).underlay}`, "nft", line]);
   await nft(`table netdev provider { chain c { type filter hook egress device ${host} priority 0; ${match} drop; }; }`);
   onTestFinished(async () => void (await nft("delete table netdev provider")));
 }

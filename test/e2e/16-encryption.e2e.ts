@@ -42,7 +42,7 @@ const tasks = new Map<string, Task>();
 const taskOn = (host: string): Task => assertPresent(tasks.get(host), `the task on ${host}`);
 
 async function sh(host: string, script: string): Promise<string> {
-  return (await run(lab.inside(host, ["sh", "-ec", script]))).stdout.trim();
+  return (await run(lab.wrapCommand(host, ["sh", "-ec", script]))).stdout.trim();
 }
 
 const inTask = (host: string, command: string): Promise<string> =>
@@ -83,7 +83,7 @@ function pageOverMesh(): Promise<string> {
 
 beforeAll(async () => {
   await healthy();
-  await run(lab.inside("m1", ["docker", "stack", "deploy", "--resolve-image=never", "-c", "-", "safe"]), {
+  await run(lab.wrapCommand("m1", ["docker", "stack", "deploy", "--resolve-image=never", "-c", "-", "safe"]), {
     input: `version: "3.8"${stack}`,
   });
   await allReachEachOther();

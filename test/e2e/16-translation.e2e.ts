@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { demoImages } from "../../deploy/images/build.ts";
+import { buildDemoImages } from "../../deploy/images/build.ts";
 import { Lab } from "../../deploy/lab/lab.ts";
 import { run } from "../../deploy/tools/command.ts";
 import { eventually, labName, root } from "./world.ts";
@@ -13,12 +13,12 @@ const lab = new Lab(`${labName}nat`);
 const skein = `${process.execPath} ${root}/cli/main.ts`;
 
 async function sh(host: string, script: string): Promise<string> {
-  return (await run(lab.inside(host, ["sh", "-ec", script]))).stdout.trim();
+  return (await run(lab.wrapCommand(host, ["sh", "-ec", script]))).stdout.trim();
 }
 
 beforeAll(async () => {
   await lab.down();
-  const images = (await demoImages(() => {})).filter(({ name }) => name.startsWith("busybox"));
+  const images = (await buildDemoImages(() => {})).filter(({ name }) => name.startsWith("busybox"));
   await lab.up({ managers: 1, workers: 1, agents: true, images });
   for (const host of ["w1", "m1"]) await sh(host, "docker swarm leave --force");
   const [router, home] = [lab.host("client").netns, lab.host("w1").netns];

@@ -1,12 +1,12 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { labPaths } from "../../deploy/lab/plan.ts";
+import { getLabPaths } from "../../deploy/lab/plan.ts";
 import { eventually, lab } from "./world.ts";
 
 /** The packets on a host's cable while `work` runs, as tcpdump prints them: addresses, ports, and the contents as text. */
 export async function onCable(host: string, work: () => Promise<unknown>): Promise<string> {
   const words = ["tcpdump", "-Z", "root", "--immediate-mode", "-s", "2000", "-lnAi", host, "udp or port 80"];
-  const dump = spawn("nsenter", [`--net=/run/netns/${labPaths(lab.name).underlay}`, ...words]);
+  const dump = spawn("nsenter", [`--net=/run/netns/${getLabPaths(lab.name).underlay}`, ...words]);
   const ended = once(dump, "close");
   let printed = "";
   dump.stdout.on("data", (text) => {

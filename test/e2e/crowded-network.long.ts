@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { demoImages } from "../../deploy/images/build.ts";
+import { buildDemoImages } from "../../deploy/images/build.ts";
 import { Lab } from "../../deploy/lab/lab.ts";
 import { run } from "../../deploy/tools/command.ts";
 import { eventually, labName, linesOf } from "./world.ts";
@@ -25,7 +25,7 @@ function create(name: string, node: string, options: string): Promise<string> {
 
 beforeAll(async () => {
   await lab.down();
-  const images = (await demoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
+  const images = (await buildDemoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
   await lab.up({ managers: 1, workers: 2, agents: true, images });
   await swarm("network", "create", "-d", "overlay", "crowd");
   await create("web", "w2", "--replicas 3 -p 8080:80 --update-order start-first --update-monitor 1s");
@@ -44,7 +44,7 @@ afterAll(() => lab.down());
 test("needs at most two ARP entries per container when eight containers call 100 services", async () => {
   const pids = linesOf(await w1("inspect", "-f", "{{.State.Pid}}", ...linesOf(await w1("ps", "-q"))));
   const inEach = (command: string) =>
-    run(lab.inside("w1", ["sh", "-ec", `for pid in ${pids.join(" ")}; do nsenter -t $pid -n ${command}; done`]));
+    run(lab.wrapCommand("w1", ["sh", "-ec", `for pid in ${pids.join(" ")}; do nsenter -t $pid -n ${command}; done`]));
   await eventually("subnet routes in all containers", async () => {
     return (await inEach("ip route")).stdout.match(/\.128\/25 via/g)?.length === pids.length;
   });
@@ -53,7 +53,8 @@ test("needs at most two ARP entries per container when eight containers call 100
     expect(linesOf(output)).toEqual(Array.from({ length: services }, () => "ok"));
   }
   const bridges = `for ns in ${lab.host("w1").stateDirectory}/skein/network/netns/*; do nsenter --net=$ns ip -4 neigh; done`;
-  const listed = (await inEach("ip -4 neigh")).stdout + (await run(lab.inside("w1", ["sh", "-ec", bridges]))).stdout;
+  const listed =
+    (await inEach("ip -4 neigh")).stdout + (await run(lab.wrapCommand("w1", ["sh", "-ec", bridges]))).stdout;
   const dynamic = linesOf(listed.trim()).filter((line) => !line.includes("PERMANENT"));
   console.log(`${dynamic.length} dynamic ARP entries for ${pids.length} containers`);
   expect(dynamic.length).toBeLessThanOrEqual(2 * pids.length);

@@ -2,8 +2,8 @@ import { spawn } from "node:child_process";
 import { mkdirSync, rmSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { removeCgroups } from "../../deploy/lab/cgroups.ts";
-import { labPaths, repositoryRoot } from "../../deploy/lab/plan.ts";
-import { initsOf, labMark, type ProcessRow, readProcesses } from "../../deploy/lab/processes.ts";
+import { getLabPaths, repositoryRoot } from "../../deploy/lab/plan.ts";
+import { findInitProcesses, labMarkerVariable, type ProcessInfo, readProcesses } from "../../deploy/lab/processes.ts";
 import { removeNetns } from "../../deploy/lab/underlay.ts";
 import { attempt, CommandError, type Output, run } from "../../deploy/tools/command.ts";
 import { until } from "../../deploy/tools/until.ts";
@@ -23,7 +23,7 @@ export class DebianMachine {
   constructor(lab: string) {
     this.#lab = lab;
     this.#mark = `${lab}/debian`;
-    this.#netns = `${labPaths(lab).netnsPrefix}debian`;
+    this.#netns = `${getLabPaths(lab).netnsPrefix}debian`;
   }
 
   /** Switches the machine on. `imageCommand` runs before that, as when somebody makes an image for machines. */
@@ -79,20 +79,20 @@ export class DebianMachine {
   }
 
   get #folder(): string {
-    return `${labPaths(this.#lab).runDirectory}/debian`;
+    return `${getLabPaths(this.#lab).runDirectory}/debian`;
   }
 
   get #controlGroup(): string {
-    return `${labPaths(this.#lab).cgroup}/debian`;
+    return `${getLabPaths(this.#lab).cgroup}/debian`;
   }
 
-  #init(): ProcessRow | undefined {
-    return initsOf(readProcesses(), this.#lab).find(({ mark }) => mark === this.#mark);
+  #init(): ProcessInfo | undefined {
+    return findInitProcesses(readProcesses(), this.#lab).find(({ mark }) => mark === this.#mark);
   }
 
   /** Resolves with the output of process 1 until it has become systemd. */
   async #switchOn(settings: Readonly<Record<string, string>>): Promise<string> {
-    const names = { [labMark]: this.#mark, MACHINE_MARK: this.#mark, CONTROL_GROUP: this.#controlGroup };
+    const names = { [labMarkerVariable]: this.#mark, MACHINE_MARK: this.#mark, CONTROL_GROUP: this.#controlGroup };
     const env = { PATH: path, REPOSITORY: repositoryRoot, ...names };
     const words = [`--net=/run/netns/${this.#netns}`, "setsid", "sh", script];
     const child = spawn("nsenter", words, {

@@ -1,14 +1,14 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { demoImages } from "../../deploy/images/build.ts";
-import { hostProcesses, readProcesses } from "../../deploy/lab/processes.ts";
+import { buildDemoImages } from "../../deploy/images/build.ts";
+import { findHostProcesses, readProcesses } from "../../deploy/lab/processes.ts";
 import { docker, dockerTry, engine, eventually, lab, skein, skeinTry } from "./world.ts";
 
 /* Settings of Docker Engine that the other labs leave at their defaults. */
 
 const folder = mkdtempSync(`${tmpdir()}/skein-plugin-`);
-const images = (await demoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
+const images = (await buildDemoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
 
 beforeAll(async () => {
   await lab.down();
@@ -92,7 +92,7 @@ test("schedules tasks that need a managed plugin only while the plugin is enable
 describe("an engine with userns-remap and without the memory controller", () => {
   beforeAll(async () => {
     const host = lab.host("w1");
-    const pid = (): number | undefined => hostProcesses(readProcesses(), host).engine?.pid;
+    const pid = (): number | undefined => findHostProcesses(readProcesses(), host).engine?.pid;
     process.kill(pid() ?? Number.NaN);
     await eventually("the engine to stop", async () => pid() === undefined);
     // The lab host has its own /etc and mounts. The data is on a tmpfs, because remapped users may not enter the lab's directories.

@@ -1,7 +1,7 @@
-import { demoImages } from "../../deploy/images/build.ts";
+import { buildDemoImages } from "../../deploy/images/build.ts";
 import { setUp } from "../../deploy/setup/setup.ts";
 import { run } from "../../deploy/tools/command.ts";
-import { printedSteps } from "../../deploy/tools/steps.ts";
+import { createStepPrinter } from "../../deploy/tools/steps.ts";
 import { buildDebianPackage } from "./debian-package.ts";
 
 /*
@@ -9,8 +9,8 @@ import { buildDebianPackage } from "./debian-package.ts";
  * images, `dist/skein` and, with the argument `package`, the Debian package.
  */
 
-const steps = printedSteps(process.stdout);
+const steps = createStepPrinter(process.stdout);
 await setUp(steps);
-await steps.step("demo images", demoImages);
+await steps.step("demo images", buildDemoImages);
 if (process.argv.includes("package")) await steps.step("Debian package", buildDebianPackage);
 else await steps.step("build", () => run(["node", "deploy/build/main.ts"]));

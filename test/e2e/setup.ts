@@ -1,5 +1,5 @@
-import { demoImages } from "../../deploy/images/build.ts";
-import { containerdEngine } from "../../deploy/setup/newer-engine.ts";
+import { buildDemoImages } from "../../deploy/images/build.ts";
+import { downloadContainerdEngine } from "../../deploy/setup/newer-engine.ts";
 import { attach } from "../../deploy/tools/command.ts";
 import { lab, labName, root } from "./world.ts";
 
@@ -12,8 +12,8 @@ export async function setup(): Promise<() => Promise<void>> {
   const keep = process.env["SKEIN_E2E_KEEP"] === "1";
   if (!keep) await must("stop");
   if (process.env["SKEIN_E2E_EMPTY"] === "1") {
-    const engine = process.env["SKEIN_E2E_STORE"] === "containerd" ? await containerdEngine() : undefined;
-    await lab.up({ managers: 3, workers: 2, agents: true, engine, images: await demoImages(() => undefined) });
+    const engine = process.env["SKEIN_E2E_STORE"] === "containerd" ? await downloadContainerdEngine() : undefined;
+    await lab.up({ managers: 3, workers: 2, agents: true, engine, images: await buildDemoImages(() => undefined) });
   } else await must("start");
   return async () => {
     if (!keep) await must("stop");

@@ -1,12 +1,12 @@
 import { globSync } from "node:fs";
-import { demoImages } from "../../deploy/images/build.ts";
+import { buildDemoImages } from "../../deploy/images/build.ts";
 import { startDaemons } from "../../deploy/lab/daemons.ts";
 import type { Lab } from "../../deploy/lab/lab.ts";
 
 /** Starts a fresh lab with one worker, for tests that would spoil the shared one. */
 export async function startSmallLab(lab: Lab, managers: number): Promise<void> {
   await lab.down();
-  const images = (await demoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
+  const images = (await buildDemoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
   await lab.up({ managers, workers: 1, agents: true, images });
 }
 

@@ -1,6 +1,6 @@
 import { globSync, readFileSync } from "node:fs";
 import { getErrorMessage } from "../../base/error.ts";
-import { containerdEngine, newerEngine } from "../../deploy/setup/newer-engine.ts";
+import { downloadContainerdEngine, downloadNewerEngine } from "../../deploy/setup/newer-engine.ts";
 import { needsRoot, type Outcome, root, runSteps, type Step } from "../runner/step.ts";
 import { formerCommit, formerSkeind, hasFormerCommit } from "./upgrade/former-version.ts";
 
@@ -61,13 +61,13 @@ export const suites: readonly Suite[] = [
   suite("newer", "clusters on newer engines, with both image stores", {
     config: "test/e2e/newer.config.ts",
     files: find("test/e2e/newer-engine/*.e2e.ts"),
-    download: () => newerEngine().then(containerdEngine),
+    download: () => downloadNewerEngine().then(downloadContainerdEngine),
   }),
   suite("containerd", "the worker on a bare engine with containerd's image store", {
     config: "test/e2e/worker.config.ts",
     files: ["worker/engine/docker.e2e.ts", "worker/engine/attachable-network.e2e.ts", "worker/io/worker.e2e.ts"],
     env: { SKEIN_LAB: `${labPrefix}con`, SKEIN_E2E_STORE: "containerd" },
-    download: containerdEngine,
+    download: downloadContainerdEngine,
   }),
 ];
 
@@ -86,7 +86,7 @@ export const longSuites: readonly Suite[] = [
     config: "test/e2e/vitest.config.ts",
     files: sharedLabFiles.filter((file) => /\/(01-services|08-registry|17-volumes)\./.test(file)),
     env: { SKEIN_LAB: `${labPrefix}d`, SKEIN_E2E_EMPTY: "1", SKEIN_E2E_STORE: "containerd" },
-    download: containerdEngine,
+    download: downloadContainerdEngine,
   }),
   suite("firewalls", "the data plane with iptables, nftables and firewalld", {
     config: "overlay-net/io/test/vitest.config.ts",

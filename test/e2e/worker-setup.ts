@@ -1,12 +1,17 @@
-import { demoImages } from "../../deploy/images/build.ts";
+import { buildDemoImages } from "../../deploy/images/build.ts";
 import { startEngines } from "../../deploy/lab/lab.ts";
-import { containerdEngine } from "../../deploy/setup/newer-engine.ts";
+import { downloadContainerdEngine } from "../../deploy/setup/newer-engine.ts";
 
 /** Starts a lab with one engine, unless SKEIN_ENGINE_SOCKET already names an engine. SKEIN_E2E_STORE=containerd selects that image store. */
 export async function setup(): Promise<(() => Promise<void>) | undefined> {
   if (process.env["SKEIN_ENGINE_SOCKET"] !== undefined) return undefined;
-  const engine = process.env["SKEIN_E2E_STORE"] === "containerd" ? await containerdEngine() : undefined;
-  const lab = await startEngines(process.env["SKEIN_LAB"] ?? "e2eengine", 1, await demoImages(() => undefined), engine);
+  const engine = process.env["SKEIN_E2E_STORE"] === "containerd" ? await downloadContainerdEngine() : undefined;
+  const lab = await startEngines(
+    process.env["SKEIN_LAB"] ?? "e2eengine",
+    1,
+    await buildDemoImages(() => undefined),
+    engine,
+  );
   process.env["SKEIN_ENGINE_SOCKET"] = lab.host("w1").engineSocket;
   return () => lab.down();
 }

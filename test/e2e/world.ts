@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { realClock } from "../../base/io/real.ts";
 import { Lab } from "../../deploy/lab/lab.ts";
 import { attempt, type Output, run } from "../../deploy/tools/command.ts";
-import { ask } from "../../deploy/tools/unix-http.ts";
+import { tryGetJson } from "../../deploy/tools/unix-http.ts";
 import { until } from "../../deploy/tools/until.ts";
 
 /*
@@ -101,7 +101,7 @@ async function containersOn(host: string): Promise<Container[]> {
 async function countContainers(service?: string): Promise<number> {
   const label = `com.docker.swarm.service.name${service === undefined ? "" : `=${service}`}`;
   const path = `/containers/json?filters=${encodeURIComponent(JSON.stringify({ label: [label] }))}`;
-  const lists = await Promise.all(nodeNames.map((host) => ask(lab.host(host).engineSocket, path, 30_000)));
+  const lists = await Promise.all(nodeNames.map((host) => tryGetJson(lab.host(host).engineSocket, path, 30_000)));
   return lists.flatMap((list) => (Array.isArray(list) ? list : [])).length;
 }
 
@@ -175,7 +175,13 @@ interface Load {
 
 /** Starts a visitor on the client host. */
 export function startLoad(urls: readonly string[], pauseMs = 20): Load {
-  const words = lab.inside("client", [process.execPath, `${root}/test/e2e/load.ts`, String(pauseMs), "5000", ...urls]);
+  const words = lab.wrapCommand("client", [
+    process.execPath,
+    `${root}/test/e2e/load.ts`,
+    String(pauseMs),
+    "5000",
+    ...urls,
+  ]);
   const [program = "", ...rest] = words;
   const child: ChildProcess = spawn(program, rest, { stdio: ["pipe", "pipe", "inherit"] });
   let printed = "";

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { relative } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { demoImages } from "../../deploy/images/build.ts";
+import { buildDemoImages } from "../../deploy/images/build.ts";
 import { cacheDirectory } from "../../deploy/images/cache.ts";
 import { repositoryRoot } from "../../deploy/lab/plan.ts";
 import { installPackages } from "../../deploy/setup/packages.ts";
@@ -103,7 +103,7 @@ describe("npm", () => {
 
 async function startMachine(): Promise<void> {
   await machine.start("true");
-  const busybox = (await demoImages(() => {})).find(({ name }) => name === "busybox:latest");
+  const busybox = (await buildDemoImages(() => {})).find(({ name }) => name === "busybox:latest");
   await machine.sh(`docker load --quiet --input ${inMachine(busybox?.path ?? "")}`);
 }
 

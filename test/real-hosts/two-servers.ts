@@ -3,13 +3,13 @@ import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import { demoImages } from "../../deploy/images/build.ts";
+import { buildDemoImages } from "../../deploy/images/build.ts";
 import { repositoryRoot } from "../../deploy/lab/plan.ts";
 import { run } from "../../deploy/tools/command.ts";
 import { until } from "../../deploy/tools/until.ts";
 import { buildDiskImage } from "../../deploy/vm/disk-image.ts";
 import { clientAddress, VmNetwork } from "../../deploy/vm/network.ts";
-import { type Distribution, rootTree } from "../../deploy/vm/root-tree.ts";
+import { type Distribution, prepareRootTree } from "../../deploy/vm/root-tree.ts";
 import { emulationTimeoutMs, Server } from "../../deploy/vm/server.ts";
 import { debianPackage } from "../e2e/debian-package.ts";
 
@@ -27,9 +27,9 @@ export function testTwoServers(suite: Distribution["suite"], kernel: RegExp): vo
 
   beforeAll(async () => {
     directory = await mkdtemp(`${tmpdir()}/skein-vm-`);
-    const images = await demoImages(() => {});
+    const images = await buildDemoImages(() => {});
     const image = await buildDiskImage(directory, {
-      tree: await rootTree({ suite, architecture: "amd64" }),
+      tree: await prepareRootTree({ suite, architecture: "amd64" }),
       debianPackage: `${repositoryRoot}/${await debianPackage()}`,
       files: [
         `${repositoryRoot}/deploy/examples/counter/compose.yml`,

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { afterAll, expect, test } from "vitest";
 import { buildDiskImage } from "../../deploy/vm/disk-image.ts";
 import { VmNetwork } from "../../deploy/vm/network.ts";
-import { rootTree } from "../../deploy/vm/root-tree.ts";
+import { prepareRootTree } from "../../deploy/vm/root-tree.ts";
 import { emulationTimeoutMs, Server } from "../../deploy/vm/server.ts";
 import { buildPackages } from "./build-package.ts";
 
@@ -22,7 +22,7 @@ test("the arm64 package installs, creates a swarm and runs a service with a publ
   timeout: 3 * emulationTimeoutMs,
 }, async ({ onTestFailed }) => {
   const [debianPackage = ""] = await buildPackages("--arch", "arm64");
-  const tree = await rootTree({ suite: "bookworm", architecture: "arm64" });
+  const tree = await prepareRootTree({ suite: "bookworm", architecture: "arm64" });
   await network.create();
   onTestFailed(async () => console.error(await server.diagnostics()), emulationTimeoutMs);
   await server.start(await buildDiskImage(directory, { tree, debianPackage, files: [] }));

@@ -36,7 +36,7 @@ export class PlannedCluster {
     world.onApplied = (applied) => {
       onApplied(applied);
       manager.events.push(...applied.flatMap((change) => convertEvent(change) ?? []));
-      for (const change of applied) manager.announce(change);
+      for (const change of applied) manager.emitChange(change);
       for (const listener of node.commitListeners) listener(applied);
     };
     this.play("nodes w1 w2");

@@ -7,7 +7,7 @@ import { realRandom } from "../../../base/io/real.ts";
 import { FakeEndpoint } from "../../../manager/api/test/fake-endpoint.ts";
 import { sample } from "../../../manager/api/test/fake-manager.ts";
 import { createRoot, signNode } from "../../../manager/ca/io/certificate.ts";
-import { newKey, publicHalf } from "../../../manager/ca/io/key.ts";
+import { generateKey, getPublicKey } from "../../../manager/ca/io/key.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 
@@ -36,10 +36,10 @@ export class Remote {
       return { id, warnings };
     };
     endpoint.node.appliedRows = () => manager.view();
-    const key = newKey();
+    const key = generateKey();
     const subject = { role: "manager", nodeId: asId<"node">("localhost"), clusterId: asId<"cluster">("c") } as const;
     const validity = { notBefore: now - 60_000, notAfter: now + 3_600_000 };
-    const cert = signNode(root, { ...subject, publicKey: publicHalf(key), validity }, realRandom);
+    const cert = signNode(root, { ...subject, publicKey: getPublicKey(key), validity }, realRandom);
     const server = await endpoint.api.listen(
       { host: "localhost", port: 0, certificate: async () => ({ key, cert }) },
       (request) => callerOf(endpoint, request),

@@ -21,23 +21,23 @@ import { Prometheus } from "./test/prometheus.ts";
  * TLS.
  */
 
-const folder = fileURLToPath(new URL(".", import.meta.url));
-const read = (name: string): string => readFileSync(`${folder}${name}`, "utf8");
+const directory = fileURLToPath(new URL(".", import.meta.url));
+const read = (name: string): string => readFileSync(`${directory}${name}`, "utf8");
 
 interface Compose {
   readonly services: Readonly<
     Record<string, { readonly command?: readonly string[]; readonly deploy?: { readonly labels?: Labels } }>
   >;
 }
-interface Board {
+interface Dashboard {
   readonly panels: readonly { readonly title: string; readonly targets: readonly { readonly expr: string }[] }[];
   readonly templating: {
     readonly list: readonly { readonly name: string; readonly query: { readonly query: string } }[];
   };
 }
 
-const queries = readdirSync(`${folder}boards`).flatMap((name) => {
-  const { panels, templating } = JSON.parse(read(`boards/${name}`)) as Board; // Reads the dashboard in Grafana's format.
+const queries = readdirSync(`${directory}boards`).flatMap((name) => {
+  const { panels, templating } = JSON.parse(read(`boards/${name}`)) as Dashboard; // Reads the dashboard in Grafana's format.
   const shown = panels.flatMap(({ title, targets }) => targets.map(({ expr }) => [name, title, expr] as const));
   const chosen = templating.list.map(({ name: variable, query }) => {
     return [name, `$${variable}`, query.query.replace(/^label_values\((.+), \w+\)$/, "$1")] as const;
@@ -55,10 +55,10 @@ beforeAll(async () => {
   cleanups.push(() => endpoint.stop());
   const { base } = endpoint;
   base.node.presumed = { manager: base.manager, confirm: async () => true };
-  const others = createServer((_, response) => response.end("queries_total 1\n")).listen(0, "127.0.0.1");
-  await once(others, "listening");
-  cleanups.push(() => others.close().closeAllConnections());
-  port = portOf(others);
+  const rest = createServer((_, response) => response.end("queries_total 1\n")).listen(0, "127.0.0.1");
+  await once(rest, "listening");
+  cleanups.push(() => rest.close().closeAllConnections());
+  port = getPort(rest);
   // Uses the labels from compose.yml, so that it is tested together with prometheus.yml.
   const { services } = parse(read("compose.yml")) as Compose; // `stack config` validates the file.
   relayPort = await freePort();
@@ -68,7 +68,7 @@ beforeAll(async () => {
       .replace("/relay.sh", "relay.sh")
       .replace("/var/run/docker.sock", base.socketPath),
   );
-  const relay = spawn("socat", words, { cwd: folder, stdio: "ignore" });
+  const relay = spawn("socat", words, { cwd: directory, stdio: "ignore" });
   cleanups.push(() => relay.kill());
   await once(relay, "spawn");
   const labelsOf = (name: string): Labels => services[name]?.deploy?.labels ?? {};
@@ -85,13 +85,13 @@ beforeAll(async () => {
     .replace("port: 9093", `port: ${port}`);
   base.caller = readOnlyCaller;
   const start = async (name: string, config: string): Promise<Prometheus> => {
-    const started = await Prometheus.start(`${base.folder}/${name}`, { config, rules: `${folder}rules.yml` });
+    const started = await Prometheus.start(`${base.folder}/${name}`, { config, rules: `${directory}rules.yml` });
     cleanups.push(() => started.stop());
     return started;
   };
   const [local, remote] = await Promise.all([
     start("local", text.replaceAll("unix:///var/run/docker.sock", `unix://${base.socketPath}`)),
-    start("remote", await overTls(endpoint, text)),
+    start("remote", await createTlsConfig(endpoint, text)),
   ]);
   prometheus = { local, remote };
 }, 60_000);
@@ -100,13 +100,13 @@ afterAll(async () => {
 });
 
 test("the example stack is valid without changes", async () => {
-  const words = ["stack", "config", "--compose-file", `${folder}compose.yml`];
+  const words = ["stack", "config", "--compose-file", `${directory}compose.yml`];
   const { exitCode, stderr } = await skein(words, { host: "unix:///nowhere/skein.sock" });
   expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: "" });
 });
 
 test("each alert fires only when its condition holds", () => {
-  const printed = execFileSync("promtool", ["test", "rules", `${folder}rules.test.yml`], { encoding: "utf8" });
+  const printed = execFileSync("promtool", ["test", "rules", `${directory}rules.test.yml`], { encoding: "utf8" });
   expect(printed).toContain("SUCCESS");
 });
 
@@ -117,7 +117,7 @@ test.each(["local", "remote"] as const)("discovers exactly the managers and the 
   ]);
   // Prometheus discovers Alertmanagers independently of targets.
   await expect
-    .poll(() => prometheus[access].ask("alertmanagers"))
+    .poll(() => prometheus[access].request("alertmanagers"))
     .toMatchObject({ activeAlertmanagers: [{ url: `http://127.0.0.1:${port}/api/v2/alerts` }] });
 });
 
@@ -128,9 +128,9 @@ test("the relay responds with metrics for any request path", async () => {
 
 test("every documented alert has a rule", () => {
   const table = /^\| Expression .*/ms.exec(read("../../../docs/guides/monitoring.md"))?.[0] ?? "";
-  const meant = [...table.matchAll(/^\| `(.+?)`/gm)].map(([, query = ""]) => query.replaceAll("\\|", "|"));
-  expect(meant).not.toEqual([]);
-  expect(meant.filter((query) => !read("rules.yml").includes(`expr: ${query}\n`))).toEqual([]);
+  const documented = [...table.matchAll(/^\| `(.+?)`/gm)].map(([, query = ""]) => query.replaceAll("\\|", "|"));
+  expect(documented).not.toEqual([]);
+  expect(documented.filter((query) => !read("rules.yml").includes(`expr: ${query}\n`))).toEqual([]);
 });
 
 test.each(queries)("%s, %s: the panel's query returns data", async (_, __, query) => {
@@ -155,7 +155,7 @@ test("the service dashboard offers a service that has no running tasks", async (
 /**
  * Returns the configuration with the TLS settings from its header comment applied, and writes the files they refer to.
  */
-async function overTls(endpoint: RemoteEndpoint, text: string): Promise<string> {
+async function createTlsConfig(endpoint: RemoteEndpoint, text: string): Promise<string> {
   const { folder: secrets } = endpoint.base;
   writeFileSync(`${secrets}/token`, "skein_1\n");
   writeFileSync(`${secrets}/ca.pem`, endpoint.root.certificate);
@@ -167,6 +167,6 @@ async function overTls(endpoint: RemoteEndpoint, text: string): Promise<string> 
   return text.replaceAll(/^( *)- host: .*$/gm, (_, indent: string) => `${indent}- ${lines.join(`\n${indent}  `)}`);
 }
 
-function portOf(server: Server): number {
+function getPort(server: Server): number {
   return (server.address() as AddressInfo).port; // The endpoint listens on a TCP port, not on a Unix socket.
 }

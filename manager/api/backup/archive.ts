@@ -14,7 +14,7 @@ const headerBytesMax = 4_096;
 const ageMagic = "age-encryption.org/v1\n";
 
 /** Returns a function that encrypts one backup. Throws BAD_REQUEST unless every recipient is an age public key. */
-export function encrypterFor(
+export function createEncrypter(
   recipients: readonly string[],
 ): (header: BackupHeader, snapshot: Iterable<Uint8Array>) => Promise<AsyncIterable<Uint8Array>> {
   if (recipients.length === 0) throw badRequest("a backup is always encrypted: specify a recipient (age1…)");
@@ -46,13 +46,13 @@ export interface OpenedBackup {
 
 /** Throws BAD_REQUEST if the file is not a backup that this version can decrypt with one of the keys. */
 export async function openBackup(file: AsyncIterable<Uint8Array>, keys: readonly string[]): Promise<OpenedBackup> {
-  const plaintext = decompressed(await decrypted(file, keys));
+  const plaintext = decompress(await decrypt(file, keys));
   const start = await readAtLeast(plaintext, headerBytesMax);
   const end = start.indexOf("\n");
-  return { header: parseHeader(start.subarray(0, end)), snapshot: prepended(start.subarray(end + 1), plaintext) };
+  return { header: parseHeader(start.subarray(0, end)), snapshot: prependChunk(start.subarray(end + 1), plaintext) };
 }
 
-async function decrypted(file: AsyncIterable<Uint8Array>, keys: readonly string[]): Promise<AsyncIterable<Uint8Array>> {
+async function decrypt(file: AsyncIterable<Uint8Array>, keys: readonly string[]): Promise<AsyncIterable<Uint8Array>> {
   const decrypter = new Decrypter();
   for (const key of keys) {
     try {
@@ -61,22 +61,22 @@ async function decrypted(file: AsyncIterable<Uint8Array>, keys: readonly string[
       throw badRequest("invalid backup key: specify the secret key, which starts with AGE-SECRET-KEY-");
     }
   }
-  const pieces = file[Symbol.asyncIterator]();
-  const start = await readAtLeast(pieces, ageMagic.length);
-  if (start.toString("latin1", 0, ageMagic.length) !== ageMagic) throw notBackup();
+  const chunks = file[Symbol.asyncIterator]();
+  const start = await readAtLeast(chunks, ageMagic.length);
+  if (start.toString("latin1", 0, ageMagic.length) !== ageMagic) throw notBackupError();
   try {
-    return await decrypter.decrypt(ReadableStream.from(prepended(start, pieces)));
+    return await decrypter.decrypt(ReadableStream.from(prependChunk(start, chunks)));
   } catch (error) {
-    if (!getErrorMessage(error).includes("no identity matched")) throw damaged(error);
+    if (!getErrorMessage(error).includes("no identity matched")) throw damagedBackupError(error);
     throw badRequest("failed to decrypt the backup: it was encrypted for another key");
   }
 }
 
-async function* decompressed(compressed: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* decompress(compressed: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   try {
     yield* pipeline(Readable.from(compressed), createGunzip({ chunkSize: 256 * 1024 }), ignoreError);
   } catch (error) {
-    throw damaged(error);
+    throw damagedBackupError(error);
   }
 }
 
@@ -85,30 +85,30 @@ function parseHeader(line: Buffer): BackupHeader {
   try {
     header = JSON.parse(line.toString("utf8")) as Partial<BackupHeader> | null; // The fields are validated below.
   } catch {
-    throw notBackup();
+    throw notBackupError();
   }
   const { format, clusterId, index, createdAt, skeinVersion } = header ?? {};
-  if (typeof format !== "number" || typeof skeinVersion !== "string") throw notBackup();
+  if (typeof format !== "number" || typeof skeinVersion !== "string") throw notBackupError();
   if (format !== backupFormat) {
     throw badRequest(`the backup has format ${format}: upgrade this node to Skein ${skeinVersion} or later`);
   }
-  if (typeof clusterId !== "string" || typeof createdAt !== "string") throw notBackup();
-  if (index === undefined || !Number.isSafeInteger(index) || index < 1) throw notBackup();
+  if (typeof clusterId !== "string" || typeof createdAt !== "string") throw notBackupError();
+  if (index === undefined || !Number.isSafeInteger(index) || index < 1) throw notBackupError();
   return { format, clusterId, index, createdAt, skeinVersion };
 }
 
 /** Returns fewer bytes only at the end of the stream. */
-async function readAtLeast(pieces: AsyncIterator<Uint8Array>, length: number): Promise<Buffer> {
+async function readAtLeast(chunks: AsyncIterator<Uint8Array>, length: number): Promise<Buffer> {
   let bytes = Buffer.alloc(0);
   while (bytes.length < length) {
-    const piece = await pieces.next();
-    if (piece.done === true) break;
-    bytes = Buffer.concat([bytes, piece.value]);
+    const chunk = await chunks.next();
+    if (chunk.done === true) break;
+    bytes = Buffer.concat([bytes, chunk.value]);
   }
   return bytes;
 }
 
-async function* prepended(first: Uint8Array, rest: AsyncIterator<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* prependChunk(first: Uint8Array, rest: AsyncIterator<Uint8Array>): AsyncGenerator<Uint8Array> {
   yield first;
   yield* { [Symbol.asyncIterator]: () => rest };
 }
@@ -116,11 +116,11 @@ async function* prepended(first: Uint8Array, rest: AsyncIterator<Uint8Array>): A
 /** `pipeline` also destroys its last stream with the error, so that stream's reader receives it. */
 function ignoreError(): void {}
 
-function notBackup(): SkeinError {
+function notBackupError(): SkeinError {
   return badRequest('the file is not a Skein backup: specify a file that "skein swarm backup" created');
 }
 
-function damaged(cause: unknown): SkeinError {
+function damagedBackupError(cause: unknown): SkeinError {
   return badRequest(`the backup is damaged or truncated (${getErrorMessage(cause)}): restore another copy`);
 }
 

@@ -5,10 +5,18 @@ import { times } from "../../../base/limit.ts";
 import { version } from "../../../base/version.ts";
 import { parseAvailability } from "../../../model/parse/node-spec.ts";
 import { objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
-import { type Answer, type Call, type ClusterRoute, empty, type Here, json, type LocalRoute } from "../call.ts";
+import {
+  type ApiResponse,
+  type Call,
+  type ClusterRoute,
+  empty,
+  json,
+  type LocalContext,
+  type LocalRoute,
+} from "../call.ts";
 import { readJson } from "../http/body.ts";
 import { backupContentType } from "../http/upload.ts";
-import type { ManagerPort } from "../port.ts";
+import type { ManagerBackend } from "../port.ts";
 
 export function clusterBackupRoutes(): readonly ClusterRoute[] {
   return [
@@ -25,9 +33,9 @@ export function localBackupRoutes(): readonly LocalRoute[] {
 }
 
 /** The leader encrypts the backup, so that the cluster's keys never leave it in plaintext. */
-async function backUp(manager: ManagerPort, { query, signal }: Call): Promise<Answer> {
+async function backUp(manager: ManagerBackend, { query, signal }: Call): Promise<ApiResponse> {
   // Imported on first use, because the cryptography would add to the memory of every idle node.
-  const { backupFormat, encrypterFor } = await import("./archive.ts");
+  const { backupFormat, createEncrypter: encrypterFor } = await import("./archive.ts");
   const recipients = query.getAll("recipient");
   const encrypt = encrypterFor(recipients);
   // This commit is also the read barrier: the snapshot contains every write that was acknowledged before the request.
@@ -39,7 +47,7 @@ async function backUp(manager: ManagerPort, { query, signal }: Call): Promise<An
   return { status: 200, headers: { "content-type": backupContentType }, body };
 }
 
-async function restore({ node }: Here, { upload, query, headers, signal }: Call): Promise<Answer> {
+async function restore({ node }: LocalContext, { upload, query, headers, signal }: Call): Promise<ApiResponse> {
   if (upload === undefined) throw badRequest(`send the backup with the Content-Type ${backupContentType}`);
   const keys = headers["skein-backup-key"]?.split(",").map((key) => key.trim());
   if (keys === undefined) throw badRequest("send the backup's secret key in the header Skein-Backup-Key");
@@ -53,7 +61,7 @@ async function restore({ node }: Here, { upload, query, headers, signal }: Call)
   return json(200, await node.restore({ ...settings, ...(await openBackup(upload, keys)) }, signal));
 }
 
-async function resume(manager: ManagerPort, { signal }: Call): Promise<Answer> {
+async function resume(manager: ManagerBackend, { signal }: Call): Promise<ApiResponse> {
   const { warnings } = await manager.submit({ kind: "resumeSchedules" }, signal);
   return json(200, { Warnings: warnings });
 }
@@ -63,7 +71,7 @@ const reconnectBody = objectSchema<{ readonly RemoteAddr: string }>(
   { defaults: { RemoteAddr: "" } },
 );
 
-async function reconnect({ node }: Here, call: Call): Promise<Answer> {
+async function reconnect({ node }: LocalContext, call: Call): Promise<ApiResponse> {
   const address = readDocument(reconnectBody, readJson(call)).RemoteAddr.trim();
   if (address === "") throw badRequest("RemoteAddr is required: specify a manager's address, such as 192.0.2.10:2377");
   await withTimeout(times.requestMs, call.signal, (signal) => node.reconnect(address, signal));

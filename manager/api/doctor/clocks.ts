@@ -1,6 +1,6 @@
 import { formatWaitTime } from "../../../base/duration.ts";
 import type { Node } from "../../../model/node/node.ts";
-import { nameOf, type Report } from "./report.ts";
+import { getNodeName, type Report } from "./report.ts";
 
 export interface ClockReading {
   readonly node: Node;
@@ -10,10 +10,10 @@ export interface ClockReading {
 }
 
 const toleranceMs = 2_000;
-const remedy = "synchronize the clock, for example with `timedatectl set-ntp true`";
+const fix = "synchronize the clock, for example with `timedatectl set-ntp true`";
 
 /** Compares all clocks with the median, because the wrong one may be the leader's. */
-export function judgeClocks(readings: readonly ClockReading[], report: Report): void {
+export function checkClocks(readings: readonly ClockReading[], report: Report): void {
   const sorted = readings.toSorted((left, right) => left.aheadMs - right.aheadMs);
   const middle = sorted.slice(Math.floor((sorted.length - 1) / 2), Math.floor(sorted.length / 2) + 1);
   const [median] = middle.sort((left, right) => Math.abs(left.aheadMs) - Math.abs(right.aheadMs));
@@ -21,7 +21,7 @@ export function judgeClocks(readings: readonly ClockReading[], report: Report): 
   for (const { node, aheadMs, errorMs } of readings) {
     const apartMs = Math.abs(aheadMs - median.aheadMs);
     const side = aheadMs > median.aheadMs ? "ahead of" : "behind";
-    const cause = `its clock is ${formatWaitTime(Math.round(apartMs / 1_000) * 1_000)} ${side} ${nameOf(median.node)}'s`;
-    report.add("clock", [node], apartMs > toleranceMs + errorMs + median.errorMs ? { cause, remedy } : undefined);
+    const cause = `its clock is ${formatWaitTime(Math.round(apartMs / 1_000) * 1_000)} ${side} ${getNodeName(median.node)}'s`;
+    report.add("clock", [node], apartMs > toleranceMs + errorMs + median.errorMs ? { cause, remedy: fix } : undefined);
   }
 }

@@ -13,7 +13,7 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-interface Behaviour {
+interface FakeNodeOptions {
   readonly aheadMs?: number;
   /** The failure that the node reports for its data port. */
   readonly failure?: string;
@@ -21,7 +21,7 @@ interface Behaviour {
   readonly reply?: unknown;
 }
 
-function addNode(name: string, { aheadMs = 0, failure, isFormer = false, reply }: Behaviour = {}): void {
+function addNode(name: string, { aheadMs = 0, failure, isFormer = false, reply }: FakeNodeOptions = {}): void {
   let peers: readonly string[] = [];
   const resultsOf = (step: DoctorStep): readonly ProbeResult[] => {
     if (step.step === "prepare") return [];

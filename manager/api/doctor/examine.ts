@@ -16,26 +16,26 @@ import { formatFullDiskMessage } from "../../../model/node/full-disk.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { boundedString, choice, integer, list, objectSchema, readDocument } from "../../../model/parse/schema.ts";
 import { getDisabledControllers } from "../../../model/service/unsupported-limits.ts";
-import type { ManagerPort } from "../port.ts";
-import { type ClockReading, judgeClocks } from "./clocks.ts";
-import { judgeProbes } from "./judge.ts";
+import type { ManagerBackend } from "../port.ts";
+import { type ClockReading, checkClocks } from "./clocks.ts";
+import { evaluateProbes } from "./judge.ts";
 import { Report } from "./report.ts";
 
-export interface ExamineOptions {
-  readonly manager: Pick<ManagerPort, "view" | "questionsOf">;
+export interface DoctorOptions {
+  readonly manager: Pick<ManagerBackend, "view" | "questionsOf">;
   readonly egress: Destination | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly signal: AbortSignal;
 }
 
-const groupsAtOnce = 16;
-const answerMs = { clock: 5_000, prepare: 15_000, probe: 30_000, finish: 15_000 } as const;
+const concurrentGroupsMax = 16;
+const stepTimeoutsMs = { clock: 5_000, prepare: 15_000, probe: 30_000, finish: 15_000 } as const;
 
-const words = boundedString(1_000);
+const shortString = boundedString(1_000);
 const kind = choice(...(Object.keys(probeKinds) as ProbeKind[])); // The cast is needed because Object.keys loses the key type.
 const result = objectSchema<ProbeResult>(
-  { kind, peer: words, subject: words, failure: words },
+  { kind, peer: shortString, subject: shortString, failure: shortString },
   { defaults: { kind: "mesh", subject: "" } },
 );
 const reply = objectSchema<{ results: readonly ProbeResult[] }>(
@@ -45,41 +45,41 @@ const reply = objectSchema<{ results: readonly ProbeResult[] }>(
 const time = objectSchema<{ now: number }>({ now: integer }, { defaults: { now: 0 } });
 
 /** Runs connectivity tests between the given nodes. */
-export async function examine(nodes: readonly Node[], options: ExamineOptions): Promise<DoctorReport> {
-  const run = new Run(options);
-  const groups = groupsOf(
-    nodes.filter((node) => run.admit(node)),
+export async function runDoctor(nodes: readonly Node[], options: DoctorOptions): Promise<DoctorReport> {
+  const run = new DoctorRun(options);
+  const groups = splitIntoGroups(
+    nodes.filter((node) => run.canTest(node)),
     options.random,
   );
   const waiting = groups.values();
   const work = async (): Promise<void> => {
     for (const group of waiting) if (!options.signal.aborted) await run.test(group);
   };
-  await Promise.all(Array.from({ length: groupsAtOnce }, work));
+  await Promise.all(Array.from({ length: concurrentGroupsMax }, work));
   options.signal.throwIfAborted();
-  judgeClocks(run.clocks, run.report);
-  return run.report.finished({ Nodes: nodes.length, Groups: groups.length });
+  checkClocks(run.clocks, run.report);
+  return run.report.build({ Nodes: nodes.length, Groups: groups.length });
 }
 
 /** Splits the nodes into random groups, so that each run tests different pairs. */
-function groupsOf(nodes: readonly Node[], random: Random): readonly (readonly Node[])[] {
+function splitIntoGroups(nodes: readonly Node[], random: Random): readonly (readonly Node[])[] {
   const count = Math.ceil(nodes.length / doctorGroupMax);
-  const drawn = nodes.map((node) => ({ node, lot: random.fraction() })).sort((left, right) => left.lot - right.lot);
+  const shuffled = nodes.map((node) => ({ node, lot: random.fraction() })).sort((left, right) => left.lot - right.lot);
   return [
     ...Map.groupBy(
-      drawn.map(({ node }) => node),
+      shuffled.map(({ node }) => node),
       (_, at) => at % count,
     ).values(),
   ];
 }
 
-class Run {
+class DoctorRun {
   readonly report = new Report();
   readonly clocks: ClockReading[] = [];
-  readonly #options: ExamineOptions;
+  readonly #options: DoctorOptions;
   readonly #managers: ProbeStep["managers"];
 
-  constructor(options: ExamineOptions) {
+  constructor(options: DoctorOptions) {
     this.#options = options;
     this.#managers = [...options.manager.view().nodes()].flatMap(({ id, manager, status }) => {
       const { host, port } = splitHostPort(manager?.address ?? "");
@@ -88,12 +88,12 @@ class Run {
   }
 
   /** Whether the node can be tested. If not, the reason is added to the report. */
-  admit(node: Node): boolean {
-    const questions = this.#options.manager.questionsOf(node.id);
+  canTest(node: Node): boolean {
+    const client = this.#options.manager.questionsOf(node.id);
     const { state, message } = node.status;
-    if (questions === undefined || state !== "ready") {
+    if (client === undefined || state !== "ready") {
       const cause = state === "ready" ? "is not connected to the leader" : `is ${state}${message && ` (${message})`}`;
-      this.report.add("node", [node], { cause, remedy: this.#howToConnect() });
+      this.report.add("node", [node], { cause, remedy: this.#getConnectionHint() });
       return false;
     }
     const fullDisk = formatFullDiskMessage(node);
@@ -104,7 +104,7 @@ class Run {
     }
     for (const { cause, fix } of getDisabledControllers(node))
       this.report.add("node", [node], { cause, remedy: fix, isWarning: true });
-    if (questions.knows("doctor")) return true;
+    if (client.knows("doctor")) return true;
     const cause = "runs an older version of Skein and was not tested";
     this.report.add("node", [node], { cause, remedy: "upgrade the node", isWarning: true });
     return false;
@@ -114,20 +114,20 @@ class Run {
     const { manager, egress } = this.#options;
     const results = new Map<Node, ProbeResult[]>(group.map((node) => [node, []]));
     /** A node that fails a step is dropped from the run, and other nodes' results about it are discarded. */
-    const onAll = async (work: (node: Node) => Promise<readonly ProbeResult[]>): Promise<void> => {
-      const onOne = async ([node, own]: [Node, ProbeResult[]]): Promise<void> => {
+    const runOnAll = async (work: (node: Node) => Promise<readonly ProbeResult[]>): Promise<void> => {
+      const runOnNode = async ([node, nodeResults]: [Node, ProbeResult[]]): Promise<void> => {
         try {
-          own.push(...(await work(node)));
+          nodeResults.push(...(await work(node)));
         } catch (error) {
           results.delete(node);
-          this.#noteFailure(node, error);
+          this.#recordFailure(node, error);
         }
       };
-      await Promise.all([...results].map(onOne));
+      await Promise.all([...results].map(runOnNode));
     };
-    await onAll((node) => this.#readClock(node).then(() => this.#step(node, { step: "prepare" })));
+    await runOnAll((node) => this.#readClock(node).then(() => this.#step(node, { step: "prepare" })));
     const nodes = [...results.keys()].map(({ id }) => id);
-    await onAll((node) =>
+    await runOnAll((node) =>
       this.#step(node, {
         step: "probe",
         nodes,
@@ -137,39 +137,42 @@ class Run {
         ...(egress && { egress }),
       }),
     );
-    await onAll((node) => this.#step(node, { step: "finish" }));
+    await runOnAll((node) => this.#step(node, { step: "finish" }));
     for (const node of results.keys()) this.report.add("node", [node], undefined);
-    judgeProbes(results, manager.view(), this.report);
+    evaluateProbes(results, manager.view(), this.report);
   }
 
   async #readClock(node: Node): Promise<void> {
     const { clock } = this.#options;
     const before = clock.now();
-    const { now } = readDocument(time, await this.#ask(node, "clock", null, answerMs.clock));
+    const { now } = readDocument(time, await this.#request(node, "clock", null, stepTimeoutsMs.clock));
     const errorMs = (clock.now() - before) / 2;
     this.clocks.push({ node, aheadMs: now - before - errorMs, errorMs });
   }
 
   async #step(node: Node, step: DoctorStep): Promise<readonly ProbeResult[]> {
-    return readDocument(reply, await this.#ask(node, "doctor", step, answerMs[step.step])).results;
+    return readDocument(reply, await this.#request(node, "doctor", step, stepTimeoutsMs[step.step])).results;
   }
 
   /** Ignores client disconnects, so that nodes can still clean up their test resources. */
-  async #ask({ id }: Node, topic: string, body: unknown, ms: number): Promise<unknown> {
-    const questions = this.#options.manager.questionsOf(id);
-    if (questions === undefined) throw new Error("the node lost its connection to the leader");
-    return await withTimeout(ms, new AbortController().signal, (signal) => questions.ask(topic, body, signal));
+  async #request({ id }: Node, topic: string, body: unknown, ms: number): Promise<unknown> {
+    const client = this.#options.manager.questionsOf(id);
+    if (client === undefined) throw new Error("the node lost its connection to the leader");
+    return await withTimeout(ms, new AbortController().signal, (signal) => client.ask(topic, body, signal));
   }
 
-  #noteFailure(node: Node, error: unknown): void {
-    const isSilent = error instanceof Error && error.name === "TimeoutError";
-    const problem = isSilent
-      ? { cause: "does not respond to the leader", remedy: this.#howToConnect() }
-      : { cause: `could not be tested: ${getErrorMessage(error)}`, remedy: "check the node's skeind log and try again" };
+  #recordFailure(node: Node, error: unknown): void {
+    const isTimeout = error instanceof Error && error.name === "TimeoutError";
+    const problem = isTimeout
+      ? { cause: "does not respond to the leader", remedy: this.#getConnectionHint() }
+      : {
+          cause: `could not be tested: ${getErrorMessage(error)}`,
+          remedy: "check the node's skeind log and try again",
+        };
     this.report.add("node", [node], problem);
   }
 
-  #howToConnect(): string {
+  #getConnectionHint(): string {
     const ports = [...new Set(this.#managers.map(({ port }) => port))].join(", ");
     return `check that skeind is running on the node and can reach the managers on TCP ${ports}; run \`docker info\` on the node for details`;
   }

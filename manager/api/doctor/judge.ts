@@ -8,42 +8,53 @@ import {
   isMeshEncrypted,
 } from "../../../model/network/encryption.ts";
 import type { Node } from "../../../model/node/node.ts";
-import { problemOf } from "./problems.ts";
-import { nameOf, type Problem, type Report } from "./report.ts";
+import { describeProbeFailure } from "./problems.ts";
+import { getNodeName, type Problem, type Report } from "./report.ts";
 
 type Results = ReadonlyMap<Node, readonly ProbeResult[]>;
 type Pair = readonly [from: Node, to: Node];
 
 /** Converts a group's probe results to findings. Failures that are only a consequence of a closed port are omitted. */
-export function judgeProbes(results: Results, view: View, report: Report): void {
-  const isMeshPlain = !isMeshEncrypted(view.cluster());
-  const needsDataPort = isMeshPlain || [...view.networks()].some((one) => one.kind === "overlay" && !isEncrypted(one));
-  for (const [node, own] of results) {
-    for (const result of own.filter(({ kind, peer }) => peer === undefined || kind === "manager")) {
+export function evaluateProbes(results: Results, view: View, report: Report): void {
+  const isMeshUnencrypted = !isMeshEncrypted(view.cluster());
+  const needsDataPort =
+    isMeshUnencrypted || [...view.networks()].some((one) => one.kind === "overlay" && !isEncrypted(one));
+  for (const [node, nodeResults] of results) {
+    for (const result of nodeResults.filter(({ kind, peer }) => peer === undefined || kind === "manager")) {
       const manager = view.node(asId(result.peer ?? ""));
-      report.add(probeKinds[result.kind], [node, manager], problemOf(result, manager && nameOf(manager)));
+      report.add(
+        probeKinds[result.kind],
+        [node, manager],
+        describeProbeFailure(result, manager && getNodeName(manager)),
+      );
     }
     const remedy = getEncryption(view.cluster()) && getEncryptionProblem(node);
     if (remedy !== undefined)
-      report.add("encryption-port", [node], { cause: "cannot encrypt", remedy, isWarning: isMeshPlain });
+      report.add("encryption-port", [node], { cause: "cannot encrypt", remedy, isWarning: isMeshUnencrypted });
     for (const other of results.keys()) {
-      if (other !== node) judgePair(results, [node, other], { isMeshPlain, needsDataPort }, report);
+      if (other !== node)
+        evaluatePair(results, [node, other], { isMeshPlain: isMeshUnencrypted, needsDataPort }, report);
     }
   }
 }
 
-interface Needs {
+interface DataPortRequirements {
   readonly isMeshPlain: boolean;
   readonly needsDataPort: boolean;
 }
 
-function judgePair(results: Results, pair: Pair, { isMeshPlain, needsDataPort }: Needs, report: Report): void {
-  const back: Pair = [pair[1], pair[0]];
+function evaluatePair(
+  results: Results,
+  pair: Pair,
+  { isMeshPlain: isMeshUnencrypted, needsDataPort }: DataPortRequirements,
+  report: Report,
+): void {
+  const reversed: Pair = [pair[1], pair[0]];
   const resultOf = (kind: ProbeKind, [from, to]: Pair = pair): ProbeResult | undefined =>
     results.get(from)?.find((one) => one.kind === kind && one.peer === to.id);
   const portProblem = (port: "Data" | "Encrypted", [from, to]: Pair): Problem | undefined =>
-    problemOf(resultOf(`send${port}`, [from, to]), nameOf(to)) ??
-    problemOf(resultOf(`receive${port}`, [to, from]), nameOf(to));
+    describeProbeFailure(resultOf(`send${port}`, [from, to]), getNodeName(to)) ??
+    describeProbeFailure(resultOf(`receive${port}`, [to, from]), getNodeName(to));
 
   const data = portProblem("Data", pair);
   if (needsDataPort && resultOf("sendData") !== undefined) {
@@ -52,18 +63,21 @@ function judgePair(results: Results, pair: Pair, { isMeshPlain, needsDataPort }:
       cause: `${data.cause}; only unencrypted networks need this port`,
       isWarning: true,
     };
-    report.add("data-port", pair, isMeshPlain ? data : limited);
+    report.add("data-port", pair, isMeshUnencrypted ? data : limited);
   }
   // WireGuard works if either peer is reachable, so the port is checked only to explain a failure.
   const wireguard = resultOf("wireguard");
-  const broken = problemOf(wireguard, nameOf(pair[1]));
+  const broken = describeProbeFailure(wireguard, getNodeName(pair[1]));
   const closed = broken && portProblem("Encrypted", pair);
-  const isOthersFault = broken && !closed && portProblem("Encrypted", back);
-  if (wireguard !== undefined && !isOthersFault) report.add("encryption-port", pair, closed ?? broken);
+  const isPeerFault = broken && !closed && portProblem("Encrypted", reversed);
+  if (wireguard !== undefined && !isPeerFault) report.add("encryption-port", pair, closed ?? broken);
 
-  const isCarried = isMeshPlain ? !data && !portProblem("Data", back) : wireguard !== undefined && !broken;
-  if (!isCarried) return;
+  const isTunnelWorking = isMeshUnencrypted
+    ? !data && !portProblem("Data", reversed)
+    : wireguard !== undefined && !broken;
+  if (!isTunnelWorking) return;
   for (const result of [resultOf("mesh"), resultOf("fullPacket")]) {
-    if (result !== undefined) report.add(probeKinds[result.kind], pair, problemOf(result, nameOf(pair[1])));
+    if (result !== undefined)
+      report.add(probeKinds[result.kind], pair, describeProbeFailure(result, getNodeName(pair[1])));
   }
 }

@@ -2,13 +2,13 @@ import { type ProbeKind, type ProbeResult, probeFailures } from "../../../model/
 import type { Problem } from "./report.ts";
 
 /** Returns the cause and the fix for a failed probe. `to` is the name of the destination node. */
-export function problemOf(result: ProbeResult | undefined, to = ""): Problem | undefined {
-  return result?.failure === undefined ? undefined : wordings[result.kind](result.subject, result.failure, to);
+export function describeProbeFailure(result: ProbeResult | undefined, to = ""): Problem | undefined {
+  return result?.failure === undefined ? undefined : describers[result.kind](result.subject, result.failure, to);
 }
 
-type Wording = (subject: string, failure: string, to: string) => Problem;
+type FailureDescriber = (subject: string, failure: string, to: string) => Problem;
 
-const unsent: Wording = (port, failure) => ({
+const describeSendFailure: FailureDescriber = (port, failure) => ({
   cause: `failed to send to UDP ${port} (${failure})`,
   remedy:
     failure === "EPERM"
@@ -16,7 +16,7 @@ const unsent: Wording = (port, failure) => ({
       : "check that the sender has a route to the other node's data path address",
 });
 
-const unreceived: Wording = (port, failure, to) =>
+const describeReceiveFailure: FailureDescriber = (port, failure, to) =>
   failure === probeFailures.filtered
     ? { cause: `UDP ${port} arrives, but ${to} drops it`, remedy: `open the port in ${to}'s firewall` }
     : {
@@ -24,17 +24,17 @@ const unreceived: Wording = (port, failure, to) =>
         remedy: `open the port at ${to}'s hosting provider and in any firewall in between, and check that there is no NAT between the nodes`,
       };
 
-const forwarding = "check `iptables -S DOCKER-USER` and `nft list ruleset` for rules that drop forwarded packets";
+const forwardingHint = "check `iptables -S DOCKER-USER` and `nft list ruleset` for rules that drop forwarded packets";
 
-const wordings: Readonly<Record<ProbeKind, Wording>> = {
+const describers: Readonly<Record<ProbeKind, FailureDescriber>> = {
   manager: (address, failure, to) => ({
     cause: `no TCP connection to ${address} (${failure})`,
     remedy: `open the port in ${to}'s firewall or at its hosting provider, and check that skeind listens on that address`,
   }),
-  sendData: unsent,
-  receiveData: unreceived,
-  sendEncrypted: unsent,
-  receiveEncrypted: unreceived,
+  sendData: describeSendFailure,
+  receiveData: describeReceiveFailure,
+  sendEncrypted: describeSendFailure,
+  receiveEncrypted: describeReceiveFailure,
   wireguard: (port, failure) => ({
     cause: `UDP ${port} arrives, but no traffic passes through WireGuard (${failure})`,
     remedy: "check the skeind logs on both nodes, and check that no other process is using the port",
@@ -77,8 +77,8 @@ const wordings: Readonly<Record<ProbeKind, Wording>> = {
     cause: `published ports do not reach tasks on ${to} (${failure})`,
     remedy:
       failure === probeFailures.clientsOnly
-        ? `on both nodes, ${forwarding}; ${to} also needs net.ipv4.conf.mesh0.rp_filter = 2`
-        : `on ${to}, ${forwarding}; on VMware (vmxnet3), run \`ethtool -K INTERFACE tx-checksum-ip-generic off\` on every node`,
+        ? `on both nodes, ${forwardingHint}; ${to} also needs net.ipv4.conf.mesh0.rp_filter = 2`
+        : `on ${to}, ${forwardingHint}; on VMware (vmxnet3), run \`ethtool -K INTERFACE tx-checksum-ip-generic off\` on every node`,
   }),
   hostEgress: (target, failure) => ({
     cause: `the node cannot reach ${target} (${failure})`,
@@ -86,7 +86,7 @@ const wordings: Readonly<Record<ProbeKind, Wording>> = {
   }),
   taskEgress: (target, failure) => ({
     cause: `the node can reach ${target}, but its tasks cannot (${failure})`,
-    remedy: forwarding,
+    remedy: forwardingHint,
   }),
   neighbourTable: (setting, failure) => ({
     cause: `${setting} ${failure}`,

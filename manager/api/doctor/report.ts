@@ -1,7 +1,7 @@
 import { addToCount } from "../../../base/count.ts";
 import { type DoctorCheck, type DoctorReport, doctorChecks, type Finding } from "../../../model/network/doctor.ts";
 import type { Node } from "../../../model/node/node.ts";
-import { hostnameOf } from "../rows.ts";
+import { getHostname } from "../rows.ts";
 
 export interface Problem {
   readonly cause: string;
@@ -16,8 +16,8 @@ export interface Problem {
  */
 const findingsMax = 200;
 
-export function nameOf(node: Node): string {
-  return hostnameOf(node) || node.id;
+export function getNodeName(node: Node): string {
+  return getHostname(node) || node.id;
 }
 
 /** Collects the test counts and findings of a doctor run. */
@@ -32,12 +32,12 @@ export class Report {
     const key = `${Check} ${problem === undefined ? "passed" : Severity}` as const;
     addToCount(this.#counts, key, 1);
     if (problem === undefined) return;
-    const nodes = { Node: nameOf(from), ...(to && { To: nameOf(to) }) };
+    const nodes = { Node: getNodeName(from), ...(to && { To: getNodeName(to) }) };
     if ((this.#counts.get(key) ?? 0) > findingsMax) this.#omitted += 1;
     else this.#findings.push({ Check, Severity, ...nodes, Cause: problem.cause, Remedy: problem.remedy });
   }
 
-  finished(size: Pick<DoctorReport, "Nodes" | "Groups">): DoctorReport {
+  build(size: Pick<DoctorReport, "Nodes" | "Groups">): DoctorReport {
     const Checks = doctorChecks.map((Check) => ({
       Check,
       Passed: this.#counts.get(`${Check} passed`) ?? 0,

@@ -6,9 +6,9 @@ import type { Destination } from "../../../model/network/doctor.ts";
 import { splitHostPort } from "../../../model/network/host-port.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { list, objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
-import { type Answer, type Call, type ClusterRoute, json } from "../call.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json } from "../call.ts";
 import { readJson } from "../http/body.ts";
-import type { ManagerPort } from "../port.ts";
+import type { ManagerBackend } from "../port.ts";
 import { findNode } from "../rows.ts";
 
 const body = objectSchema<{ Nodes?: readonly string[]; Egress?: string }>(
@@ -20,11 +20,11 @@ const body = objectSchema<{ Nodes?: readonly string[]; Egress?: string }>(
 export function doctorRoutes(clock: Clock, random: Random): readonly ClusterRoute[] {
   // Runs are serialized, because a node can take part in only one run at a time.
   let last: Promise<unknown> = Promise.resolve();
-  const handle = async (manager: ManagerPort, call: Call): Promise<Answer> => {
+  const handle = async (manager: ManagerBackend, call: Call): Promise<ApiResponse> => {
     const { Nodes = [], Egress } = call.body.length === 0 ? {} : readDocument(body, readJson(call));
-    const egress = Egress === undefined ? undefined : destinationOf(Egress);
-    const nodes = chosenNodes(manager.view(), Nodes);
-    const { examine } = await import("./examine.ts");
+    const egress = Egress === undefined ? undefined : parseDestination(Egress);
+    const nodes = selectNodes(manager.view(), Nodes);
+    const { runDoctor: examine } = await import("./examine.ts");
     const report = last.then(() => examine(nodes, { manager, egress, clock, random, signal: call.signal }));
     last = report.catch(() => undefined); // The error reaches this run's caller through `report`.
     return json(200, await report);
@@ -34,14 +34,14 @@ export function doctorRoutes(clock: Clock, random: Random): readonly ClusterRout
 }
 
 /** If only one node is requested, the managers are added as its test peers. */
-function chosenNodes(view: View, names: readonly string[]): readonly Node[] {
+function selectNodes(view: View, names: readonly string[]): readonly Node[] {
   const ids = new Set(names.map((name) => findNode(view, name).id));
   return [...view.nodes()].filter(({ id, manager }) => ids.size === 0 || ids.has(id) || (ids.size === 1 && manager));
 }
 
-function destinationOf(given: string): Destination {
-  const { host, port = 0 } = splitHostPort(given);
+function parseDestination(input: string): Destination {
+  const { host, port = 0 } = splitHostPort(input);
   if ((/^[\w.-]{1,253}$/.test(host) || isIpAddress(host)) && port >= 1 && port <= 65_535) return { host, port };
-  const reason = `invalid Egress ${JSON.stringify(given)}: use HOST:PORT, where HOST is a DNS name, an IPv4 address, or an IPv6 address in brackets`;
+  const reason = `invalid Egress ${JSON.stringify(input)}: use HOST:PORT, where HOST is a DNS name, an IPv4 address, or an IPv6 address in brackets`;
   throw new SkeinError("BAD_REQUEST", { reason });
 }

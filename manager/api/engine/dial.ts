@@ -1,7 +1,7 @@
 import { connect, type Socket } from "node:net";
 
 /** A raw client connection for tests, which records the text that it receives. */
-export interface Dialled extends Socket {
+export interface RawConnection extends Socket {
   text(): string;
   /** Resolves when the text has been received. Only the test's timeout limits the wait. */
   until(text: string): Promise<void>;
@@ -9,7 +9,7 @@ export interface Dialled extends Socket {
 }
 
 /** Connects and sends `first`. The client side stays open until the server or the test closes the connection. */
-export async function dial(path: string, first: string): Promise<Dialled> {
+export async function dial(path: string, first: string): Promise<RawConnection> {
   const socket = connect({ path, allowHalfOpen: true });
   let received = "";
   let check: () => void = () => undefined;

@@ -1,4 +1,4 @@
-import { listOf, memberOf, textOf } from "../json.ts";
+import { asArray, asString, getField } from "../json.ts";
 import type { Document } from "./container-legs.ts";
 
 interface ObjectType {
@@ -14,26 +14,26 @@ const types: readonly ObjectType[] = [
   {
     list: "Images",
     summary: "ImageUsage",
-    isActive: (image) => countOf(image, "Containers") > 0,
-    ownBytes: (image) => Math.max(countOf(image, "Size") - countOf(image, "SharedSize"), 0),
+    isActive: (image) => readCount(image, "Containers") > 0,
+    ownBytes: (image) => Math.max(readCount(image, "Size") - readCount(image, "SharedSize"), 0),
   },
   {
     list: "Containers",
     summary: "ContainerUsage",
-    isActive: (container) => ["running", "paused", "restarting"].includes(textOf(memberOf(container, "State"))),
-    ownBytes: (container) => countOf(container, "SizeRw"),
+    isActive: (container) => ["running", "paused", "restarting"].includes(asString(getField(container, "State"))),
+    ownBytes: (container) => readCount(container, "SizeRw"),
   },
   {
     list: "Volumes",
     summary: "VolumeUsage",
-    isActive: (volume) => countOf(memberOf(volume, "UsageData"), "RefCount") > 0,
-    ownBytes: (volume) => countOf(memberOf(volume, "UsageData"), "Size"),
+    isActive: (volume) => readCount(getField(volume, "UsageData"), "RefCount") > 0,
+    ownBytes: (volume) => readCount(getField(volume, "UsageData"), "Size"),
   },
   {
     list: "BuildCache",
     summary: "BuildCacheUsage",
-    isActive: (record) => memberOf(record, "InUse") === true,
-    ownBytes: (record) => (memberOf(record, "Shared") === true ? 0 : countOf(record, "Size")),
+    isActive: (record) => getField(record, "InUse") === true,
+    ownBytes: (record) => (getField(record, "Shared") === true ? 0 : readCount(record, "Size")),
   },
 ];
 
@@ -42,11 +42,12 @@ export function convertDiskUsage(lists: Document, isVerbose: boolean): Document 
   const summaries = types
     .filter(({ list }) => Array.isArray(lists[list]))
     .map(({ list, summary, isActive, ownBytes }) => {
-      const items = listOf(lists[list]);
+      const items = asArray(lists[list]);
       const unused = items.filter((item) => !isActive(item));
-      const sum = (some: readonly unknown[]): number => some.reduce<number>((total, item) => total + ownBytes(item), 0);
+      const sum = (subset: readonly unknown[]): number =>
+        subset.reduce<number>((total, item) => total + ownBytes(item), 0);
       // Images share layers, so their total is not a sum.
-      const TotalSize = list === "Images" ? countOf(lists, "LayersSize") : sum(items);
+      const TotalSize = list === "Images" ? readCount(lists, "LayersSize") : sum(items);
       const usage = {
         ActiveCount: items.length - unused.length,
         TotalCount: items.length,
@@ -61,7 +62,7 @@ export function convertDiskUsage(lists: Document, isVerbose: boolean): Document 
 }
 
 /** Engines report -1 for a size that they have not computed. */
-function countOf(object: unknown, field: string): number {
-  const value = memberOf(object, field);
+function readCount(object: unknown, field: string): number {
+  const value = getField(object, field);
   return typeof value === "number" ? Math.max(value, 0) : 0;
 }

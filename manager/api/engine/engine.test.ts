@@ -6,19 +6,22 @@ import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { createEngine, type Engine } from "./engine.ts";
 
-let folder: string;
+let directory: string;
 let server: Server;
 
 afterEach(async () => {
   await new Promise((resolve) => server.close(resolve));
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 /** Starts a fake engine that supports API versions from `MinAPIVersion` to `ApiVersion`. */
-async function engineWith(versions: { readonly ApiVersion: string; readonly MinAPIVersion?: string }): Promise<Engine> {
+async function startEngine(versions: {
+  readonly ApiVersion: string;
+  readonly MinAPIVersion?: string;
+}): Promise<Engine> {
   server = createServer((_, response) => response.end(JSON.stringify(versions)));
-  folder = mkdtempSync(join(tmpdir(), "skein-versions-"));
-  const socket = join(folder, "engine.sock");
+  directory = mkdtempSync(join(tmpdir(), "skein-versions-"));
+  const socket = join(directory, "engine.sock");
   await new Promise<void>((resolve) => server.listen(socket, resolve));
   return createEngine(() => connect(socket));
 }
@@ -32,21 +35,21 @@ test.each([
   ["/v1.55/images/json", "/v1.52/images/json"],
   [`/v1.41/volumes/prune?filters=${encodeURIComponent('{"label":["a"]}')}`, `/v1.44/volumes/prune?filters=${all}`],
   ["/v1.42/volumes/prune", "/v1.44/volumes/prune"],
-])("rewrites %s to %s for an engine with API 1.44 to 1.52", async (url, asked) => {
-  const engine = await engineWith({ ApiVersion: "1.52", MinAPIVersion: "1.44" });
-  expect(await engine.pathFor(url)).toBe(asked);
+])("rewrites %s to %s for an engine with API 1.44 to 1.52", async (url, requested) => {
+  const engine = await startEngine({ ApiVersion: "1.52", MinAPIVersion: "1.44" });
+  expect(await engine.translatePath(url)).toBe(requested);
 });
 
 test.each([
   ["/v1.50/images/json", "/v1.41/images/json"],
   ["/v1.24/volumes/prune", "/v1.24/volumes/prune"],
   ["/images/json", "/images/json"],
-])("rewrites %s to %s for an engine with API 1.12 to 1.41", async (url, asked) => {
-  const engine = await engineWith({ ApiVersion: "1.41", MinAPIVersion: "1.12" });
-  expect(await engine.pathFor(url)).toBe(asked);
+])("rewrites %s to %s for an engine with API 1.12 to 1.41", async (url, requested) => {
+  const engine = await startEngine({ ApiVersion: "1.41", MinAPIVersion: "1.12" });
+  expect(await engine.translatePath(url)).toBe(requested);
 });
 
 test("uses Skein's newest API version for an unversioned request when the engine is newer", async () => {
-  const engine = await engineWith({ ApiVersion: "1.60", MinAPIVersion: "1.44" });
-  expect(await engine.pathFor("/images/json")).toBe("/v1.55/images/json");
+  const engine = await startEngine({ ApiVersion: "1.60", MinAPIVersion: "1.44" });
+  expect(await engine.translatePath("/images/json")).toBe("/v1.55/images/json");
 });

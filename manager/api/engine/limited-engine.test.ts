@@ -6,8 +6,8 @@ import type { ContainerSpec } from "../../../model/service/spec.ts";
 import { FakeEndpoint, type Reply } from "../test/fake-endpoint.ts";
 import { sample } from "../test/fake-manager.ts";
 
-const inShop = { "com.docker.stack.namespace": "shop" };
-const ofShop: Caller = { name: "ci", role: "deploy", stacks: ["shop"] };
+const shopLabels = { "com.docker.stack.namespace": "shop" };
+const shopDeployer: Caller = { name: "ci", role: "deploy", stacks: ["shop"] };
 const viewer: Caller = { name: "dashboard", role: "view" };
 
 let endpoint: FakeEndpoint;
@@ -18,7 +18,7 @@ beforeEach(async () => {
   endpoint = await FakeEndpoint.start();
   endpoint.node.rows = endpoint.manager.view();
   containers = new Map();
-  addTask("web", inShop);
+  addTask("web", shopLabels);
   addTask("db", { "com.docker.stack.namespace": "bank" });
   containers.set("hand", { Id: "a0".repeat(32), Config: { Labels: {}, Env: ["KEY=value"] } });
   endpoint.engine.replyTo = (url) => {
@@ -41,7 +41,11 @@ function addTask(name: string, Labels: Readonly<Record<string, string>>, more: P
   const service = sample.service(`${name}service`, { ...spec, TaskTemplate: { ...TaskTemplate, ContainerSpec } });
   endpoint.manager.put("service", service);
   endpoint.manager.put("task", sample.task(`${name}task`, service));
-  const claimed = { ...inShop, "com.docker.swarm.task.id": `${name}task`, "com.docker.swarm.service.id": service.id };
+  const claimed = {
+    ...shopLabels,
+    "com.docker.swarm.task.id": `${name}task`,
+    "com.docker.swarm.service.id": service.id,
+  };
   containers.set(name, {
     Id: Buffer.from(name).toString("hex").padEnd(64, "0"),
     Config: { Labels: claimed, Env: ["KEY=value"] },
@@ -54,7 +58,7 @@ function exec(container: string, body: object = { Cmd: ["sh"] }): Promise<Reply>
 
 describe("exec", () => {
   beforeEach(() => {
-    endpoint.caller = ofShop;
+    endpoint.caller = shopDeployer;
   });
 
   test("is allowed only in containers of the caller's stacks, regardless of container labels", async () => {
@@ -78,18 +82,18 @@ describe("exec", () => {
 
   test.each(["exec", "archive?path=/", "export"])(
     "is denied in a container with access to the host: %s",
-    async (what) => {
-      addTask("agent", inShop, { Mounts: [{ Type: "bind", Source: "/", Target: "/host" }] });
-      const method = what === "exec" ? "POST" : "GET";
+    async (kind) => {
+      addTask("agent", shopLabels, { Mounts: [{ Type: "bind", Source: "/", Target: "/host" }] });
+      const method = kind === "exec" ? "POST" : "GET";
       const json = { "content-type": "application/json" };
-      const ask = () =>
-        endpoint.send(method, `/v1.41/containers/agent/${what}`, method === "POST" ? {} : undefined, json);
-      expect(await ask()).toMatchObject({
+      const request = () =>
+        endpoint.send(method, `/v1.41/containers/agent/${kind}`, method === "POST" ? {} : undefined, json);
+      expect(await request()).toMatchObject({
         status: 403,
         value: { message: expect.stringContaining("lacks permission to use a bind mount of / from the host") },
       });
-      endpoint.caller = { ...ofShop, privileged: true };
-      expect((await ask()).status).toBeLessThan(300);
+      endpoint.caller = { ...shopDeployer, privileged: true };
+      expect((await request()).status).toBeLessThan(300);
     },
   );
 
@@ -124,8 +128,8 @@ describe("a read-only user", () => {
     const Ulimits = [{ Name: "nofile", Hard: 1 }];
     const found = { Id: "b0".repeat(32), Config: { Env: ["KEY=a=b\nc", "EMPTY="] }, HostConfig: { Ulimits } };
     containers.set("big", found);
-    const { text: said } = await endpoint.get("/v1.41/containers/big/json");
-    expect(JSON.parse(said)).toEqual({ ...found, Config: { Env: ["KEY=", "EMPTY="] } });
+    const { text: output } = await endpoint.get("/v1.41/containers/big/json");
+    expect(JSON.parse(output)).toEqual({ ...found, Config: { Env: ["KEY=", "EMPTY="] } });
   });
 
   test.each([
@@ -146,7 +150,7 @@ describe("a read-only user", () => {
   });
 
   test("cannot create local networks, and neither can a deployer", async () => {
-    for (const caller of [ofShop, { name: "ci", role: "deploy" } as const]) {
+    for (const caller of [shopDeployer, { name: "ci", role: "deploy" } as const]) {
       endpoint.caller = caller;
       const reply = await endpoint.post("/v1.41/networks/create", { Name: "shop_local", Driver: "bridge" });
       expect(reply).toMatchObject({
@@ -166,7 +170,7 @@ test.each([
   "/v1.41/containers/db/json",
   "/v01.41/containers/%64b/json",
 ])("applies the same permissions to any spelling of a container path: %s", async (path) => {
-  endpoint.caller = ofShop;
+  endpoint.caller = shopDeployer;
   expect(await endpoint.get(`${path}?stdout=1`)).toMatchObject({
     status: 404,
     value: { message: "container db not found" },
@@ -175,7 +179,7 @@ test.each([
 });
 
 test("rejects path traversal", async () => {
-  endpoint.caller = ofShop;
+  endpoint.caller = shopDeployer;
   for (const path of ["/distribution/a/../../containers/db/json", "/distribution/a%2f..%2f../containers/db/json"]) {
     expect((await endpoint.get(path)).status).toBe(403);
   }
@@ -183,22 +187,22 @@ test("rejects path traversal", async () => {
 });
 
 test("applies the list limit to the caller's own containers, including stopped containers", async () => {
-  endpoint.caller = ofShop;
+  endpoint.caller = shopDeployer;
   const listed = [...containers.values()].reverse().map(({ Id, Config }) => ({ Id, ...Config }));
-  const asked: string[] = [];
+  const requested: string[] = [];
   endpoint.engine.replyTo = (url) => {
-    asked.push(url);
+    requested.push(url);
     return { status: 200, value: listed };
   };
   const { value } = await endpoint.get("/v1.41/containers/json?limit=1");
   expect(value).toEqual([expect.objectContaining({ Id: containers.get("web")?.Id })]);
-  expect(asked).toEqual(["/v1.41/containers/json?all=1"]);
+  expect(requested).toEqual(["/v1.41/containers/json?all=1"]);
   const filters = encodeURIComponent('{"before":["db"]}');
   expect((await endpoint.get(`/v1.41/containers/json?filters=${filters}`)).status).toBe(403);
 });
 
 test("filters a stream line by line to the objects that the caller may see", async () => {
-  endpoint.caller = ofShop;
+  endpoint.caller = shopDeployer;
   const event = (name: string, timeNano: number) => {
     const Attributes = { "com.docker.swarm.task.id": `${name}task`, name };
     return `${JSON.stringify({ Type: "container", Action: "start", Actor: { ID: name, Attributes }, timeNano })}\n`;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { inOlderWords, refuseUnknownFields, withOldMac } from "./older-engine.ts";
+import { rejectUnsupportedFields, translateForOlderEngine, withLegacyMacAddress } from "./older-engine.ts";
 
 test.each([
   ["/containers/a/stop?signal=INT", 42],
@@ -12,8 +12,8 @@ test.each([
   ["/images/a?platforms={}", 50],
   ["/build/prune?min-free-space=1", 48],
 ])("rejects %s for engines before API 1.%i, which would ignore it", (url, minor) => {
-  expect(inOlderWords(url, minor)).toBe(url);
-  expect(() => inOlderWords(url, minor - 1)).toThrow(`needs engine API 1.${minor} (Docker Engine `);
+  expect(translateForOlderEngine(url, minor)).toBe(url);
+  expect(() => translateForOlderEngine(url, minor - 1)).toThrow(`needs engine API 1.${minor} (Docker Engine `);
 });
 
 test.each([
@@ -23,13 +23,13 @@ test.each([
   "/images/create?fromImage=a&platform=linux/arm64",
   "/images/json",
 ])("passes %s unchanged to an old engine", (url) => {
-  expect(inOlderWords(url, 41)).toBe(url);
+  expect(translateForOlderEngine(url, 41)).toBe(url);
 });
 
 test("renames reserved-space to keep-storage for an old engine's build prune", () => {
   const url = "/build/prune?all=1&reserved-space=10";
-  expect(inOlderWords(url, 47)).toBe("/build/prune?all=1&keep-storage=10");
-  expect(inOlderWords(url, 48)).toBe(url);
+  expect(translateForOlderEngine(url, 47)).toBe("/build/prune?all=1&keep-storage=10");
+  expect(translateForOlderEngine(url, 48)).toBe(url);
 });
 
 const mount = (more: object) => ({ HostConfig: { Mounts: [{ Type: "volume", Target: "/a", ...more }] } });
@@ -45,17 +45,19 @@ test.each<[string, number, Record<string, unknown>]>([
   ["EndpointsConfig.GwPriority", 48, onNetworks({ GwPriority: 1 })],
   ["a MAC address on a second network", 44, onNetworks({}, { MacAddress: "02:00:00:00:00:01" })],
 ])("rejects %s for engines before API 1.%i", (field, minor, body) => {
-  expect(() => refuseUnknownFields(body, minor)).not.toThrow();
-  expect(() => refuseUnknownFields(body, minor - 1)).toThrow(`${field} needs engine API 1.${minor} (Docker Engine `);
+  expect(() => rejectUnsupportedFields(body, minor)).not.toThrow();
+  expect(() => rejectUnsupportedFields(body, minor - 1)).toThrow(
+    `${field} needs engine API 1.${minor} (Docker Engine `,
+  );
 });
 
 test("accepts common container settings for an old engine", () => {
   const HostConfig = { NetworkMode: "default", Annotations: {}, Mounts: null, PortBindings: {} };
-  expect(() => refuseUnknownFields({ Image: "a", HostConfig, Healthcheck: { Test: [] } }, 41)).not.toThrow();
+  expect(() => rejectUnsupportedFields({ Image: "a", HostConfig, Healthcheck: { Test: [] } }, 41)).not.toThrow();
 });
 
 test("sets the MAC address on the container for an old engine and on the endpoint for a newer engine", () => {
   const MacAddress = "02:00:00:00:00:01";
-  expect(withOldMac(onNetworks({ MacAddress }), 43)).toMatchObject({ MacAddress });
-  expect(withOldMac(onNetworks({ MacAddress }), 44)).toEqual(onNetworks({ MacAddress }));
+  expect(withLegacyMacAddress(onNetworks({ MacAddress }), 43)).toMatchObject({ MacAddress });
+  expect(withLegacyMacAddress(onNetworks({ MacAddress }), 44)).toEqual(onNetworks({ MacAddress }));
 });

@@ -2,8 +2,8 @@ import { SkeinError } from "../../../base/error.ts";
 import { checkEngineSupport, formatEngineTooOld } from "../../../model/service/engine-api.ts";
 import type { Mount } from "../../../model/service/spec.ts";
 import { splitUrl } from "../http/api-version.ts";
-import { listOf, memberOf, objectOf, textOf } from "../json.ts";
-import { type Document, type Leg, legsOf } from "./container-legs.ts";
+import { asArray, asObject, asString, getField } from "../json.ts";
+import { type Document, type Endpoint, getRequestedEndpoints } from "./container-legs.ts";
 
 /*
  * Clients use the newest API version with Skein, regardless of the local engine's version. Parameters that an older
@@ -40,44 +40,49 @@ const parameters: readonly Parameter[] = [
  * Translates a URL (without version prefix) for an engine with an older API version. Throws BAD_REQUEST for features
  * that the engine lacks.
  */
-export function inOlderWords(url: string, spoken: number): string {
+export function translateForOlderEngine(url: string, engineMinor: number): string {
   const { path, query } = splitUrl(url);
-  if (spoken < 55 && /^\/images\/.+\/attestations$/.test(path))
-    throw refuse(formatEngineTooOld("GET /images/{name}/attestations", { minor: 55, spoken }));
+  if (engineMinor < 55 && /^\/images\/.+\/attestations$/.test(path))
+    throw badRequest(formatEngineTooOld("GET /images/{name}/attestations", { minor: 55, spoken: engineMinor }));
   if (query === "") return url;
-  const asked = new URLSearchParams(query);
+  const params = new URLSearchParams(query);
   const unknown = parameters.find(
     (one) =>
-      spoken < one.minor && one.path.test(path) && asked.has(one.name) && (one.isNew?.(asked.getAll(one.name)) ?? true),
+      engineMinor < one.minor &&
+      one.path.test(path) &&
+      params.has(one.name) &&
+      (one.isNew?.(params.getAll(one.name)) ?? true),
   );
-  if (unknown !== undefined) throw refuse(formatEngineTooOld(unknown.name, { minor: unknown.minor, spoken }));
-  const isRenamed = path === "/build/prune" && spoken < 48;
+  if (unknown !== undefined)
+    throw badRequest(formatEngineTooOld(unknown.name, { minor: unknown.minor, spoken: engineMinor }));
+  const isRenamed = path === "/build/prune" && engineMinor < 48;
   return isRenamed ? `${path}?${query.replace(/(^|&)reserved-space=/, "$1keep-storage=")}` : url;
 }
 
 /** Whether the engine accepts more than one network at container creation. */
-export function takesManyNetworks(spoken: number): boolean {
-  return spoken >= perEndpointMinor;
+export function supportsMultipleNetworks(engineMinor: number): boolean {
+  return engineMinor >= perEndpointMinor;
 }
 
 /** From this version on, a container can be created on several networks, and has a MAC address on each of them. */
 const perEndpointMinor = 44;
 
 /** Copies the MAC address to the container-level field, where older engines expect it. */
-export function withOldMac(body: Document, spoken: number): Document {
-  const [first] = spoken >= perEndpointMinor ? [] : legsOf(body);
-  const MacAddress = textOf(first?.endpoint["MacAddress"]);
+export function withLegacyMacAddress(body: Document, engineMinor: number): Document {
+  const [first] = engineMinor >= perEndpointMinor ? [] : getRequestedEndpoints(body);
+  const MacAddress = asString(first?.endpoint["MacAddress"]);
   return MacAddress === "" ? body : { ...body, MacAddress };
 }
 
 /** Throws BAD_REQUEST if the engine's API version is too old for a field in the container create request. */
-export function refuseUnknownFields(body: Document, spoken: number): void {
-  const host = objectOf(body["HostConfig"]);
-  const Mounts = listOf(host["Mounts"]).map(objectOf) as unknown as readonly Mount[]; // The cast follows Docker's API schema.
-  const reason = checkEngineSupport({ Healthcheck: objectOf(body["Healthcheck"]), Mounts }, spoken);
-  if (reason !== undefined) throw refuse(reason);
-  const field = fields.find(({ minor, isSet }) => spoken < minor && isSet(host, legsOf(body)));
-  if (field !== undefined) throw refuse(formatEngineTooOld(field.name, { minor: field.minor, spoken }));
+export function rejectUnsupportedFields(body: Document, engineMinor: number): void {
+  const host = asObject(body["HostConfig"]);
+  const Mounts = asArray(host["Mounts"]).map(asObject) as unknown as readonly Mount[]; // The cast follows Docker's API schema.
+  const reason = checkEngineSupport({ Healthcheck: asObject(body["Healthcheck"]), Mounts }, engineMinor);
+  if (reason !== undefined) throw badRequest(reason);
+  const field = fields.find(({ minor, isSet }) => engineMinor < minor && isSet(host, getRequestedEndpoints(body)));
+  if (field !== undefined)
+    throw badRequest(formatEngineTooOld(field.name, { minor: field.minor, spoken: engineMinor }));
 }
 
 const deviceLimits = [
@@ -89,44 +94,44 @@ const deviceLimits = [
 ];
 
 /** Throws BAD_REQUEST for a container update with per-device I/O limits, which engines before API 1.55 ignore. */
-export function refuseUnknownUpdateFields(body: Document, spoken: number): void {
+export function rejectUnsupportedUpdateFields(body: Document, engineMinor: number): void {
   // Many clients send empty lists for limits that the user did not mention.
-  const field = deviceLimits.find((name) => spoken < 55 && listOf(body[name]).length > 0);
-  if (field !== undefined) throw refuse(formatEngineTooOld(field, { minor: 55, spoken }));
+  const field = deviceLimits.find((name) => engineMinor < 55 && asArray(body[name]).length > 0);
+  if (field !== undefined) throw badRequest(formatEngineTooOld(field, { minor: 55, spoken: engineMinor }));
 }
 
 /** Throws BAD_REQUEST for a `network connect` with a MAC address, which engines before API 1.54 ignore. */
-export function refuseUnknownConnectFields(body: Document, spoken: number): void {
-  if (spoken < 54 && textOf(memberOf(body["EndpointConfig"], "MacAddress")) !== "")
-    throw refuse(formatEngineTooOld("EndpointConfig.MacAddress", { minor: 54, spoken }));
+export function rejectUnsupportedConnectFields(body: Document, engineMinor: number): void {
+  if (engineMinor < 54 && asString(getField(body["EndpointConfig"], "MacAddress")) !== "")
+    throw badRequest(formatEngineTooOld("EndpointConfig.MacAddress", { minor: 54, spoken: engineMinor }));
 }
 
 interface Field {
   readonly name: string;
   readonly minor: number;
-  isSet(host: Document, legs: readonly Leg[]): boolean;
+  isSet(host: Document, endpoints: readonly Endpoint[]): boolean;
 }
 
 const fields: readonly Field[] = [
-  { name: "HostConfig.Annotations", minor: 43, isSet: (host) => Object.keys(objectOf(host["Annotations"])).length > 0 },
+  { name: "HostConfig.Annotations", minor: 43, isSet: (host) => Object.keys(asObject(host["Annotations"])).length > 0 },
   {
     name: "Mounts.TmpfsOptions.Options",
     minor: 46,
     isSet: (host) =>
-      listOf(host["Mounts"]).some((one) => listOf(memberOf(memberOf(one, "TmpfsOptions"), "Options")).length > 0),
+      asArray(host["Mounts"]).some((one) => asArray(getField(getField(one, "TmpfsOptions"), "Options")).length > 0),
   },
   {
     name: "EndpointsConfig.GwPriority",
     minor: 48,
-    isSet: (_, legs) => legs.some(({ endpoint }) => (endpoint["GwPriority"] ?? 0) !== 0),
+    isSet: (_, endpoints) => endpoints.some(({ endpoint }) => (endpoint["GwPriority"] ?? 0) !== 0),
   },
   {
     name: "a MAC address on a second network",
     minor: perEndpointMinor,
-    isSet: (_, legs) => legs.slice(1).some(({ endpoint }) => textOf(endpoint["MacAddress"]) !== ""),
+    isSet: (_, endpoints) => endpoints.slice(1).some(({ endpoint }) => asString(endpoint["MacAddress"]) !== ""),
   },
 ];
 
-function refuse(reason: string): SkeinError {
+function badRequest(reason: string): SkeinError {
   return new SkeinError("BAD_REQUEST", { reason });
 }

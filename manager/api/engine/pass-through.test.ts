@@ -30,8 +30,8 @@ describe("plain requests", () => {
     ["/v1.30/images/json", "/v1.30/images/json"],
     ["/images/json", "/images/json"],
     ["/v1.41/auth", "/v1.41/auth"],
-  ])("rewrites %s to %s", async (path, asked) => {
-    expect(await endpoint.get(path)).toMatchObject({ status: 200, value: { url: asked } });
+  ])("rewrites %s to %s", async (path, requested) => {
+    expect(await endpoint.get(path)).toMatchObject({ status: 200, value: { url: requested } });
   });
 
   test("return a descriptive 503 when the engine is unavailable", async () => {
@@ -46,20 +46,20 @@ describe("plain requests", () => {
   test("succeed when the engine responds and closes the connection immediately", async () => {
     await endpoint.engine.close();
     // The engine runs in a separate thread, so that it can respond between two writes in a single event loop iteration.
-    const hasty = new Worker(hastyEngine, { eval: true, workerData: endpoint.engineSocket });
-    await once(hasty, "message");
+    const engineThread = new Worker(fastClosingEngine, { eval: true, workerData: endpoint.engineSocket });
+    await once(engineThread, "message");
     const statuses = new Set<number>();
     for (let round = 0; round < 100; round += 1) {
       const replies = [1, 2, 3, 4].map(() => endpoint.post("/v1.50/containers/c1/exec", { Cmd: ["true"] }));
       for (const { status } of await Promise.all(replies)) statuses.add(status);
     }
-    await hasty.terminate();
+    await engineThread.terminate();
     expect([...statuses]).toEqual([200]);
   });
 
   test("stream the response without buffering", async () => {
     const reply = await endpoint.open("GET", "/slow");
-    const [first] = await firstOf(reply);
+    const [first] = await readFirstChunk(reply);
     expect(first?.toString()).toBe("begin\n");
     reply.destroy();
   });
@@ -77,12 +77,12 @@ describe("plain requests", () => {
     const aborted = new Promise<void>((resolve) => {
       endpoint.engine.onAborted = resolve;
     });
-    const asked = new Promise<void>((resolve) => {
+    const requested = new Promise<void>((resolve) => {
       endpoint.engine.onAsked = resolve;
     });
     const sent = httpRequest({ socketPath: endpoint.socketPath, path: "/v1.41/silent", agent: false });
     sent.on("error", () => undefined).end();
-    await asked;
+    await requested;
     sent.destroy();
     await aborted;
   });
@@ -100,7 +100,7 @@ describe("plain requests", () => {
         agent: false,
       });
       sent.once("error", reject);
-      sent.once("response", (answer) => answer.setEncoding("utf8").once("data", resolve));
+      sent.once("response", (response) => response.setEncoding("utf8").once("data", resolve));
       const pour = (done: number): void => {
         waitingMax = Math.max(waitingMax, done * part.length - endpoint.engine.uploadedBytes);
         if (done === parts) {
@@ -195,14 +195,14 @@ describe("clients that disconnect during the container lookup", () => {
   const upgrade = "Connection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: 0\r\n\r\n";
 
   test("leave no open connections", async () => {
-    const asked = Promise.withResolvers<void>();
+    const requested = Promise.withResolvers<void>();
     const client = await dial(endpoint.socketPath, "GET /v1.41/containers/c1/logs HTTP/1.1\r\nHost: docker\r\n\r\n");
     endpoint.engine.replyTo = () => {
       client.destroy();
-      asked.resolve();
+      requested.resolve();
       return { status: 200, value: {} };
     };
-    await asked.promise;
+    await requested.promise;
     await endpoint.get("/images/json");
     await vi.waitFor(() => expect(endpoint.engine.connections).toBe(0));
   });
@@ -220,7 +220,7 @@ describe("clients that disconnect during the container lookup", () => {
   });
 });
 
-const hastyEngine = `
+const fastClosingEngine = `
   const { createServer } = require("node:net");
   const { parentPort, workerData } = require("node:worker_threads");
   const answer = 'HTTP/1.1 200 OK\\r\\nContent-Length: 21\\r\\n\\r\\n{"ApiVersion":"1.41"}';
@@ -233,7 +233,7 @@ const hastyEngine = `
   }).listen(workerData, () => parentPort.postMessage("ready"));
 `;
 
-async function firstOf(stream: AsyncIterable<unknown>): Promise<Buffer[]> {
+async function readFirstChunk(stream: AsyncIterable<unknown>): Promise<Buffer[]> {
   for await (const part of stream) return [Buffer.from(part as Uint8Array)]; // The chunks are bytes because no encoding is set.
   return [];
 }

@@ -4,11 +4,11 @@ import { type Duplex, pipeline } from "node:stream";
 import { SkeinError } from "../../../base/error.ts";
 import { times } from "../../../base/limit.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
-import type { Answer } from "../call.ts";
+import type { ApiResponse } from "../call.ts";
 import { checkVersion, splitUrl, splitVersion } from "../http/api-version.ts";
-import { commonHeaders, isCommon, writeAnswer } from "../http/write-answer.ts";
-import { closedByUs, type Engine, endToEnd, isHopByHop, unreachableEngine } from "./engine.ts";
-import type { Engines } from "./engines.ts";
+import { commonHeaders, isCommonHeader, writeResponse } from "../http/write-answer.ts";
+import { type Engine, getEndToEndHeaders, isHopByHop, keepAliveHeader, toEngineUnavailableError } from "./engine.ts";
+import type { EngineRouter } from "./engines.ts";
 
 /**
  * Proxies every request that Skein does not serve itself, byte for byte, to the local engine or to the engine that has
@@ -22,25 +22,25 @@ export interface PassThrough {
 }
 
 export function createPassThrough(
-  engines: Engines,
-  refuse: (request: IncomingMessage, error: unknown) => Answer,
-  callerOf: (request: IncomingMessage) => Caller,
+  engines: EngineRouter,
+  toErrorResponse: (request: IncomingMessage, error: unknown) => ApiResponse,
+  authenticate: (request: IncomingMessage) => Caller,
 ): PassThrough {
   const open = new Set<Duplex>();
   return {
     pass(request, response) {
-      const asked = { engines, request, caller: callerOf(request) };
-      const isShown = asked.caller.role !== "admin" && request.method === "GET";
-      const answer = isShown ? show : proxy;
-      const task = isHijack(request) ? takeOver(asked, open) : answer(asked, response);
+      const proxyRequest = { engines, request, caller: authenticate(request) };
+      const needsFiltering = proxyRequest.caller.role !== "admin" && request.method === "GET";
+      const answer = needsFiltering ? serveFiltered : proxy;
+      const task = isHijack(request) ? hijack(proxyRequest, open) : answer(proxyRequest, response);
       task.catch((error: unknown) => {
         if (response.headersSent || response.destroyed) response.destroy();
-        else writeAnswer(response, refuse(request, error), request.method ?? "GET");
+        else writeResponse(response, toErrorResponse(request, error), request.method ?? "GET");
       });
     },
     upgrade(request, socket, head) {
-      tunnel({ engines, request, caller: callerOf(request) }, { socket, head, open }).catch((error: unknown) =>
-        refuseRaw(socket, refuse(request, error)),
+      tunnel({ engines, request, caller: authenticate(request) }, { socket, head, open }).catch((error: unknown) =>
+        writeRawError(socket, toErrorResponse(request, error)),
       );
     },
     close() {
@@ -49,29 +49,29 @@ export function createPassThrough(
   };
 }
 
-interface Asked {
-  readonly engines: Engines;
+interface ProxyRequest {
+  readonly engines: EngineRouter;
   readonly request: IncomingMessage;
   readonly caller: Caller;
 }
 
-async function proxy(asked: Asked, response: ServerResponse): Promise<void> {
-  const { request } = asked;
-  const { engine, path } = await targetOf(asked);
+async function proxy(proxyRequest: ProxyRequest, response: ServerResponse): Promise<void> {
+  const { request } = proxyRequest;
+  const { engine, path } = await resolveTarget(proxyRequest);
   if (response.destroyed) return;
   await new Promise<void>((resolve, reject) => {
-    const sent = engine.request({ method: request.method, path, headers: forwardedHeaders(request) });
+    const sent = engine.request({ method: request.method, path, headers: buildRequestHeaders(request) });
     response.once("close", () => {
       sent.destroy(); // The client disconnected, so cancel the engine request.
       resolve();
     });
-    let isAnswered = false;
+    let hasResponse = false;
     // Send errors are ignored once the engine has responded, because the response explains them (for example, a
     // rejected upload).
-    sent.on("error", (error) => isAnswered || reject(unreachableEngine(error)));
+    sent.on("error", (error) => hasResponse || reject(toEngineUnavailableError(error)));
     sent.once("response", (reply) => {
-      isAnswered = true;
-      response.writeHead(reply.statusCode ?? 500, reply.statusMessage, answeredHeaders(reply));
+      hasResponse = true;
+      response.writeHead(reply.statusCode ?? 500, reply.statusMessage, buildResponseHeaders(reply));
       response.flushHeaders();
       pipeline(reply, response, () => resolve()); // If the engine's stream fails, `pipeline` destroys the response and the client sees it truncated.
     });
@@ -80,39 +80,45 @@ async function proxy(asked: Asked, response: ServerResponse): Promise<void> {
 }
 
 /** Serves a non-admin caller's read request, with hidden data filtered out. */
-async function show(asked: Asked, response: ServerResponse): Promise<void> {
-  const { engine, url } = await targetOf(asked);
+async function serveFiltered(proxyRequest: ProxyRequest, response: ServerResponse): Promise<void> {
+  const { engine, url } = await resolveTarget(proxyRequest);
   if (response.destroyed) return;
   const gone = new AbortController();
   response.once("close", () => gone.abort());
-  const headers = endToEnd(asked.request.headers);
+  const headers = getEndToEndHeaders(proxyRequest.request.headers);
   const answer = await engine.relay({ method: "GET", url, headers, body: new Uint8Array(), signal: gone.signal });
-  writeAnswer(response, answer, "GET");
+  writeResponse(response, answer, "GET");
 }
 
-async function targetOf({ engines, request, caller }: Asked): Promise<{ engine: Engine; url: string; path: string }> {
+async function resolveTarget({
+  engines,
+  request,
+  caller,
+}: ProxyRequest): Promise<{ engine: Engine; url: string; path: string }> {
   checkVersion(splitVersion(splitUrl(request.url ?? "/").path));
-  const { engine, url } = await engines.targetOf(request.url ?? "/", caller, AbortSignal.timeout(times.requestMs));
-  return { engine, url, path: await engine.pathFor(url) };
+  const { engine, url } = await engines.resolveTarget(request.url ?? "/", caller, AbortSignal.timeout(times.requestMs));
+  return { engine, url, path: await engine.translatePath(url) };
 }
 
 /**
  * Returns the client's headers with their case and order preserved. `transfer-encoding` is kept, because it determines
  * how Node sends the body.
  */
-function forwardedHeaders(request: IncomingMessage): string[] {
-  const headers = pairsOf(request).filter(([name]) => !isHopByHop(name) || name.toLowerCase() === "transfer-encoding");
+function buildRequestHeaders(request: IncomingMessage): string[] {
+  const headers = getHeaderPairs(request).filter(
+    ([name]) => !isHopByHop(name) || name.toLowerCase() === "transfer-encoding",
+  );
   const hasHost = headers.some(([name]) => name.toLowerCase() === "host");
-  return [...(hasHost ? [] : [["Host", "docker"] as const]), ...headers, ...Object.entries(closedByUs)].flat();
+  return [...(hasHost ? [] : [["Host", "docker"] as const]), ...headers, ...Object.entries(keepAliveHeader)].flat();
 }
 
-function answeredHeaders(reply: IncomingMessage): string[] {
-  const ours = Object.entries(commonHeaders);
-  const theirs = pairsOf(reply).filter(([name]) => !isHopByHop(name) && !isCommon(name));
-  return [...ours, ...theirs].flat();
+function buildResponseHeaders(reply: IncomingMessage): string[] {
+  const skeinHeaders = Object.entries(commonHeaders);
+  const engineHeaders = getHeaderPairs(reply).filter(([name]) => !isHopByHop(name) && !isCommonHeader(name));
+  return [...skeinHeaders, ...engineHeaders].flat();
 }
 
-function pairsOf({ rawHeaders }: IncomingMessage): (readonly [string, string])[] {
+function getHeaderPairs({ rawHeaders }: IncomingMessage): (readonly [string, string])[] {
   const pairs: (readonly [string, string])[] = [];
   for (let at = 0; at + 1 < rawHeaders.length; at += 2) pairs.push([rawHeaders[at] ?? "", rawHeaders[at + 1] ?? ""]);
   return pairs;
@@ -128,37 +134,37 @@ interface Tunnel {
 /** Since Node 26, the body of an upgrade request arrives on the request stream instead of in `head`. */
 const bodyOnRequest = Number(process.versions.node.split(".")[0]) >= 26;
 
-async function tunnel(asked: Asked, { socket, head, open }: Tunnel): Promise<void> {
-  const { request, caller } = asked;
+async function tunnel(proxyRequest: ProxyRequest, { socket, head, open }: Tunnel): Promise<void> {
+  const { request, caller } = proxyRequest;
   if (caller.role !== "admin" && !isHijack(request)) {
     // The engine's response would reach the caller unfiltered.
     throw new SkeinError("BAD_REQUEST", { reason: "this request does not support a protocol upgrade" });
   }
-  const { engine, path } = await targetOf(asked);
-  const body = bodyOnRequest ? await bodyOf(request) : undefined;
-  const first = Buffer.concat([headOf(request, path, body), body ?? Buffer.alloc(0), head]);
-  await join(engine, { socket, first, open });
+  const { engine, path } = await resolveTarget(proxyRequest);
+  const body = bodyOnRequest ? await readRequestBody(request) : undefined;
+  const first = Buffer.concat([serializeHead(request, path, body), body ?? Buffer.alloc(0), head]);
+  await pipeToEngine(engine, { socket, first, open });
 }
 
 /**
  * Hijacks the connection for old clients that send no Upgrade header. A plain response is followed by raw bytes in both
  * directions.
  */
-async function takeOver(asked: Asked, open: Set<Duplex>): Promise<void> {
-  const { request } = asked;
-  const { engine, path } = await targetOf(asked);
-  const body = await bodyOf(request);
-  const first = Buffer.concat([headOf(request, path, body), body]);
-  await join(engine, { socket: detached(request.socket), first, open });
+async function hijack(proxyRequest: ProxyRequest, open: Set<Duplex>): Promise<void> {
+  const { request } = proxyRequest;
+  const { engine, path } = await resolveTarget(proxyRequest);
+  const body = await readRequestBody(request);
+  const first = Buffer.concat([serializeHead(request, path, body), body]);
+  await pipeToEngine(engine, { socket: detachSocket(request.socket), first, open });
 }
 
 /**
  * Serializes the request headers with "Connection: close". Otherwise a client could reuse the connection after an error
  * and bypass Skein.
  */
-function headOf(request: IncomingMessage, path: string, body: Buffer | undefined): Buffer {
+function serializeHead(request: IncomingMessage, path: string, body: Buffer | undefined): Buffer {
   const dropped = body === undefined ? ["connection"] : ["connection", "content-length", "transfer-encoding", "expect"];
-  const kept = pairsOf(request).filter(([name]) => !dropped.includes(name.toLowerCase()));
+  const kept = getHeaderPairs(request).filter(([name]) => !dropped.includes(name.toLowerCase()));
   const upgrading = request.headers.upgrade !== undefined;
   const lines = [
     `${request.method ?? "GET"} ${path} HTTP/1.1`,
@@ -169,14 +175,14 @@ function headOf(request: IncomingMessage, path: string, body: Buffer | undefined
   return Buffer.from(`${lines.join("\r\n")}\r\n\r\n`, "latin1");
 }
 
-async function bodyOf(request: IncomingMessage): Promise<Buffer> {
+async function readRequestBody(request: IncomingMessage): Promise<Buffer> {
   const parts: Buffer[] = [];
   for await (const part of request) parts.push(Buffer.from(part as Uint8Array)); // The chunks are bytes because no encoding is set.
   return Buffer.concat(parts);
 }
 
 /** Detaches the socket from Node's HTTP server, which would parse further bytes as the next request. */
-function detached(socket: Socket): Socket {
+function detachSocket(socket: Socket): Socket {
   socket.on("data", () => undefined); // Adding a data listener makes the HTTP parser release the socket handle.
   for (const event of ["data", "end", "error", "timeout"]) socket.removeAllListeners(event);
   return socket;
@@ -186,7 +192,7 @@ function detached(socket: Socket): Socket {
  * Pipes data between the client and the engine until the engine closes. A half-close by the client is passed on to the
  * engine.
  */
-function join(
+function pipeToEngine(
   engine: Engine,
   { socket, first, open }: { socket: Duplex; first: Buffer; open: Set<Duplex> },
 ): Promise<void> {
@@ -202,7 +208,7 @@ function join(
     };
     upstream.once("error", (error) => {
       if (isConnected) socket.destroy();
-      else reject(unreachableEngine(error));
+      else reject(toEngineUnavailableError(error));
     });
     upstream.once("connect", () => {
       isConnected = true;
@@ -223,10 +229,15 @@ function isHijack(request: IncomingMessage): boolean {
 }
 
 /** Responds to an upgrade request with an error and closes the connection. */
-export function refuseRaw(socket: Duplex, answer: Answer): void {
-  if (socket.destroyed || !(answer.body instanceof Uint8Array)) return;
-  const headers = { ...commonHeaders, ...answer.headers, "Content-Length": answer.body.length, Connection: "close" };
+export function writeRawError(socket: Duplex, response: ApiResponse): void {
+  if (socket.destroyed || !(response.body instanceof Uint8Array)) return;
+  const headers = {
+    ...commonHeaders,
+    ...response.headers,
+    "Content-Length": response.body.length,
+    Connection: "close",
+  };
   const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}`);
-  socket.write(`HTTP/1.1 ${answer.status} Refused\r\n${lines.join("\r\n")}\r\n\r\n`);
-  socket.end(answer.body);
+  socket.write(`HTTP/1.1 ${response.status} Refused\r\n${lines.join("\r\n")}\r\n\r\n`);
+  socket.end(response.body);
 }

@@ -4,7 +4,7 @@ import { splitUrl, splitVersion } from "../http/api-version.ts";
 import type { Engine } from "./engine.ts";
 
 /** The engine that a request is for, and the request's URL on that engine. */
-export interface Target {
+export interface EngineTarget {
   readonly engine: Engine;
   readonly url: string;
   /** The engine's node; absent if it is this node. */
@@ -12,23 +12,23 @@ export interface Target {
 }
 
 /** Matches URLs for a single container or exec session, but not collection URLs such as `/containers/json`. */
-export const pattern = /^(\/v1\.\d+)?\/(containers|exec)\/(?!(?:json|create|prune)(?:\?|$))([^/?]+)(.*)$/;
+export const targetUrlPattern = /^(\/v1\.\d+)?\/(containers|exec)\/(?!(?:json|create|prune)(?:\?|$))([^/?]+)(.*)$/;
 
 /**
  * Normalizes a URL so that it can be matched reliably, because engines also accept spellings such as "/v01.41" and
  * "%63ontainers". Throws BAD_REQUEST.
  */
-export function plainUrl(url: string): string {
+export function normalizeUrl(url: string): string {
   const { path, query } = splitUrl(url);
   const version = splitVersion(path);
-  const words = version.path.split("/").map((word) => encodeURIComponent(decoded(word)));
-  return `${version.isVersioned ? `/v1.${version.minor}` : ""}${words.join("/")}${query === "" ? "" : `?${query}`}`;
+  const segments = version.path.split("/").map((segment) => encodeURIComponent(decodeSegment(segment)));
+  return `${version.isVersioned ? `/v1.${version.minor}` : ""}${segments.join("/")}${query === "" ? "" : `?${query}`}`;
 }
 
-function decoded(word: string): string {
+function decodeSegment(segment: string): string {
   try {
-    return decodeURIComponent(word);
+    return decodeURIComponent(segment);
   } catch {
-    throw new SkeinError("BAD_REQUEST", { reason: `invalid percent-encoding in URL: ${word}` });
+    throw new SkeinError("BAD_REQUEST", { reason: `invalid percent-encoding in URL: ${segment}` });
   }
 }

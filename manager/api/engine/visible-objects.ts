@@ -5,10 +5,10 @@ import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import type { Network } from "../../../model/network/network.ts";
 import type { Task } from "../../../model/task/task.ts";
-import { isNamedAfter, stacksOf } from "../../rights/stack-name.ts";
+import { isNamedAfter, listStacks } from "../../rights/stack-name.ts";
 import { isOfOwnStack, isVisible, VisibleView } from "../../rights/visible-view.ts";
-import { listOf, memberOf, textOf } from "../json.ts";
-import { swarmIdOf } from "../network-lookup.ts";
+import { asArray, asString, getField } from "../json.ts";
+import { getSwarmId } from "../network-lookup.ts";
 
 /** Labels that Skein sets on the containers of tasks. */
 const taskLabel = "com.docker.swarm.task.id";
@@ -33,18 +33,18 @@ export class VisibleObjects {
     return this.caller.stacks !== undefined;
   }
 
-  taskOf(labels: Labels): Task | undefined {
+  getTask(labels: Labels): Task | undefined {
     return this.#rows()?.task(asId(labels[taskLabel] ?? ""));
   }
 
-  networkOf(id: string): Network | undefined {
+  getNetwork(id: string): Network | undefined {
     return this.#rows()?.network(asId(id));
   }
 
   hasContainer(labels: Labels): boolean {
     if (!this.isPartial) return true;
     if (labels[taskLabel] === undefined) return false; // A container without a task label is a standalone container.
-    const task = this.taskOf(labels);
+    const task = this.getTask(labels);
     if (task !== undefined) return isVisible(this.caller, "task", task);
     const service = this.#rows()?.service(asId(labels[serviceLabel] ?? ""));
     if (service !== undefined) return isVisible(this.caller, "service", service);
@@ -53,9 +53,9 @@ export class VisibleObjects {
 
   hasNetwork(network: unknown): boolean {
     if (!this.isPartial) return true;
-    const id = swarmIdOf(network);
-    if (id !== "") return this.#isVisibleNetwork(this.networkOf(id));
-    const stack = memberOf(memberOf(network, "Labels"), stackLabel);
+    const id = getSwarmId(network);
+    if (id !== "") return this.#isVisibleNetwork(this.getNetwork(id));
+    const stack = getField(getField(network, "Labels"), stackLabel);
     return stack === undefined || this.#isOwnStack(stack);
   }
 
@@ -67,8 +67,8 @@ export class VisibleObjects {
 
   hasVolume(volume: unknown): boolean {
     if (!this.isPartial) return true;
-    const stack = memberOf(memberOf(volume, "Labels"), stackLabel);
-    return stack === undefined ? this.hasVolumeNamed(textOf(memberOf(volume, "Name"))) : this.#isOwnStack(stack);
+    const stack = getField(getField(volume, "Labels"), stackLabel);
+    return stack === undefined ? this.hasVolumeNamed(asString(getField(volume, "Name"))) : this.#isOwnStack(stack);
   }
 
   hasVolumeNamed(name: string): boolean {
@@ -76,16 +76,16 @@ export class VisibleObjects {
     const rows = this.#rows();
     if (stacks === undefined) return true;
     if (rows === undefined) return false;
-    const all = stacksOf(rows);
+    const all = listStacks(rows);
     return stacks.some((stack) => isNamedAfter(stack, name, all));
   }
 
   /** Returns the names that engines use for the images of the caller's services. */
-  imageNames(): ReadonlySet<string> {
+  getVisibleImageNames(): ReadonlySet<string> {
     const rows = this.#rows();
     if (rows === undefined) return new Set();
     const services = [...new VisibleView(this.caller, rows).services()];
-    return new Set(services.flatMap(({ spec }) => namesOfImage(spec.TaskTemplate.ContainerSpec.Image)));
+    return new Set(services.flatMap(({ spec }) => toEngineImageNames(spec.TaskTemplate.ContainerSpec.Image)));
   }
 
   #isVisibleNetwork(network: Network | undefined): boolean {
@@ -93,17 +93,17 @@ export class VisibleObjects {
   }
 
   #isOwnStack(stack: unknown): boolean {
-    return this.caller.stacks?.includes(textOf(stack)) === true;
+    return this.caller.stacks?.includes(asString(stack)) === true;
   }
 }
 
 /** Returns all tags and digests of an engine image. */
-export function namesIn(image: unknown): readonly string[] {
-  return [...listOf(memberOf(image, "RepoTags")), ...listOf(memberOf(image, "RepoDigests"))].map(textOf);
+export function getImageNames(image: unknown): readonly string[] {
+  return [...asArray(getField(image, "RepoTags")), ...asArray(getField(image, "RepoDigests"))].map(asString);
 }
 
 /** Returns "nginx:1" and "nginx@sha256:…" for "docker.io/library/nginx:1@sha256:…". */
-function namesOfImage(reference: string): readonly string[] {
+function toEngineImageNames(reference: string): readonly string[] {
   const [tagged = "", digest] = reference.replace(/^(?:index\.)?docker\.io\/(?:library\/)?/, "").split("@");
   const name = tagged.replace(/:[^:/]*$/, "");
   return [name === tagged ? `${name}:latest` : tagged, ...(digest === undefined ? [] : [`${name}@${digest}`])];

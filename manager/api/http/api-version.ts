@@ -22,15 +22,15 @@ export function splitVersion(path: string): VersionedPath {
 
 /** Throws BAD_REQUEST with Docker's message for an unsupported API version. */
 export function checkVersion({ major, minor }: VersionedPath): void {
-  const asked = `${major}.${minor}`;
+  const requested = `${major}.${minor}`;
   if (major < 1 || (major === 1 && minor < minorMin)) {
     const reason =
-      `client version ${asked} is too old. Minimum supported API version is ${apiVersionMin}, ` +
+      `client version ${requested} is too old. Minimum supported API version is ${apiVersionMin}, ` +
       "please upgrade your client to a newer version";
     throw new SkeinError("BAD_REQUEST", { reason });
   }
   if (major > 1 || minor > minorMax) {
-    const reason = `client version ${asked} is too new. Maximum supported API version is ${apiVersion}`;
+    const reason = `client version ${requested} is too new. Maximum supported API version is ${apiVersion}`;
     throw new SkeinError("BAD_REQUEST", { reason });
   }
 }

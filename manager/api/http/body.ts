@@ -8,19 +8,19 @@ export function readJson(call: Call): unknown {
   const text = Buffer.from(call.body).toString("utf8");
   if (type === undefined && text === "") return {};
   if (type?.split(";")[0]?.trim().toLowerCase() !== "application/json") {
-    throw refuse(`unsupported Content-Type header (${type ?? ""}): must be 'application/json'`);
+    throw badRequest(`unsupported Content-Type header (${type ?? ""}): must be 'application/json'`);
   }
   if (text.trim() === "") return {};
   // Limits the depth, because the code that processes the value is recursive.
   if (isTooDeep(text))
-    throw refuse(`invalid JSON: arrays and objects are nested more than ${limits.jsonDepthMax} levels deep`);
+    throw badRequest(`invalid JSON: arrays and objects are nested more than ${limits.jsonDepthMax} levels deep`);
   try {
     return JSON.parse(text);
   } catch (error) {
     const reason = getErrorMessage(error);
     if (reason.startsWith("Unexpected non-whitespace character after JSON"))
-      throw refuse("unexpected content after JSON");
-    throw refuse(`invalid JSON: ${reason}`);
+      throw badRequest("unexpected content after JSON");
+    throw badRequest(`invalid JSON: ${reason}`);
   }
 }
 
@@ -41,6 +41,6 @@ function isTooDeep(text: string): boolean {
 /** Character codes, which are fast to compare: this runs for every request. */
 const code = { quote: 34, list: 91, backslash: 92, listEnd: 93, object: 123, objectEnd: 125 } as const;
 
-function refuse(reason: string): SkeinError {
+function badRequest(reason: string): SkeinError {
   return new SkeinError("BAD_REQUEST", { reason });
 }

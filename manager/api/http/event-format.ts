@@ -1,4 +1,4 @@
-import type { Answer, Call } from "../call.ts";
+import type { ApiResponse, Call } from "../call.ts";
 
 const jsonSequence = "application/json-seq";
 const mediaTypes: readonly string[] = ["application/jsonl", "application/x-ndjson", jsonSequence];
@@ -6,7 +6,7 @@ const mediaTypes: readonly string[] = ["application/jsonl", "application/x-ndjso
 /**
  * Sets the media type of a JSON lines response from the client's Accept header, as Docker Engine 29 does for events.
  */
-export function withNegotiatedFormat(response: Answer, { headers, minor }: Call): Answer {
+export function withNegotiatedFormat(response: ApiResponse, { headers, minor }: Call): ApiResponse {
   if (response.status !== 200) return response;
   const type = findAcceptedType(headers["accept"] ?? "") ?? (minor >= 52 ? "application/jsonl" : "application/json");
   const body = type === jsonSequence ? toJsonSequence(response.body) : response.body;
@@ -24,7 +24,7 @@ function findAcceptedType(accept: string): string | undefined {
 }
 
 /** RFC 7464: a record separator precedes each JSON text. */
-async function* toJsonSequence(body: Answer["body"]): AsyncGenerator<Uint8Array> {
+async function* toJsonSequence(body: ApiResponse["body"]): AsyncGenerator<Uint8Array> {
   for await (const lines of body instanceof Uint8Array ? [body] : body) {
     const text = Buffer.from(lines).toString("utf8");
     yield Buffer.from(text.replace(/[^\n]+/g, "\u001e$&"));

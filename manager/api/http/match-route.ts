@@ -19,38 +19,38 @@ export type RouteMatcher<Route> = (method: string, path: string) => RouteMatch<R
 export function createMatcher<Route extends Pattern>(routes: readonly Route[]): RouteMatcher<Route> {
   const byMethod = new Map<string, { readonly route: Route; readonly words: readonly string[] }[]>();
   for (const route of routes) {
-    const same = byMethod.get(route.method) ?? [];
-    same.push({ route, words: route.path.split("/") });
-    byMethod.set(route.method, same);
+    const methodRoutes = byMethod.get(route.method) ?? [];
+    methodRoutes.push({ route, words: route.path.split("/") });
+    byMethod.set(route.method, methodRoutes);
   }
   return (method, path) => {
     const segments = path.split("/");
-    for (const { route, words } of byMethod.get(method) ?? []) {
-      if (fits(words, segments)) return { route, params: paramsOf(words, segments) };
+    for (const { route, words: patternSegments } of byMethod.get(method) ?? []) {
+      if (matchesPattern(patternSegments, segments)) return { route, params: extractParams(patternSegments, segments) };
     }
     return undefined;
   };
 }
 
-function fits(words: readonly string[], segments: readonly string[]): boolean {
-  const isOpen = words.at(-1) === "*";
-  if (isOpen ? segments.length < words.length : segments.length !== words.length) return false;
-  return words.every((word, at) => {
-    if (word === "*") return true;
-    return word.startsWith(":") ? segments[at] !== "" : word === segments[at];
+function matchesPattern(patternSegments: readonly string[], segments: readonly string[]): boolean {
+  const hasWildcard = patternSegments.at(-1) === "*";
+  if (hasWildcard ? segments.length < patternSegments.length : segments.length !== patternSegments.length) return false;
+  return patternSegments.every((patternSegment, at) => {
+    if (patternSegment === "*") return true;
+    return patternSegment.startsWith(":") ? segments[at] !== "" : patternSegment === segments[at];
   });
 }
 
-function paramsOf(words: readonly string[], segments: readonly string[]): Record<string, string> {
+function extractParams(patternSegments: readonly string[], segments: readonly string[]): Record<string, string> {
   const params: Record<string, string> = {};
-  for (const [at, word] of words.entries()) {
-    if (word === "*") params["*"] = segments.slice(at).join("/");
-    else if (word.startsWith(":")) params[word.slice(1)] = decoded(segments[at] ?? "");
+  for (const [at, patternSegment] of patternSegments.entries()) {
+    if (patternSegment === "*") params["*"] = segments.slice(at).join("/");
+    else if (patternSegment.startsWith(":")) params[patternSegment.slice(1)] = decodeSegment(segments[at] ?? "");
   }
   return params;
 }
 
-function decoded(segment: string): string {
+function decodeSegment(segment: string): string {
   try {
     return decodeURIComponent(segment);
   } catch {

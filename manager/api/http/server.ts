@@ -9,25 +9,25 @@ import { limits } from "../../../base/limit.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import { requireEngineRole } from "../../rights/route-right.ts";
 import type { ApiLog } from "../api-log.ts";
-import { type Answer, type Call, json } from "../call.ts";
-import { isRepeatable, withDigest } from "../change-key.ts";
-import { endToEnd } from "../engine/engine.ts";
-import type { Engines } from "../engine/engines.ts";
-import { createPassThrough, refuseRaw } from "../engine/pass-through.ts";
+import { type ApiResponse, type Call, json } from "../call.ts";
+import { isIdempotent, withDigest } from "../change-key.ts";
+import { getEndToEndHeaders } from "../engine/engine.ts";
+import type { EngineRouter } from "../engine/engines.ts";
+import { createPassThrough, writeRawError } from "../engine/pass-through.ts";
 import { callerHeader } from "../handed-call.ts";
-import type { RefusedRequests } from "../refused-requests.ts";
+import type { DeniedRequestRecorder } from "../refused-requests.ts";
 import { checkVersion, splitUrl, splitVersion } from "./api-version.ts";
-import { failureAnswer, pageNotFound } from "./failure.ts";
+import { pageNotFound, toErrorResponse } from "./failure.ts";
 import { createMatcher } from "./match-route.ts";
-import { Strangers } from "./strangers.ts";
+import { UnauthenticatedConnections } from "./strangers.ts";
 import { type CertificateSource, createTlsServer } from "./tls-server.ts";
-import { acceptUploads, uploadOf } from "./upload.ts";
-import { writeAnswer } from "./write-answer.ts";
+import { acceptUploads, getUpload } from "./upload.ts";
+import { writeResponse } from "./write-answer.ts";
 
-interface EdgeOptions {
-  readonly serve: (call: Call) => Promise<Answer>;
-  readonly engines: Engines;
-  readonly refused: RefusedRequests;
+interface ApiServerOptions {
+  readonly serve: (call: Call) => Promise<ApiResponse>;
+  readonly engines: EngineRouter;
+  readonly refused: DeniedRequestRecorder;
   readonly log: ApiLog;
   readonly routes: readonly RoutePattern[];
 }
@@ -46,12 +46,12 @@ export type ApiSocket =
   | { readonly host: string; readonly port: number; readonly certificate?: CertificateSource };
 
 /** Identifies the caller of a request. Throws SkeinError if the caller has no API access. */
-export type CallerOf = (request: IncomingMessage) => Caller | Promise<Caller>;
+export type Authenticator = (request: IncomingMessage) => Caller | Promise<Caller>;
 
-export interface Edge {
+export interface ApiServer {
   readonly app: FastifyInstance;
   /** Can be called several times, for sockets with different authentication. */
-  listen(socket: ApiSocket, callerOf: CallerOf): Promise<Server>;
+  listen(socket: ApiSocket, authenticate: Authenticator): Promise<Server>;
   close(): Promise<void>;
 }
 
@@ -59,69 +59,75 @@ export interface Edge {
  * Creates the HTTP servers. Fastify serves Skein's routes and the engine serves the rest. Requests are routed before
  * their body is read.
  */
-export function createEdge(options: EdgeOptions): Edge {
+export function createApiServer(options: ApiServerOptions): ApiServer {
   const { routes, engines, refused, log } = options;
   const callers = new WeakMap<IncomingMessage, Caller>();
-  const callerIn = (request: IncomingMessage): Caller => assertPresent(callers.get(request), "the caller of a request");
-  const failed = (request: IncomingMessage, error: unknown): Answer => {
-    refused.note(callerIn(request), request, error);
-    return failureAnswer(error, log);
+  const getRequestCaller = (request: IncomingMessage): Caller =>
+    assertPresent(callers.get(request), "the caller of a request");
+  const handleError = (request: IncomingMessage, error: unknown): ApiResponse => {
+    refused.record(getRequestCaller(request), request, error);
+    return toErrorResponse(error, log);
   };
-  const passThrough = createPassThrough(engines, failed, callerIn);
+  const passThrough = createPassThrough(engines, handleError, getRequestCaller);
   const matchRoute = createMatcher(routes);
-  const isOurs = (request: IncomingMessage): boolean => {
+  const isSkeinRoute = (request: IncomingMessage): boolean => {
     const { path } = splitVersion(splitUrl(request.url ?? "/").path);
-    return isOwnNoun(path) || matchRoute(request.method ?? "GET", path) !== undefined;
+    return isSwarmPath(path) || matchRoute(request.method ?? "GET", path) !== undefined;
   };
-  const servers = new Map<Server, Door>();
+  const servers = new Map<Server, ListenerOptions>();
   // Fastify gets a server that never listens. The listening servers pass their requests to it.
   const inner = createServer();
   const app = fastify({
     serverFactory: (handler) => inner.on("request", handler),
-    rewriteUrl: (request) => rewritten(request.url ?? "/"),
+    rewriteUrl: (request) => stripVersionPrefix(request.url ?? "/"),
     exposeHeadRoutes: false,
     bodyLimit: limits.requestBytesMax,
     routerOptions: { maxParamLength: 1_024 },
     forceCloseConnections: true,
   });
-  registerRoutes(app, options, callerIn);
-  const admit = (request: IncomingMessage, caller: Caller): void => {
+  registerRoutes(app, options, getRequestCaller);
+  const authorize = (request: IncomingMessage, caller: Caller): void => {
     callers.set(request, caller);
     const { method = "GET", url = "/" } = request;
-    if (!isOurs(request)) requireEngineRole(caller, { method, path: splitVersion(splitUrl(url).path).path });
+    if (!isSkeinRoute(request)) requireEngineRole(caller, { method, path: splitVersion(splitUrl(url).path).path });
   };
   /** Authenticates and authorizes the request, and calls `proceed` on success. */
-  const enter = (request: IncomingMessage, { callerOf, strangers }: Door, refuse: Refuse, go: () => void): void => {
-    const known = (caller: Caller): void => {
-      strangers?.forget(request.socket);
+  const handleConnectionRequest = (
+    request: IncomingMessage,
+    { callerOf: authenticate, strangers }: ListenerOptions,
+    writeError: ErrorWriter,
+    proceed: () => void,
+  ): void => {
+    const onAuthenticated = (caller: Caller): void => {
+      strangers?.markAuthenticated(request.socket);
       if (request.socket.destroyed) return;
       try {
-        admit(request, caller);
+        authorize(request, caller);
       } catch (error) {
-        refuse(failed(request, error));
+        writeError(handleError(request, error));
         return;
       }
-      go();
+      proceed();
     };
-    settle(
-      () => callerOf(request),
-      known,
-      (error) => refuse(toStranger(failureAnswer(error, log))),
+    thenSync(
+      () => authenticate(request),
+      onAuthenticated,
+      (error) => writeError(toUnauthenticatedResponse(toErrorResponse(error, log))),
     );
   };
-  const serve = (server: Server, door: Door): void => {
-    servers.set(server, door);
+  const serve = (server: Server, listenerOptions: ListenerOptions): void => {
+    servers.set(server, listenerOptions);
     server.on("clientError", (error, socket) => {
-      const plain = isWithoutTls(error) ? door.strangers?.connectionOf(socket) : undefined;
+      const plain = isPlaintextRequestError(error) ? listenerOptions.strangers?.getTcpSocket(socket) : undefined;
       // Incoming bytes go to the TLS layer, so a close by the client would otherwise go unnoticed.
       plain?.once("finish", () => plain.destroy());
       if (plain === undefined) inner.emit("clientError", error, socket);
-      else refuseRaw(plain, needsTls);
+      else writeRawError(plain, tlsRequiredResponse);
     });
     server.on("request", (request, response) => {
-      const refuse: Refuse = (answer) => writeAnswer(response, answer, request.method ?? "GET");
-      enter(request, door, refuse, () => {
-        if (isOurs(request)) inner.emit("request", request, response);
+      const writeError: ErrorWriter = (answer) => writeResponse(response, answer, request.method ?? "GET");
+      handleConnectionRequest(request, listenerOptions, writeError, () => {
+        if (isSkeinRoute(request)) inner.emit("request", request, response);
         else passThrough.pass(request, response);
       });
     });
@@ -129,19 +135,19 @@ export function createEdge(options: EdgeOptions): Edge {
       // Node removes its own error listener on upgrade, and the client can disconnect at any time, even before
       // authentication.
       socket.on("error", () => socket.destroy());
-      const refuse: Refuse = (answer) => refuseRaw(socket, answer);
-      enter(request, door, refuse, () => passThrough.upgrade(request, socket, head));
+      const writeError: ErrorWriter = (response) => writeRawError(socket, response);
+      handleConnectionRequest(request, listenerOptions, writeError, () => passThrough.upgrade(request, socket, head));
     });
   };
   return {
     app,
-    async listen(socket, callerOf) {
+    async listen(socket, authenticate) {
       await app.ready();
-      const server = serverFor(socket, (request) => !isOurs(request));
+      const server = createHttpServer(socket, (request) => !isSkeinRoute(request));
       const isTcp = typeof socket === "object" && "host" in socket;
-      serve(server, { callerOf, ...(isTcp && { strangers: new Strangers(server) }) });
-      if (typeof socket === "string") await listenAt(server, socket);
-      else await listening(server, "fd" in socket ? socket : { host: socket.host, port: socket.port });
+      serve(server, { callerOf: authenticate, ...(isTcp && { strangers: new UnauthenticatedConnections(server) }) });
+      if (typeof socket === "string") await listenOnUnixSocket(server, socket);
+      else await startListening(server, "fd" in socket ? socket : { host: socket.host, port: socket.port });
       return server;
     },
     async close() {
@@ -159,24 +165,24 @@ export function createEdge(options: EdgeOptions): Edge {
   };
 }
 
-type Refuse = (answer: Answer) => void;
+type ErrorWriter = (response: ApiResponse) => void;
 
 /** The authentication settings of a listening socket. */
-interface Door {
-  readonly callerOf: CallerOf;
+interface ListenerOptions {
+  readonly callerOf: Authenticator;
   /** Set only for TCP sockets. */
-  readonly strangers?: Strangers;
+  readonly strangers?: UnauthenticatedConnections;
 }
 
 /** Like `then`, but synchronous if the value is not a promise, so that local requests are not delayed. */
-function settle<Value>(
-  ask: () => Value | Promise<Value>,
+function thenSync<Value>(
+  getValue: () => Value | Promise<Value>,
   then: (value: Value) => void,
   otherwise: (error: unknown) => void,
 ): void {
   let value: Value | Promise<Value>;
   try {
-    value = ask();
+    value = getValue();
   } catch (error) {
     otherwise(error);
     return;
@@ -185,11 +191,11 @@ function settle<Value>(
   else then(value);
 }
 
-function isWithoutTls(error: Error): boolean {
+function isPlaintextRequestError(error: Error): boolean {
   return "code" in error && error.code === "ERR_SSL_HTTP_REQUEST";
 }
 
-const needsTls = json(400, {
+const tlsRequiredResponse = json(400, {
   message: "the API requires TLS at this address: set DOCKER_TLS_VERIFY=1 and DOCKER_CERT_PATH, or use https://",
 });
 
@@ -197,12 +203,12 @@ const needsTls = json(400, {
  * Adapts an error response for an unauthenticated caller. The connection is closed, because further requests on it
  * would fail too.
  */
-function toStranger(answer: Answer): Answer {
-  const challenge = answer.status === 401 ? { "www-authenticate": "Bearer" } : {};
-  return { ...answer, headers: { ...answer.headers, ...challenge, connection: "close" } };
+function toUnauthenticatedResponse(response: ApiResponse): ApiResponse {
+  const challenge = response.status === 401 ? { "www-authenticate": "Bearer" } : {};
+  return { ...response, headers: { ...response.headers, ...challenge, connection: "close" } };
 }
 
-function serverFor(socket: ApiSocket, shouldUpgradeCallback: (request: IncomingMessage) => boolean): Server {
+function createHttpServer(socket: ApiSocket, shouldUpgradeCallback: (request: IncomingMessage) => boolean): Server {
   const options = {
     // Image uploads can take arbitrarily long.
     requestTimeout: 0,
@@ -214,12 +220,12 @@ function serverFor(socket: ApiSocket, shouldUpgradeCallback: (request: IncomingM
   };
   if (typeof socket === "string" || "fd" in socket) return createServer(options);
   const { certificate } = socket;
-  const careful = { ...options, ...forStrangers };
-  return certificate === undefined ? createServer(careful) : createTlsServer(careful, certificate);
+  const remoteOptions = { ...options, ...remoteServerOptions };
+  return certificate === undefined ? createServer(remoteOptions) : createTlsServer(remoteOptions, certificate);
 }
 
 /** Stricter settings for servers that remote clients can reach. */
-const forStrangers = {
+const remoteServerOptions = {
   maxHeaderSize: limits.remoteHeaderBytesMax,
   headersTimeout: 30_000,
   // Detects clients that disappear while a stream is idle.
@@ -229,8 +235,8 @@ const forStrangers = {
 
 function registerRoutes(
   app: FastifyInstance,
-  { routes, serve, refused, log }: EdgeOptions,
-  callerOf: (request: IncomingMessage) => Caller,
+  { routes, serve, refused, log }: ApiServerOptions,
+  authenticate: (request: IncomingMessage) => Caller,
 ): void {
   app.removeAllContentTypeParsers();
   // Nearly every body is JSON. That type is listed explicitly, because with only "*" Fastify parses the Content-Type of
@@ -241,29 +247,29 @@ function registerRoutes(
   acceptUploads(app);
   const handler = async (request: FastifyRequest, reply: FastifyReply): Promise<void> => {
     const gone = new AbortController();
-    const abort = (): void => gone.abort(clientGone);
+    const abort = (): void => gone.abort(clientDisconnectedError);
     reply.raw.once("close", abort);
-    const asked = { request, caller: callerOf(request.raw), signal: gone.signal };
-    const answer = await answerOf(asked, serve).catch((error: unknown) => {
-      refused.note(asked.caller, request, error);
-      return failureAnswer(error, log, { isRepeatable: isRepeatable(request) });
+    const incoming = { request, caller: authenticate(request.raw), signal: gone.signal };
+    const response = await dispatchRequest(incoming, serve).catch((error: unknown) => {
+      refused.record(incoming.caller, request, error);
+      return toErrorResponse(error, log, { isRepeatable: isIdempotent(request) });
     });
     // The response is complete, so there is nothing to abort when the client disconnects.
-    if (answer.body instanceof Uint8Array) reply.raw.removeListener("close", abort);
-    write(request, reply, answer);
+    if (response.body instanceof Uint8Array) reply.raw.removeListener("close", abort);
+    write(request, reply, response);
   };
   const patterns = new Map(routes.map((route) => [`${route.method} ${route.path}`, route]));
   for (const { method, path } of patterns.values()) app.route({ method, url: path, handler });
   app.setNotFoundHandler((request, reply) => write(request, reply, pageNotFound));
   app.setErrorHandler((error, request, reply) =>
-    write(request, reply, failureAnswer(inDockersWords(error, request), log)),
+    write(request, reply, toErrorResponse(toDockerError(error, request), log)),
   );
 }
 
 /** Shared by all requests, because disconnects are frequent and each new error would capture a stack trace. */
-const clientGone = new DOMException("This operation was aborted", "AbortError");
+const clientDisconnectedError = new DOMException("This operation was aborted", "AbortError");
 
-interface Asked {
+interface IncomingCall {
   readonly request: FastifyRequest;
   readonly caller: Caller;
   readonly signal: AbortSignal;
@@ -271,13 +277,16 @@ interface Asked {
 
 const usedConnections = new WeakSet<object>();
 
-async function answerOf({ request, caller, signal }: Asked, serve: EdgeOptions["serve"]): Promise<Answer> {
+async function dispatchRequest(
+  { request, caller, signal }: IncomingCall,
+  serve: ApiServerOptions["serve"],
+): Promise<ApiResponse> {
   const { path, query } = splitUrl(request.originalUrl);
   const version = splitVersion(path);
   checkVersion(version);
   const { method, originalUrl: url } = request;
   const body = Buffer.isBuffer(request.body) ? request.body : Buffer.alloc(0);
-  const { [callerHeader]: _, ...headers } = endToEnd(request.headers); // Strips the caller header, which only managers may send.
+  const { [callerHeader]: _, ...headers } = getEndToEndHeaders(request.headers); // Strips the caller header, which only managers may send.
   const opensConnection = !usedConnections.has(request.raw.socket);
   usedConnections.add(request.raw.socket);
   return serve({
@@ -285,7 +294,7 @@ async function answerOf({ request, caller, signal }: Asked, serve: EdgeOptions["
     method,
     url,
     body,
-    ...uploadOf(request),
+    ...getUpload(request),
     path: version.path,
     params: {},
     query: new URLSearchParams(query),
@@ -296,12 +305,12 @@ async function answerOf({ request, caller, signal }: Asked, serve: EdgeOptions["
   });
 }
 
-function write(request: FastifyRequest, reply: FastifyReply, answer: Answer): void {
+function write(request: FastifyRequest, reply: FastifyReply, response: ApiResponse): void {
   reply.hijack();
-  if (!reply.raw.destroyed) writeAnswer(reply.raw, answer, request.method);
+  if (!reply.raw.destroyed) writeResponse(reply.raw, response, request.method);
 }
 
-function inDockersWords(error: unknown, request: FastifyRequest): unknown {
+function toDockerError(error: unknown, request: FastifyRequest): unknown {
   const code = error instanceof Error && "code" in error ? error.code : undefined;
   if (code === "FST_ERR_CTP_BODY_TOO_LARGE") {
     const message = `request body is too large: the limit is ${limits.requestBytesMax} bytes`;
@@ -317,26 +326,26 @@ function inDockersWords(error: unknown, request: FastifyRequest): unknown {
  * Whether the path belongs to swarm mode. Skein handles even invalid paths of this kind, because requests must never
  * reach the engine's built-in swarm mode.
  */
-function isOwnNoun(path: string): boolean {
+function isSwarmPath(path: string): boolean {
   return /^\/(?:swarm|nodes|services|tasks|secrets|configs|skein)(?:\/|$)/.test(path);
 }
 
-function rewritten(url: string): string {
+function stripVersionPrefix(url: string): string {
   const { path } = splitUrl(url);
   return splitVersion(path).path + url.slice(path.length);
 }
 
-async function listenAt(server: Server, path: string): Promise<void> {
+async function listenOnUnixSocket(server: Server, path: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
   await removeStaleSocket(path);
   const before = process.umask(0o117); // The umask gives the socket its final mode from the start, so that it is never world-accessible.
-  const bound = listening(server, path);
+  const bound = startListening(server, path);
   process.umask(before);
   await bound;
   await chmod(path, 0o660);
 }
 
-function listening(server: Server, socket: string | object): Promise<void> {
+function startListening(server: Server, socket: string | object): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once("error", reject);
     server.listen(socket, () => {

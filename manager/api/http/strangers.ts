@@ -7,7 +7,7 @@ import { limits } from "../../../base/limit.ts";
  * Tracks a server's unauthenticated connections. When there are too many, the oldest is closed, so that idle
  * connections cannot lock out other clients.
  */
-export class Strangers {
+export class UnauthenticatedConnections {
   /**
    * Keyed by the client's address and port, because with TLS the request's socket is a different object from the TCP
    * socket.
@@ -19,13 +19,13 @@ export class Strangers {
   }
 
   /** Stops tracking a connection after its caller is authenticated. */
-  forget(socket: Socket): void {
-    this.#sockets.delete(nameOf(socket));
+  markAuthenticated(socket: Socket): void {
+    this.#sockets.delete(getPeerKey(socket));
   }
 
   /** Returns the TCP socket underneath a TLS socket. */
-  connectionOf(socket: Duplex): Socket | undefined {
-    return socket instanceof Socket ? this.#sockets.get(nameOf(socket)) : undefined;
+  getTcpSocket(socket: Duplex): Socket | undefined {
+    return socket instanceof Socket ? this.#sockets.get(getPeerKey(socket)) : undefined;
   }
 
   /**
@@ -37,11 +37,11 @@ export class Strangers {
   }
 
   #add(socket: Socket): void {
-    const name = nameOf(socket);
-    const [[oldest, other] = []] = this.#sockets;
+    const name = getPeerKey(socket);
+    const [[oldest, oldestSocket] = []] = this.#sockets;
     if (this.#sockets.size >= limits.anonymousConnectionsMax && oldest !== undefined) {
       this.#sockets.delete(oldest);
-      other?.destroy();
+      oldestSocket?.destroy();
     }
     this.#sockets.set(name, socket);
     socket.once("close", () => {
@@ -50,6 +50,6 @@ export class Strangers {
   }
 }
 
-function nameOf({ remoteAddress, remotePort }: Socket): string {
+function getPeerKey({ remoteAddress, remotePort }: Socket): string {
   return `${remoteAddress} ${remotePort}`;
 }

@@ -9,7 +9,7 @@ export function acceptUploads(app: FastifyInstance): void {
   app.addContentTypeParser(backupContentType, (_request, payload, done) => done(null, payload));
 }
 
-export function uploadOf({ body }: FastifyRequest): Pick<Call, "upload"> {
+export function getUpload({ body }: FastifyRequest): Pick<Call, "upload"> {
   // A route that stops reading must not destroy the connection, because the client would never receive its error.
   return body instanceof Readable ? { upload: body.iterator({ destroyOnReturn: false }) } : {};
 }

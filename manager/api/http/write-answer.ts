@@ -1,6 +1,6 @@
 import type { ServerResponse } from "node:http";
 import { pipeline, Readable } from "node:stream";
-import type { Answer } from "../call.ts";
+import type { ApiResponse } from "../call.ts";
 import { apiVersion } from "./api-version.ts";
 
 /**
@@ -17,14 +17,14 @@ export const commonHeaders: Readonly<Record<string, string>> = {
 const commonNames = new Set(Object.keys(commonHeaders).map((name) => name.toLowerCase()));
 
 /** Whether Skein's value of this header replaces the engine's. */
-export function isCommon(header: string): boolean {
+export function isCommonHeader(header: string): boolean {
   return commonNames.has(header.toLowerCase());
 }
 
 /** Writes a response. A stream's headers are flushed immediately, and the connection is closed if the stream fails. */
-export function writeAnswer(response: ServerResponse, answer: Answer, method: string): void {
-  const own = Object.fromEntries(Object.entries(answer.headers).filter(([name]) => !isCommon(name)));
-  const { "content-length": length, ...headers } = { ...commonHeaders, ...own };
+export function writeResponse(response: ServerResponse, answer: ApiResponse, method: string): void {
+  const routeHeaders = Object.fromEntries(Object.entries(answer.headers).filter(([name]) => !isCommonHeader(name)));
+  const { "content-length": length, ...headers } = { ...commonHeaders, ...routeHeaders };
   if (answer.body instanceof Uint8Array) {
     const sized = answer.status === 204 ? {} : { "Content-Length": length ?? String(answer.body.length) };
     response.writeHead(answer.status, { ...headers, ...sized });

@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { SkeinError } from "../../../base/error.ts";
-import type { HandedResponse } from "../port.ts";
+import type { ForwardedResponse } from "../port.ts";
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
 import { recordsHeader } from "./record-stream.ts";
 
@@ -11,19 +11,19 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-function response(status: number, text: string, headers: Record<string, string> = {}): HandedResponse {
+function response(status: number, text: string, headers: Record<string, string> = {}): ForwardedResponse {
   return { status, headers, body: Readable.from([Buffer.from(text)]) };
 }
 
 /** Returns a leader response whose stream ends after one line. */
-function leaderWithLine(text: string): HandedResponse {
+function leaderWithLine(text: string): ForwardedResponse {
   const line = { kind: "line", taskId: "t1", stream: "stdout", timestamp: "", text: btoa(text) };
   const info = { id: "fullid", isTerminal: true, startedAt: 1 };
   return response(200, `${JSON.stringify(line)}\n`, { [recordsHeader]: JSON.stringify(info) });
 }
 
 /** Follows the logs on a follower whose requests to the leader get these outcomes in order. */
-async function follow(...outcomes: (HandedResponse | Error)[]): Promise<{ text: string; paths: string[] }> {
+async function follow(...outcomes: (ForwardedResponse | Error)[]): Promise<{ text: string; paths: string[] }> {
   const paths: string[] = [];
   endpoint.node.route = () => ({
     kind: "follower",

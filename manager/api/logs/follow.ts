@@ -3,16 +3,16 @@ import { type ErrorCode, SkeinError } from "../../../base/error.ts";
 import { asId, type TaskId } from "../../../base/id.ts";
 import { wait } from "../../../base/io/wait.ts";
 import { advancePosition, type LogPosition } from "../../../base/log-position.ts";
-import { type Answer, bytesOf, type Call, type Here, type LocalRoute } from "../call.ts";
-import { convertLog, type LogFormat, logFormatOf, logHeaders } from "../convert-log.ts";
-import { laxFlag } from "../http/query.ts";
-import { memberOf } from "../json.ts";
-import { wholeLines } from "../merge.ts";
+import { type ApiResponse, type Call, type LocalContext, type LocalRoute, readBody } from "../call.ts";
+import { convertLog, getLogFormat, getLogHeaders, type LogFormat } from "../convert-log.ts";
+import { parseLenientBoolean } from "../http/query.ts";
+import { getField } from "../json.ts";
+import { chunkByLines } from "../merge.ts";
 import type { LogOrigin, LogRecord } from "../port.ts";
-import { decodeRecords, type RecordStreamInfo, recordRequest, recordsHeader } from "./record-stream.ts";
+import { decodeRecords, type RecordStreamInfo, recordsHeader, toRecordRequest } from "./record-stream.ts";
 
 /** The leader sends a heartbeat every second. A partition closes no connection, so only silence reveals it. */
-const silenceMs = 8_000;
+const heartbeatTimeoutMs = 8_000;
 const reconnectDelayMs = 500;
 /** Errors that mean that this node is no longer a manager. */
 const permanentErrors: readonly ErrorCode[] = ["NOT_MANAGER", "WORKER_ONLY", "NOT_IN_SWARM"];
@@ -24,40 +24,40 @@ export function localLogRoutes(clock: Clock): readonly LocalRoute[] {
   return (["services", "tasks"] as const).map((collection) => ({
     method: "GET",
     path: `/${collection}/:id/logs`,
-    handle: async (here, call) => {
-      if (!laxFlag(call.query, "follow")) return here.cluster(call);
-      const connection = await connect(here, recordRequest(call));
+    handle: async (context, call) => {
+      if (!parseLenientBoolean(call.query, "follow")) return context.cluster(call);
+      const connection = await connect(context, toRecordRequest(call));
       const header = connection.answer.headers[recordsHeader];
       if (header === undefined) return connection.answer;
       const info = JSON.parse(header) as RecordStreamInfo; // The cast is safe because another manager wrote the header.
-      const format = logFormatOf(call, info.isTerminal);
-      const stream = new FollowedLog({ here, call, clock, collection, info, format });
-      return { status: 200, headers: logHeaders(call, format), body: stream.read(connection) };
+      const format = getLogFormat(call, info.isTerminal);
+      const stream = new FollowedLog({ here: context, call, clock, collection, info, format });
+      return { status: 200, headers: getLogHeaders(call, format), body: stream.read(connection) };
     },
   }));
 }
 
 interface Connection {
-  readonly answer: Answer;
+  readonly answer: ApiResponse;
   readonly close: () => void;
 }
 
-async function connect(here: Here, call: Call): Promise<Connection> {
+async function connect(context: LocalContext, call: Call): Promise<Connection> {
   const closed = new AbortController();
-  const answer = await here.cluster({ ...call, signal: AbortSignal.any([call.signal, closed.signal]) });
-  return { answer, close: () => closed.abort() };
+  const response = await context.cluster({ ...call, signal: AbortSignal.any([call.signal, closed.signal]) });
+  return { answer: response, close: () => closed.abort() };
 }
 
 /** The records of a connection in batches. Ends when the connection ends, fails or goes silent. */
-async function* recordsOf({ answer: { body }, close }: Connection): AsyncGenerator<readonly LogRecord[]> {
+async function* readRecords({ answer: { body }, close }: Connection): AsyncGenerator<readonly LogRecord[]> {
   if (body instanceof Uint8Array) return;
-  let timer = setTimeout(close, silenceMs);
+  let timer = setTimeout(close, heartbeatTimeoutMs);
   try {
-    for await (const lines of wholeLines(body)) {
+    for await (const lines of chunkByLines(body)) {
       // Time spent waiting for a slow client is not silence.
       clearTimeout(timer);
       yield decodeRecords(lines);
-      timer = setTimeout(close, silenceMs);
+      timer = setTimeout(close, heartbeatTimeoutMs);
     }
   } catch {
     // The caller handles every end of the connection alike: it warns and reconnects.
@@ -68,7 +68,7 @@ async function* recordsOf({ answer: { body }, close }: Connection): AsyncGenerat
 }
 
 interface FollowedLogOptions {
-  readonly here: Here;
+  readonly here: LocalContext;
   readonly call: Call;
   readonly clock: Clock;
   readonly collection: Collection;
@@ -91,7 +91,7 @@ class FollowedLog {
   async *read(first: Connection): AsyncGenerator<Uint8Array> {
     const { call, info } = this.#options;
     for (let connection = first; ; ) {
-      for await (const records of recordsOf(connection)) yield* this.#render(records);
+      for await (const records of readRecords(connection)) yield* this.#render(records);
       if (call.signal.aborted || [...this.#finished].some((id) => id === info.id)) return;
       yield* this.#warn("lost the connection to the leader; logs will resume when a leader is available");
       const next = await this.#reconnect();
@@ -106,7 +106,7 @@ class FollowedLog {
 
   /** Retries until a leader responds. Returns the reason if the stream cannot be resumed. */
   async #reconnect(): Promise<Connection | string> {
-    const { here, call, collection, info } = this.#options;
+    const { here: context, call, collection, info } = this.#options;
     const path = `/${collection}/${info.id}/logs`;
     const resume = {
       startedAt: info.startedAt,
@@ -114,19 +114,19 @@ class FollowedLog {
       positions: this.#positions,
       finished: this.#finished,
     };
-    const request = recordRequest({ ...call, path, url: `/v1.${call.minor}${path}?${call.query}` }, resume);
+    const request = toRecordRequest({ ...call, path, url: `/v1.${call.minor}${path}?${call.query}` }, resume);
     for (;;) {
       await wait(reconnectDelayMs, call.signal);
       try {
-        const connection = await connect(here, request);
-        const { answer } = connection;
-        if (answer.headers[recordsHeader] !== undefined) return connection;
-        if (answer.status === 200) {
+        const connection = await connect(context, request);
+        const { answer: response } = connection;
+        if (response.headers[recordsHeader] !== undefined) return connection;
+        if (response.status === 200) {
           connection.close();
           return "the new leader runs an older version of Skein";
         }
-        const message = memberOf(JSON.parse((await bytesOf(answer)).toString("utf8")), "message");
-        if (answer.status < 500) return String(message);
+        const message = getField(JSON.parse((await readBody(response)).toString("utf8")), "message");
+        if (response.status < 500) return String(message);
       } catch (error) {
         if (error instanceof SkeinError && (error.http < 500 || permanentErrors.includes(error.code)))
           return error.clientText;

@@ -42,7 +42,7 @@ const resumeBody = objectSchema<ResumeBody>(
 );
 
 /** Converts the call to a request for log records. `resume` is undefined for the first request. */
-export function recordRequest(call: Call, resume?: LogResume): Call {
+export function toRecordRequest(call: Call, resume?: LogResume): Call {
   const headers = { ...call.headers, [recordsHeader]: "1", "content-type": "application/json" };
   const positions = [...(resume?.positions ?? [])].map(([taskId, known]) => ({ taskId, ...known }));
   const body = resume === undefined ? {} : { ...resume, finished: [...resume.finished], positions };

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Problem } from "../../../model/api/live.ts";
 import { detectAlertFormat } from "../../../model/cluster/alert.ts";
-import { requestFor } from "./alert-message.ts";
+import { buildWebhookRequest } from "./alert-message.ts";
 
 const problem: Problem = {
   id: "tasks/x",
@@ -27,12 +27,12 @@ test.each([
   ["https://ntfy.sh/cluster", "ntfy", "web is not running\n<!everyone> & @everyone\nskein service logs web"],
 ])("formats messages for %s as %s without triggering mentions", (url, format, body) => {
   expect(detectAlertFormat(url)).toBe(format);
-  expect(requestFor({ url, format: detectAlertFormat(url) }, { kind: "begins", problem }).body).toBe(body);
+  expect(buildWebhookRequest({ url, format: detectAlertFormat(url) }, { kind: "begins", problem }).body).toBe(body);
 });
 
 test("sends the full problem as JSON to other webhooks", () => {
   const url = "https://example.com/hook";
-  const { body } = requestFor({ url, format: detectAlertFormat(url) }, { kind: "begins", problem });
+  const { body } = buildWebhookRequest({ url, format: detectAlertFormat(url) }, { kind: "begins", problem });
   expect(JSON.parse(body)).toMatchObject({
     kind: "begins",
     problem,

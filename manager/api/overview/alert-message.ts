@@ -15,8 +15,11 @@ export interface WebhookRequest {
 /**
  * Builds the request in the webhook's format. Names and errors are escaped so that they cannot trigger chat mentions.
  */
-export function requestFor({ url, format }: Pick<Alert, "url" | "format">, message: AlertMessage): WebhookRequest {
-  const [title, ...more] = linesOf(message);
+export function buildWebhookRequest(
+  { url, format }: Pick<Alert, "url" | "format">,
+  message: AlertMessage,
+): WebhookRequest {
+  const [title, ...more] = formatLines(message);
   const text = [title, ...more].join("\n");
   const json = (value: object): WebhookRequest => ({
     url,
@@ -35,18 +38,18 @@ export function requestFor({ url, format }: Pick<Alert, "url" | "format">, messa
   }
 }
 
-function linesOf(message: AlertMessage): readonly string[] {
+function formatLines(message: AlertMessage): readonly string[] {
   switch (message.kind) {
     case "greeting":
       return ["Skein will post here when a problem occurs in the cluster and when it is resolved."];
     case "begins":
       return [message.problem.title, message.problem.cause, message.problem.command];
     case "ends":
-      return [`Resolved after ${minutes(message.now - message.problem.since)}: ${message.problem.title}`];
+      return [`Resolved after ${formatMinutes(message.now - message.problem.since)}: ${message.problem.title}`];
   }
 }
 
-function minutes(ms: number): string {
+function formatMinutes(ms: number): string {
   const count = Math.max(1, Math.round(ms / 60_000));
   return count < 120 ? `${count} min` : `${Math.round(count / 60)} h`;
 }

@@ -1,16 +1,16 @@
 import { expect, test } from "vitest";
 import { realRandom } from "../../../base/io/real.ts";
 import { createRoot } from "../../ca/io/certificate.ts";
-import { dayMs, rootValidity } from "../../ca/renewal.ts";
+import { dayMs, getRootValidity } from "../../ca/renewal.ts";
 import { VisibleView } from "../../rights/visible-view.ts";
 import { FakeManager, sample } from "../test/fake-manager.ts";
-import { problemsOf } from "./problem.ts";
+import { findProblems } from "./problem.ts";
 
 test("reports the root certificate during the last month before it expires", () => {
   const manager = new FakeManager();
   manager.put("cluster", { ...sample.cluster(), rootCa: createRoot(sample.at, realRandom) });
   const levels = (days) =>
-    problemsOf(manager.view(), rootValidity(sample.at).notAfter + days * dayMs).map(({ level }) => level);
+    findProblems(manager.view(), getRootValidity(sample.at).notAfter + days * dayMs).map(({ level }) => level);
   expect([-31, -29, 1].map(levels)).toEqual([[], ["warning"], ["error"]]);
 });
 
@@ -25,7 +25,7 @@ test("warns admins one week before a long-lived grant expires", () => {
     manager.put("grant", { id: name, name, meta, ...rights, expiresAt: meta.createdAt + days * dayMs });
   }
   const commands = (day, view = manager.view()) =>
-    problemsOf(view, meta.createdAt + day * dayMs).map(({ command }) => command);
+    findProblems(view, meta.createdAt + day * dayMs).map(({ command }) => command);
   expect([1, 82, 91].flatMap((day) => commands(day))).toEqual([]);
   expect(commands(84)).toEqual(["skein access grant ci --role deploy --stack shop --expires 90d --token"]);
   expect(commands(84, new VisibleView({ name: "visitor", role: "view" }, manager.view()))).toEqual([]);

@@ -9,31 +9,31 @@ const rootNoticeMs = 30 * dayMs;
 const grantNoticeMs = 7 * dayMs;
 
 /** Reports credentials that an operator must renew soon. Node certificates are renewed automatically. */
-export function problemsOfCertificates(view: View, now: Instant): readonly Problem[] {
+export function findCertificateProblems(view: View, now: Instant): readonly Problem[] {
   return [
-    ...ofRoot(view.cluster()?.rootCa.certificate ?? "", now),
-    ...[...view.grants()].flatMap((grant) => ofGrant(grant, now)),
+    ...checkRootExpiry(view.cluster()?.rootCa.certificate ?? "", now),
+    ...[...view.grants()].flatMap((grant) => checkGrantExpiry(grant, now)),
   ];
 }
 
-function ofRoot(certificate: string, now: Instant): readonly Problem[] {
-  const end = endOf(certificate);
-  if (now < end - rootNoticeMs) return [];
+function checkRootExpiry(certificate: string, now: Instant): readonly Problem[] {
+  const expiry = getExpiry(certificate);
+  if (now < expiry - rootNoticeMs) return [];
   return [
     {
       id: "root-certificate",
-      level: now < end ? "warning" : "error",
+      level: now < expiry ? "warning" : "error",
       about: { kind: "swarm", id: "", name: "root certificate" },
-      title: `The root certificate ${now < end ? "expires" : "expired"} on ${dayOf(end)}`,
+      title: `The root certificate ${now < expiry ? "expires" : "expired"} on ${formatDate(expiry)}`,
       cause: "nodes cannot connect to each other without a valid root certificate",
-      since: end - rootNoticeMs,
+      since: expiry - rootNoticeMs,
       command: "skein swarm ca --rotate",
     },
   ];
 }
 
 /** Grants that last less than a month are expected to expire, so they are not reported. */
-function ofGrant(
+function checkGrantExpiry(
   { id, name, meta, role, stacks = [], privileged, credential, expiresAt }: Grant,
   now: Instant,
 ): readonly Problem[] {
@@ -41,7 +41,7 @@ function ofGrant(
   const days = Math.round((expiresAt - meta.createdAt) / dayMs);
   if (days < 30) return [];
   const isToken = credential.kind === "token";
-  const rights = [
+  const flags = [
     `--role ${role}`,
     ...stacks.map((stack) => `--stack ${stack}`),
     ...(privileged ? ["--privileged"] : []),
@@ -51,27 +51,27 @@ function ofGrant(
       id: `access/${id}`,
       level: "warning",
       about: { kind: "swarm", id: "", name: "access" },
-      title: `Access for ${name} expires on ${dayOf(expiresAt)}`,
+      title: `Access for ${name} expires on ${formatDate(expiresAt)}`,
       cause: `the ${isToken ? "token" : "certificate"} was granted for ${days} days`,
       since: expiresAt - grantNoticeMs,
-      command: `skein access grant ${name} ${rights.join(" ")} --expires ${days}d${isToken ? " --token" : ""}`,
+      command: `skein access grant ${name} ${flags.join(" ")} --expires ${days}d${isToken ? " --token" : ""}`,
     },
   ];
 }
 
-let parsed = { certificate: "", end: Number.POSITIVE_INFINITY };
+let expiryCache = { certificate: "", end: Number.POSITIVE_INFINITY };
 
 /** Caches the parsed expiry, because it is checked on every node change but the root CA changes only once in years. */
-function endOf(certificate: string): Instant {
-  if (certificate === parsed.certificate) return parsed.end;
+function getExpiry(certificate: string): Instant {
+  if (certificate === expiryCache.certificate) return expiryCache.end;
   try {
-    parsed = { certificate, end: new X509Certificate(certificate).validToDate.getTime() };
+    expiryCache = { certificate, end: new X509Certificate(certificate).validToDate.getTime() };
   } catch {
-    parsed = { certificate, end: Number.POSITIVE_INFINITY }; // An unreadable certificate must not prevent other problems from being reported.
+    expiryCache = { certificate, end: Number.POSITIVE_INFINITY }; // An unreadable certificate must not prevent other problems from being reported.
   }
-  return parsed.end;
+  return expiryCache.end;
 }
 
-function dayOf(time: Instant): string {
+function formatDate(time: Instant): string {
   return new Date(time).toISOString().slice(0, 10);
 }

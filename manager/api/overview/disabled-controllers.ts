@@ -4,7 +4,7 @@ import type { Node } from "../../../model/node/node.ts";
 import { getDisabledControllers } from "../../../model/service/unsupported-limits.ts";
 
 /** Returns a problem for each cgroup controller that the node lacks. */
-export function controllerProblemsOf(node: Node): readonly Problem[] {
+export function findControllerProblems(node: Node): readonly Problem[] {
   const name = getHostname(node);
   return getDisabledControllers(node).map((controller) => ({
     id: `cgroup-${controller.name}/${node.id}`,

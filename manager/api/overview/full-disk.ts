@@ -4,7 +4,7 @@ import { formatFullDiskMessage } from "../../../model/node/full-disk.ts";
 import type { Node } from "../../../model/node/node.ts";
 
 /** Reports a full or nearly full disk. These are separate problems, so that each sends its own alert. */
-export function fullDiskOf(node: Node): readonly Problem[] {
+export function findDiskProblems(node: Node): readonly Problem[] {
   const message = formatFullDiskMessage(node);
   const nearlyFull = node.description?.fullDisks ?? [];
   const name = getHostname(node);

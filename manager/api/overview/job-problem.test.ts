@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { Script } from "../../plan/scenario/script.ts";
-import { problemsOf } from "./problem.ts";
+import { findProblems } from "./problem.ts";
 
 test("reports a job while it is unschedulable, and after a failure until a retry completes", () => {
   const script = new Script();
   const after = (...lines) => {
     for (const line of lines) script.run(line);
-    return problemsOf(script.world.state, script.world.now).map(({ title }) => title);
+    return findProblems(script.world.state, script.world.now).map(({ title }) => title);
   };
   expect(after("create migrate job=1:1 constraint=node.role==worker")).toEqual(["The job migrate cannot start"]);
   expect(after("nodes w1")).toEqual([]);
@@ -18,7 +18,7 @@ test("keeps reporting a failed run after the next run is skipped, until the job 
   const script = new Script();
   const after = (...lines) => {
     for (const line of lines) script.run(line);
-    return problemsOf(script.world.state, script.world.now).map(({ title }) => title);
+    return findProblems(script.world.state, script.world.now).map(({ title }) => title);
   };
   after("create dump job=1:1 restart=none label=skein.schedule=*/5~*~*~*~*", "wait 200000", "work", "wait 300000");
   expect(after("report dump.m1a=failed:1")).toEqual(["The last run of dump failed"]);

@@ -3,31 +3,33 @@ import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
 
 /** Reports a task of the job's current run that is unschedulable, or that failed without a successful retry. */
-export function problemsOfJob({ id, spec, jobIteration, runs }: Service, tasks: readonly Task[]): readonly Problem[] {
+export function findJobProblems({ id, spec, jobIteration, runs }: Service, tasks: readonly Task[]): readonly Problem[] {
   const current = tasks.filter((task) => task.jobIteration === jobIteration);
   const slots = Map.groupBy(current, ({ slot, nodeId }) => (spec.Mode.GlobalJob === undefined ? slot : nodeId));
-  const open = [...slots.values()].filter((tries) => tries.every(({ status }) => status.state !== "complete")).flat();
-  const waiting = open.find(
+  const unfinished = [...slots.values()]
+    .filter((attempts) => attempts.every(({ status }) => status.state !== "complete"))
+    .flat();
+  const waiting = unfinished.find(
     ({ status, desiredState }) =>
       status.state === "pending" && status.error !== undefined && desiredState === "complete",
   );
   // Failures of a scheduled job are reported from its finished runs instead.
   const failed =
     runs === undefined
-      ? open.findLast(({ status }) => status.state === "failed" || status.state === "rejected")
+      ? unfinished.findLast(({ status }) => status.state === "failed" || status.state === "rejected")
       : undefined;
-  const blamed = waiting ?? failed;
-  if (blamed === undefined) return [];
+  const culprit = waiting ?? failed;
+  if (culprit === undefined) return [];
   const name = spec.Name;
   return [
     {
       id: `run/${id}`,
       level: "error",
       about: { kind: "service", id, name },
-      title: blamed === waiting ? `Job ${name} cannot start` : `Job ${name} failed`,
-      cause: blamed.status.error ?? "a task failed",
-      since: blamed.status.timestamp,
-      command: `skein service ${blamed === waiting ? "explain" : "logs"} ${name}`,
+      title: culprit === waiting ? `Job ${name} cannot start` : `Job ${name} failed`,
+      cause: culprit.status.error ?? "a task failed",
+      since: culprit.status.timestamp,
+      command: `skein service ${culprit === waiting ? "explain" : "logs"} ${name}`,
     },
   ];
 }

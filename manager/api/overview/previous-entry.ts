@@ -3,7 +3,7 @@ import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 
 /** Reports a stale node entry whose hostname now belongs to another node. This replaces the "node is down" error. */
-export function problemsOfPreviousEntry(node: Node): readonly Problem[] {
+export function findPreviousEntryProblems(node: Node): readonly Problem[] {
   const { id, status, spec, meta } = node;
   if (status.state !== "down") return [];
   const name = getHostname(node);

@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import { FakeManager, sample } from "../test/fake-manager.ts";
-import { problemsOf } from "./problem.ts";
+import { findProblems } from "./problem.ts";
 
 const now = sample.at + 120_000;
 const found = (fill: (manager: FakeManager) => void, at = now) => {
   const manager = new FakeManager();
   fill(manager);
-  return problemsOf(manager.view(), at).map(({ level, title, cause, command }) => ({ level, title, cause, command }));
+  return findProblems(manager.view(), at).map(({ level, title, cause, command }) => ({ level, title, cause, command }));
 };
 const web = sample.service("web", sample.spec("web"));
 const task = (id, state, more = {}) =>
@@ -68,7 +68,7 @@ describe("service problems", () => {
     for (const row of [ended("1", "shutdown", 0), ended("2", "failed", 5), ended("3", "failed", 6)])
       manager.put("task", row);
     manager.put("task", { ...ended("4", "starting", 7), restart: { attempt: 2, error: "exit 3" } });
-    expect(problemsOf(manager.view(), now)[0]?.since).toBe(sample.at + 5 * 60_000 + 1);
+    expect(findProblems(manager.view(), now)[0]?.since).toBe(sample.at + 5 * 60_000 + 1);
   });
 
   test.each([

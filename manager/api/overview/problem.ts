@@ -8,39 +8,39 @@ import { isDownOrLocked, type Node, versionLabel } from "../../../model/node/nod
 import { findPreviousEntries } from "../../../model/node/rejoin.ts";
 import { findLastRun } from "../../../model/service/job-run.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
-import { problemsOfCertificates } from "./certificate-problem.ts";
-import { controllerProblemsOf } from "./disabled-controllers.ts";
-import { fullDiskOf } from "./full-disk.ts";
-import { problemsOfJob } from "./job-problem.ts";
-import { problemsOfPreviousEntry } from "./previous-entry.ts";
-import { problemsOfTasks } from "./task-problem.ts";
+import { findCertificateProblems } from "./certificate-problem.ts";
+import { findControllerProblems } from "./disabled-controllers.ts";
+import { findDiskProblems } from "./full-disk.ts";
+import { findJobProblems } from "./job-problem.ts";
+import { findPreviousEntryProblems } from "./previous-entry.ts";
+import { findTaskProblems } from "./task-problem.ts";
 
 /** Returns the problems in the given view, most severe first. */
-export function problemsOf(view: View, now: Instant): readonly Problem[] {
-  const ofServices = [...view.services()].flatMap((service) => problemsOfService(view, service, now));
-  return worstFirst([...problemsOfNodes(view, now), ...ofServices]);
+export function findProblems(view: View, now: Instant): readonly Problem[] {
+  const serviceProblems = [...view.services()].flatMap((service) => findServiceProblems(view, service, now));
+  return sortBySeverity([...findNodeProblems(view, now), ...serviceProblems]);
 }
 
 /** Sorts by severity. Node problems come before service problems, because they are usually the cause. */
-export function worstFirst(problems: readonly Problem[]): readonly Problem[] {
+export function sortBySeverity(problems: readonly Problem[]): readonly Problem[] {
   const rank = ({ level, about }: Problem): number => (level === "error" ? 0 : 2) + Number(about.kind === "service");
   return problems.toSorted((left, right) => rank(left) - rank(right) || right.since - left.since);
 }
 
-export function problemsOfNodes(view: View, now: Instant): readonly Problem[] {
+export function findNodeProblems(view: View, now: Instant): readonly Problem[] {
   const nodes = [...view.nodes()];
   const previous = findPreviousEntries(nodes);
   return [
-    ...nodes.flatMap((node) => (previous.has(node) ? problemsOfPreviousEntry(node) : ofNode(node))),
-    ...ofManagers(nodes, now),
-    ...ofVersions(nodes),
-    ...problemsOfCertificates(view, now),
-    ...ofRestore(view),
+    ...nodes.flatMap((node) => (previous.has(node) ? findPreviousEntryProblems(node) : checkNode(node))),
+    ...checkQuorum(nodes, now),
+    ...checkVersions(nodes),
+    ...findCertificateProblems(view, now),
+    ...checkRestore(view),
   ];
 }
 
 /** An unconfirmed restore would otherwise stop nightly jobs, such as database backups, without any sign. */
-function ofRestore(view: View): readonly Problem[] {
+function checkRestore(view: View): readonly Problem[] {
   const since = view.cluster()?.schedulesSuspendedAt;
   if (since === undefined) return [];
   const about = { kind: "swarm", id: "", name: "restore" } as const;
@@ -48,10 +48,10 @@ function ofRestore(view: View): readonly Problem[] {
   return [{ id: "restore", level: "warning", about, title, cause, since, command: "skein swarm resume" }];
 }
 
-function ofNode(node: Node): readonly Problem[] {
+function checkNode(node: Node): readonly Problem[] {
   const { status, meta } = node;
   if (status.state === "ready" || status.state === "unknown")
-    return [...fullDiskOf(node), ...controllerProblemsOf(node)];
+    return [...findDiskProblems(node), ...findControllerProblems(node)];
   const name = getHostname(node);
   const about = { kind: "node", id: node.id, name } as const;
   const cause = status.message === "" ? "the node is not sending heartbeats" : status.message;
@@ -70,13 +70,13 @@ function ofNode(node: Node): readonly Problem[] {
   ];
 }
 
-function ofManagers(nodes: readonly Node[], now: Instant): readonly Problem[] {
+function checkQuorum(nodes: readonly Node[], now: Instant): readonly Problem[] {
   const managers = nodes.filter(({ manager }) => manager !== undefined);
   const ready = managers.filter(
     ({ status, fullLogDirectory }) => !isDownOrLocked({ status }) && fullLogDirectory === undefined,
   );
-  const majority = Math.floor(managers.length / 2) + 1;
-  if (managers.length < 3 || ready.length > majority) return [];
+  const quorum = Math.floor(managers.length / 2) + 1;
+  if (managers.length < 3 || ready.length > quorum) return [];
   const since = Math.max(...managers.map(({ status }) => status.downSince ?? 0)) || now;
   return [
     {
@@ -84,18 +84,18 @@ function ofManagers(nodes: readonly Node[], now: Instant): readonly Problem[] {
       level: "error",
       about: { kind: "swarm", id: "", name: "managers" },
       title: "One more manager failure will cause loss of quorum",
-      cause: `${ready.length} of ${managers.length} managers are available, and quorum requires ${majority}`,
+      cause: `${ready.length} of ${managers.length} managers are available, and quorum requires ${quorum}`,
       since,
       command: "skein node promote NODE",
     },
   ];
 }
 
-function ofVersions(nodes: readonly Node[]): readonly Problem[] {
+function checkVersions(nodes: readonly Node[]): readonly Problem[] {
   const versions = Map.groupBy(nodes, (node) => node.description?.engineLabels[versionLabel] ?? "");
   versions.delete("");
   if (versions.size < 2) return [];
-  const [[newest, there] = ["", []], ...older] = [...versions].sort(([left], [right]) =>
+  const [[newest, upgraded] = ["", []], ...older] = [...versions].sort(([left], [right]) =>
     right.localeCompare(left, "en", { numeric: true }),
   );
   const names = older.flatMap(([, behind]) => behind.map(getHostname)).sort();
@@ -106,14 +106,14 @@ function ofVersions(nodes: readonly Node[]): readonly Problem[] {
       about: { kind: "swarm", id: "", name: "versions" },
       title: `${names.length} of ${nodes.length} nodes do not run Skein ${newest} yet`,
       cause: names.join(", "),
-      since: Math.max(...there.map(({ meta }) => meta.createdAt)),
+      since: Math.max(...upgraded.map(({ meta }) => meta.createdAt)),
       command: "apt install skein",
     },
   ];
 }
 
 /** Returns no problems for hidden or stopped services. */
-export function problemsOfService(view: View, service: Service, now: Instant): readonly Problem[] {
+export function findServiceProblems(view: View, service: Service, now: Instant): readonly Problem[] {
   const { id, spec, updateStatus, runs, removedAt, attachedTo } = service;
   if (removedAt !== undefined || attachedTo !== undefined || isStopped(spec)) return [];
   const name = spec.Name;
@@ -142,11 +142,11 @@ export function problemsOfService(view: View, service: Service, now: Instant): r
       },
     ];
   }
-  if (getMode(spec.Mode).kind.endsWith("job")) return problemsOfJob(service, [...view.tasksOfService(id)]);
-  return problemsOfTasks(view, service, now);
+  if (getMode(spec.Mode).kind.endsWith("job")) return findJobProblems(service, [...view.tasksOfService(id)]);
+  return findTaskProblems(view, service, now);
 }
 
 /** Returns the stack name, or "" for an object that is not part of a stack. */
-export function stackOf(labels: Readonly<Record<string, string>>): string {
+export function getStack(labels: Readonly<Record<string, string>>): string {
   return labels[stackLabel] ?? "";
 }

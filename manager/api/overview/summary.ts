@@ -27,24 +27,24 @@ import { getCurrentRevision } from "../../../model/service/revision.ts";
 import type { Config, Secret } from "../../../model/service/secret.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import { isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
-import { stackOf } from "./problem.ts";
+import { getStack } from "./problem.ts";
 
 /*
  * Converts a table's rows to summaries for cluster-wide lists and maps. They are small, because the dashboard holds all
  * of them in memory.
  */
 
-interface Summaries {
+interface TableSummarizer {
   all(view: View): Generator<LiveRow>;
   /** Returns undefined if the row no longer exists or is hidden. */
-  one(view: View, id: string): LiveRow | undefined;
+  get(view: View, id: string): LiveRow | undefined;
 }
 
-function table<Row, Kind extends string>(
+function createSummarizer<Row, Kind extends string>(
   all: (view: View) => Iterable<Row>,
-  one: (view: View, id: Id<Kind>) => Row | undefined,
+  get: (view: View, id: Id<Kind>) => Row | undefined,
   summarize: (row: Row) => LiveRow | undefined,
-): Summaries {
+): TableSummarizer {
   return {
     *all(view) {
       for (const row of all(view)) {
@@ -52,8 +52,8 @@ function table<Row, Kind extends string>(
         if (summary !== undefined) yield summary;
       }
     },
-    one(view, id) {
-      const row = one(view, asId<Kind>(id));
+    get(view, id) {
+      const row = get(view, asId<Kind>(id));
       return row && summarize(row);
     },
   };
@@ -61,37 +61,37 @@ function table<Row, Kind extends string>(
 
 /** The tables that the dashboard subscribes to, in the order in which they are sent. */
 export const summaries = {
-  node: table(
+  node: createSummarizer(
     (view) => view.nodes(),
     (view, id: NodeId) => view.node(id),
     summarizeNode,
   ),
-  network: table(
+  network: createSummarizer(
     (view) => view.networks(),
     (view, id: NetworkId) => view.network(id),
     summarizeNetwork,
   ),
-  secret: table(
+  secret: createSummarizer(
     (view) => view.secrets(),
     (view, id: SecretId) => view.secret(id),
-    summarizePayload,
+    summarizeSecretOrConfig,
   ),
-  config: table(
+  config: createSummarizer(
     (view) => view.configs(),
     (view, id: ConfigId) => view.config(id),
-    summarizePayload,
+    summarizeSecretOrConfig,
   ),
-  service: table(
+  service: createSummarizer(
     (view) => view.services(),
     (view, id: ServiceId) => view.service(id),
     summarizeService,
   ),
-  task: table(
+  task: createSummarizer(
     (view) => view.tasks(),
     (view, id: TaskId) => view.task(id),
     summarizeTask,
   ),
-} as const satisfies { readonly [Table in TableName]?: Summaries };
+} as const satisfies { readonly [Table in TableName]?: TableSummarizer };
 
 export type SummaryTable = keyof typeof summaries;
 
@@ -121,15 +121,15 @@ function summarizeNetwork({ id, spec, kind, subnet, removedAt }: Network): LiveN
   return {
     id,
     name: spec.Name,
-    stack: stackOf(spec.Labels),
+    stack: getStack(spec.Labels),
     subnet,
     isInternal: spec.Internal,
     isIngress: kind === "ingress",
   };
 }
 
-function summarizePayload({ id, meta, spec }: Secret | Config): LiveSecretOrConfig {
-  return { id, name: spec.Name, stack: stackOf(spec.Labels), createdAt: meta.createdAt };
+function summarizeSecretOrConfig({ id, meta, spec }: Secret | Config): LiveSecretOrConfig {
+  return { id, name: spec.Name, stack: getStack(spec.Labels), createdAt: meta.createdAt };
 }
 
 /** Returns undefined for services that are hidden from clients. */
@@ -141,7 +141,7 @@ function summarizeService(service: Service): LiveService | undefined {
   return {
     id,
     name: spec.Name,
-    stack: stackOf(spec.Labels),
+    stack: getStack(spec.Labels),
     image: ContainerSpec.Image.replace(/@sha256:.*$/, ""),
     mode: mode.kind,
     replicas: mode.kind === "replicated" ? mode.replicas : undefined,

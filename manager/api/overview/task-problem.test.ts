@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from "vitest";
 import { Script } from "../../plan/scenario/script.ts";
-import { problemsOf } from "./problem.ts";
+import { findProblems } from "./problem.ts";
 
 /* Uses the real planner to produce the cluster state after task failures. */
 
@@ -11,7 +11,7 @@ beforeEach(() => {
 
 function problemsAfter(...lines) {
   for (const line of lines) script.run(line);
-  return problemsOf(script.world.state, script.world.now);
+  return findProblems(script.world.state, script.world.now);
 }
 
 const after = (...lines) => problemsAfter(...lines).map(({ title }) => title);

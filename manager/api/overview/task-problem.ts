@@ -8,7 +8,7 @@ import { isAvailable, isDesiredAlive, isTerminal, type Task } from "../../../mod
 import { countTasks } from "../convert-service.ts";
 
 /** How long a task may take to start before it is reported, unless it has an error. */
-const startMs = 60_000;
+const startTimeoutMs = 60_000;
 
 type Finding = Omit<Problem, "id" | "about">;
 
@@ -16,11 +16,13 @@ type Finding = Omit<Problem, "id" | "about">;
  * Reports the task problems of a service that should be running. The problem ID is the same for every cause, so that
  * webhooks get a single alert.
  */
-export function problemsOfTasks(view: View, service: Service, now: Instant): readonly Problem[] {
+export function findTaskProblems(view: View, service: Service, now: Instant): readonly Problem[] {
   const { id, spec } = service;
   const tasks = [...view.tasksOfService(id)];
   const found =
-    ofMissing(view, service, tasks, now) ?? ofSuccessors(spec.Name, tasks, now) ?? ofCrashes(spec.Name, tasks, now);
+    checkMissingTasks(view, service, tasks, now) ??
+    checkPendingSuccessors(spec.Name, tasks, now) ??
+    checkCrashLoop(spec.Name, tasks, now);
   return found === undefined ? [] : [{ id: `tasks/${id}`, about: { kind: "service", id, name: spec.Name }, ...found }];
 }
 
@@ -35,63 +37,63 @@ export function countRunning(
 ): { readonly running: number; readonly desired: number } {
   const { RunningTasks: running, DesiredTasks: desired } = countTasks(service, tasks);
   if (service.spec.Mode.Global === undefined) return { running, desired };
-  const meant = [
+  const expected = [
     ...tasks.filter((task) => isDesiredAlive(task) && task.away === undefined),
-    ...givenUp(view, service, tasks),
+    ...findExhaustedTasks(view, service, tasks),
   ];
-  return { running, desired: new Set(meant.map(placeOf)).size };
+  return { running, desired: new Set(expected.map(getSlotKey)).size };
 }
 
-function ofMissing(view: View, service: Service, tasks: readonly Task[], now: Instant): Finding | undefined {
+function checkMissingTasks(view: View, service: Service, tasks: readonly Task[], now: Instant): Finding | undefined {
   const { running, desired } = countRunning(view, service, tasks);
   if (running >= desired) return undefined;
-  const blame = blameOf(view, service, tasks, now);
-  if (blame === undefined) return undefined;
-  const { task, cause } = blame;
+  const culprit = findCause(view, service, tasks, now);
+  if (culprit === undefined) return undefined;
+  const { task, cause } = culprit;
   const name = service.spec.Name;
   return {
     level: running === 0 ? "error" : "warning",
     title: running === 0 ? `${name} is not running` : `${name}: ${running} of ${desired} tasks are running`,
     cause,
     since: task.away ?? (isDesiredAlive(task) ? failingSince(task, tasks) : task.status.timestamp),
-    command: `skein service ${commandFor(task)} ${name}`,
+    command: `skein service ${suggestCommand(task)} ${name}`,
   };
 }
 
-function blameOf(
+function findCause(
   view: View,
   service: Service,
   tasks: readonly Task[],
   now: Instant,
 ): { readonly task: Task; readonly cause: string } | undefined {
   const wanted = tasks.filter(isDesiredAlive);
-  const here = wanted.filter(({ away }) => away === undefined);
+  const onLiveNodes = wanted.filter(({ away }) => away === undefined);
   // A task that fails before its start time keeps its desired state until the next retry.
-  const waiting = here.filter((task) =>
+  const waiting = onLiveNodes.filter((task) =>
     isTerminal(task) ? task.desiredState === "ready" && hasFailed(task) : task.status.state !== "running",
   );
-  const failing = waiting.find((task) => errorOf(task) !== "");
-  if (failing !== undefined) return { task: failing, cause: errorOf(failing) };
-  const slow = waiting.find(({ meta }) => now - meta.createdAt > startMs);
+  const failing = waiting.find((task) => getError(task) !== "");
+  if (failing !== undefined) return { task: failing, cause: getError(failing) };
+  const slow = waiting.find(({ meta }) => now - meta.createdAt > startTimeoutMs);
   if (slow !== undefined) return { task: slow, cause: `a task has been ${slow.status.state} for more than a minute` };
-  const [ended] = givenUp(view, service, tasks);
-  if (ended !== undefined) {
+  const [exhausted] = findExhaustedTasks(view, service, tasks);
+  if (exhausted !== undefined) {
     return {
-      task: ended,
-      cause: `${ended.status.error ?? "a task exited"}; the restart policy does not allow another restart`,
+      task: exhausted,
+      cause: `${exhausted.status.error ?? "a task exited"}; the restart policy does not allow another restart`,
     };
   }
-  const filled = new Set(here.map(placeOf));
-  const lost = wanted.find((task) => !filled.has(placeOf(task)));
+  const filled = new Set(onLiveNodes.map(getSlotKey));
+  const lost = wanted.find((task) => !filled.has(getSlotKey(task)));
   return lost && { task: lost, cause: "the service is waiting for a node that is down" };
 }
 
-function errorOf({ status, restart }: Task): string {
+function getError({ status, restart }: Task): string {
   return status.error ?? restart?.error ?? "";
 }
 
 /** A task that never had a container has no logs. */
-function commandFor({ status, away }: Task): string {
+function suggestCommand({ status, away }: Task): string {
   if (status.state === "pending") return "explain";
   return status.state === "rejected" || away !== undefined ? "ps --no-trunc" : "logs";
 }
@@ -99,28 +101,28 @@ function commandFor({ status, away }: Task): string {
 /**
  * Returns the last task of each slot that the restart policy leaves empty. Tasks that exited with code 0 are excluded.
  */
-function givenUp(view: View, { spec }: Service, tasks: readonly Task[]): readonly Task[] {
+function findExhaustedTasks(view: View, { spec }: Service, tasks: readonly Task[]): readonly Task[] {
   const { Condition = "any", MaxAttempts = 0 } = spec.TaskTemplate.RestartPolicy ?? {};
   if (Condition !== "none" && MaxAttempts === 0) return [];
-  const isMeant = (task: Task): boolean => {
+  const isExpected = (task: Task): boolean => {
     if (task.slot > 0) return task.status.state !== "complete";
     const node = task.nodeId && view.node(task.nodeId);
-    const isOpen = node?.spec.Availability === "active" && node.status.state !== "down";
-    return isOpen && hasFailed(task) && isSame(task.spec.Placement, spec.TaskTemplate.Placement);
+    const isSchedulable = node?.spec.Availability === "active" && node.status.state !== "down";
+    return isSchedulable && hasFailed(task) && isSame(task.spec.Placement, spec.TaskTemplate.Placement);
   };
-  return [...Map.groupBy(tasks, placeOf).values()]
-    .filter((ofSlot) => !ofSlot.some(isDesiredAlive))
-    .map((ofSlot) => ofSlot.reduce((last, task) => (task.meta.createdAt >= last.meta.createdAt ? task : last)))
-    .filter((task) => task.desiredState !== "remove" && isMeant(task));
+  return [...Map.groupBy(tasks, getSlotKey).values()]
+    .filter((slotTasks) => !slotTasks.some(isDesiredAlive))
+    .map((slotTasks) => slotTasks.reduce((last, task) => (task.meta.createdAt >= last.meta.createdAt ? task : last)))
+    .filter((task) => task.desiredState !== "remove" && isExpected(task));
 }
 
 /**
  * Reports an update or rebalance that is stuck because its next task is unschedulable, although all current tasks are
  * running.
  */
-function ofSuccessors(name: string, tasks: readonly Task[], now: Instant): Finding | undefined {
+function checkPendingSuccessors(name: string, tasks: readonly Task[], now: Instant): Finding | undefined {
   const stuck = tasks.find(
-    (task) => task.status.state === "pending" && isDesiredAlive(task) && now - task.meta.createdAt > startMs,
+    (task) => task.status.state === "pending" && isDesiredAlive(task) && now - task.meta.createdAt > startTimeoutMs,
   );
   if (stuck?.status.error === undefined) return undefined;
   return {
@@ -136,19 +138,19 @@ function ofSuccessors(name: string, tasks: readonly Task[], now: Instant): Findi
  * Reports a crash loop. After two consecutive crashes, a running task counts as stable only once it has run a minute
  * longer than its predecessor.
  */
-function ofCrashes(name: string, tasks: readonly Task[], now: Instant): Finding | undefined {
-  const doubted = tasks.find((task) => {
+function checkCrashLoop(name: string, tasks: readonly Task[], now: Instant): Finding | undefined {
+  const unstable = tasks.find((task) => {
     if (!isAvailable(task) || (task.restart?.attempt ?? 0) < 2) return false;
     const ranMs = now - (task.status.runningAt ?? task.status.timestamp);
-    const before = ranMs < times.stableAfterMs ? formerOf(task, tasks)[0]?.status : undefined;
-    return before?.runningAt !== undefined && ranMs < before.timestamp - before.runningAt + startMs;
+    const before = ranMs < times.stableAfterMs ? getPreviousTasks(task, tasks)[0]?.status : undefined;
+    return before?.runningAt !== undefined && ranMs < before.timestamp - before.runningAt + startTimeoutMs;
   });
   return (
-    doubted && {
+    unstable && {
       level: "warning",
       title: `Tasks of ${name} are failing repeatedly`,
-      cause: errorOf(doubted),
-      since: failingSince(doubted, tasks),
+      cause: getError(unstable),
+      since: failingSince(unstable, tasks),
       command: `skein service logs ${name}`,
     }
   );
@@ -156,16 +158,16 @@ function ofCrashes(name: string, tasks: readonly Task[], now: Instant): Finding 
 
 /** Returns the time of the first failure in the slot's current series of consecutive failures. */
 function failingSince(task: Task, tasks: readonly Task[]): Instant {
-  const former = formerOf(task, tasks);
-  const first = former.findIndex((one) => !hasFailed(one));
-  const failed = first < 0 ? former : former.slice(0, first);
+  const previous = getPreviousTasks(task, tasks);
+  const first = previous.findIndex((one) => !hasFailed(one));
+  const failed = first < 0 ? previous : previous.slice(0, first);
   return failed.at(-1)?.status.timestamp ?? task.meta.createdAt;
 }
 
 /** Returns the slot's earlier tasks, newest first. */
-function formerOf(task: Task, tasks: readonly Task[]): readonly Task[] {
+function getPreviousTasks(task: Task, tasks: readonly Task[]): readonly Task[] {
   return tasks
-    .filter((other) => placeOf(other) === placeOf(task) && other.meta.createdAt < task.meta.createdAt)
+    .filter((other) => getSlotKey(other) === getSlotKey(task) && other.meta.createdAt < task.meta.createdAt)
     .sort((left, right) => right.meta.createdAt - left.meta.createdAt);
 }
 
@@ -173,6 +175,6 @@ function hasFailed({ status }: Task): boolean {
   return status.state === "failed" || status.state === "rejected";
 }
 
-function placeOf({ slot, nodeId }: Task): number | string | undefined {
+function getSlotKey({ slot, nodeId }: Task): number | string | undefined {
   return slot > 0 ? slot : nodeId;
 }

@@ -1,6 +1,6 @@
 import { requestOption } from "../../../model/task/standalone.ts";
 import type { Document } from "../engine/container-legs.ts";
-import { listOf, memberOf, objectOf } from "../json.ts";
+import { asArray, asObject, getField } from "../json.ts";
 import { parseLabel } from "./port-bindings.ts";
 
 /**
@@ -9,20 +9,20 @@ import { parseLabel } from "./port-bindings.ts";
  * from these fields.
  */
 export function withRequestedEndpoints(container: Document): Document {
-  const settings = objectOf(container["NetworkSettings"]);
-  const endpoints = Object.entries(objectOf(settings["Networks"]));
+  const settings = asObject(container["NetworkSettings"]);
+  const endpoints = Object.entries(asObject(settings["Networks"]));
   if (endpoints.length === 0) return container;
-  const isRunning = memberOf(container["State"], "Running") === true;
-  const shown = endpoints.map(([name, endpoint]) => [name, withRequest(objectOf(endpoint), isRunning)]);
+  const isRunning = getField(container["State"], "Running") === true;
+  const shown = endpoints.map(([name, endpoint]) => [name, withRequest(asObject(endpoint), isRunning)]);
   return { ...container, NetworkSettings: { ...settings, Networks: Object.fromEntries(shown) } };
 }
 
 function withRequest(endpoint: Document, isRunning: boolean): Document {
-  const request = parseLabel(memberOf(endpoint["DriverOpts"], requestOption));
+  const request = parseLabel(getField(endpoint["DriverOpts"], requestOption));
   if (request === undefined) return endpoint;
-  const aliases = listOf(request["Aliases"]);
+  const aliases = asArray(request["Aliases"]);
   const withAliases = (field: string): Document =>
-    aliases.length > 0 && field in endpoint ? { [field]: [...new Set([...aliases, ...listOf(endpoint[field])])] } : {};
+    aliases.length > 0 && field in endpoint ? { [field]: [...new Set([...aliases, ...asArray(endpoint[field])])] } : {};
   return {
     ...endpoint,
     ...withAliases("Aliases"),

@@ -1,5 +1,5 @@
 import type { Filters } from "../filters.ts";
-import { listOf, memberOf } from "../json.ts";
+import { asArray, getField } from "../json.ts";
 
 /** The filters of `docker ps` that select containers by port, each with the field of `Ports` that it compares. */
 const portFields = { publish: "PublicPort", expose: "PrivatePort" } as const;
@@ -18,8 +18,8 @@ export function parsePortFilter(filters: Filters): ((container: unknown) => bool
   if (ranges.length === 0 || !ranges.every(({ first, last }) => first <= last && last <= 65_535)) return undefined;
   const matches = (port: unknown): boolean =>
     ranges.some(({ field, first, last, protocol }) => {
-      const number = Number(memberOf(port, field) ?? 0);
-      return memberOf(port, "Type") === protocol && number >= first && number <= last;
+      const number = Number(getField(port, field) ?? 0);
+      return getField(port, "Type") === protocol && number >= first && number <= last;
     });
-  return (container) => listOf(memberOf(container, "Ports")).some(matches);
+  return (container) => asArray(getField(container, "Ports")).some(matches);
 }

@@ -1,6 +1,6 @@
 import type { PortConfig } from "../../../model/service/spec.ts";
 import type { Document } from "../engine/container-legs.ts";
-import { listOf, memberOf, objectOf, textOf } from "../json.ts";
+import { asArray, asObject, asString, getField } from "../json.ts";
 import { parsePortsLabel } from "./port-bindings.ts";
 
 /*
@@ -12,7 +12,7 @@ export type HostPorts = ReadonlyMap<string, readonly PortConfig[]>;
 
 /** Adds the published ports to a `GET /containers/ID/json` response. */
 export function withInspectedPorts(container: Document, hostPorts: HostPorts): Document {
-  const [host, network] = [objectOf(container["HostConfig"]), objectOf(container["NetworkSettings"])];
+  const [host, network] = [asObject(container["HostConfig"]), asObject(container["NetworkSettings"])];
   const published = Map.groupBy(
     listPublished(container, hostPorts),
     ({ PrivatePort, Type }) => `${PrivatePort}/${Type}`,
@@ -22,21 +22,21 @@ export function withInspectedPorts(container: Document, hostPorts: HostPorts): D
     ports.map(({ IP, PublicPort }) => ({ HostIp: IP, HostPort: `${PublicPort}` })),
   ]);
   // A container that a tool recreated on an engine network still has the label.
-  const isEnginePublishing = Object.keys(objectOf(host["PortBindings"])).length > 0;
+  const isEnginePublishing = Object.keys(asObject(host["PortBindings"])).length > 0;
   const requested = isEnginePublishing
     ? undefined
-    : (parsePortsLabel(objectOf(memberOf(container["Config"], "Labels"))) ?? bindingsOfTask(published));
+    : (parsePortsLabel(asObject(getField(container["Config"], "Labels"))) ?? getTaskBindings(published));
   return {
     ...container,
     ...(requested && { HostConfig: { ...host, ...requested } }),
     ...(Ports.length > 0 && {
-      NetworkSettings: { ...network, Ports: { ...objectOf(network["Ports"]), ...Object.fromEntries(Ports) } },
+      NetworkSettings: { ...network, Ports: { ...asObject(network["Ports"]), ...Object.fromEntries(Ports) } },
     }),
   };
 }
 
 /** The container of a task has no label with its ports. Swarm binds each host-mode port to all addresses. */
-function bindingsOfTask(published: ReadonlyMap<string, readonly ListedPort[]>): Document | undefined {
+function getTaskBindings(published: ReadonlyMap<string, readonly ListedPort[]>): Document | undefined {
   if (published.size === 0) return undefined;
   const bindings = [...published].map(([key, ports]) => [
     key,
@@ -49,13 +49,13 @@ function bindingsOfTask(published: ReadonlyMap<string, readonly ListedPort[]>): 
 export function withListedPorts(container: Document, hostPorts: HostPorts): Document {
   const published = listPublished(container, hostPorts);
   if (published.length === 0) return container;
-  const others = listOf(container["Ports"]).filter(
+  const enginePorts = asArray(container["Ports"]).filter(
     (port) =>
       !published.some(
-        ({ PrivatePort, Type }) => memberOf(port, "PrivatePort") === PrivatePort && memberOf(port, "Type") === Type,
+        ({ PrivatePort, Type }) => getField(port, "PrivatePort") === PrivatePort && getField(port, "Type") === Type,
       ),
   );
-  return { ...container, Ports: [...others, ...published] };
+  return { ...container, Ports: [...enginePorts, ...published] };
 }
 
 interface ListedPort {
@@ -66,7 +66,7 @@ interface ListedPort {
 }
 
 function listPublished(container: Document, hostPorts: HostPorts): readonly ListedPort[] {
-  return (hostPorts.get(textOf(container["Id"])) ?? []).flatMap(
+  return (hostPorts.get(asString(container["Id"])) ?? []).flatMap(
     ({ HostIps = ["0.0.0.0", "::"], TargetPort, PublishedPort = 0, Protocol }) =>
       HostIps.map((IP) => ({ IP, PrivatePort: TargetPort, PublicPort: PublishedPort, Type: Protocol })),
   );

@@ -38,10 +38,10 @@ export class FakeEndpoint {
     return endpoint;
   }
 
-  private constructor(folder: string) {
-    this.folder = folder;
-    this.socketPath = join(folder, "skein.sock");
-    this.engineSocket = join(folder, "engine.sock");
+  private constructor(directory: string) {
+    this.folder = directory;
+    this.socketPath = join(directory, "skein.sock");
+    this.engineSocket = join(directory, "engine.sock");
     const note = (message: string, details: unknown): void => {
       this.logged.push(`${message} ${JSON.stringify(details)}`);
     };

@@ -25,7 +25,9 @@ export class FakeEngine {
   readonly #sockets = new Set<Duplex>();
 
   constructor() {
-    this.#server = createServer({ maxHeaderSize: 1024 * 1024 }, (request, response) => this.#answer(request, response));
+    this.#server = createServer({ maxHeaderSize: 1024 * 1024 }, (request, response) =>
+      this.#respond(request, response),
+    );
     this.#server.on("connection", (socket) => {
       this.#sockets.add(socket);
       socket.once("close", () => this.#sockets.delete(socket));
@@ -49,7 +51,7 @@ export class FakeEngine {
     });
   }
 
-  #answer(request: IncomingMessage, response: ServerResponse): void {
+  #respond(request: IncomingMessage, response: ServerResponse): void {
     const url = request.url ?? "/";
     this.requests.push(`${request.method} ${url}`);
     const path = url.replace(/^\/v1\.\d+/, "").split("?", 1)[0] ?? "";
@@ -71,7 +73,7 @@ export class FakeEngine {
     else if (path === "/upload") this.#upload(request, json);
     else if (path === "/slow") this.#slow(response);
     else if (path === "/silent") this.#silent(response);
-    else if (/\/(attach|start)$/.test(path)) oldHijack(request);
+    else if (/\/(attach|start)$/.test(path)) hijackWithoutUpgrade(request);
     else this.#echo(request, json);
   }
 
@@ -180,7 +182,7 @@ const documents: Readonly<Record<string, unknown>> = {
 };
 
 /** Hijacks the connection like dockerd: a plain 200, then raw bytes in both directions until both sides close. */
-function oldHijack(request: IncomingMessage): void {
+function hijackWithoutUpgrade(request: IncomingMessage): void {
   const { socket } = request;
   const parts: Buffer[] = [];
   request.on("data", (part: Buffer) => parts.push(part));

@@ -14,11 +14,11 @@ import type { Config, Secret } from "../../../model/service/secret.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Task } from "../../../model/task/task.ts";
-import type { CommittedChange, LogRecord, LogsRequest, ManagerPort, NodeQuestions, SwarmEvent } from "../port.ts";
+import type { CommittedChange, LogRecord, LogsRequest, ManagerBackend, NodeClient, SwarmEvent } from "../port.ts";
 import { fakeUsage } from "./fake-usage.ts";
 
 /** An in-memory leader. It stores rows in Maps, records commands, and streams whatever the test feeds it. */
-export class FakeManager implements ManagerPort {
+export class FakeManager implements ManagerBackend {
   readonly usage = fakeUsage(this);
   readonly tables: { readonly [Table in TableName]: Map<string, Rows[Table]> } = {
     cluster: new Map(),
@@ -44,8 +44,8 @@ export class FakeManager implements ManagerPort {
   events: readonly SwarmEvent[] = [];
   /** Returns the result of the next commands, or throws. */
   answer: () => CommandResult = () => ({ id: "idofwhatwasmade0000000000", warnings: [] });
-  #gone: () => void = () => undefined;
-  readonly #askedAgain = new WeakSet<ServiceSpec>();
+  #onFollowerDisconnect: () => void = () => undefined;
+  readonly #noOpSpecs = new WeakSet<ServiceSpec>();
   readonly #watchers = new Set<(change: CommittedChange) => void>();
 
   put<Table extends TableName>(table: Table, row: Rows[Table]): void {
@@ -53,9 +53,9 @@ export class FakeManager implements ManagerPort {
   }
 
   /** Resolves when a client that follows logs disconnects. */
-  followersGone(): Promise<void> {
+  waitForFollowerDisconnect(): Promise<void> {
     return new Promise((resolve) => {
-      this.#gone = resolve;
+      this.#onFollowerDisconnect = resolve;
     });
   }
 
@@ -63,7 +63,7 @@ export class FakeManager implements ManagerPort {
     return this.#watchers.size;
   }
 
-  announce(change: CommittedChange): void {
+  emitChange(change: CommittedChange): void {
     for (const watcher of this.#watchers) watcher(change);
   }
 
@@ -118,11 +118,11 @@ export class FakeManager implements ManagerPort {
   }
 
   wasAskedAgain({ spec }: Service): boolean {
-    return this.#askedAgain.has(spec);
+    return this.#noOpSpecs.has(spec);
   }
 
   noteAskedAgain({ spec }: Service): void {
-    this.#askedAgain.add(spec);
+    this.#noOpSpecs.add(spec);
   }
 
   moves(id: ServiceId): readonly Move[] {
@@ -132,13 +132,13 @@ export class FakeManager implements ManagerPort {
 
   explain(service: Service): readonly NodeVerdict[] {
     const tasks = [...this.view().tasksOfService(service.id)].length;
-    const said = (id: string, hostname: string, reasons: readonly string[]) => ({
+    const createResult = (id: string, hostname: string, reasons: readonly string[]) => ({
       nodeId: asId<"node">(id),
       hostname,
       tasks,
       reasons,
     });
-    return [said("n1", "w1", []), said("n2", "w2", ["needs 2 CPUs, 0.5 free"])];
+    return [createResult("n1", "w1", []), createResult("n2", "w2", ["needs 2 CPUs, 0.5 free"])];
   }
 
   outage(node: NodeId): readonly ServiceOutage[] {
@@ -146,9 +146,9 @@ export class FakeManager implements ManagerPort {
     return tasks.map(({ serviceId }) => ({ serviceId, tasks: 1, moves: new Map(), reasons: ["no room"] }));
   }
 
-  readonly questions = new Map<string, NodeQuestions>();
+  readonly questions = new Map<string, NodeClient>();
 
-  questionsOf(node: NodeId): NodeQuestions | undefined {
+  questionsOf(node: NodeId): NodeClient | undefined {
     return this.questions.get(node);
   }
 
@@ -168,11 +168,11 @@ export class FakeManager implements ManagerPort {
     this.logRequests.push(request);
     yield* this.logRecords;
     if (!request.follow) return;
-    await aborted(signal);
-    this.#gone();
+    await waitForAbort(signal);
+    this.#onFollowerDisconnect();
   }
 
-  snapshot(): ReturnType<ManagerPort["snapshot"]> {
+  snapshot(): ReturnType<ManagerBackend["snapshot"]> {
     return { index: 1, chunks: [] };
   }
 
@@ -203,7 +203,7 @@ export class FakeManager implements ManagerPort {
   }
 }
 
-function aborted(signal: AbortSignal): Promise<void> {
+function waitForAbort(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal.aborted) resolve();
     signal.addEventListener("abort", () => resolve(), { once: true });

@@ -10,13 +10,13 @@ import type {
   CommitListener,
   InitRequest,
   JoinRequest,
-  NodePort,
+  NodeBackend,
   PresumedLeader,
   SwarmState,
 } from "../port.ts";
 
 /** An in-memory node backend. Tests set `route` to control where cluster calls go. */
-export class FakeNode implements NodePort {
+export class FakeNode implements NodeBackend {
   readonly inits: InitRequest[] = [];
   readonly joins: JoinRequest[] = [];
   readonly leaves: boolean[] = [];
@@ -59,7 +59,7 @@ export class FakeNode implements NodePort {
     return () => this.commitListeners.delete(listener);
   }
 
-  settled(): Promise<void> {
+  waitUntilSettled(): Promise<void> {
     return Promise.resolve();
   }
 
@@ -93,7 +93,7 @@ export class FakeNode implements NodePort {
     this.unlocks.push(unlockKey);
   }
 
-  async lockedWith(unlockKey: string): Promise<void> {
+  async waitUntilLockedWith(unlockKey: string): Promise<void> {
     this.told.push(unlockKey);
   }
 
@@ -101,7 +101,7 @@ export class FakeNode implements NodePort {
     return this.route();
   }
 
-  async attachmentOf(): Promise<undefined> {
+  async findAttachment(): Promise<undefined> {
     return undefined;
   }
 
@@ -120,7 +120,7 @@ export class FakeNode implements NodePort {
     this.detached.push(id);
   }
 
-  engineOf(node: NodeId): Duplex {
+  connectToEngine(node: NodeId): Duplex {
     return this.otherEngine(node);
   }
 

@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 
 /** Encodes an IP address for a certificate, as 4 or 16 bytes. */
-export function addressBytes(address: string): Buffer {
+export function encodeIpAddress(address: string): Buffer {
   if (isIP(address) === 4) return Buffer.from(address.split(".").map(Number));
   if (isIP(address) !== 6 || address.includes("%")) throw new Error(`${address} is not an IP address`);
   // URL parsing normalizes the address, so that no part is in dotted decimal form.

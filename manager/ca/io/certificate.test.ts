@@ -6,16 +6,16 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import { realRandom } from "../../../base/io/real.ts";
-import { nodeValidity } from "../renewal.ts";
-import { createRoot, signNode, tlsOf } from "./certificate.ts";
-import { decode, encode, itemsOf, sequence } from "./der.ts";
-import { newKey, publicHalf } from "./key.ts";
-import { createRequest, publicKeyOf, toPem } from "./request.ts";
-import { validityOf } from "./validity.ts";
+import { getNodeValidity } from "../renewal.ts";
+import { createRoot, describeTls, signNode } from "./certificate.ts";
+import { decode, encode, readItems, sequence } from "./der.ts";
+import { generateKey, getPublicKey } from "./key.ts";
+import { createRequest, readRequestKey, toPem } from "./request.ts";
+import { getValidity } from "./validity.ts";
 
 const now = Math.floor(Date.now() / 1000) * 1000;
 const root = createRoot(now, realRandom);
-const key = newKey();
+const key = generateKey();
 const node = {
   nodeId: asId<"node">("n".repeat(25)),
   clusterId: asId<"cluster">("c".repeat(25)),
@@ -23,7 +23,7 @@ const node = {
 } as const;
 const leaf = signNode(
   root,
-  { ...node, publicKey: publicKeyOf(createRequest(key)), validity: nodeValidity(now, 0) },
+  { ...node, publicKey: readRequestKey(createRequest(key)), validity: getNodeValidity(now, 0) },
   realRandom,
 );
 
@@ -48,13 +48,13 @@ describe("the root certificate", () => {
     expect(text).toContain("CA:TRUE");
     expect(text).toContain("prime256v1");
     expect(text).toMatch(/Subject: CN ?= ?swarm-ca/);
-    const { notBefore, notAfter } = validityOf(root.certificate);
+    const { notBefore, notAfter } = getValidity(root.certificate);
     expect(notBefore).toBe(now - 3_600_000);
     expect((notAfter - now) / (365 * 24 * 3_600_000)).toBe(20);
   });
 
   test("provides the TLS info that clients display", () => {
-    const { trustRoot, issuerSubject, issuerPublicKey } = tlsOf(root.certificate);
+    const { trustRoot, issuerSubject, issuerPublicKey } = describeTls(root.certificate);
     expect(trustRoot).toBe(root.certificate);
     expect(Buffer.from(issuerSubject, "base64").toString("latin1")).toContain("swarm-ca");
     const parsed = createPublicKey({ key: Buffer.from(issuerPublicKey, "base64"), format: "der", type: "spki" });
@@ -90,7 +90,7 @@ describe("a node certificate", () => {
     expect(text).toContain("issuer=CN=swarm-ca");
     const parsed = new X509Certificate(leaf);
     expect(parsed.serialNumber).not.toBe(new X509Certificate(root.certificate).serialNumber);
-    expect(validityOf(leaf)).toEqual({ notBefore: now - 3_600_000, notAfter: now + 90 * 24 * 3_600_000 });
+    expect(getValidity(leaf)).toEqual({ notBefore: now - 3_600_000, notAfter: now + 90 * 24 * 3_600_000 });
   });
 
   test("matches the requesting key and does not verify under another root CA", () => {
@@ -113,7 +113,7 @@ describe("a certificate signing request", () => {
   test("created by openssl is parsed, including extensions", () => {
     const keyPath = file("key.pem", key);
     const request = openssl("req", "-new", "-key", keyPath, "-subj", "/CN=x", "-addext", "subjectAltName=DNS:evil");
-    expect(publicKeyOf(request).equals(publicHalf(key))).toBe(true);
+    expect(readRequestKey(request).equals(getPublicKey(key))).toBe(true);
   });
 
   test.each([
@@ -136,17 +136,17 @@ describe("a certificate signing request", () => {
         ),
       "P-256",
     ],
-    ["another's signature", () => forged(), "its signature is invalid"],
+    ["another's signature", () => createForgedRequest(), "its signature is invalid"],
   ])("with %s is rejected", (_, request, reason) => {
-    expect(() => publicKeyOf(request())).toThrow(reason);
+    expect(() => readRequestKey(request())).toThrow(reason);
   });
 });
 
 /** A request that contains one key and is signed with another. */
-function forged(): string {
-  const [ours, other] = [createRequest(key), createRequest(newKey())].map((pem) =>
-    itemsOf(decode(Buffer.from(pem.replace(/-----.*-----|\s/g, ""), "base64"))),
+function createForgedRequest(): string {
+  const [skeinRequest, other] = [createRequest(key), createRequest(generateKey())].map((pem) =>
+    readItems(decode(Buffer.from(pem.replace(/-----.*-----|\s/g, ""), "base64"))),
   );
-  const parts = [ours?.[0], ours?.[1], other?.[2]].filter((part) => part !== undefined);
+  const parts = [skeinRequest?.[0], skeinRequest?.[1], other?.[2]].filter((part) => part !== undefined);
   return toPem("CERTIFICATE REQUEST", encode(sequence(...parts)));
 }

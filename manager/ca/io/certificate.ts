@@ -2,12 +2,12 @@ import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { noticeOrganization } from "../../../base/certificate-notice.ts";
 import type { Instant, Random } from "../../../base/clock.ts";
 import type { TlsDescription } from "../../../model/node/node.ts";
-import { commonServerName, unitOf, type WorkerIdentity } from "../identity.ts";
-import { rootValidity, type Validity } from "../renewal.ts";
-import { addressBytes } from "./address-bytes.ts";
+import { commonServerName, getOrganizationalUnit, type WorkerIdentity } from "../identity.ts";
+import { getRootValidity, type Validity } from "../renewal.ts";
+import { encodeIpAddress } from "./address-bytes.ts";
 import { type Asn1, bits, boolean, encode, octets, oid, oids, printable, sequence, tagged } from "./der.ts";
-import { newKey, publicHalf } from "./key.ts";
-import { authorityKeyOf, extension, extensionOf, issue, keyIdOf, nameOf, subjectOf } from "./x509.ts";
+import { generateKey, getPublicKey } from "./key.ts";
+import { encodeName, extension, getAuthorityKey, getExtension, getKeyId, getSubject, issue } from "./x509.ts";
 
 /** A root certificate with its private key, both PEM. */
 export interface Root {
@@ -17,11 +17,11 @@ export interface Root {
 
 /** Creates a self-signed root certificate: ECDSA P-256, CN swarm-ca, valid for 20 years. */
 export function createRoot(now: Instant, random: Random): Root {
-  const key = newKey();
+  const key = generateKey();
   const signer = createPrivateKey(key);
-  const publicKey = publicHalf(signer);
-  const name = nameOf([[oids.commonName, "swarm-ca"]], printable);
-  const body = { issuer: name, subject: name, publicKey, validity: rootValidity(now) };
+  const publicKey = getPublicKey(signer);
+  const name = encodeName([[oids.commonName, "swarm-ca"]], printable);
+  const body = { issuer: name, subject: name, publicKey, validity: getRootValidity(now) };
   return { certificate: issue({ ...body, extensions: rootExtensions(publicKey) }, signer, random), key };
 }
 
@@ -29,7 +29,7 @@ export function rootExtensions(publicKey: Buffer): readonly Asn1[] {
   return [
     extension(oids.keyUsage, bits(Buffer.of(0b0000_0110), 1), true), // Key usage: certificate signing and CRL signing.
     extension(oids.basicConstraints, sequence(boolean(true)), true),
-    extension(oids.subjectKeyIdentifier, octets(keyIdOf(publicKey)), false),
+    extension(oids.subjectKeyIdentifier, octets(getKeyId(publicKey)), false),
   ];
 }
 
@@ -59,8 +59,8 @@ export class Issuer {
   constructor(root: Root) {
     this.root = root;
     this.#key = createPrivateKey(root.key);
-    this.#name = subjectOf(root.certificate);
-    this.#authority = [authorityKeyOf(root.certificate) ?? []].flat();
+    this.#name = getSubject(root.certificate);
+    this.#authority = [getAuthorityKey(root.certificate) ?? []].flat();
   }
 
   /**
@@ -68,8 +68,8 @@ export class Issuer {
    * peers verify.
    */
   sign({ role, nodeId, clusterId, publicKey, validity }: NodeSubject, random: Random): string {
-    const unit = unitOf(role);
-    const subject = nameOf([
+    const unit = getOrganizationalUnit(role);
+    const subject = encodeName([
       [oids.organization, clusterId],
       [oids.organizationalUnit, unit],
       [oids.commonName, nodeId],
@@ -80,7 +80,7 @@ export class Issuer {
 
   /** Signs a server certificate (PEM) for these names and addresses. It is not valid as a node certificate. */
   signServer({ publicKey, validity, ...names }: ServerSubject, random: Random): string {
-    const subject = nameOf([[oids.commonName, serverCommonName]]);
+    const subject = encodeName([[oids.commonName, serverCommonName]]);
     return this.#issue({ subject, publicKey, validity }, [serverUsage, alternativeNames(names)], random);
   }
 
@@ -94,8 +94,8 @@ export class Issuer {
     };
     const publicKey = parsed.publicKey.export({ type: "spki", format: "der" });
     const kept = [oids.keyUsage, oids.basicConstraints, oids.subjectKeyIdentifier];
-    const extensions = kept.flatMap((identifier) => extensionOf(certificate, identifier) ?? []);
-    const body = { issuer: this.#name, subject: subjectOf(certificate), publicKey, validity };
+    const extensions = kept.flatMap((identifier) => getExtension(certificate, identifier) ?? []);
+    const body = { issuer: this.#name, subject: getSubject(certificate), publicKey, validity };
     return issue({ ...body, extensions: [...extensions, ...this.#authority] }, this.#key, random);
   }
 
@@ -122,7 +122,7 @@ const serverUsage = extension(oids.extendedKeyUsage, sequence(oid(oids.serverAut
 function alternativeNames({ names, addresses }: Pick<ServerSubject, "names" | "addresses">): Asn1 {
   const items = [
     ...names.map((name) => tagged(2, name)),
-    ...addresses.map((address) => tagged(7, addressBytes(address).toString("latin1"))),
+    ...addresses.map((address) => tagged(7, encodeIpAddress(address).toString("latin1"))),
   ];
   return extension(oids.subjectAltName, sequence(...items), false);
 }
@@ -136,16 +136,16 @@ export function createNoticeCertificate(
   { validity, ...names }: Omit<ServerSubject, "publicKey">,
   random: Random,
 ): { readonly cert: string; readonly key: string } {
-  const [key, signer] = [newKey(), createPrivateKey(newKey())];
-  const issuer = nameOf([
+  const [key, signer] = [generateKey(), createPrivateKey(generateKey())];
+  const issuer = encodeName([
     [oids.organization, noticeOrganization],
     [oids.commonName, message],
   ]);
-  const subject = nameOf([[oids.commonName, serverCommonName]]);
+  const subject = encodeName([[oids.commonName, serverCommonName]]);
   const extensions = [...leafExtensions, serverUsage, alternativeNames(names)];
   const chain = [
-    { issuer, subject, publicKey: publicHalf(key), validity, extensions },
-    { issuer, subject: issuer, publicKey: publicHalf(signer), validity, extensions: leafExtensions },
+    { issuer, subject, publicKey: getPublicKey(key), validity, extensions },
+    { issuer, subject: issuer, publicKey: getPublicKey(signer), validity, extensions: leafExtensions },
   ];
   return { cert: chain.map((body) => issue(body, signer, random).trimEnd()).join("\n"), key };
 }
@@ -159,8 +159,8 @@ export function signNode(root: Root, node: NodeSubject, random: Random): string 
  * Returns the TLS info that Docker clients show for a node that trusts these roots (PEM) and has a certificate from the
  * first root.
  */
-export function tlsOf(roots: string): TlsDescription {
+export function describeTls(roots: string): TlsDescription {
   const publicKey = new X509Certificate(roots).publicKey.export({ type: "spki", format: "der" });
-  const issuerSubject = encode(subjectOf(roots)).toString("base64");
+  const issuerSubject = encode(getSubject(roots)).toString("base64");
   return { trustRoot: roots, issuerSubject, issuerPublicKey: publicKey.toString("base64") };
 }

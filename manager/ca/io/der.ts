@@ -66,7 +66,7 @@ export function boolean(value: boolean): Asn1 {
   return primitive(Type.BOOLEAN, value ? "\xff" : "\x00");
 }
 
-export function nothing(): Asn1 {
+export function nullValue(): Asn1 {
   return primitive(Type.NULL, "");
 }
 
@@ -110,19 +110,19 @@ export function decode(der: Buffer): Asn1 {
 }
 
 /** The items in a sequence, a set or a wrapper. */
-export function itemsOf(item: Asn1 | undefined): readonly Asn1[] {
+export function readItems(item: Asn1 | undefined): readonly Asn1[] {
   if (item === undefined || typeof item.value === "string") throw new Error("expected an ASN.1 sequence or set");
   return item.value;
 }
 
 /** The bytes of a bit string whose length is a multiple of eight. */
-export function bitsOf(item: Asn1 | undefined): Buffer {
+export function readBitString(item: Asn1 | undefined): Buffer {
   if (item?.type !== Type.BITSTRING || typeof item.value !== "string") throw new Error("expected an ASN.1 bit string");
   return Buffer.from(item.value, "latin1").subarray(1);
 }
 
 /** The bytes of an octet string. */
-export function bytesOf(item: Asn1 | undefined): Buffer {
+export function readOctetString(item: Asn1 | undefined): Buffer {
   if (item?.type !== Type.OCTETSTRING || typeof item.value !== "string")
     throw new Error("expected an ASN.1 octet string");
   return Buffer.from(item.value, "latin1");

@@ -1,16 +1,16 @@
 import { X509Certificate } from "node:crypto";
 import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import type { ExternalCa } from "../../../model/cluster/cluster.ts";
-import { commonServerName, unitOf, workerIdentityOf } from "../identity.ts";
+import { commonServerName, getOrganizationalUnit, parseWorkerIdentity } from "../identity.ts";
 import { serverCommonName } from "./certificate.ts";
 import { boolean, encode, oids, sequence } from "./der.ts";
 import { postJson } from "./post-json.ts";
-import { publicKeyOf } from "./request.ts";
+import { readRequestKey } from "./request.ts";
 import type { NodeRequest, ServerRequest, Signer, SignerOptions } from "./signer.ts";
-import { subjectOf } from "./x509.ts";
+import { getSubject } from "./x509.ts";
 
 /** The subset of cfssl's sign request that Skein uses. */
-interface SignQuestion {
+interface SignRequest {
   readonly certificate_request: string;
   readonly hosts: readonly string[];
   readonly subject: { readonly CN: string; readonly names?: readonly { readonly O: string; readonly OU: string }[] };
@@ -18,7 +18,7 @@ interface SignQuestion {
   readonly extensions?: readonly { readonly id: string; readonly critical: boolean; readonly value: string }[];
 }
 
-const answerMs = 10_000;
+const requestTimeoutMs = 10_000;
 
 /** Nodes act as both TLS clients and servers. The keys are cfssl's usage names. */
 const nodeUsages = Object.entries({ "server auth": "1.3.6.1.5.5.7.3.1", "client auth": "1.3.6.1.5.5.7.3.2" });
@@ -36,34 +36,34 @@ export class ExternalSigner implements Signer {
   }
 
   /** Fetches an external CA's root certificate (PEM). */
-  static async rootOf(service: ExternalCa, options: SignerOptions): Promise<string> {
+  static async fetchRoot(service: ExternalCa, options: SignerOptions): Promise<string> {
     try {
-      const answer = await postJson(service.URL.replace(/[^/]*$/, "info"), { label: "" }, postOptions(options));
-      return certificateIn(answer);
+      const response = await postJson(service.URL.replace(/[^/]*$/, "info"), { label: "" }, postOptions(options));
+      return extractCertificate(response);
     } catch (error) {
-      const why = `external CA: failed to fetch the root certificate from ${service.URL}: ${getErrorMessage(error)}`;
-      throw new SkeinError("UNAVAILABLE", { reason: `${why}. Specify it with cacert=FILE` }, error);
+      const cause = `external CA: failed to fetch the root certificate from ${service.URL}: ${getErrorMessage(error)}`;
+      throw new SkeinError("UNAVAILABLE", { reason: `${cause}. Specify it with cacert=FILE` }, error);
     }
   }
 
   async sign({ request, nodeId, clusterId, role }: NodeRequest): Promise<string> {
-    const OU = unitOf(role);
+    const OU = getOrganizationalUnit(role);
     const subject = { CN: nodeId, names: [{ O: clusterId, OU }] };
-    const question = { certificate_request: request, hosts: [commonServerName, nodeId, OU], subject };
-    return await this.#signed(question, (leaf) => {
+    const signRequest = { certificate_request: request, hosts: [commonServerName, nodeId, OU], subject };
+    return await this.#signAndVerify(signRequest, (leaf) => {
       // A certificate without listed usages is valid for all usages.
-      const [lacking] = nodeUsages.find(([, id]) => leaf.keyUsage?.includes(id) === false) ?? [];
-      if (lacking !== undefined) return `add "${lacking}" to the usages of the CA's signing profile`;
-      const found = workerIdentityOf(leaf.toLegacyObject().subject);
-      const isMeant = found?.nodeId === nodeId && found.clusterId === clusterId && found.role === role;
-      return isMeant ? undefined : `its subject is not CN=${nodeId}, OU=${OU}, O=${clusterId}`;
+      const [missingUsage] = nodeUsages.find(([, id]) => leaf.keyUsage?.includes(id) === false) ?? [];
+      if (missingUsage !== undefined) return `add "${missingUsage}" to the usages of the CA's signing profile`;
+      const found = parseWorkerIdentity(leaf.toLegacyObject().subject);
+      const isExpected = found?.nodeId === nodeId && found.clusterId === clusterId && found.role === role;
+      return isExpected ? undefined : `its subject is not CN=${nodeId}, OU=${OU}, O=${clusterId}`;
     });
   }
 
   async signServer({ request, names, addresses }: ServerRequest): Promise<string> {
     const hosts = [...names, ...addresses];
-    const question = { certificate_request: request, hosts, subject: { CN: serverCommonName } };
-    return await this.#signed(question, (leaf) => {
+    const signRequest = { certificate_request: request, hosts, subject: { CN: serverCommonName } };
+    return await this.#signAndVerify(signRequest, (leaf) => {
       const isFor = (host: string): boolean => (leaf.checkHost(host) ?? leaf.checkIP(host)) !== undefined;
       const missing = hosts.find((host) => !isFor(host));
       return missing === undefined ? undefined : `it is not valid for ${missing}`;
@@ -76,7 +76,7 @@ export class ExternalSigner implements Signer {
    */
   async signRoot(certificate: string, request: string): Promise<string> {
     const { CN } = new X509Certificate(certificate).toLegacyObject().subject;
-    const question = {
+    const signRequest = {
       certificate_request: request,
       hosts: [],
       subject: { CN: String(CN) },
@@ -86,31 +86,34 @@ export class ExternalSigner implements Signer {
         { id: oids.basicConstraints, critical: true, value: encode(sequence(boolean(true))).toString("hex") },
       ],
     };
-    return await this.#signed(question, (signed) => {
+    return await this.#signAndVerify(signRequest, (signed) => {
       if (!signed.ca)
         return "it is not a CA certificate: the external CA needs a profile named CA that can issue CA certificates";
-      const isNamed = encode(subjectOf(signed.toString())).equals(encode(subjectOf(certificate)));
+      const isNamed = encode(getSubject(signed.toString())).equals(encode(getSubject(certificate)));
       return isNamed ? undefined : "its subject does not match the request";
     });
   }
 
-  async #signed(question: SignQuestion, fault: (leaf: X509Certificate) => string | undefined): Promise<string> {
-    const key = publicKeyOf(question.certificate_request);
-    let why = "";
+  async #signAndVerify(
+    signRequest: SignRequest,
+    validate: (leaf: X509Certificate) => string | undefined,
+  ): Promise<string> {
+    const key = readRequestKey(signRequest.certificate_request);
+    let cause = "";
     for (const service of this.#services) {
       try {
-        const leaf = new X509Certificate(await this.#ask(service, question));
-        const wrong = this.#faultOf(leaf, key) ?? fault(leaf);
-        if (wrong === undefined) return leaf.toString();
-        why = `${service.URL} returned an unusable certificate: ${wrong}`;
+        const leaf = new X509Certificate(await this.#requestSignature(service, signRequest));
+        const problem = this.#verify(leaf, key) ?? validate(leaf);
+        if (problem === undefined) return leaf.toString();
+        cause = `${service.URL} returned an unusable certificate: ${problem}`;
       } catch (error) {
-        why = `${service.URL} failed to sign the certificate: ${getErrorMessage(error)}`;
+        cause = `${service.URL} failed to sign the certificate: ${getErrorMessage(error)}`;
       }
     }
-    throw new SkeinError("UNAVAILABLE", { reason: `external CA: ${why}` });
+    throw new SkeinError("UNAVAILABLE", { reason: `external CA: ${cause}` });
   }
 
-  #faultOf(leaf: X509Certificate, key: Buffer): string | undefined {
+  #verify(leaf: X509Certificate, key: Buffer): string | undefined {
     if (!leaf.checkIssued(this.#root) || !leaf.verify(this.#root.publicKey)) {
       return "it is not signed by the root certificate configured for this CA";
     }
@@ -121,20 +124,24 @@ export class ExternalSigner implements Signer {
     return isCurrent ? undefined : `it is valid only from ${leaf.validFrom} to ${leaf.validTo}`;
   }
 
-  async #ask({ URL: url, Options }: ExternalCa, question: SignQuestion): Promise<string> {
-    const answer = await postJson(url, { ...Options, ...question }, postOptions(this.#options, this.#root.toString()));
-    return certificateIn(answer);
+  async #requestSignature({ URL: url, Options }: ExternalCa, signRequest: SignRequest): Promise<string> {
+    const response = await postJson(
+      url,
+      { ...Options, ...signRequest },
+      postOptions(this.#options, this.#root.toString()),
+    );
+    return extractCertificate(response);
   }
 }
 
 function postOptions({ credentials }: SignerOptions, root?: string): Parameters<typeof postJson>[2] {
-  return { ...credentials(), ...(root !== undefined && { root }), timeoutMs: answerMs };
+  return { ...credentials(), ...(root !== undefined && { root }), timeoutMs: requestTimeoutMs };
 }
 
 /** Extracts the certificate from a cfssl response. Throws if the response is an error. */
-function certificateIn(answer: unknown): string {
+function extractCertificate(response: unknown): string {
   // The cast is safe because every field is checked before use.
-  const { result, errors } = (answer ?? {}) as { result?: { certificate?: unknown } | null; errors?: unknown };
+  const { result, errors } = (response ?? {}) as { result?: { certificate?: unknown } | null; errors?: unknown };
   if (typeof result?.certificate === "string") return result.certificate;
   const [first] = Array.isArray(errors) ? (errors as { message?: unknown }[]) : [];
   throw new Error(typeof first?.message === "string" ? first.message : "the response contains no certificate");

@@ -9,7 +9,7 @@ import { realClock, realRandom } from "../../../base/io/real.ts";
 import type { CaConfig, RootCa } from "../../../model/cluster/cluster.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
 import { createRoot, Issuer } from "./certificate.ts";
-import { newKey, publicHalf } from "./key.ts";
+import { generateKey, getPublicKey } from "./key.ts";
 import { prepareCa } from "./prepare-root.ts";
 import { type ExternalCaServer, serveCa } from "./test/cfssl.ts";
 
@@ -18,21 +18,21 @@ const [current, wanted] = [createRoot(now, realRandom), createRoot(now, realRand
 const options = { random: realRandom, clock: realClock, credentials: () => ({}) };
 const { CAConfig } = defaultSwarmSpec;
 
-let folder: string;
+let directory: string;
 let external: ExternalCaServer;
-let mute: string;
-const hangsUp = createServer((socket) => socket.destroy());
+let unresponsiveUrl: string;
+const resettingServer = createServer((socket) => socket.destroy());
 beforeAll(async () => {
-  hangsUp.listen(0, "127.0.0.1");
-  await once(hangsUp, "listening");
-  const { port } = hangsUp.address() as AddressInfo; // The server listens on a TCP port, not on a Unix socket.
-  mute = `http://127.0.0.1:${port}/sign`;
-  folder = mkdtempSync(join(tmpdir(), "skein-root-"));
+  resettingServer.listen(0, "127.0.0.1");
+  await once(resettingServer, "listening");
+  const { port } = resettingServer.address() as AddressInfo; // The server listens on a TCP port, not on a Unix socket.
+  unresponsiveUrl = `http://127.0.0.1:${port}/sign`;
+  directory = mkdtempSync(join(tmpdir(), "skein-root-"));
   external = await serveCa(wanted);
 });
 afterAll(async () => {
-  hangsUp.close();
-  rmSync(folder, { recursive: true, force: true });
+  resettingServer.close();
+  rmSync(directory, { recursive: true, force: true });
   await external.close();
 });
 
@@ -40,7 +40,7 @@ const prepare = (config: Partial<CaConfig>, rootCa: RootCa = current, before = C
   prepareCa({ rootCa, spec: { ...defaultSwarmSpec, CAConfig: before } }, { ...before, ...config }, options);
 
 function fromOpenssl(...more: string[]): string {
-  const path = join(folder, "made.pem");
+  const path = join(directory, "made.pem");
   const words = ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "/dev/null", "-subj", "/CN=x"];
   execFileSync("openssl", [...words, "-out", path, ...more], { stdio: "pipe" });
   return readFileSync(path, "utf8");
@@ -48,7 +48,7 @@ function fromOpenssl(...more: string[]): string {
 
 const leaf = (): string => {
   const validity = { notBefore: now - 1_000, notAfter: now + 900 * 86_400_000 };
-  const server = { names: ["x"], addresses: [], publicKey: publicHalf(newKey()), validity };
+  const server = { names: ["x"], addresses: [], publicKey: getPublicKey(generateKey()), validity };
   return new Issuer(current).signServer(server, realRandom);
 };
 
@@ -69,14 +69,18 @@ test.each<[string, () => Partial<CaConfig>, string]>([
   ["another's key", () => ({ SigningCACert: wanted.certificate, SigningCAKey: current.key }), "does not match the key"],
   ["an invalid key", () => ({ SigningCACert: wanted.certificate, SigningCAKey: "x" }), "has an unreadable key"],
   ["no key at all", () => ({ SigningCACert: wanted.certificate }), "no signer is available for this root certificate"],
-  ["an external CA that hangs up", () => ({ ExternalCAs: [{ Protocol: "cfssl", URL: mute }] }), "/sign failed to sign"],
+  [
+    "an external CA that hangs up",
+    () => ({ ExternalCAs: [{ Protocol: "cfssl", URL: unresponsiveUrl }] }),
+    "/sign failed to sign",
+  ],
   [
     "an external CA with another root",
     () => ({ ExternalCAs: [{ Protocol: "cfssl", URL: external.url }] }),
     "not signed by the root certificate configured for this CA",
   ],
-])("rejects %s and reports the reason", async (_, config, why) => {
-  await expect(prepare(config())).rejects.toMatchObject({ http: 400, message: expect.stringContaining(why) });
+])("rejects %s and reports the reason", async (_, config, reason) => {
+  await expect(prepare(config())).rejects.toMatchObject({ http: 400, message: expect.stringContaining(reason) });
 });
 
 test("stores the settings without private keys and with each external CA's root certificate", async () => {
@@ -97,7 +101,7 @@ test("updates only the key when given the current root certificate again", async
 test("rejects rotating directly from one external CA to another", async () => {
   const other = await serveCa(createRoot(now, realRandom));
   const ExternalCAs = [{ Protocol: "cfssl", URL: external.url, CACert: wanted.certificate }] as const;
-  const asked = prepare({ SigningCACert: wanted.certificate, ExternalCAs }, { ...current, key: "" });
-  await expect(asked).rejects.toThrow("docker swarm ca --rotate");
+  const requests = prepare({ SigningCACert: wanted.certificate, ExternalCAs }, { ...current, key: "" });
+  await expect(requests).rejects.toThrow("docker swarm ca --rotate");
   await other.close();
 });

@@ -3,10 +3,10 @@ import { getErrorMessage, invalid, SkeinError } from "../../../base/error.ts";
 import { asId } from "../../../base/id.ts";
 import type { CaConfig, Cluster, NextRoot, RootCa } from "../../../model/cluster/cluster.ts";
 import { findExternalCas, isSamePem, type PreparedCa } from "../../../model/cluster/root-ca.ts";
-import { dayMs, nodeValidity } from "../renewal.ts";
+import { dayMs, getNodeValidity } from "../renewal.ts";
 import { createRoot, Issuer } from "./certificate.ts";
 import { ExternalSigner } from "./external-signer.ts";
-import { newKey, publicHalf } from "./key.ts";
+import { generateKey, getPublicKey } from "./key.ts";
 import { createRequest, toPem } from "./request.ts";
 import type { SignerOptions } from "./signer.ts";
 
@@ -19,20 +19,20 @@ const rootDaysMin = 365;
  */
 export async function prepareCa(
   cluster: Pick<Cluster, "rootCa" | "nextRoot" | "spec">,
-  wanted: CaConfig,
+  requested: CaConfig,
   options: SignerOptions,
 ): Promise<PreparedCa> {
   const { rootCa, nextRoot, spec } = cluster;
-  const { SigningCACert, SigningCAKey = "", ...rest } = wanted;
-  const brought = SigningCACert === undefined ? undefined : readRoot(SigningCACert, SigningCAKey, options);
+  const { SigningCACert, SigningCAKey = "", ...rest } = requested;
+  const userRoot = SigningCACert === undefined ? undefined : parseRoot(SigningCACert, SigningCAKey, options);
   const config = withRoots(rest, rootCa.certificate);
-  const isForced = (wanted.ForceRotate ?? 0) !== (spec.CAConfig.ForceRotate ?? 0);
-  if (brought === undefined && !isForced) {
+  const isForced = (requested.ForceRotate ?? 0) !== (spec.CAConfig.ForceRotate ?? 0);
+  if (userRoot === undefined && !isForced) {
     const isSame = JSON.stringify(config.ExternalCAs) === JSON.stringify(spec.CAConfig.ExternalCAs);
     if (!isSame) await requireSigner(nextRoot ?? rootCa, config, options);
     return { config };
   }
-  const root = brought ?? createRoot(options.clock.now(), options.random);
+  const root = userRoot ?? createRoot(options.clock.now(), options.random);
   await requireSigner(root, config, options);
   if (isSamePem(root.certificate, rootCa.certificate)) {
     return { config, root: { kind: "stay", root: { ...rootCa, key: root.key } } };
@@ -47,18 +47,20 @@ export async function prepareCa(
  * Returns the first root CA of a new swarm: supplied by the user, fetched from an external CA, or generated. Throws
  * SkeinError INVALID.
  */
-export async function firstRoot(
-  wanted: CaConfig,
+export async function prepareFirstRoot(
+  requested: CaConfig,
   options: SignerOptions,
 ): Promise<{ readonly config: CaConfig; readonly root: RootCa }> {
-  const { SigningCACert, SigningCAKey = "", ...rest } = wanted;
+  const { SigningCACert, SigningCAKey = "", ...rest } = requested;
   const external = rest.ExternalCAs?.[0];
   if (SigningCACert === undefined && external === undefined) {
     return { config: rest, root: createRoot(options.clock.now(), options.random) };
   }
   const certificate =
-    SigningCACert ?? external?.CACert ?? (external && (await ExternalSigner.rootOf(external, options).catch(refuse)));
-  const root = readRoot(certificate ?? "", SigningCAKey, options);
+    SigningCACert ??
+    external?.CACert ??
+    (external && (await ExternalSigner.fetchRoot(external, options).catch(rethrowAsInvalid)));
+  const root = parseRoot(certificate ?? "", SigningCAKey, options);
   const config = withRoots(rest, root.certificate);
   await requireSigner(root, config, options);
   return { config, root };
@@ -72,38 +74,41 @@ function withRoots(config: CaConfig, current: string): CaConfig {
 }
 
 /** Parses and validates a user-supplied root CA. Throws INVALID. */
-function readRoot(certificate: string, key: string, { clock }: SignerOptions): RootCa {
-  const wrong = (why: string, cause?: unknown): SkeinError =>
-    new SkeinError("INVALID", { reason: `the root certificate ${why}` }, cause);
+function parseRoot(certificate: string, key: string, { clock }: SignerOptions): RootCa {
+  const invalidRoot = (problem: string, cause?: unknown): SkeinError =>
+    new SkeinError("INVALID", { reason: `the root certificate ${problem}` }, cause);
   const blocks = certificate.match(/-----BEGIN CERTIFICATE-----/g) ?? [];
-  if (blocks.length > 1) throw wrong("must be a single certificate, but the input contains several");
-  const parsed = read(
+  if (blocks.length > 1) throw invalidRoot("must be a single certificate, but the input contains several");
+  const parsed = mapError(
     () => new X509Certificate(certificate),
-    (why) => wrong(`cannot be read: ${why}`),
+    (problem) => invalidRoot(`cannot be read: ${problem}`),
   );
-  if (!parsed.ca) throw wrong("is not a CA certificate (CA:TRUE)");
-  if (!parsed.verify(parsed.publicKey)) throw wrong("is not self-signed");
+  if (!parsed.ca) throw invalidRoot("is not a CA certificate (CA:TRUE)");
+  if (!parsed.verify(parsed.publicKey)) throw invalidRoot("is not self-signed");
   const now = clock.now();
-  if (parsed.validFromDate.getTime() > now) throw wrong(`is not valid until ${parsed.validFrom}`);
+  if (parsed.validFromDate.getTime() > now) throw invalidRoot(`is not valid until ${parsed.validFrom}`);
   if (parsed.validToDate.getTime() < now + rootDaysMin * dayMs) {
-    throw wrong(`expires too soon, at ${parsed.validTo}: it must be valid for another year`);
+    throw invalidRoot(`expires too soon, at ${parsed.validTo}: it must be valid for another year`);
   }
   const root = { certificate: toPem("CERTIFICATE", parsed.raw), key: "" };
   if (key === "") return root;
-  const secret = read(
+  const secret = mapError(
     () => createPrivateKey(key),
-    (why) => wrong(`has an unreadable key: ${why}`),
+    (problem) => invalidRoot(`has an unreadable key: ${problem}`),
   );
-  if (!parsed.checkPrivateKey(secret)) throw wrong("does not match the key");
-  const made = { ...root, key: secret.export({ type: "pkcs8", format: "pem" }).toString() };
+  if (!parsed.checkPrivateKey(secret)) throw invalidRoot("does not match the key");
+  const rootWithKey = { ...root, key: secret.export({ type: "pkcs8", format: "pem" }).toString() };
   // Signs a test certificate, so that an unusable key is rejected now rather than later.
-  const validity = nodeValidity(now, 0);
-  const trial = { names: ["skein"], addresses: [], publicKey: publicHalf(newKey()), validity };
-  read(() => new Issuer(made).signServer(trial, { bytes: (count) => new Uint8Array(count), fraction: () => 0 }), wrong);
-  return made;
+  const validity = getNodeValidity(now, 0);
+  const trial = { names: ["skein"], addresses: [], publicKey: getPublicKey(generateKey()), validity };
+  mapError(
+    () => new Issuer(rootWithKey).signServer(trial, { bytes: (count) => new Uint8Array(count), fraction: () => 0 }),
+    invalidRoot,
+  );
+  return rootWithKey;
 }
 
-function read<Result>(attempt: () => Result, failure: (why: string, cause: unknown) => SkeinError): Result {
+function mapError<Result>(attempt: () => Result, failure: (problem: string, cause: unknown) => SkeinError): Result {
   try {
     return attempt();
   } catch (error) {
@@ -116,14 +121,14 @@ async function requireSigner(root: RootCa, { ExternalCAs }: CaConfig, options: S
   const services = findExternalCas(ExternalCAs, root.certificate);
   if (services.length === 0 && root.key !== "") return;
   if (services.length === 0) {
-    const remedy = "specify its key with --ca-key, or an external CA with --external-ca";
-    throw invalid(`no signer is available for this root certificate: ${remedy}`);
+    const hint = "specify its key with --ca-key, or an external CA with --external-ca";
+    throw invalid(`no signer is available for this root certificate: ${hint}`);
   }
-  const nobody = { nodeId: asId<"node">("trial"), clusterId: asId<"cluster">("trial"), role: "worker" } as const;
-  const trial = { ...nobody, request: createRequest(newKey()), validity: nodeValidity(0, 0) };
+  const testIdentity = { nodeId: asId<"node">("trial"), clusterId: asId<"cluster">("trial"), role: "worker" } as const;
+  const trial = { ...testIdentity, request: createRequest(generateKey()), validity: getNodeValidity(0, 0) };
   // Tests every external CA, because any of them may later be the only one available.
   for (const service of services) {
-    await new ExternalSigner([service], root.certificate, options).sign(trial).catch(refuse);
+    await new ExternalSigner([service], root.certificate, options).sign(trial).catch(rethrowAsInvalid);
   }
 }
 
@@ -134,10 +139,8 @@ async function requireSigner(root: RootCa, { ExternalCAs }: CaConfig, options: S
 async function crossSign(current: RootCa, next: RootCa, config: CaConfig, options: SignerOptions): Promise<string> {
   if (current.key !== "") return new Issuer(current).signRoot(next.certificate, options.random);
   if (next.key === "") {
-    const remedy = "first rotate to a Skein-managed root with `docker swarm ca --rotate`, then rotate to the new CA";
-    throw invalid(
-      `cannot rotate directly from one external CA to another, because neither key is available: ${remedy}`,
-    );
+    const hint = "first rotate to a Skein-managed root with `docker swarm ca --rotate`, then rotate to the new CA";
+    throw invalid(`cannot rotate directly from one external CA to another, because neither key is available: ${hint}`);
   }
   const services = findExternalCas(config.ExternalCAs, current.certificate);
   if (services.length === 0) {
@@ -146,11 +149,11 @@ async function crossSign(current: RootCa, next: RootCa, config: CaConfig, option
     );
   }
   const signer = new ExternalSigner(services, current.certificate, options);
-  return await signer.signRoot(next.certificate, createRequest(next.key)).catch(refuse);
+  return await signer.signRoot(next.certificate, createRequest(next.key)).catch(rethrowAsInvalid);
 }
 
 /** Reports an external CA failure as invalid settings, because the user is changing them and can correct them. */
-function refuse(error: unknown): never {
+function rethrowAsInvalid(error: unknown): never {
   if (error instanceof SkeinError && error.code === "UNAVAILABLE") throw invalid(error.message);
   throw error;
 }

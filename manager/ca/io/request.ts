@@ -1,15 +1,28 @@
 import { createPrivateKey, sign, verify } from "node:crypto";
 import { SkeinError } from "../../../base/error.ts";
 import { limits } from "../../../base/limit.ts";
-import { bits, bitsOf, decode, encode, integer, itemsOf, oid, oids, sequence, setOf, tagged, utf8 } from "./der.ts";
-import { publicHalf } from "./key.ts";
+import {
+  bits,
+  decode,
+  encode,
+  integer,
+  oid,
+  oids,
+  readBitString,
+  readItems,
+  sequence,
+  setOf,
+  tagged,
+  utf8,
+} from "./der.ts";
+import { getPublicKey } from "./key.ts";
 
 /** Creates a certificate signing request (PKCS #10, PEM). Its signature proves that the sender has the private key. */
 export function createRequest(keyPem: string): string {
   const key = createPrivateKey(keyPem);
   // A placeholder: the certificate authority chooses the subject.
   const subject = sequence(setOf(sequence(oid(oids.commonName), utf8("skein"))));
-  const info = sequence(integer(Buffer.of(0)), subject, decode(publicHalf(key)), tagged(0, []));
+  const info = sequence(integer(Buffer.of(0)), subject, decode(getPublicKey(key)), tagged(0, []));
   const signature = sign("sha256", encode(info), key);
   const request = encode(sequence(info, sequence(oid(oids.ecdsaWithSha256)), bits(signature)));
   return toPem("CERTIFICATE REQUEST", request);
@@ -19,21 +32,21 @@ export function createRequest(keyPem: string): string {
  * Returns the public key (DER) of a certificate signing request (PEM). Throws SkeinError INVALID unless it is a P-256
  * key that signed the request.
  */
-export function publicKeyOf(requestPem: string): Buffer {
+export function readRequestKey(requestPem: string): Buffer {
   try {
     const request = decode(fromPem("CERTIFICATE REQUEST", requestPem));
-    const [info, , signature] = itemsOf(request);
-    const publicItem = itemsOf(info)[2];
+    const [info, , signature] = readItems(request);
+    const publicItem = readItems(info)[2];
     if (info === undefined || publicItem === undefined) throw new Error("it is incomplete");
-    const [algorithm] = itemsOf(publicItem);
+    const [algorithm] = readItems(publicItem);
     if (algorithm === undefined || !encode(algorithm).equals(p256)) throw new Error("its key is not ECDSA P-256");
     const key = encode(publicItem);
-    const isSigned = verify("sha256", encode(info), { key, type: "spki", format: "der" }, bitsOf(signature));
+    const isSigned = verify("sha256", encode(info), { key, type: "spki", format: "der" }, readBitString(signature));
     if (!isSigned) throw new Error("its signature is invalid");
     return key;
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    throw new SkeinError("INVALID", { reason: `invalid certificate request: ${why}` }, error);
+    const cause = error instanceof Error ? error.message : String(error);
+    throw new SkeinError("INVALID", { reason: `invalid certificate request: ${cause}` }, error);
   }
 }
 

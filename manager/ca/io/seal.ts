@@ -23,7 +23,7 @@ const tagBytes = 16;
 /** Encrypts a string with an unlock key. */
 export function seal(text: string, unlockKey: string, purpose: Purpose): string {
   const [salt, iv] = [randomBytes(saltBytes), randomBytes(ivBytes)];
-  const cipher = createCipheriv(cipherName, derived(unlockKey, salt, purpose), iv);
+  const cipher = createCipheriv(cipherName, deriveKey(unlockKey, salt, purpose), iv);
   const encrypted = Buffer.concat([cipher.update(text, "utf8"), cipher.final()]);
   return Buffer.concat([salt, iv, cipher.getAuthTag(), encrypted]).toString("base64");
 }
@@ -33,7 +33,7 @@ export function unseal(sealed: string, unlockKey: string, purpose: Purpose): str
   const bytes = Buffer.from(sealed, "base64");
   const [ivAt, tagAt, textAt] = [saltBytes, saltBytes + ivBytes, saltBytes + ivBytes + tagBytes];
   if (bytes.length < textAt) return undefined;
-  const key = derived(unlockKey, bytes.subarray(0, ivAt), purpose);
+  const key = deriveKey(unlockKey, bytes.subarray(0, ivAt), purpose);
   const decipher = createDecipheriv(cipherName, key, bytes.subarray(ivAt, tagAt), { authTagLength: tagBytes });
   decipher.setAuthTag(bytes.subarray(tagAt, textAt));
   try {
@@ -44,12 +44,12 @@ export function unseal(sealed: string, unlockKey: string, purpose: Purpose): str
 }
 
 /** Returns a fingerprint of an unlock key, from which the key cannot be recovered. */
-export function nameOfUnlockKey(unlockKey: string): string {
+export function fingerprintUnlockKey(unlockKey: string): string {
   return createHash("sha256").update("skein unlock key").update(parseUnlockKey(unlockKey)).digest("hex").slice(0, 16);
 }
 
 /** The fields that a node authenticates when it requests a previous unlock key. */
-export interface Asked {
+export interface KeyRequest {
   readonly nodeId: string;
   /** The fingerprint of the requested key. */
   readonly lockedBy: string;
@@ -57,19 +57,19 @@ export interface Asked {
 }
 
 /** Computes a proof that the requester has the unlock key, without revealing the key. */
-export function proofOf(unlockKey: string, { nodeId, lockedBy, nonce }: Asked): Buffer {
+export function createProof(unlockKey: string, { nodeId, lockedBy, nonce }: KeyRequest): Buffer {
   const key = Buffer.from(hkdfSync("sha256", parseUnlockKey(unlockKey), nonce, "skein knows the unlock key", 32));
   return createHmac("sha256", key)
     .update(JSON.stringify([nodeId, lockedBy]))
     .digest();
 }
 
-export function isProof(proof: Uint8Array, unlockKey: string, asked: Asked): boolean {
-  const right = proofOf(unlockKey, asked);
-  return proof.length === right.length && timingSafeEqual(proof, right);
+export function verifyProof(proof: Uint8Array, unlockKey: string, request: KeyRequest): boolean {
+  const expected = createProof(unlockKey, request);
+  return proof.length === expected.length && timingSafeEqual(proof, expected);
 }
 
 /** An unlock key is 32 random bytes, so no slow key derivation is needed. */
-function derived(unlockKey: string, salt: Uint8Array, purpose: Purpose): Buffer {
+function deriveKey(unlockKey: string, salt: Uint8Array, purpose: Purpose): Buffer {
   return Buffer.from(hkdfSync("sha256", parseUnlockKey(unlockKey), salt, `skein seals ${purpose}`, 32));
 }

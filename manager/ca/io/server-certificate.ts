@@ -1,11 +1,11 @@
 import type { Cluster } from "../../../model/cluster/cluster.ts";
-import { apiChain } from "../api-chain.ts";
-import { nodeValidity, renewAt } from "../renewal.ts";
+import { getApiChain } from "../api-chain.ts";
+import { getNodeValidity, getRenewalTime } from "../renewal.ts";
 import type { ServerSubject } from "./certificate.ts";
-import { newKey } from "./key.ts";
+import { generateKey } from "./key.ts";
 import { createRequest } from "./request.ts";
-import { type SignerOptions, signerOf } from "./signer.ts";
-import { validityOf } from "./validity.ts";
+import { createSigner, type SignerOptions } from "./signer.ts";
+import { getValidity } from "./validity.ts";
 
 export type ServerNames = Pick<ServerSubject, "names" | "addresses">;
 
@@ -26,11 +26,11 @@ export async function signServerCertificate(
   subject: ServerNames,
   options: SignerOptions,
 ): Promise<SignedServerCertificate> {
-  const key = newKey();
-  const wanted = nodeValidity(options.clock.now(), cluster.spec.CAConfig.NodeCertExpiry);
-  const signer = signerOf(cluster, options);
+  const key = generateKey();
+  const wanted = getNodeValidity(options.clock.now(), cluster.spec.CAConfig.NodeCertExpiry);
+  const signer = createSigner(cluster, options);
   const leaf = await signer.signServer({ ...subject, request: createRequest(key), validity: wanted });
-  const validity = validityOf(leaf); // An external CA may have chosen another validity.
-  const due = renewAt(validity, options.random.fraction());
-  return { cert: `${leaf.trim()}\n${apiChain(cluster)}`, key, renewAt: due, notAfter: validity.notAfter };
+  const validity = getValidity(leaf); // An external CA may have chosen another validity.
+  const due = getRenewalTime(validity, options.random.fraction());
+  return { cert: `${leaf.trim()}\n${getApiChain(cluster)}`, key, renewAt: due, notAfter: validity.notAfter };
 }

@@ -2,16 +2,16 @@ import { createHash, X509Certificate } from "node:crypto";
 import { SkeinError } from "../../../base/error.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { CertificateRecord } from "../../../model/node/node.ts";
-import { type Identity, identityOf } from "../identity.ts";
-import { signedAt, type Validity } from "../renewal.ts";
+import { type Identity, parseIdentity } from "../identity.ts";
+import { getSigningTime, type Validity } from "../renewal.ts";
 
 /** Allows for a certificate signed by a known root CA, or by a root CA whose rotation was abandoned partway. */
 const chainLengthMax = 3;
 
 /** A certificate that TLS rejects because it has expired or was signed by a previous root CA. */
-export interface ShownCertificate {
+export interface PresentedCertificate {
   readonly identity: Identity;
-  /** See `keyDigest`. */
+  /** See `hashPublicKey`. */
   readonly key: string;
   readonly validity: Validity;
   /** Whether it was signed by a root CA that nodes no longer trust. */
@@ -24,47 +24,49 @@ export interface ShownCertificate {
  * Verifies a certificate (PEM, with its chain) presented with a signing request. `publicKey` is the request's key and
  * must match. Throws UNAUTHENTICATED unless one of this swarm's root CAs signed it. Validity dates are ignored.
  */
-export function shownCertificate(
+export function verifyPresentedCertificate(
   pem: string,
   publicKey: Buffer,
   cluster: Pick<Cluster, "rootCa" | "nextRoot" | "formerRoots">,
-): ShownCertificate {
+): PresentedCertificate {
   const chain = readChain(pem);
   const [leaf] = chain;
-  const identity = leaf === undefined ? undefined : identityOf(leaf.toLegacyObject().subject);
-  if (leaf === undefined || identity === undefined) throw refusal("it is not a node certificate");
-  if (!spkiOf(leaf).equals(publicKey)) throw refusal("the request is signed with another key");
+  const identity = leaf === undefined ? undefined : parseIdentity(leaf.toLegacyObject().subject);
+  if (leaf === undefined || identity === undefined) throw createRejectedError("it is not a node certificate");
+  if (!getSpki(leaf).equals(publicKey)) throw createRejectedError("the request is signed with another key");
   const { rootCa, nextRoot, formerRoots = [] } = cluster;
   const current = [rootCa, ...(nextRoot === undefined ? [] : [nextRoot])].map(({ certificate }) => certificate);
-  const isOf = (roots: readonly string[]): boolean => isIssuedBy(chain, roots);
-  const former = formerRoots.map(({ certificate }) => certificate);
-  if (!isOf([...current, ...former])) throw refusal("it is not signed by any root CA of this swarm");
-  const key = keyDigest(publicKey);
+  const isIssuedByAny = (roots: readonly string[]): boolean => isIssuedBy(chain, roots);
+  const previousRoots = formerRoots.map(({ certificate }) => certificate);
+  if (!isIssuedByAny([...current, ...previousRoots]))
+    throw createRejectedError("it is not signed by any root CA of this swarm");
+  const key = hashPublicKey(publicKey);
   return {
     identity,
     key,
     validity: { notBefore: leaf.validFromDate.getTime(), notAfter: leaf.validToDate.getTime() },
-    isFormer: !isOf(current),
+    isFormer: !isIssuedByAny(current),
     requireLatest(record) {
       if (record === undefined || record.keys.includes(key)) return;
       // An older leader issues certificates without recording them.
-      const isNewer = signedAt(leaf.validFromDate.getTime()) > record.issuedAt;
-      if (!isNewer || !isOf(current)) throw refusal("a newer certificate has been issued to this node");
+      const isNewer = getSigningTime(leaf.validFromDate.getTime()) > record.issuedAt;
+      if (!isNewer || !isIssuedByAny(current))
+        throw createRejectedError("a newer certificate has been issued to this node");
     },
   };
 }
 
 /** Returns the SHA-256 digest of a public key (DER). */
-export function keyDigest(publicKey: Buffer): string {
+export function hashPublicKey(publicKey: Buffer): string {
   return createHash("sha256").update(publicKey).digest("base64url");
 }
 
 /** Returns the digest of a DER certificate's public key. */
-export function keyDigestOf(certificate: Buffer): string {
-  return keyDigest(spkiOf(new X509Certificate(certificate)));
+export function hashCertificateKey(certificate: Buffer): string {
+  return hashPublicKey(getSpki(new X509Certificate(certificate)));
 }
 
-function spkiOf(certificate: X509Certificate): Buffer {
+function getSpki(certificate: X509Certificate): Buffer {
   return certificate.publicKey.export({ type: "spki", format: "der" });
 }
 
@@ -73,7 +75,7 @@ function readChain(pem: string): readonly X509Certificate[] {
   try {
     return blocks.slice(0, chainLengthMax).map((block) => new X509Certificate(block));
   } catch (error) {
-    throw refusal("it cannot be read", error);
+    throw createRejectedError("it cannot be read", error);
   }
 }
 
@@ -92,7 +94,7 @@ function isSigned(one: X509Certificate, by: X509Certificate): boolean {
   return one.checkIssued(by) && one.verify(by.publicKey);
 }
 
-function refusal(why: string, cause?: unknown): SkeinError {
-  const reason = `this node's certificate is no longer accepted: ${why}. Leave the swarm and join again`;
+function createRejectedError(problem: string, cause?: unknown): SkeinError {
+  const reason = `this node's certificate is no longer accepted: ${problem}. Leave the swarm and join again`;
   return new SkeinError("UNAUTHENTICATED", { reason }, cause);
 }

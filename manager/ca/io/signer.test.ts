@@ -8,37 +8,37 @@ import { asId } from "../../../base/id.ts";
 import { realClock, realRandom } from "../../../base/io/real.ts";
 import type { Cluster, RootCa } from "../../../model/cluster/cluster.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
-import { apiChain } from "../api-chain.ts";
-import { nodeValidity } from "../renewal.ts";
+import { getApiChain } from "../api-chain.ts";
+import { getNodeValidity } from "../renewal.ts";
 import { createRoot, Issuer } from "./certificate.ts";
-import { newKey, publicHalf } from "./key.ts";
+import { generateKey, getPublicKey } from "./key.ts";
 import { createRequest } from "./request.ts";
-import { type Signer, signerOf } from "./signer.ts";
+import { createSigner, type Signer } from "./signer.ts";
 import { type ExternalCaServer, serveCa } from "./test/cfssl.ts";
 
 const now = realClock.now();
 const roots = [createRoot(now, realRandom), createRoot(now, realRandom), createRoot(now, realRandom)] as const;
 const [first, second, third] = roots;
-const key = newKey();
+const key = generateKey();
 const request = createRequest(key);
-const validity = nodeValidity(now, 0);
+const validity = getNodeValidity(now, 0);
 const options = { random: realRandom, clock: realClock, credentials: () => ({ certificate: "", key: "" }) };
 const node = { nodeId: asId<"node">("n1"), clusterId: asId<"cluster">("c1"), role: "worker" } as const;
 const server = { names: ["manager-1", "localhost"], addresses: ["192.0.2.7", "2001:db8::7"], request, validity };
 
-let folder: string;
+let directory: string;
 let external: ExternalCaServer;
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), "skein-signer-"));
+  directory = mkdtempSync(join(tmpdir(), "skein-signer-"));
   external = await serveCa(third);
 });
 afterAll(async () => {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
   await external.close();
 });
 
 function file(name: string, text: string): string {
-  const path = join(folder, name);
+  const path = join(directory, name);
   writeFileSync(path, text);
   return path;
 }
@@ -51,11 +51,11 @@ function verify(leaf: string, chain: string, root: RootCa, ...more: string[]): s
 }
 
 const successor = (root: RootCa, next: RootCa): string => new Issuer(root).signRoot(next.certificate, realRandom);
-const clusterOf = (row: Partial<Cluster>) => ({ rootCa: first, spec: defaultSwarmSpec, ...row });
+const getCluster = (row: Partial<Cluster>) => ({ rootCa: first, spec: defaultSwarmSpec, ...row });
 
 test("a server certificate is valid for its names and addresses but not as a node certificate", async () => {
-  const leaf = await signerOf(clusterOf({}), options).signServer(server);
-  expect(apiChain({})).toBe("");
+  const leaf = await createSigner(getCluster({}), options).signServer(server);
+  expect(getApiChain({})).toBe("");
   expect(verify(leaf, "", first, "-purpose", "sslserver", "-verify_hostname", "manager-1")).toContain("OK");
   expect(verify(leaf, "", first, "-verify_ip", "2001:db8::7")).toContain("OK");
   expect(verify(leaf, "", first, "-verify_ip", "192.0.2.7")).toContain("OK");
@@ -68,26 +68,26 @@ test("clients that trust a previous root CA accept current certificates through 
     { certificate: first.certificate, successor: successor(first, second) },
     { certificate: second.certificate, successor: successor(second, third) },
   ];
-  const leaf = await signerOf(clusterOf({ rootCa: third }), options).signServer(server);
-  for (const root of roots) expect(verify(leaf, apiChain({ formerRoots }), root)).toContain("OK");
+  const leaf = await createSigner(getCluster({ rootCa: third }), options).signServer(server);
+  for (const root of roots) expect(verify(leaf, getApiChain({ formerRoots }), root)).toContain("OK");
   expect(() => verify(leaf, "", first)).toThrow("unable to get local issuer");
 });
 
 test("signs with the next root CA during a rotation, and clients of the current root accept the result", async () => {
-  const cluster = clusterOf({ nextRoot: { ...second, crossSigned: successor(first, second) } });
-  const leaf = await signerOf(cluster, options).sign({ ...node, request, validity });
+  const cluster = getCluster({ nextRoot: { ...second, crossSigned: successor(first, second) } });
+  const leaf = await createSigner(cluster, options).sign({ ...node, request, validity });
   expect(new X509Certificate(leaf).verify(new X509Certificate(second.certificate).publicKey)).toBe(true);
-  for (const root of [first, second]) expect(verify(leaf, apiChain(cluster), root)).toContain("OK");
+  for (const root of [first, second]) expect(verify(leaf, getApiChain(cluster), root)).toContain("OK");
 });
 
 test.each(["rsa:2048", "ec -pkeyopt ec_paramgen_curve:P-384", "ec -pkeyopt ec_paramgen_curve:P-521"])(
   "signs with a root CA that uses another key type: %s",
   (kind) => {
-    const [keyPath, path] = [join(folder, "own.key"), join(folder, "own.pem")];
+    const [keyPath, path] = [join(directory, "own.key"), join(directory, "own.pem")];
     const words = `req -x509 -nodes -days 900 -subj /O=Example/CN=root -addext keyUsage=keyCertSign -keyout ${keyPath} -out ${path} -newkey ${kind}`;
     execFileSync("openssl", words.split(" "), { stdio: "pipe" });
     const own = { certificate: readFileSync(path, "utf8"), key: readFileSync(keyPath, "utf8") };
-    const leaf = new Issuer(own).signServer({ ...server, publicKey: publicHalf(key) }, realRandom);
+    const leaf = new Issuer(own).signServer({ ...server, publicKey: getPublicKey(key) }, realRandom);
     expect(verify(leaf, "", own)).toContain("OK");
     expect(verify(leaf, successor(first, own), first)).toContain("OK");
   },
@@ -96,7 +96,7 @@ test.each(["rsa:2048", "ec -pkeyopt ec_paramgen_curve:P-384", "ec -pkeyopt ec_pa
 function externalSigner(): Signer {
   const ExternalCAs = [{ Protocol: "cfssl", URL: external.url, CACert: third.certificate }] as const;
   const spec = { ...defaultSwarmSpec, CAConfig: { ...defaultSwarmSpec.CAConfig, ExternalCAs } };
-  return signerOf(clusterOf({ rootCa: { certificate: third.certificate, key: "" }, spec }), options);
+  return createSigner(getCluster({ rootCa: { certificate: third.certificate, key: "" }, spec }), options);
 }
 
 test("signs through an external CA when the managers do not have the key", async () => {
@@ -112,15 +112,17 @@ test("signs through an external CA when the managers do not have the key", async
 
 test("reports an error when an external CA rejects the request or returns a wrong certificate", async () => {
   external.refusal = "Policy violation request";
-  await expect(externalSigner().signServer(server)).rejects.toThrow(/failed to sign the certificate: Policy violation request/);
+  await expect(externalSigner().signServer(server)).rejects.toThrow(
+    /failed to sign the certificate: Policy violation request/,
+  );
   external.refusal = undefined;
   const ExternalCAs = [{ Protocol: "cfssl", URL: external.url, CACert: first.certificate }] as const;
   const spec = { ...defaultSwarmSpec, CAConfig: { ...defaultSwarmSpec.CAConfig, ExternalCAs } };
-  const wrong = signerOf(clusterOf({ spec }), options).signServer(server);
+  const wrong = createSigner(getCluster({ spec }), options).signServer(server);
   await expect(wrong).rejects.toThrow("not signed by the root certificate configured for this CA");
 });
 
 test("fails when there is neither a root key nor an external CA", () => {
-  const cluster = clusterOf({ rootCa: { certificate: third.certificate, key: "" } });
-  expect(() => signerOf(cluster, options)).toThrow("--external-ca");
+  const cluster = getCluster({ rootCa: { certificate: third.certificate, key: "" } });
+  expect(() => createSigner(cluster, options)).toThrow("--external-ca");
 });

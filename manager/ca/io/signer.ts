@@ -6,7 +6,7 @@ import type { WorkerIdentity } from "../identity.ts";
 import type { Validity } from "../renewal.ts";
 import { Issuer, type ServerSubject } from "./certificate.ts";
 import { ExternalSigner } from "./external-signer.ts";
-import { publicKeyOf } from "./request.ts";
+import { readRequestKey } from "./request.ts";
 
 /** A request for a node certificate. `request` is the signing request in PEM. */
 export type NodeRequest = WorkerIdentity & { readonly request: string; readonly validity: Validity };
@@ -35,15 +35,15 @@ export interface SignerOptions {
 }
 
 /** Returns the signer for the active root CA. Throws UNAVAILABLE if there is neither a key nor an external CA. */
-export function signerOf(cluster: Pick<Cluster, "rootCa" | "nextRoot" | "spec">, options: SignerOptions): Signer {
+export function createSigner(cluster: Pick<Cluster, "rootCa" | "nextRoot" | "spec">, options: SignerOptions): Signer {
   const root = getSigningRoot(cluster);
   const services = findExternalCas(cluster.spec.CAConfig.ExternalCAs, root.certificate);
   if (services.length > 0) return new ExternalSigner(services, root.certificate, options);
   if (root.key !== "") return new LocalSigner(new Issuer(root), options.random);
-  const remedy =
+  const hint =
     "add an external CA with `docker swarm update --external-ca`, or replace the root with `docker swarm ca --rotate`";
   throw new SkeinError("UNAVAILABLE", {
-    reason: `no external CA is configured for this swarm's root certificate: ${remedy}`,
+    reason: `no external CA is configured for this swarm's root certificate: ${hint}`,
   });
 }
 
@@ -58,10 +58,10 @@ class LocalSigner implements Signer {
   }
 
   async sign({ request, ...node }: NodeRequest): Promise<string> {
-    return this.#issuer.sign({ ...node, publicKey: publicKeyOf(request) }, this.#random);
+    return this.#issuer.sign({ ...node, publicKey: readRequestKey(request) }, this.#random);
   }
 
   async signServer({ request, ...server }: ServerRequest): Promise<string> {
-    return this.#issuer.signServer({ ...server, publicKey: publicKeyOf(request) }, this.#random);
+    return this.#issuer.signServer({ ...server, publicKey: readRequestKey(request) }, this.#random);
   }
 }

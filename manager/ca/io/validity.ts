@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import type { Validity } from "../renewal.ts";
 
 /** Returns the validity period of the first certificate in the PEM. */
-export function validityOf(certificate: string): Validity {
+export function getValidity(certificate: string): Validity {
   const parsed = new X509Certificate(certificate);
   return { notBefore: Date.parse(parsed.validFrom), notAfter: Date.parse(parsed.validTo) };
 }

@@ -4,17 +4,17 @@ import type { Validity } from "../renewal.ts";
 import {
   type Asn1,
   bits,
-  bitsOf,
   boolean,
-  bytesOf,
   decode,
   encode,
   integer,
-  itemsOf,
-  nothing,
+  nullValue,
   octets,
   oid,
   oids,
+  readBitString,
+  readItems,
+  readOctetString,
   sequence,
   setOf,
   tagged,
@@ -25,7 +25,7 @@ import { toPem } from "./request.ts";
 
 /* The to-be-signed fields of an X.509 certificate. */
 
-export interface Body {
+export interface CertificateBody {
   readonly issuer: Asn1;
   readonly subject: Asn1;
   /** The DER-encoded public key. */
@@ -35,8 +35,8 @@ export interface Body {
 }
 
 /** Signs a certificate (PEM). */
-export function issue(body: Body, signer: KeyObject, random: Random): string {
-  const { hash, algorithm } = algorithmOf(signer);
+export function issue(body: CertificateBody, signer: KeyObject, random: Random): string {
+  const { hash, algorithm } = getSignatureAlgorithm(signer);
   // 127 random bits make the serial number positive and unique without a counter.
   const serial = Buffer.from(random.bytes(16));
   serial[0] = (serial[0] ?? 0) & 0x7f;
@@ -58,26 +58,26 @@ export function extension(identifier: string, content: Asn1, critical: boolean):
   return sequence(oid(identifier), ...(critical ? [boolean(true)] : []), octets(encode(content)));
 }
 
-export function nameOf(parts: readonly (readonly [string, string])[], write = utf8): Asn1 {
+export function encodeName(parts: readonly (readonly [string, string])[], write = utf8): Asn1 {
   return sequence(...parts.map(([identifier, text]) => setOf(sequence(oid(identifier), write(text)))));
 }
 
 /** Copies the encoded subject, because an issuer's name must be equal to it byte for byte. */
-export function subjectOf(certificate: string): Asn1 {
-  const [content] = itemsOf(decode(new X509Certificate(certificate).raw));
-  const subject = itemsOf(content)[5];
+export function getSubject(certificate: string): Asn1 {
+  const [content] = readItems(decode(new X509Certificate(certificate).raw));
+  const subject = readItems(content)[5];
   if (subject === undefined) throw new Error("the certificate has no subject");
   return subject;
 }
 
 /** Returns the certificate's raw extension with this OID. */
-export function extensionOf(certificate: string, identifier: string): Asn1 | undefined {
-  const [content] = itemsOf(decode(new X509Certificate(certificate).raw));
-  const all = itemsOf(content).slice(7).at(-1);
+export function getExtension(certificate: string, identifier: string): Asn1 | undefined {
+  const [content] = readItems(decode(new X509Certificate(certificate).raw));
+  const all = readItems(content).slice(7).at(-1);
   const wanted = encode(oid(identifier));
-  const extensions = all === undefined ? [] : itemsOf(itemsOf(all)[0]);
+  const extensions = all === undefined ? [] : readItems(readItems(all)[0]);
   return extensions.find((one) => {
-    const [name] = itemsOf(one);
+    const [name] = readItems(one);
     return name !== undefined && encode(name).equals(wanted);
   });
 }
@@ -86,23 +86,23 @@ export function extensionOf(certificate: string, identifier: string): Asn1 | und
  * Builds the authority key identifier from the issuer's subject key identifier, or returns undefined if the issuer has
  * none. A mismatch would make clients reject the certificate.
  */
-export function authorityKeyOf(issuer: string): Asn1 | undefined {
-  const named = extensionOf(issuer, oids.subjectKeyIdentifier);
+export function getAuthorityKey(issuer: string): Asn1 | undefined {
+  const named = getExtension(issuer, oids.subjectKeyIdentifier);
   if (named === undefined) return undefined;
-  const id = bytesOf(decode(bytesOf(itemsOf(named).at(-1))));
+  const id = readOctetString(decode(readOctetString(readItems(named).at(-1))));
   return extension(oids.authorityKeyIdentifier, sequence(tagged(0, id.toString("latin1"))), false);
 }
 
 /** The SHA-1 of the key's bits, as RFC 5280 suggests. It only identifies the key and protects nothing. */
-export function keyIdOf(publicKey: Buffer): Buffer {
-  const key = bitsOf(itemsOf(decode(publicKey))[1]);
+export function getKeyId(publicKey: Buffer): Buffer {
+  const key = readBitString(readItems(decode(publicKey))[1]);
   return createHash("sha1").update(key).digest();
 }
 
 /** Returns the signature algorithm for a key. TLS 1.3 pairs each curve with a single hash. */
-function algorithmOf(signer: KeyObject): { readonly hash: string; readonly algorithm: Asn1 } {
+function getSignatureAlgorithm(signer: KeyObject): { readonly hash: string; readonly algorithm: Asn1 } {
   if (signer.asymmetricKeyType === "rsa") {
-    return { hash: "sha256", algorithm: sequence(oid(oids.sha256WithRsa), nothing()) };
+    return { hash: "sha256", algorithm: sequence(oid(oids.sha256WithRsa), nullValue()) };
   }
   const curve = signer.asymmetricKeyDetails?.namedCurve ?? "";
   const [hash, identifier] = ecdsa[curve] ?? [];

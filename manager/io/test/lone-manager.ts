@@ -10,8 +10,8 @@ import { authority, dispatcher, managers } from "../../../proto/rpc.ts";
 import { raftService } from "../../../raft/io/wire.ts";
 import type { CertificateRole } from "../../ca/identity.ts";
 import { createRoot, signNode } from "../../ca/io/certificate.ts";
-import { newKey, publicHalf } from "../../ca/io/key.ts";
-import { nodeValidity } from "../../ca/renewal.ts";
+import { generateKey, getPublicKey } from "../../ca/io/key.ts";
+import { getNodeValidity } from "../../ca/renewal.ts";
 import { Manager, type ManagerOptions } from "../manager.ts";
 import { type Credentials, Trust } from "../trust.ts";
 
@@ -20,8 +20,8 @@ import { type Credentials, Trust } from "../trust.ts";
 const clusterId = asId<"cluster">("c1");
 export const root = createRoot(realClock.now(), realRandom);
 const foreign = createRoot(realClock.now(), realRandom);
-const validity = nodeValidity(realClock.now(), 0);
-const longAgo = nodeValidity(realClock.now() - 3_600_000, 0);
+const validity = getNodeValidity(realClock.now(), 0);
+const longAgo = getNodeValidity(realClock.now() - 3_600_000, 0);
 
 /** Every RPC of every service. */
 export const methods = [authority, managers, dispatcher, raftService].flatMap((service) => Object.values(service));
@@ -33,8 +33,14 @@ export function credentialsOf(
   cluster = clusterId,
   valid = validity,
 ): Credentials {
-  const key = newKey();
-  const node = { nodeId: asId<"node">(nodeId), role, clusterId: cluster, publicKey: publicHalf(key), validity: valid };
+  const key = generateKey();
+  const node = {
+    nodeId: asId<"node">(nodeId),
+    role,
+    clusterId: cluster,
+    publicKey: getPublicKey(key),
+    validity: valid,
+  };
   return { certificate: signNode(by, node, realRandom), key, root: root.certificate };
 }
 

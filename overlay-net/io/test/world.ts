@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { asId } from "../../../base/id.ts";
-import { demoImages } from "../../../deploy/images/build.ts";
-import { priorityPrefix } from "../../../deploy/lab/daemons.ts";
+import { buildDemoImages } from "../../../deploy/images/build.ts";
+import { getPriorityPrefix } from "../../../deploy/lab/daemons.ts";
 import { type Lab, startEngines } from "../../../deploy/lab/lab.ts";
 import { run } from "../../../deploy/tools/command.ts";
 import { until } from "../../../deploy/tools/until.ts";
@@ -191,7 +191,7 @@ export class World {
   }
 
   static async open(name: string, environments: Environments = {}): Promise<World> {
-    const images = await demoImages(() => {});
+    const images = await buildDemoImages(() => {});
     const start = (): Promise<Lab> => startEngines(name, hosts.length, images);
     const lab = await start().catch(start); // Retries once, because the lab may search for a daemon before the process has its final name.
     const world = new World(lab, environments);
@@ -205,7 +205,7 @@ export class World {
     const env = Object.entries(this.#environments[host] ?? {}).map(([name, value]) => `${name}=${value}`);
     const command = ["env", ...env, process.execPath, script, `${stateDirectory}/skein/network`, engineSocket];
     // Runs in a new session with the priority of a lab's skeind, so that another lab does not delay a restart.
-    const agent = new Agent(["setsid", ...priorityPrefix(), ...this.lab.inside(host, command)]);
+    const agent = new Agent(["setsid", ...getPriorityPrefix(), ...this.lab.wrapCommand(host, command)]);
     this.#agents.set(host, agent);
     await agent.answer();
   }

@@ -1,10 +1,10 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
-import { demoImages } from "../../../deploy/images/build.ts";
+import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { startDaemons } from "../../../deploy/lab/daemons.ts";
 import type { Lab } from "../../../deploy/lab/lab.ts";
-import { labPaths } from "../../../deploy/lab/plan.ts";
+import { getLabPaths } from "../../../deploy/lab/plan.ts";
 import { until } from "../../../deploy/tools/until.ts";
 import { Side } from "./side.ts";
 
@@ -25,13 +25,13 @@ export function twinsOf(lab: Lab): Twins {
 /** Starts Skein on m1 and w1, and Docker Swarm on m2 and w2. Returns the function that stops their nameserver. */
 export async function startTwinLab(lab: Lab): Promise<() => void> {
   await lab.down();
-  const images = (await demoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
+  const images = (await buildDemoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
   await lab.up({ managers: 2, workers: 2, agents: false, images });
   const { skein, swarm } = twinsOf(lab);
   await Promise.all([startDaemons(skein.hosts.manager, true), startDaemons(skein.hosts.worker, true)]);
   await Promise.all([formCluster(skein), formCluster(swarm)]);
   const script = fileURLToPath(new URL("./upstream-dns.ts", import.meta.url));
-  const nameserver = spawn("ip", ["netns", "exec", labPaths(lab.name).underlay, process.execPath, script], {
+  const nameserver = spawn("ip", ["netns", "exec", getLabPaths(lab.name).underlay, process.execPath, script], {
     stdio: ["pipe", "pipe", "inherit"],
   });
   await once(nameserver.stdout, "data");

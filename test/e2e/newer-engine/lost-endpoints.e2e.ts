@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { demoImages } from "../../../deploy/images/build.ts";
-import { containerdEngine } from "../../../deploy/setup/newer-engine.ts";
+import { buildDemoImages } from "../../../deploy/images/build.ts";
+import { downloadContainerdEngine } from "../../../deploy/setup/newer-engine.ts";
 import { docker, engine, eventually, fetchFromClient, lab, linesOf } from "../world.ts";
 
 /* Each fault has a service of its own, and all faults of a test happen at once, because most of the time is spent waiting for the next check. */
@@ -74,13 +74,13 @@ async function createOlderNetwork(): Promise<void> {
 
 describe.each([
   { kind: "the machine's engine", directory: async () => undefined },
-  { kind: "a newer engine with containerd's store", directory: containerdEngine },
+  { kind: "a newer engine with containerd's store", directory: downloadContainerdEngine },
 ])("$kind", ({ directory }) => {
   const first = new Map<Name, string>();
   const firstOf = (name: Name): string => first.get(name) ?? "";
 
   beforeAll(async () => {
-    const images = (await demoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
+    const images = (await buildDemoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
     await lab.up({ managers: 1, workers: 0, agents: true, engine: await directory(), images });
     await docker("m1", "network", "create", "--driver", "overlay", "app");
     await docker("m1", "network", "create", "--driver", "overlay", "--internal", "internal");

@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { demoImages } from "../../../deploy/images/build.ts";
-import { containerdEngine, newerEngine } from "../../../deploy/setup/newer-engine.ts";
+import { buildDemoImages } from "../../../deploy/images/build.ts";
+import { downloadContainerdEngine, downloadNewerEngine } from "../../../deploy/setup/newer-engine.ts";
 import { silentSteps } from "../../../deploy/tools/steps.ts";
 import { docker, engine, eventually, fetchFromClient, lab, linesOf, root } from "../world.ts";
 
@@ -10,11 +10,11 @@ const hosts = ["m1", "w1"] as const;
 
 /** The second engine is set up as Docker Engine 29 is without any settings. */
 describe.each([
-  { kind: "Debian 13's engine", directory: newerEngine, oldestApi: undefined, shown: "1.24 overlay2" },
+  { kind: "Debian 13's engine", directory: downloadNewerEngine, oldestApi: undefined, shown: "1.24 overlay2" },
   {
     kind: "containerd's store, minimum API 1.44",
     oldestApi: "1.44",
-    directory: containerdEngine,
+    directory: downloadContainerdEngine,
     shown: "1.44 overlayfs",
   },
 ])("$kind", ({ directory, oldestApi, shown }) => {
@@ -23,9 +23,9 @@ describe.each([
 
   beforeAll(async () => {
     if (oldestApi !== undefined) process.env["DOCKER_MIN_API_VERSION"] = oldestApi;
-    const images = await silentSteps.step("demo images", demoImages);
+    const images = await silentSteps.step("demo images", buildDemoImages);
     await lab.up({ managers: 1, workers: 1, agents: true, engine: await directory(), images });
-    const [program = "", ...rest] = lab.inside("client", [process.execPath, `${root}/test/e2e/registry.ts`]);
+    const [program = "", ...rest] = lab.wrapCommand("client", [process.execPath, `${root}/test/e2e/registry.ts`]);
     registry = spawn(program, rest, { stdio: ["pipe", "pipe", "inherit"] });
     await once(registry.stdout ?? registry, "data");
     image = `${lab.host("client").address}:5000/app:1`;

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { Lab } from "../../../deploy/lab/lab.ts";
-import { traefikBinary } from "../../../deploy/setup/traefik.ts";
+import { findOrInstallTraefik } from "../../../deploy/setup/traefik.ts";
 import { attempt, run } from "../../../deploy/tools/command.ts";
 import { startSmallLab } from "../small-lab.ts";
 import { environment, eventually, labName, linesOf, root } from "../world.ts";
@@ -124,7 +124,7 @@ test.each(["whole", "view"])("Traefik routes to the tasks of a labelled service 
       "--global.checkNewVersion=false",
     ],
     labels: access === "view" ? { "skein.docker-socket": "view" } : {},
-    volumes: [`${dockerSocket}:ro`, `${await traefikBinary()}:/traefik:ro`, ...readOnly(libraries)],
+    volumes: [`${dockerSocket}:ro`, `${await findOrInstallTraefik()}:/traefik:ro`, ...readOnly(libraries)],
     ports: [{ target: 80, published: 8000, mode: access === "view" ? "ingress" : "host" }],
     networks,
     deploy: onManager,

@@ -1,7 +1,7 @@
 import { expect } from "vitest";
-import { demoImages } from "../../../deploy/images/build.ts";
+import { buildDemoImages } from "../../../deploy/images/build.ts";
 import type { UpOptions } from "../../../deploy/lab/lab.ts";
-import { addressWithPort, labPaths } from "../../../deploy/lab/plan.ts";
+import { formatHostPort, getLabPaths } from "../../../deploy/lab/plan.ts";
 import { run } from "../../../deploy/tools/command.ts";
 import { silentSteps } from "../../../deploy/tools/steps.ts";
 import { docker, engine, eventually, lab, linesOf } from "../world.ts";
@@ -12,7 +12,9 @@ const fileBytes = 200_000;
 export const patience = { timeout: 90_000, interval: 250 } as const;
 
 export async function freshLab(size: Pick<UpOptions, "managers" | "workers" | "ipv6Only">): Promise<void> {
-  const images = (await silentSteps.step("demo images", demoImages)).filter(({ name }) => name.startsWith("busybox"));
+  const images = (await silentSteps.step("demo images", buildDemoImages)).filter(({ name }) =>
+    name.startsWith("busybox"),
+  );
   await lab.down();
   await lab.up({ ...size, agents: true, images });
   // Otherwise many TCP segments would cross the lab's cables as one packet.
@@ -20,11 +22,11 @@ export async function freshLab(size: Pick<UpOptions, "managers" | "workers" | "i
 }
 
 export async function onHost(host: string, line: string): Promise<string> {
-  return (await run(lab.inside(host, ["sh", "-ec", line]))).stdout.trim();
+  return (await run(lab.wrapCommand(host, ["sh", "-ec", line]))).stdout.trim();
 }
 
 export async function onSwitch(...words: readonly string[]): Promise<void> {
-  await run(["ip", "netns", "exec", labPaths(lab.name).underlay, ...words]);
+  await run(["ip", "netns", "exec", getLabPaths(lab.name).underlay, ...words]);
 }
 
 /** Makes the switch drop larger packets between two hosts, without an ICMP error. */
@@ -78,6 +80,6 @@ export async function expectReach(service: string, host: string, target: string)
 
 /** Waits until the client gets the whole file from a published port of that node. */
 export async function expectPublished(host: string, port: number): Promise<void> {
-  const line = `curl -gs -m 5 http://${addressWithPort(lab.host(host), port)}/file | wc -c`;
+  const line = `curl -gs -m 5 http://${formatHostPort(lab.host(host), port)}/file | wc -c`;
   await expect.poll(() => onHost("client", line), patience).toBe(`${fileBytes}`);
 }

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { demoImages } from "../../../deploy/images/build.ts";
-import { hostProcesses, readProcesses } from "../../../deploy/lab/processes.ts";
+import { buildDemoImages } from "../../../deploy/images/build.ts";
+import { findHostProcesses, readProcesses } from "../../../deploy/lab/processes.ts";
 import {
   composeFile,
   converged,
@@ -29,7 +29,7 @@ beforeAll(async () => {
   former = await formerSkeind();
   process.env["SKEIN_LAB_SKEIND"] = former;
   await lab.down();
-  await lab.up({ managers: 3, workers: 2, agents: true, images: await demoImages(() => undefined) });
+  await lab.up({ managers: 3, workers: 2, agents: true, images: await buildDemoImages(() => undefined) });
   await docker("m1", "stack", "deploy", "--resolve-image=never", "--compose-file", composeFile, "counter");
   await serving(3);
 });
@@ -71,7 +71,7 @@ async function moveTo(skeind: string): Promise<void> {
   for (const host of nodeNames) {
     await lab.stopAgent(host);
     await lab.start(host);
-    const { agent } = hostProcesses(readProcesses(), lab.host(host));
+    const { agent } = findHostProcesses(readProcesses(), lab.host(host));
     expect(agent?.argv).toContain(skeind.replace("bin/skeind", "daemon/main.ts"));
     await healthy();
     await load.answers(25);

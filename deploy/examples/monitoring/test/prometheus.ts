@@ -18,12 +18,12 @@ export class Prometheus {
    * Starts Prometheus in a new directory with the given configuration and rules. If it fails to start, the error
    * contains its log.
    */
-  static async start(folder: string, { config, rules }: { readonly config: string; readonly rules: string }) {
-    mkdirSync(folder);
-    writeFileSync(`${folder}/prometheus.yml`, config);
-    copyFileSync(rules, `${folder}/rules.yml`);
+  static async start(directory: string, { config, rules }: { readonly config: string; readonly rules: string }) {
+    mkdirSync(directory);
+    writeFileSync(`${directory}/prometheus.yml`, config);
+    copyFileSync(rules, `${directory}/rules.yml`);
     const port = await freePort();
-    const flags = [`--config.file=${folder}/prometheus.yml`, `--storage.tsdb.path=${folder}/data`];
+    const flags = [`--config.file=${directory}/prometheus.yml`, `--storage.tsdb.path=${directory}/data`];
     const program = spawn("prometheus", [...flags, `--web.listen-address=127.0.0.1:${port}`], {
       stdio: ["ignore", "ignore", "pipe"],
     });
@@ -39,7 +39,7 @@ export class Prometheus {
     });
     await until({ what: "Prometheus", timeoutMs: 20_000 }, async () => {
       if (program.exitCode !== null) throw new Error(`Prometheus exited: ${log}`);
-      return await prometheus.ask("status/config").catch(() => false);
+      return await prometheus.request("status/config").catch(() => false);
     });
     return prometheus;
   }
@@ -54,7 +54,7 @@ export class Prometheus {
   }
 
   /** Returns the `data` field of a Prometheus API response. Rejects if the response is an error. */
-  async ask(path: string): Promise<unknown> {
+  async request(path: string): Promise<unknown> {
     const url = `http://127.0.0.1:${this.#port}/api/v1/${path}`;
     const response = await fetch(url, { headers: { connection: "close" } });
     const { error, data } = (await response.json()) as { readonly error?: string; readonly data: unknown }; // The cast follows the Prometheus API schema.
@@ -64,14 +64,14 @@ export class Prometheus {
 
   /** Returns the number of series that match the query. */
   async count(query: string): Promise<number> {
-    const answer = await this.ask(`query?query=${encodeURIComponent(query)}`);
+    const answer = await this.request(`query?query=${encodeURIComponent(query)}`);
     return (answer as { readonly result: readonly unknown[] }).result.length; // The cast follows the response schema of an instant query.
   }
 
   /** Waits until at least `count` targets exist and all are up, then returns their labels sorted by job. */
   async targets(count: number): Promise<readonly Target["labels"][]> {
     const found = await until({ what: `${count} healthy targets`, timeoutMs: 20_000 }, async () => {
-      const answer = await this.ask("targets?state=active");
+      const answer = await this.request("targets?state=active");
       const { activeTargets } = answer as { readonly activeTargets: readonly Target[] }; // The cast follows the Prometheus API schema.
       return activeTargets.length >= count && activeTargets.every(({ health }) => health === "up") && activeTargets;
     });

@@ -5,14 +5,14 @@ import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { asId } from "../../../../base/id.ts";
 import { realClock, realRandom } from "../../../../base/io/real.ts";
-import { nodeValidity, rootValidity } from "../../renewal.ts";
+import { getNodeValidity, getRootValidity } from "../../renewal.ts";
 import { Issuer, type Root, rootExtensions } from "../certificate.ts";
 import { oids, printable } from "../der.ts";
-import { newKey } from "../key.ts";
-import { publicKeyOf } from "../request.ts";
-import { issue, nameOf } from "../x509.ts";
+import { generateKey } from "../key.ts";
+import { readRequestKey } from "../request.ts";
+import { encodeName, issue } from "../x509.ts";
 
-interface Question {
+interface SignRequest {
   readonly certificate_request: string;
   readonly hosts: readonly string[];
   readonly subject: { readonly CN: string; readonly names?: readonly { readonly O: string; readonly OU: string }[] };
@@ -21,7 +21,7 @@ interface Question {
 
 export interface ExternalCaServer {
   readonly url: string;
-  readonly asked: readonly Question[];
+  readonly asked: readonly SignRequest[];
   /** If set, the server returns this error instead of a certificate. */
   refusal: string | undefined;
   /** If set, the server waits for this promise before it responds. */
@@ -32,15 +32,15 @@ export interface ExternalCaServer {
 /** Starts a loopback CA that implements the part of cfssl's protocol that managers use. */
 export async function serveCa(root: Root): Promise<ExternalCaServer> {
   const issuer = new Issuer(root);
-  const asked: Question[] = [];
+  const requests: SignRequest[] = [];
   const server = createServer((request, response) => {
     const answer = async (): Promise<unknown> => {
       if (request.url?.endsWith("/info") === true) return { certificate: root.certificate };
-      const question = (await json(request)) as Question; // The cast is safe because only managers send this request.
-      asked.push(question);
+      const signRequest = (await json(request)) as SignRequest; // The cast is safe because only managers send this request.
+      requests.push(signRequest);
       await state.pause;
       if (state.refusal !== undefined) throw new Error(state.refusal);
-      return { certificate: signed(issuer, question) };
+      return { certificate: signCertificate(issuer, signRequest) };
     };
     answer().then(
       (result) => response.end(JSON.stringify({ success: true, result, errors: [], messages: [] })),
@@ -57,7 +57,7 @@ export async function serveCa(root: Root): Promise<ExternalCaServer> {
   const { port } = server.address() as AddressInfo; // The server listens on a TCP port, not on a Unix socket.
   const state: ExternalCaServer = {
     url: `http://127.0.0.1:${port}/api/v1/cfssl/sign`,
-    asked,
+    asked: requests,
     refusal: undefined,
     pause: undefined,
     close: async () => {
@@ -69,10 +69,10 @@ export async function serveCa(root: Root): Promise<ExternalCaServer> {
   return state;
 }
 
-function signed(issuer: Issuer, { certificate_request, hosts, subject, profile }: Question): string {
-  const publicKey = publicKeyOf(certificate_request);
-  const validity = nodeValidity(realClock.now(), 0);
-  if (profile === "CA") return issuer.signRoot(madeRoot(subject.CN, publicKey), realRandom);
+function signCertificate(issuer: Issuer, { certificate_request, hosts, subject, profile }: SignRequest): string {
+  const publicKey = readRequestKey(certificate_request);
+  const validity = getNodeValidity(realClock.now(), 0);
+  if (profile === "CA") return issuer.signRoot(rebuildRoot(subject.CN, publicKey), realRandom);
   const [unit] = subject.names ?? [];
   if (unit === undefined) {
     const isAddress = (host: string): boolean => /^[\d.]+$|:/.test(host);
@@ -84,9 +84,9 @@ function signed(issuer: Issuer, { certificate_request, hosts, subject, profile }
 }
 
 /** Builds a new certificate from the request, as cfssl does. Only the key and name match the original root. */
-function madeRoot(name: string, publicKey: Buffer): string {
-  const subject = nameOf([[oids.commonName, name]], printable);
+function rebuildRoot(name: string, publicKey: Buffer): string {
+  const subject = encodeName([[oids.commonName, name]], printable);
   const extensions = rootExtensions(publicKey);
-  const body = { issuer: subject, subject, publicKey, validity: rootValidity(realClock.now()), extensions };
-  return issue(body, createPrivateKey(newKey()), realRandom); // The signing key is irrelevant, because the signature is replaced.
+  const body = { issuer: subject, subject, publicKey, validity: getRootValidity(realClock.now()), extensions };
+  return issue(body, createPrivateKey(generateKey()), realRandom); // The signing key is irrelevant, because the signature is replaced.
 }
