@@ -95,9 +95,9 @@ test("assigns a named resource once per node, and passes it from a task to its s
     return reasons;
   };
   expect(against(asking("u2"))).toEqual([]);
-  expect(against(asking("u1", "u2"))).toEqual(["another task has gpu=u1"]);
+  expect(against(asking("u1", "u2"))).toEqual(["gpu=u1 is in use by another task"]);
   expect(against(asking("u1", "u2"), holder)).toEqual([]);
-  expect(against(asking("u4"))).toEqual(["there is no gpu=u4"]);
+  expect(against(asking("u4"))).toEqual(["the node does not have gpu=u4"]);
 });
 
 test("counts only the address of a task that was stopped before it started", () => {

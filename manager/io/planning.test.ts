@@ -18,7 +18,7 @@ test("suspends planning after an error that no row caused, then replans everythi
     return [[...draft.tasks()].length, wakeAt];
   };
   expect(planning.setAside(error, 0)).toEqual([
-    "the cluster cannot be planned: odd; scheduling is suspended and will be retried",
+    "failed to schedule the cluster: odd; scheduling is suspended and will be retried",
   ]);
   expect(changesAt(9_999)).toEqual([0, 10_000]);
   expect(planning.setAside(error, 10_000)).toEqual([]);

@@ -9,7 +9,7 @@ import { MeshReachMonitor } from "../../overlay-net/io/mesh-reach.ts";
 import { Assigner } from "../assign/assigner.ts";
 import { joining, nodeStatus, World } from "./scenario/world.ts";
 
-/* From the assignments of m1, through its probes and its report, to the placement of tasks. */
+/* Covers the path from m1's assignments, through its probes and its report, to task placement. */
 
 const [m1, m2] = [asId<"node">("m1"), asId<"node">("m2")];
 let world: World;
@@ -37,7 +37,7 @@ function report(nodeId: NodeId, meshReach: MeshReachability): void {
   world.observe({ kind: "nodeStatus", nodeId, state: "ready", message: "", address, description: changed });
 }
 
-/** The result of m1's probes if no peer responds. */
+/** Returns the result of m1's probes when no peer responds. */
 async function probeWithoutResponses(): Promise<MeshReachability> {
   const { own, shared } = assertPresent(assigner.wantedOf(m1), "the assignments");
   const items = shared.flatMap((part) =>
@@ -70,7 +70,7 @@ test("does not probe the lost managers after a recovery from loss of quorum", as
   expect(await probeWithoutResponses()).toBe("managers");
 });
 
-test("places all tasks on one manager when no node reaches another", () => {
+test("places all tasks on one manager when no node can reach another", () => {
   report(m1, "none");
   report(m2, "none");
   expect(deploy()).toEqual([m1, m1]);

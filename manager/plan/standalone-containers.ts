@@ -8,15 +8,16 @@ import type { Draft } from "../store/draft.ts";
 import type { PlanTurn } from "./index/plan-turn.ts";
 
 /**
- * Removes the standalone containers of a down node from DNS until the node reports them again. If the host has joined again under another
- * id, no such report will come, so their addresses and networks are released too. False if the next turn has to continue.
+ * Removes a down node's standalone containers from DNS until the node reports them again. If the host has rejoined with
+ * a new ID, that report will never come, so their addresses and networks are also released. Returns false if the next
+ * cycle must continue.
  */
 export function releaseStandaloneContainers(draft: Draft, node: Node, turn: Pick<PlanTurn, "now" | "budget">): boolean {
   const { now, budget } = turn;
   const tasks = draft.find("task", "standalone", node.id).filter((task) => isAssigned(task) && !isTerminal(task));
   if (tasks.length === 0) return true;
   const hasRejoined = [...draft.nodes()].some((other) => isRejoinOf(other, node));
-  const message = "the node joined the swarm again with another id";
+  const message = "the node rejoined the swarm with a new ID";
   for (const task of tasks.filter(({ away }) => hasRejoined || away === undefined)) {
     if (!budget.spend(task)) return false;
     const next: Task = hasRejoined
@@ -27,7 +28,7 @@ export function releaseStandaloneContainers(draft: Draft, node: Node, turn: Pick
   return true;
 }
 
-/** The previous entries of the host, if this change is the first to store the node's hostname and address. */
+/** Returns the host's previous node IDs, if this change is the first to store the node's hostname and address. */
 export function findReplacedIds(draft: Draft, { id, row }: Change & { table: "node" }): readonly NodeId[] {
   if (row === undefined) return [];
   const before = draft.before("node", id);

@@ -22,7 +22,10 @@ import {
 } from "../volume/copies.ts";
 import type { Mistakes } from "./fault/mistakes.ts";
 
-/** Updates the volume rows after this turn's changes to tasks, services and nodes. Runs before any service is reconciled. */
+/**
+ * Updates the volume rows after this cycle's changes to tasks, services and nodes. Runs before any service is
+ * reconciled.
+ */
 export function trackVolumes(draft: Draft, now: Instant, mistakes: Mistakes): void {
   for (const change of draft.changes()) {
     try {
@@ -43,7 +46,7 @@ function trackChange(draft: Draft, change: Change, now: Instant): void {
   else if (change.table === "node") trackNode(draft, asId(change.id), now);
 }
 
-/** A task that starts to run has its volumes on its node, even if the node fails before it reports them. */
+/** A running task has created its volumes, so record them now in case the node fails before it reports them. */
 function trackTask(draft: Draft, task: Task, now: Instant): void {
   if (task.status.runningAt === undefined || !hasNodeVolumes(task.spec)) return;
   if (draft.before("task", task.id)?.status.runningAt !== undefined) return;
@@ -60,7 +63,7 @@ function trackTask(draft: Draft, task: Task, now: Instant): void {
   }
 }
 
-/** Stores the copies on nodes that report no volumes, before the rows that show them disappear. */
+/** Stores the inferred copies on nodes that do not report volumes, before the rows that imply them are deleted. */
 function rememberHomes(draft: Draft, services: Iterable<Service>, now: Instant, only?: Node): void {
   const findNode = (id: NodeId) => (only === undefined ? draft.node(id) : id === only.id ? only : undefined);
   for (const service of services) {
@@ -96,7 +99,7 @@ function trackCopy(draft: Draft, copy: Volume, now: Instant): void {
   }
 }
 
-/** Merges the rows that describe the same copy under a previous and a current node id. */
+/** Merges the rows that describe the same copy under a previous and a current node ID. */
 function followRejoin(draft: Draft, { id, name, hostname }: Volume, now: Instant): void {
   if (draft.volume(id) === undefined) return;
   const onHost = draft.find("volume", "host", `${hostname}/${name}`);
@@ -108,7 +111,7 @@ function followRejoin(draft: Draft, { id, name, hostname }: Volume, now: Instant
       .find((copy) => !hasLeft(copy) && copy.storeId !== undefined && isSameCopy(former, copy));
     if (current === undefined) continue;
     for (const task of tasksMounting(draft, former)) {
-      const message = "the node joined the swarm again with another id";
+      const message = "the node rejoined the swarm with a new ID";
       draft.put("task", { ...task, status: { ...task.status, state: "orphaned", timestamp: now, message } });
     }
     const formerNodeIds = [former.nodeId, ...(current.formerNodeIds ?? []), ...(former.formerNodeIds ?? [])];
@@ -123,7 +126,10 @@ function followRejoin(draft: Draft, { id, name, hostname }: Volume, now: Instant
 
 const formerNodeIdsMax = 8;
 
-/** Both copies have the same name and hostname. Without a store id, only files show that the host is the same. */
+/**
+ * Both copies have the same name and hostname. Without a store ID, only the presence of data shows that the host is the
+ * same.
+ */
 function isSameCopy(former: Volume, current: Volume): boolean {
   return former.storeId === undefined ? current.content === "data" : former.storeId === current.storeId;
 }
@@ -141,7 +147,7 @@ function dropUnneeded(draft: Draft, nodeId: NodeId): void {
   }
 }
 
-/** Ties the tasks that were placed before the node's first report to the node's volume store. */
+/** Binds the tasks that were placed before the node's first report to the node's volume store. */
 function bindTasks(draft: Draft, nodeId: NodeId): void {
   for (const task of draft.tasksOfNode(nodeId)) {
     if (!isAssigned(task) || !isLive(task) || task.volumeStoreId !== undefined) continue;

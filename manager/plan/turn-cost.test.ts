@@ -16,14 +16,14 @@ import { networkSpec, serviceSpec } from "./scenario/spec.ts";
 import { joining, nodeStatus, type TurnResult, versionOf, World } from "./scenario/world.ts";
 
 /*
- * What a turn costs depends on the change, not on the size of the cluster. The tests count the rows that are read on a
- * small cluster and on one with ten times as many nodes and a hundred times as many services. They measure no time.
+ * The cost of a planning cycle must depend on the change, not on the cluster size. These tests count the rows read in a
+ * small cluster and in a cluster with ten times the nodes and a hundred times the services. They do not measure time.
  */
 
-/** The committed rows. Counts how many of them are read. */
+/** A view of the committed state that counts the rows read. */
 class Counted extends Reads {
   static rows = 0;
-  /** Keys under which rows were looked for. */
+  /** The index keys that were looked up. */
   static readonly keys = new Set<string>();
   readonly #state: State;
 
@@ -62,20 +62,20 @@ class Counted extends Reads {
   }
 }
 
-/** What one operation costs. */
+/** The cost of one operation. */
 interface Cost {
-  /** Rows that the turn read. */
+  /** The number of rows that the cycle read. */
   readonly rows: number;
-  /** Rows that were read to make assignments, per node. */
+  /** The number of rows read per node to compute assignments. */
   readonly rowsByNode: number;
-  /** Nodes whose assignments were made again. */
+  /** The number of nodes whose assignments were recomputed. */
   readonly nodes: number;
   readonly changes: number;
 }
 
 /**
- * `services` services of four tasks each, one of 300 and a global one, all running. Besides, for every eight of them,
- * one service waits for a virtual address on a full network.
+ * A cluster with `services` services of four tasks each, one service of 300 tasks and one global service, all running.
+ * For every eight services, one more service waits for a virtual IP on a full network.
  */
 class Cluster {
   readonly world: World;
@@ -180,7 +180,7 @@ class Cluster {
     return this.world.must({ kind: "updateNode", id, version, spec: { ...spec, Availability: to } });
   }
 
-  /** Runs turns and reports until every task is in the state that managers want and nothing is due. */
+  /** Runs cycles and reports until every task is in its desired state and nothing is due. */
   #comeToRest(): void {
     const { world } = this;
     for (let round = 0; round < 6; round += 1) {
@@ -218,7 +218,7 @@ class Cluster {
   }
 }
 
-// Both clusters have about as many tasks on each node; the large one has 3,600 tasks.
+// Both clusters have about the same number of tasks per node. The large cluster has 3,600 tasks.
 const small = new Cluster(8, 8);
 const large = new Cluster(80, 800);
 const tasksByNode = 50;
@@ -229,7 +229,7 @@ test.each<[string, (cluster: Cluster) => TurnResult]>([
   ["a large service gets one more", (cluster) => cluster.scale("large")],
   ["a task of a large service fails", (cluster) => cluster.fail("large")],
   ["a task of a service of four fails", (cluster) => cluster.fail("s3")],
-])("%s: a turn looks at as many rows in a large cluster as in a small one", (_, operation) => {
+])("reads the same number of rows in a large cluster as in a small cluster: %s", (_, operation) => {
   const [inSmall, inLarge] = [small.cost(operation), large.cost(operation)];
   expect(inLarge.changes).toBe(inSmall.changes);
   expect(inLarge.rows).toBeLessThanOrEqual(inSmall.rows + 5);
@@ -243,7 +243,7 @@ test.each<[string, (cluster: Cluster) => TurnResult]>([
   ["comes back", (cluster) => cluster.restore()],
   ["is drained", (cluster) => cluster.drain()],
   ["is active again", (cluster) => cluster.undrain()],
-])("a node %s: a turn looks at its tasks and their brothers", (_, operation) => {
+])("reads only the node's tasks and their siblings when a node %s", (_, operation) => {
   const cost = large.cost(operation);
   expect(cost.changes).toBeLessThan(3 * tasksByNode);
   expect(cost.rows).toBeLessThan(50 * tasksByNode);
@@ -251,7 +251,7 @@ test.each<[string, (cluster: Cluster) => TurnResult]>([
   expect(cost.rowsByNode).toBeLessThan(4 * tasksByNode);
 });
 
-test("a task of a large service that is being removed ends: a turn looks at that one", () => {
+test("reads only the terminated task while a large service is being removed", () => {
   let view: Counted | undefined;
   const world = new World({
     look: (state) => {
@@ -277,7 +277,7 @@ test("a task of a large service that is being removed ends: a turn looks at that
   expect(world.state.service(id)).toBe(undefined);
 });
 
-test("a network that is full is searched once for all tasks that wait for an address on it", () => {
+test("searches a full network once for all tasks that wait for an address", () => {
   let view: Counted | undefined;
   const world = new World({
     look: (state) => {
@@ -292,10 +292,10 @@ test("a network that is full is searched once for all tasks that wait for an add
   expect(Counted.rows).toBeLessThan(3_000);
 });
 
-test("a turn that has looked at enough reads nothing of the services that it leaves to the next", () => {
+test("reads no deferred services once the cycle's budget is exhausted", () => {
   const world = new World();
   const large = ["replicas=10000", "constraint=node.role==worker"];
-  // A turn goes through the services in the order of their ids, in which the large ones come first.
+  // A cycle processes services in ID order, and the large services come first.
   for (const [name, words] of Object.entries({ a: ["replicas=1"], b: ["replicas=1"], c: large, d: large })) {
     world.must({ kind: "createService", spec: serviceSpec(name, words) });
     while (world.wakeAt <= world.now) world.turn([]);

@@ -51,14 +51,17 @@ test.each([
   ["overlay", { meshReach: "managers" }, behindRouter, true],
   ["overlay", { meshReach: "probing", localAddress: "172.31.0.5" }, undefined, false],
   ["overlay", {}, behindRouter, true],
-] as const)("a task with %s, on a node that reports %j from %s, is placed: %s", (uses, part, address, expected) => {
-  const world = withWorker();
-  report(world, part, address);
-  createService(world, uses);
-  expect(isPlaced(world)).toBe(expected);
-});
+] as const)(
+  "decides placement of a task with %s on a node that reports %j from %s: %s",
+  (uses, part, address, expected) => {
+    const world = withWorker();
+    report(world, part, address);
+    createService(world, uses);
+    expect(isPlaced(world)).toBe(expected);
+  },
+);
 
-test("places a waiting task as soon as a manager responds to the node", () => {
+test("places a pending task as soon as a manager responds to the node", () => {
   const world = withWorker();
   report(world, { meshReach: "none" });
   createService(world, "overlay");
@@ -67,7 +70,7 @@ test("places a waiting task as soon as a manager responds to the node", () => {
   expect(isPlaced(world)).toBe(true);
 });
 
-test("sends peers the addresses that NAT gives a node's packets", () => {
+test("sends a node's NAT source addresses to its peers", () => {
   const world = withWorker();
   report(world, { localAddress: "172.31.0.5" }, behindRouter);
   expect(peerItem(assertPresent(world.state.node(nodeId), "the node"))?.sourceAddresses).toEqual([

@@ -7,8 +7,8 @@ import { stateOf } from "../store/state.ts";
 import { Script } from "./scenario/script.ts";
 
 /**
- * A snapshot that the version before this one took of a cluster at rest: five nodes, services of every kind, one of
- * them rolled back, one stopped, a container that was started by hand.
+ * A snapshot of a converged cluster, taken by the previous version. It has five nodes, services of every kind (one
+ * rolled back and one stopped), and a standalone container.
  */
 const file = fileURLToPath(new URL("scenario/former-version.snapshot", import.meta.url));
 const { changes } = decodeEntry(readFileSync(file));
@@ -16,17 +16,17 @@ const { changes } = decodeEntry(readFileSync(file));
 let script = new Script();
 beforeEach(() => {
   script = new Script();
-  script.world.now = 1_235_000; // When the snapshot was taken.
-  while (script.world.mint() !== "id40"); // The snapshot has rows with the ids up to this one.
+  script.world.now = 1_235_000; // The time at which the snapshot was taken.
+  while (script.world.mint() !== "id40"); // The snapshot uses the IDs up to this value.
 });
 
-test("a leader that takes over from the former version changes nothing", () => {
+test("changes nothing when taking over from a leader of the previous version", () => {
   script.world.state = stateOf(changes, 53);
   expect(script.run("leader")).toBe("no change");
   expect(script.run("tasks").match(/running on/g)).toHaveLength(11);
 });
 
-test("a leader keeps what a newer version has put into rows, whatever becomes of them", () => {
+test("preserves row fields that a newer version wrote", () => {
   const marked = changes.map((change) => ({ ...change, row: { ...change.row, newer: 1 } }) as unknown as Change);
   script.world.state = stateOf(marked, 53);
   script.run("leader");

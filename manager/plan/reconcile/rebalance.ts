@@ -24,9 +24,9 @@ interface Scene {
 }
 
 /**
- * Moves tasks of a service that is otherwise in order, start-first and as many at a time as an update would change. The
- * row only says that a rebalance is running. Which tasks are being moved, and which are left to move, is computed every
- * time, so a rebalance survives a change of leader.
+ * Rebalances a service that is otherwise converged. Tasks are moved start-first, with the service's update parallelism.
+ * The service row records only that a rebalance is running. The remaining moves are recomputed every time, so a
+ * rebalance survives a leader change.
  */
 export function reconcileRebalance(service: Service, scene: Scene): Verdict {
   const { rebalance: status, spec } = service;
@@ -39,13 +39,13 @@ export function reconcileRebalance(service: Service, scene: Scene): Verdict {
   const tasks = [...scene.view.tasksOfService(service.id)].filter(isLive);
   const isCalm = tasks.every((task) => task.status.state === "running" || task.away !== undefined);
   if (!isCalm) return nothing;
-  // Tasks of other services are in the way, and nothing tells when they are gone.
+  // Other services' tasks block the moves, and their removal triggers no event here, so check again later.
   if (movesOf(service, tasks, scene).length === 0) return { actions: [], wakeAt: scene.now + times.rebalanceRestMs };
   const begun: RebalanceStatus = { state: "running", startedAt: scene.now, message: "moving tasks", auto: true };
   return { actions: [{ kind: "rebalance", status: begun }], wakeAt: never };
 }
 
-/** The moves that would be made if the service were rebalanced now. */
+/** Returns the moves that a rebalance of the service would make now. */
 export function movesNow(view: View, service: Service, now: Instant): readonly Move[] {
   if (getRebalanceBlocker(service) !== undefined) return [];
   const tasks = placed(view, service.id);
@@ -76,7 +76,7 @@ function proceed(service: Service, status: RebalanceStatus, scene: Scene): Verdi
     return ended({ ...status, state: "completed", endedAt: now, message });
   }
   const room = Parallelism === 0 ? moves.length : Math.max(0, Parallelism - busy.length);
-  // New tasks are placed later in the turn: whether a node was found for them is looked up a little later.
+  // New tasks are placed later in this cycle, so check shortly afterwards whether they got a node.
   const lookAt = made.some(isUnplaced) ? now + times.rebalanceLookMs : never;
   return { actions: moves.slice(0, room).map(start), wakeAt: minOf([lookAt, ...busy]) };
 }
@@ -94,7 +94,7 @@ function isMadeBy(task: Task, { startedAt }: RebalanceStatus): boolean {
   return isMove && task.meta.createdAt >= startedAt && task.desiredState !== "remove";
 }
 
-/** Whether the new task's node has been down for too long while the task that it was to replace is still there. */
+/** Whether the new task's node has been down for too long while the task that it replaces is still live. */
 function isGivenUp(task: Task, service: Service, { view, now }: Scene): boolean {
   const old = task.replaces === undefined ? undefined : view.task(task.replaces);
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
@@ -106,7 +106,9 @@ function isUnplaced(task: Task): boolean {
   return isLive(task) && !isAssigned(task);
 }
 
-/** A move takes a place of `Parallelism` until the old task is given up, and for `Delay` after the new one ran. */
+/**
+ * A move counts towards `Parallelism` until the old task is stopped, and for `Delay` after the new task starts running.
+ */
 function busyUntil(task: Task, delayMs: number, view: View): readonly Instant[] {
   if (!isLive(task)) return [];
   const old = task.replaces === undefined ? undefined : view.task(task.replaces);
@@ -118,7 +120,7 @@ function placed(view: View, id: ServiceId): readonly Task[] {
   return [...view.tasksOfService(id)].filter((task) => isLive(task) && task.nodeId !== undefined);
 }
 
-/** The tasks that will stay: without those that another task is to replace. */
+/** Returns the tasks that are not being replaced. */
 function heirs(tasks: readonly Task[]): readonly Task[] {
   const given = new Set<TaskId>(tasks.flatMap(({ replaces }) => replaces ?? []));
   return tasks.filter(({ id }) => !given.has(id));
@@ -132,8 +134,8 @@ function movesOf(service: Service, tasks: readonly Task[], scene: Scene): readon
 }
 
 /**
- * Whether some node has at least two tasks more than another that may take one. A smaller difference is not worth a
- * restart that no user has asked for.
+ * Whether any node has at least two more tasks than an eligible node. A smaller imbalance does not justify an
+ * unrequested restart.
  */
 function isUneven(service: Service, scene: Scene): boolean {
   const { view, clusterIndex } = scene;

@@ -11,8 +11,8 @@ import { promote, repair, shouldRestart } from "./restart.ts";
 import { updateSlots } from "./update.ts";
 
 /**
- * Desired: `replicas` slots with one live task each. Observed: `tasks`; `others` are slots that are in order and need
- * no look.
+ * Reconciles a replicated service towards `replicas` slots with one live task each. `cleanSlots` are slots that need no
+ * action.
  */
 export function reconcileReplicated(
   input: Moment & { readonly replicas: number; readonly tasks: readonly Task[]; readonly others: OtherSlots },
@@ -42,7 +42,7 @@ export function reconcileReplicated(
     ...vacant.map((slot) => ({ kind: "start", slot, desired: "running" }) as const),
   ];
   return merge([
-    promote(steady, tasks, input, "running"), // Comes first: an update may stop one of these tasks in the same turn.
+    promote(steady, tasks, input, "running"), // This comes first, because an update may stop one of these tasks in the same cycle.
     updateSlots({ service, slots: kept, steady: updatable, leaving, vacant: vacant.length, view, now, allowance }),
     { actions, wakeAt: minOf(repairs.map(({ wakeAt }) => wakeAt)) },
   ]);
@@ -58,29 +58,27 @@ function repairOrMove({ slot, judged }: JudgedSlot, moment: Moment) {
   return { slot, isMoving: false, ...(move(slot, judged, moment) ?? repair(slot, moment, judged)) };
 }
 
-/**
- * Whether the slot has only one task, with which nothing is wrong and whose node is not down. Most slots are like that.
- */
+/** Whether the slot has a single healthy task on a node that is not down. This is the common case. */
 function isInOrder(judged: readonly Judged[]): boolean {
   const [only] = judged;
   return judged.length === 1 && only?.loss === undefined && only?.node?.status.state !== "down";
 }
 
 /**
- * Whether the slot's last task ended and the policy says not to start another. Then the slot counts as filled until the
- * service is updated.
+ * Whether the slot's last task terminated and the restart policy forbids a replacement. The slot then counts as filled
+ * until the service is updated.
  */
 function isSettled(slot: Slot, service: Service): boolean {
   const newest = slot.tasks.at(-1);
   if (newest === undefined || shouldRestart(newest, slot.tasks)) return false;
-  // A rollback has to reach every slot, even if the restart policy of the spec that failed starts nothing again.
+  // A rollback must reach every slot, even if the failed spec's restart policy forbids restarts.
   const outdated = newest.specVersion !== service.specVersion;
   return !(outdated && service.updateStatus?.state === "rollback_started");
 }
 
 /**
- * Sorts the slots that are to stay to the front: the first task of each node before its second, so that the fullest
- * nodes lose tasks first; then running tasks before others, then low numbers before high.
+ * Sorts the slots to keep first. Each node's first task ranks before any node's second task, so the fullest nodes lose
+ * tasks first. Ties prefer running tasks, then lower slot numbers.
  */
 function steadiestFirst(slots: readonly Slot[]): readonly Slot[] {
   const copies = new Map<NodeId, number>();
@@ -88,7 +86,7 @@ function steadiestFirst(slots: readonly Slot[]): readonly Slot[] {
     (left, right) => Number(isRunning(right)) - Number(isRunning(left)) || left.number - right.number,
   );
   const ranked = ordered.map((slot) => ({ slot, rank: rankOf(slot, copies) }));
-  return ranked.sort((left, right) => left.rank - right.rank).map(({ slot }) => slot); // Stable: keeps the order above.
+  return ranked.sort((left, right) => left.rank - right.rank).map(({ slot }) => slot); // The sort is stable, so ties keep the order above.
 }
 
 function rankOf(slot: Slot, copies: Map<NodeId, number>): number {

@@ -11,21 +11,21 @@ import { isDisplaced, type Judged, judge, type Loss, type Moment } from "./loss.
 import { isStopping, overAt, waitsForAll } from "./stopping.ts";
 import { isBarred, sharesWith } from "./take-over.ts";
 
-/** Stops the lost tasks of a slot and, if the restart policy says so, starts a replacement. */
+/** Stops a slot's lost tasks and starts a replacement if the restart policy allows it. */
 export function repair(slot: Slot, moment: Moment, judged = judge(slot, moment)): Verdict {
   const { service, allowance } = moment;
   const lost = judged.filter(({ loss }) => loss !== undefined);
-  // A task that is away stays wanted: if it turns out to run when its node returns, it is the one that stays.
+  // An `away` task stays desired. If it is still running when its node returns, it is kept instead of its replacement.
   const [ended, staying] = [judged.filter(isOver), judged.filter((one) => !isOver(one))];
   const marks = markAway(staying);
-  // A task that has only just gone away is no reason to stop the others.
+  // Do not stop other tasks in the pass that marks a task as `away`.
   const surplus =
     marks.length > 0 ? [] : surplusOf(staying.map(({ task }) => task)).filter((task) => allowance.take([task]));
   const actions = [...marks, ...wantAll([...ended.map(({ task }) => task), ...surplus], "shutdown")];
   const wakeAt = Math.min(never, ...judged.map((one) => giveUpTime(one, moment)));
   const newest = lost.at(-1);
   const alive = lost.length < slot.wanted.length;
-  // If a global service's node comes back without its task, the node is open again and needs no replacement here.
+  // If a global service's node returns without its task, the slot is vacant and is filled elsewhere in the reconciler.
   const isOpened = slot.nodeId !== undefined && newest?.loss === "gone";
   if (newest === undefined || alive || isOpened || !shouldRestart(newest.task, slot.tasks)) return { actions, wakeAt };
   const retryAt = retryOf(newest);
@@ -38,9 +38,9 @@ export function repair(slot: Slot, moment: Moment, judged = judge(slot, moment))
 }
 
 /**
- * When a slot is tried again whose task failed before it was to start, for example because there is no such image: not
- * before that task's start time. Otherwise the next task would be prepared at once, and registries would be asked
- * without a pause.
+ * Returns when to retry a slot whose task failed during preparation, for example because the image does not exist. The
+ * retry waits until that task's start time. Otherwise the next task would be prepared immediately, and would pull from
+ * the registry in a tight loop.
  */
 export function retryOf({ task, loss }: Judged): Instant {
   return loss === "ended" && task.desiredState === "ready" ? (startAfterOf(task) ?? 0) : 0;
@@ -51,8 +51,8 @@ function isOver({ loss }: Judged): boolean {
 }
 
 /**
- * While an update or a rollback runs, a task that replaces one of a former spec is a step of the update, and is watched
- * as such.
+ * During an update or rollback, a task that replaces a task with an older spec counts as an update step and is
+ * monitored as such.
  */
 export function asStep(start: StartAction, former: Task, service: Service): StartAction {
   return isUpdating(service) && former.specVersion !== service.specVersion ? { ...start, byUpdate: true } : start;
@@ -62,7 +62,7 @@ export function isUpdating({ updateStatus }: Service): boolean {
   return updateStatus?.state === "updating" || updateStatus?.state === "rollback_started";
 }
 
-/** When a task whose node is down has to be looked at again. */
+/** Returns when to re-evaluate a task whose node is down. */
 function giveUpTime({ task, node }: Judged, { service, now }: Moment): Instant {
   const isUntold = !isAssigned(task);
   if ((task.away === undefined && !isUntold) || isTerminal(task) || node?.status.state !== "down") return never;
@@ -71,19 +71,19 @@ function giveUpTime({ task, node }: Judged, { service, now }: Moment): Instant {
 }
 
 /**
- * Whether the restart policy lets another task follow a dead or lost one. `siblings` are the tasks of its slot, from
- * which attempts are counted.
+ * Whether the restart policy allows replacing a terminated or lost task. Attempts are counted from `siblings`, the
+ * tasks in its slot.
  */
 export function shouldRestart(task: Task, siblings: readonly Task[]): boolean {
   const { Condition = "any", MaxAttempts = 0, Window = 0 } = task.spec.RestartPolicy ?? {};
   if (Condition === "none") return false;
   if (Condition === "on-failure" && task.status.state === "complete") return false;
   if (MaxAttempts === 0) return true;
-  // For a spec that a rollback brought back, only attempts after the last task of another spec count.
+  // For a spec restored by a rollback, count only the attempts since the last task with a different spec.
   const others = siblings.filter((one) => one.specVersion !== task.specVersion);
   const left = others.map(({ meta }) => meta.createdAt).filter((at) => at <= task.meta.createdAt);
   const since = maxOf([Window === 0 ? 0 : task.status.timestamp - Window / nanosPerMs, ...left]);
-  // Only restarts set startAfter: neither the slot's first task nor one made by an update counts as an attempt.
+  // Only restarts set `startAfter`, so the slot's first task and tasks created by an update do not count as attempts.
   const attempts = siblings.filter(
     (one) => one.specVersion === task.specVersion && one.startAfter !== undefined && one.meta.createdAt >= since,
   );
@@ -91,8 +91,8 @@ export function shouldRestart(task: Task, siblings: readonly Task[]): boolean {
 }
 
 /**
- * Starts replacements that have waited long enough: for their delay and for their predecessor's end. `tasks` are whole
- * slots, `steady` those of them in which nothing else is to be done.
+ * Starts the replacements whose delay has elapsed and whose predecessor has stopped. `tasks` must contain complete
+ * slots, and `steady` lists the slots that need no other action.
  */
 export function promote(
   steady: readonly Slot[],
@@ -121,24 +121,24 @@ export function promote(
 }
 
 /**
- * When a waiting task may start. `stopping` are the tasks of its slot that it has to wait for besides the one that its
- * row names.
+ * Returns when a waiting task may start. `stopping` lists the tasks in its slot that it must wait for in addition to
+ * `startAfterTask`.
  */
 function startOf(task: Task, stopping: readonly Task[], moment: Moment): Instant {
   const { service, view, now } = moment;
   const delayedUntil = startAfterOf(task) ?? now;
   const old = task.startAfterTask === undefined ? undefined : view.task(task.startAfterTask);
-  // For a fenced service, `promote` has made sure that no task of the slot may still run.
+  // For a fenced service, `promote` has already checked that no task in the slot can still be running.
   if (isFenced(service)) return delayedUntil;
-  if (old !== undefined && isLive(old) && isAwaited(task, old, moment)) return never; // The old task is still wanted.
-  if (old !== undefined && sharesWith(task, old)) return never; // The old task's worker will end it in any case.
+  if (old !== undefined && isLive(old) && isAwaited(task, old, moment)) return never; // The old task is still desired.
+  if (old !== undefined && sharesWith(task, old)) return never; // The old task's worker will eventually stop it.
   const awaited = old === undefined ? stopping : [...stopping, old];
   return maxOf([delayedUntil, ...awaited.map((one) => overAt(one, moment, task.homeId))]);
 }
 
 /**
- * Whether to wait for a live old task: its node is a member, and is up, may still return, or is the one of the new task
- * too.
+ * Whether to wait for a live old task. Its node must be in the swarm, and be up, expected to return, or the same as the
+ * new task's node.
  */
 function isAwaited({ nodeId }: Task, old: Task, { service, view, now }: Moment): boolean {
   const node = old.nodeId === undefined ? undefined : view.node(old.nodeId);
@@ -146,9 +146,8 @@ function isAwaited({ nodeId }: Task, old: Task, { service, view, now }: Moment):
 }
 
 /**
- * The task that follows a lost one. It waits for the restart delay only if the lost task itself has failed: a task that
- * is moved did nothing wrong, and for the loss of its node the service has waited already. Earlier failures go on
- * counting where the task is moved to.
+ * Builds the replacement for a lost task. The restart delay applies only if the task itself failed: a moved task is
+ * healthy, and a node failure has already had its grace period. The failure count carries over to the replacement.
  */
 export function replacement(slot: Slot, lost: Task, loss: Loss, { service, view, now }: Moment): StartAction {
   const neverStarted = lost.desiredState === "ready";

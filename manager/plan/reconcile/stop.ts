@@ -5,9 +5,9 @@ import { isDesiredAlive, type Task } from "../../../model/task/task.ts";
 import { type Verdict, wantAll } from "./action.ts";
 
 /**
- * While a service is stopped it has no tasks, but keeps its history and logs. After it was started again, its tasks
- * from before are removed: neither their failed attempts nor a policy that says not to restart them may hold up the
- * start. Undefined if there is nothing to do.
+ * A stopped service runs no tasks, but keeps its history and logs. When it is started again, its earlier tasks are
+ * removed, so that neither their failed attempts nor the restart policy can block the start. Returns undefined if there
+ * is nothing to do.
  */
 export function reconcileHalt(service: Service, tasks: readonly Task[]): Verdict | undefined {
   if (getServiceSettings(service.spec).isStopped)
@@ -18,10 +18,7 @@ export function reconcileHalt(service: Service, tasks: readonly Task[]): Verdict
   return actions.length === 0 ? undefined : { actions, wakeAt: never };
 }
 
-/**
- * Whether a stopped service has to stop this task: all wanted ones, except those with which a job has finished its
- * work.
- */
+/** Whether a stopped service must stop this task. Completed job tasks are exempt. */
 function isToStop(task: Task): boolean {
   const isDone = task.jobIteration !== undefined && task.status.state === "complete";
   return isDesiredAlive(task) && !isDone;

@@ -8,9 +8,9 @@ import { isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.
 import { givenUpAt, mayRun } from "./away.ts";
 
 /*
- * Unless a service is updated start-first, two tasks of a slot never run side by side: a new task waits for the end of
- * the one that was asked to stop, however long its grace period is. This file says what else ends the wait if nobody
- * reports the old task's end.
+ * Unless a service updates start-first, two tasks in a slot never run concurrently: a new task waits for the old task
+ * to stop, however long its grace period is. This file defines when that wait ends if the old task's termination is
+ * never reported.
  */
 
 interface Scene {
@@ -18,35 +18,35 @@ interface Scene {
   readonly view: View;
 }
 
-/** Whether a new task of the service waits for all tasks of its slot that are still stopping. */
+/** Whether the service's new tasks wait for all stopping tasks in their slot. */
 export function waitsForAll({ spec, updateStatus }: Service): boolean {
   const isBack = updateStatus?.state === "rollback_started" || updateStatus?.state === "rollback_paused";
   return getUpdateOrder(spec, isBack ? spec.RollbackConfig : spec.UpdateConfig) !== "start-first";
 }
 
-/** Whether the task was asked to stop and nobody has reported its end. */
+/** Whether the task was asked to stop and its termination has not been reported. */
 export function isStopping(task: Task): boolean {
   return !isDesiredAlive(task) && mayRun(task);
 }
 
 /**
- * From when on another task may start although nobody has reported this task's end; `never` if it has to wait for that.
- * A task that follows on the node with the slot's volume data (`homeId`) always has to wait.
+ * Returns when a successor may start even though this task's termination has not been reported, or `never` if it must
+ * wait for the report. A successor on the node with the slot's volume data (`homeId`) always waits.
  */
 export function overAt(task: Task, { service, view }: Scene, homeId?: NodeId): Instant {
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
   if (isTerminal(task) || node === undefined) return 0;
   if (node.id === homeId) return never;
   if (node.status.state !== "down") return homeId === undefined ? endlessAt(task) : never;
-  // Users who drain a node that is down do not expect it to return. And a service that keeps tasks for their node's
-  // return does so only while they are wanted.
+  // A user who drains a down node does not expect it to return. A service that keeps tasks until their node returns
+  // does so only for desired tasks.
   const dueAt = givenUpAt(service, node);
   return node.spec.Availability === "drain" || dueAt === never ? 0 : dueAt;
 }
 
 /**
- * From when on the task counts as one that nobody can end. Workers report that. A worker of a former version does not,
- * and has a day after the grace period.
+ * Returns when the task is considered unkillable. Current workers report this. Older workers do not, so they get a day
+ * after the grace period.
  */
 function endlessAt(task: Task): Instant {
   const { StopGracePeriod = times.stopGraceMs * nanosPerMs } = task.spec.ContainerSpec;
@@ -54,8 +54,8 @@ function endlessAt(task: Task): Instant {
 }
 
 /**
- * Whether the worker reports that the task still runs although it was killed. Workers report no other error for a task
- * that is stopping.
+ * Whether the worker reports that the task is still running after being killed. Workers report no other errors for a
+ * stopping task.
  */
 export function isUnkillable(task: Task): boolean {
   return isStopping(task) && task.status.error !== undefined;

@@ -6,21 +6,19 @@ import { isKeptOffBy, lacksAddressOn } from "../place/blocked.ts";
 import { isUnkillable } from "./stopping.ts";
 
 /*
- * Pull before stop: an update prepares a slot's new task (places it, pulls the image, makes the container) while the
- * old one runs. The new task, its successor, names the old one in its row.
+ * Pull before stop: an update prepares a slot's new task (placement, image pull, container creation) while the old task
+ * is still running. The new task references the old task in `startAfterTask`.
  */
 
-/**
- * Whether a running task may be asked to stop for its successor, because nothing more can be prepared while it runs.
- */
+/** Whether a running task may be stopped because its successor is as prepared as it can be. */
 export function mayTakeOver(successor: Task, old: Task, view: View): boolean {
-  if (old.status.state !== "running") return true; // The old task serves nobody.
+  if (old.status.state !== "running") return true; // The old task is not serving traffic.
   return compareStates(successor.status.state, "ready") >= 0 || lacksWhatItHolds(successor, old, view);
 }
 
 /**
- * Whether the successor waits for an address that the old task has: unlike other things, an address cannot be shared
- * even while one of the two only waits.
+ * Whether the successor is waiting for an address that the old task holds. Unlike other resources, an address cannot be
+ * shared with a waiting successor.
  */
 function lacksWhatItHolds(successor: Task, old: Task, view: View): boolean {
   if (successor.status.error === undefined || isAssigned(successor)) return false;
@@ -32,9 +30,8 @@ function lacksWhatItHolds(successor: Task, old: Task, view: View): boolean {
 }
 
 /**
- * Whether a task that is to run before the old one stops finds no node because of the old one: a node has each
- * host-mode port once, and takes no more replicas than the service allows. Missing resources are no such reason,
- * because they may become free without the old task's end.
+ * Whether a start-first successor is unschedulable because of the old task, through a host-mode port conflict or the
+ * per-node replica limit. Insufficient resources do not count, because they may be freed without stopping the old task.
  */
 export function isExcludedBy(old: Task, next: Task): boolean {
   if (next.desiredState !== "running" || next.status.state !== "pending" || old.status.state !== "running")
@@ -44,7 +41,9 @@ export function isExcludedBy(old: Task, next: Task): boolean {
   return isKeptOffBy("hostPort", next) && hostPortsOf(next.ports).some((port) => held.includes(port));
 }
 
-/** Whether the successor was given what the old task has on its node: it cannot start before the old task is gone. */
+/**
+ * Whether the successor inherits the old task's resources on its node, and so cannot start until the old task is gone.
+ */
 export function sharesWith(successor: Task, old: Task): boolean {
   if (!isSuccessor(successor) || successor.nodeId === undefined || successor.nodeId !== old.nodeId) return false;
   if (!isAssigned(successor) || !takesPart(old)) return false;
@@ -53,7 +52,7 @@ export function sharesWith(successor: Task, old: Task): boolean {
 }
 
 /**
- * Whether the successor was given what a task holds that nobody can end. Then it needs another node, if there is one.
+ * Whether the successor inherits resources from an unkillable task. It then needs a different node, if there is one.
  */
 export function isBarred(successor: Task, view: View): boolean {
   const { startAfterTask, homeId } = successor;

@@ -24,13 +24,13 @@ import { isExcludedBy, mayTakeOver } from "./take-over.ts";
 
 export interface UpdateInput {
   readonly service: Service;
-  /** All slots that stay. */
+  /** All slots that are kept. */
   readonly slots: readonly Slot[];
-  /** Those of the slots in which nothing else is being done. */
+  /** The slots that need no other action. */
   readonly steady: readonly Slot[];
-  /** Those of the slots whose task is about to leave its node: the task that follows has the new spec. */
+  /** The slots whose task is about to leave its node. The replacement gets the new spec. */
   readonly leaving?: readonly Slot[];
-  /** Places without a task, being filled now. */
+  /** The number of empty slots that are being filled now. */
   readonly vacant: number;
   readonly view: View;
   readonly now: Instant;
@@ -38,12 +38,12 @@ export interface UpdateInput {
 }
 
 /**
- * One step of a rolling update. How far it has got is read from the rows every time: which slots still have tasks of an
- * older spec, which tasks the update has made and how they fare. So it survives a change of leader.
+ * Performs one step of a rolling update. Progress is derived from the rows every time (which slots still have outdated
+ * tasks, and the state of the tasks that the update created), so an update survives a leader change.
  */
 export function updateSlots(input: UpdateInput): Verdict {
   const { service, steady, leaving = [] } = input;
-  // Only in a slot with several tasks can one make way for another.
+  // A handover is possible only in a slot with several tasks.
   const shared = steady.filter(({ wanted }) => wanted.length > 1);
   const handovers = new Map(shared.map((slot) => [slot, handOver(slot, input)]));
   const stopped = { actions: [...handovers.values()].flat(), wakeAt: never };
@@ -56,7 +56,7 @@ export function updateSlots(input: UpdateInput): Verdict {
   return merge([stopped, progress(input, { dirty, free })]);
 }
 
-/** `dirty` slots are still to be updated; in those that are `free` nothing is being handed over. */
+/** `dirty` slots still need updating. `free` slots are dirty slots with no handover in progress. */
 function progress(
   input: UpdateInput,
   { dirty, free }: { readonly dirty: readonly Slot[]; readonly free: readonly Slot[] },
@@ -83,7 +83,7 @@ function progress(
   return merge(dirty.length > 0 ? steps : [...steps, completion(input, status, made, config)]);
 }
 
-/** As many of the steps as there is room for, without those that stop tasks that the service cannot do without. */
+/** Selects as many steps as the parallelism allows, skipping steps that would exceed the disruption budget. */
 function affordable(steps: readonly Verdict[], room: number, allowance: Allowance): readonly Verdict[] {
   const chosen: Verdict[] = [];
   for (const step of steps) {
@@ -94,9 +94,9 @@ function affordable(steps: readonly Verdict[], room: number, allowance: Allowanc
 }
 
 /**
- * Stops the old tasks of a slot that has one of the new spec: when the new task is prepared or, with start-first, when
- * it runs. After a restart or a placement rule was taken back, several tasks may be of the new spec: the one that runs
- * stays, and of two that run the older.
+ * Stops a slot's old tasks once its new task is prepared or, with start-first, running. After a restart or a placement
+ * rule is rolled back, several tasks may match the current spec. The running task is kept, or the older task if both
+ * are running.
  */
 function handOver(slot: Slot, { service, view, allowance }: UpdateInput): readonly Action[] {
   const live = slot.wanted.filter(isLive);
@@ -116,8 +116,8 @@ function handOver(slot: Slot, { service, view, allowance }: UpdateInput): readon
   const config = configOf(service, service.updateStatus);
   const isOver = (task: Task): boolean => {
     if (heir.status.state === "running") return true;
-    // What the heir's row says counts, not the present update order: an heir that waits for the old task's end would
-    // wait for ever.
+    // Use the successor's own state rather than the current update order. Otherwise a successor that waits for the old
+    // task to stop would wait forever.
     if (heir.desiredState === "ready") return mayTakeOver(heir, task, view);
     return config.Order !== "start-first";
   };
@@ -128,15 +128,15 @@ function handOver(slot: Slot, { service, view, allowance }: UpdateInput): readon
   );
 }
 
-/** Successors of a spec that has been given up, if the task that they were to replace is still there. */
+/** Returns the successors with a superseded spec whose predecessor is still live. */
 function preparedInVain(old: readonly Task[]): readonly Task[] {
   return old.filter((task) => isSuccessor(task) && old.some(({ id }) => id === task.startAfterTask));
 }
 
 /**
- * Tasks of the new spec that the slot does not need. A task that is being moved stops when its successor runs;
- * otherwise all but the heir stop. If one of the tasks is away, only the moved task may stop, because nobody knows yet
- * which of the others will stay.
+ * Returns the slot's surplus up-to-date tasks. A task that is being moved stops once its successor is running.
+ * Otherwise all tasks except the survivor stop. If any task is `away`, only the moved task may stop, because the
+ * survivor is not yet known.
  */
 function spareOf(clean: readonly Task[], heir: Task): readonly Task[] {
   const there = clean.filter((task) => task.away === undefined);
@@ -153,7 +153,7 @@ function isDirty(slot: Slot, { service, view }: UpdateInput): boolean {
   return judged.length > 0 && judged.every((task) => isOutdated(task, service, view));
 }
 
-/** One slot's step. If the slot has to wait before its next try, there are no actions but a wakeAt. */
+/** Returns the update step for one slot. If the slot must wait before retrying, the result has only a `wakeAt`. */
 function replace(slot: Slot, config: UpdateConfig, { service, now }: UpdateInput): Verdict {
   const successor = successorIn(slot);
   const live = slot.wanted.filter(isLive);
@@ -168,24 +168,23 @@ function replace(slot: Slot, config: UpdateConfig, { service, now }: UpdateInput
   }
   const { retryAt, restart } = retryOf(slot, keep, service);
   if (retryAt > now) return { actions: [], wakeAt: retryAt };
-  // A task without a node serves nobody, and must not take the node that its successor could get.
+  // An unassigned task serves no traffic, and must not take the node that its successor could use.
   const others = live.filter((task) => task !== keep || !isAssigned(task));
   const count = restart === undefined ? {} : { restart };
-  // Stop-first: the successor is prepared while the old task runs. Only then is the old task asked to stop
-  // (take-over.ts).
+  // Stop-first: the successor is prepared while the old task runs, and only then is the old task stopped.
   const next = isStartFirst
     ? ({ ...successor, desired: "running", ...count } as const)
     : { ...successor, startAfterTask: keep.id, ...count };
   return { actions: [...wantAll(others, "shutdown"), next], wakeAt: never };
 }
 
-/** A task of the new spec, prepared beside the one whose place it takes. */
+/** Builds a task with the new spec, which is prepared while its predecessor runs. */
 function successorIn({ number, nodeId }: Slot): StartAction {
   const place = nodeId === undefined ? {} : { nodeId };
   return { kind: "start", slot: number, ...place, byUpdate: true, desired: "ready" };
 }
 
-/** After a successor that failed before it took over, the next one waits for the restart delay. */
+/** After a successor fails before taking over, the next successor waits for the restart delay. */
 function retryOf(
   slot: Slot,
   keep: Task,
@@ -201,8 +200,8 @@ function retryOf(
 const atOnce = { retryAt: 0 };
 
 /**
- * The task that stands for this slot in the update: the newest that the update has made, or the one that replaced it
- * when it was moved to another node.
+ * Returns the task that represents this slot in the update: the newest task that the update created, or its replacement
+ * if it was moved to another node.
  */
 function newestMade(slot: Slot, { service }: UpdateInput, since: Instant): readonly Task[] {
   const current = slot.tasks.filter((task) => task.specVersion === service.specVersion && task.meta.createdAt >= since);
@@ -213,14 +212,16 @@ function newestMade(slot: Slot, { service }: UpdateInput, since: Instant): reado
   return [current.findLast((task) => here.includes(task)) ?? made];
 }
 
-/** The slot's live tasks. Those that are away count only if there are no others. */
+/** Returns the slot's live tasks. `away` tasks are included only if there are no others. */
 function counted(slot: Slot): readonly Task[] {
   const live = slot.wanted.filter(isLive);
   const here = live.filter((task) => task.away === undefined);
   return here.length > 0 ? here : live;
 }
 
-/** An updated slot occupies a place of `Parallelism` until its task runs (or is dead), and for `Delay` after that. */
+/**
+ * An updated slot counts towards `Parallelism` until its task is running or has terminated, and for `Delay` after that.
+ */
 function busyUntil(task: Task, config: UpdateConfig): Instant {
   if (compareStates(task.status.state, "running") < 0) return isLive(task) ? never : 0;
   return settledAt(task) + (config.Delay ?? 0) / nanosPerMs;
@@ -231,8 +232,8 @@ function settledAt({ status }: Task): Instant {
 }
 
 /**
- * The task because of which the update has failed, if too many slots have. The share is counted among the slots that
- * the update has changed or still has to change.
+ * Returns the task that failed the update, if the failure ratio is exceeded. The ratio is relative to the slots that
+ * are updated or still to be updated.
  */
 function failureOf(
   config: UpdateConfig,
@@ -241,11 +242,11 @@ function failureOf(
 ): Task | undefined {
   if (config.FailureAction === "continue") return undefined;
   const tried = slots.map((slot) => ({ slot, made: madeBy(slot, service, since) }));
-  // Schedulers such as swarm-cronjob rerun a one-shot service by an update. Its first success must not keep the other slots from running,
-  // and a pause would protect no running task there.
+  // Schedulers such as swarm-cronjob rerun a one-shot service by updating it. The first completed task must not keep
+  // the other slots from running, and pausing would protect no running task.
   const isRerun = dirty.length > 0 && !dirty.some(({ wanted }) => wanted.some(isLive));
   const failures = tried.flatMap(({ made }) => {
-    // After a failure, only a task that has run makes up for it.
+    // A failure is cancelled only by a later task that has reached the running state.
     const newest = made.findLast((task) => exitedOnItsOwn(task) || task.status.runningAt !== undefined);
     if (isRerun && newest?.status.state === "complete") return [];
     return newest !== undefined && failedEarly(newest, config) ? [newest] : [];
@@ -255,7 +256,7 @@ function failureOf(
   return failures.length / Math.max(1, count) > (config.MaxFailureRatio ?? 0) ? failures.at(-1) : undefined;
 }
 
-/** The tasks that this update has made in a slot, oldest first. */
+/** Returns the tasks that this update created in a slot, oldest first. */
 function madeBy(slot: Slot, service: Service, since: Instant): readonly Task[] {
   return slot.tasks.filter(
     (task) => task.byUpdate === true && task.specVersion === service.specVersion && task.meta.createdAt >= since,
@@ -280,10 +281,10 @@ function failed(service: Service, status: UpdateStatus, config: UpdateConfig, { 
   return { kind: "updateStatus", status: paused };
 }
 
-/** Ends the update once all slots have the new spec and run, one monitor period after the last of them settled. */
+/** Completes the update once all slots are running the new spec and the monitor period of the last slot has elapsed. */
 function completion(input: UpdateInput, status: UpdateStatus, made: readonly Task[], config: UpdateConfig): Verdict {
   const { slots, steady, vacant, service, view, now } = input;
-  if (vacant > 0 || steady.length < slots.length) return nothing; // The planner looks again at once.
+  if (vacant > 0 || steady.length < slots.length) return nothing; // The planner runs again immediately.
   const live = slots.flatMap(counted);
   const outdated = live.some((task) => isOutdated(task, service, view));
   const starting = live.some(
@@ -303,8 +304,9 @@ function completion(input: UpdateInput, status: UpdateStatus, made: readonly Tas
 }
 
 /**
- * Why the update was rolled back. It is said again at the end because clients may see nothing else: a rollback can take
- * no time, as when a new task could not be prepared.
+ * Returns the reason for the rollback. The final message repeats it because a rollback can be instantaneous, for
+ * example if a new task could not be prepared, so clients may see no other message. Older versions store and match the
+ * prefix `rolledBack`, so it must not change.
  */
 function reasonOf({ message }: UpdateStatus): string {
   return message.startsWith(rolledBack) ? `: ${message}` : "";

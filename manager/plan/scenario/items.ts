@@ -4,16 +4,16 @@ import type { AssignmentItem, Assignments } from "../../../model/task/assignment
 import { Assigner, type Wanted } from "../../assign/assigner.ts";
 import type { State } from "../../store/state.ts";
 
-/** All items of a node, from a new assigner. */
+/** Computes all of a node's items with a new assigner. */
 export function itemsFor(state: State, node: NodeId): Assignments {
   return flat(new Assigner(() => state).wantedOf(node));
 }
 
-/** The items in one map, as the worker has them in the end. */
+/** Flattens the assignments into one map, as the worker stores them. */
 export function flat(wanted: Wanted | undefined): Assignments {
   const items = new Map<string, AssignmentItem>();
   for (const part of wanted?.shared ?? []) {
-    for (const key of part.keys()) items.set(key, assertPresent(part.get(key), "what stands under a key").item);
+    for (const key of part.keys()) items.set(key, assertPresent(part.get(key), "the item for a listed key").item);
   }
   for (const [key, item] of wanted?.own ?? []) items.set(key, item);
   return items;

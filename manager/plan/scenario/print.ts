@@ -11,7 +11,10 @@ import type { AppliedChange, State } from "../../store/state.ts";
 import { availabilityOf } from "../../volume/copies.ts";
 import { itemsFor } from "./items.ts";
 
-/** Prints rows in few words. Tasks are called `web.1a`, `web.1b`: the slot, and a letter for each of its tasks. */
+/**
+ * Prints rows compactly. Tasks are named like `web.1a` and `web.1b`: the slot number, then a letter for each successive
+ * task.
+ */
 export class Printer {
   readonly #state: () => State;
   readonly #aliases = new Map<string, string>();
@@ -69,7 +72,7 @@ export class Printer {
   }
 
   assigned(node: NodeId): readonly string[] {
-    // The item by which other nodes know this one is left out: it is always there.
+    // Omit the node's own peer item, which is always present.
     const items = [...itemsFor(this.#state(), node).values()].filter((item) => getItemKey(item) !== `peer/${node}`);
     return items.map((item) => this.#item(item)).sort();
   }
@@ -78,11 +81,11 @@ export class Printer {
     const row = change.row ?? before;
     switch (change.table) {
       case "task": {
-        const task = (change.row ?? before) as Task; // A change to a task has a task on one side.
+        const task = (change.row ?? before) as Task; // The cast is safe because a task change has a task on at least one side.
         return [change.row === undefined ? `${this.#aliasOf(task)} gone` : this.#taskLine(task)];
       }
       case "service": {
-        const service = (change.row ?? before) as Service; // Likewise.
+        const service = (change.row ?? before) as Service; // The cast is safe because the row matches the table.
         return [change.row === undefined ? `service ${service.spec.Name} gone` : this.#serviceLine(service)];
       }
       case "node":
@@ -90,9 +93,9 @@ export class Printer {
         return [`node ${change.id} ${change.row.status.state} ${change.row.spec.Availability} ${change.row.spec.Role}`];
       case "volume":
       case "volumeReport":
-        return []; // `volumes` prints them.
+        return []; // The `volumes` command prints these rows.
       case "network": {
-        if (change.row === undefined) return [`network ${(before as Network).spec.Name} gone`]; // Likewise.
+        if (change.row === undefined) return [`network ${(before as Network).spec.Name} gone`]; // The cast is safe because the row matches the table.
         const isNew = before === undefined || change.row.removedAt !== undefined;
         return isNew
           ? [`network ${change.row.spec.Name} ${change.row.subnet}${change.row.removedAt ? " hidden" : ""}`]
@@ -156,7 +159,7 @@ export class Printer {
     ].join(" ");
   }
 
-  /** The runs of a scheduled job, in seconds. */
+  /** Prints the runs of a scheduled job, with times in seconds. */
   runs(name: string): readonly string[] {
     const runs = this.#state().serviceByName(name)?.runs;
     const past = (runs?.history ?? []).map((run) => runText(run));

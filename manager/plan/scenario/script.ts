@@ -20,7 +20,7 @@ import { networkSpec, serviceSpec } from "./spec.ts";
 import { storeStatus, volumeReport } from "./volumes.ts";
 import { joining, nodeStatus, type TurnResult, versionOf, World, type WorldOptions } from "./world.ts";
 
-/** The little language of the scenario files. Each line is one turn, and prints what the turn's entry has changed. */
+/** Interprets the scenario language. Each line runs one planning cycle and prints the changes in its entry. */
 export class Script {
   readonly world: World;
   readonly print = new Printer(() => this.world.state);
@@ -135,7 +135,7 @@ export class Script {
     });
   }
 
-  /** Two updates from the same version in one turn: only one may win. */
+  /** Submits two updates with the same version in one cycle. Only one may succeed. */
   #twice(name: string, words: readonly string[]): readonly string[] {
     const { id, spec } = this.#service(name);
     const version = versionOf(this.world.state, "service", id);
@@ -158,12 +158,15 @@ export class Script {
     return this.#command({ kind: "updateNode", id, version, spec: { ...spec, ...part } });
   }
 
-  /** The node reports another description: cpus=2, named=gpu:a,b, counted=disk:3, full=/var/lib/docker, at=192.168.1.9. */
+  /**
+   * Reports a new node description, for example cpus=2, named=gpu:a,b, counted=disk:3, full=/var/lib/docker or
+   * at=192.168.1.9.
+   */
   #describe(name: string, words: readonly string[]): readonly string[] {
     const id = asId<"node">(name);
     const before = assertPresent(
       assertPresent(this.world.state.node(id), `node ${name}`).description,
-      "its description",
+      "the node's description",
     );
     const description = words.reduce((now, word) => described(now, word), before);
     const at = words.find((word) => word.startsWith("at="))?.slice("at=".length);
@@ -196,8 +199,8 @@ export class Script {
   }
 
   /**
-   * Every node that is up reports its tasks that are marked as away, and brings all others to the state that managers
-   * want. Takes several turns, until nothing changes.
+   * Simulates the workers: every ready node reports its `away` tasks, and moves all other tasks to their desired state.
+   * Repeats until nothing changes.
    */
   #work(names: readonly string[]): readonly string[] {
     const lines: string[] = [];
@@ -209,14 +212,14 @@ export class Script {
     return lines;
   }
 
-  /** One task ends badly. */
+  /** Reports a task as failed. */
   fail(task: Task): void {
     this.end(task, "failed");
   }
 
-  /** One task ends. */
+  /** Reports a task as terminated. */
   end(task: Task, state: "complete" | "failed"): void {
-    this.world.observe(this.#reportOf(assertPresent(task.nodeId, "its node"), task, state));
+    this.world.observe(this.#reportOf(assertPresent(task.nodeId, "the task's node"), task, state));
   }
 
   #due(names: readonly string[]) {
@@ -237,12 +240,12 @@ export class Script {
       const task = assertPresent(this.print.task(alias), `task ${alias}`);
       const error = exitCode === undefined ? trouble : `task: non-zero exit (${exitCode})`;
       const more = error === undefined ? {} : { error };
-      return this.#reportOf(assertPresent(task.nodeId, `node of ${alias}`), task, state as TaskState, more); // The file says which.
+      return this.#reportOf(assertPresent(task.nodeId, `node of ${alias}`), task, state as TaskState, more); // The cast trusts the state name in the scenario file.
     });
     return this.#show(this.world.observe(...observations));
   }
 
-  /** A node returns as workers do: its session begins with the status of every task it holds. */
+  /** Reconnects a node like a real worker, which starts its session by reporting the status of all its tasks. */
   #back(nodeId: NodeId): readonly string[] {
     const revived = this.#show(this.world.observe(nodeStatus(nodeId, "ready")));
     const told = this.world.state
@@ -270,7 +273,7 @@ export class Script {
     return lines;
   }
 
-  /** Time passes without a leader. */
+  /** Advances the time without a leader. */
   #away(ms: number): readonly string[] {
     this.world.now += ms;
     return [];
@@ -283,7 +286,7 @@ export class Script {
     return [...errors, ...this.print.changes(changes)];
   }
 
-  /** Specs name secrets by id and name, scenario files only by name. */
+  /** Adds secret IDs, which specs require but scenario files omit. */
   #withIds(words: readonly string[]): readonly string[] {
     return words.map((word) => {
       const name = word.startsWith("secret=") ? word.slice("secret=".length) : undefined;
@@ -323,7 +326,7 @@ function availabilityFrom(word: string): NodeSpec["Availability"] {
   return word === "drain" || word === "pause" ? word : "active";
 }
 
-/** The next state of a well-behaved container. */
+/** Returns the next state of a healthy container. */
 function targetOf(task: Task): TaskState | undefined {
   if (isTerminal(task)) return undefined;
   if (task.away !== undefined) return task.status.state;

@@ -9,7 +9,7 @@ import type {
 } from "../../../model/service/spec.ts";
 
 /**
- * Changes a spec, or makes one, by words such as `replicas=3 image=web:2 port=8080:80 constraint=node.role==worker`.
+ * Creates or updates a spec from options such as `replicas=3 image=web:2 port=8080:80 constraint=node.role==worker`.
  */
 export function serviceSpec(name: string, words: readonly string[], before?: ServiceSpec): ServiceSpec {
   const start: ServiceSpec = before ?? {
@@ -104,7 +104,7 @@ function applied(spec: ServiceSpec, key: string, value: string): ServiceSpec {
     case "restart":
       return withTask({ RestartPolicy: restartFrom(first, second, third, fourth) });
     default:
-      throw new Error(`unknown word ${key}`);
+      throw new Error(`unknown option ${key}`);
   }
 }
 
@@ -130,7 +130,7 @@ function updateFrom(key: string, value: string): UpdateConfig {
     case "ratio":
       return { MaxFailureRatio: Number(value) };
     default:
-      return { FailureAction: value as NonNullable<UpdateConfig["FailureAction"]> }; // Files use valid values.
+      return { FailureAction: value as NonNullable<UpdateConfig["FailureAction"]> }; // The cast trusts the value in the scenario file.
   }
 }
 
@@ -138,7 +138,7 @@ function added(constraints: readonly string[] | undefined, value: string): reado
   return value === "none" ? [] : [...(constraints ?? []), value];
 }
 
-/** `skein.schedule=0~8~*~*~1` (words have no spaces), `tier:front`, or `tier` to take the label away. */
+/** Parses `skein.schedule=0~8~*~*~1` (`~` stands for a space), `tier:front`, or `tier` to remove the label. */
 function relabelled(labels: ServiceSpec["Labels"], word: string): ServiceSpec["Labels"] {
   const [name = "", ...value] = word.split(word.includes("=") ? "=" : ":");
   const { [name]: _, ...others } = labels;
@@ -153,20 +153,20 @@ function restartFrom(
   windowMs: string,
 ): NonNullable<TaskSpec["RestartPolicy"]> {
   return {
-    Condition: condition as "any", // Files use valid values.
+    Condition: condition as "any", // The cast trusts the value in the scenario file.
     ...(delayMs === "" ? {} : { Delay: Number(delayMs) * 1e6 }),
     ...(attempts === "" ? {} : { MaxAttempts: Number(attempts) }),
     ...(windowMs === "" ? {} : { Window: Number(windowMs) * 1e6 }),
   };
 }
 
-/** `8080:80` or `8080:80:host`; with 0 the planner chooses the published port. */
+/** Parses `8080:80` or `8080:80:host`. If the published port is 0, the planner assigns it. */
 function port(published: string, target: string, mode: string): PortConfig {
   const chosen = published === "0" ? {} : { PublishedPort: Number(published) };
   return { Protocol: "tcp", TargetPort: Number(target), PublishMode: mode === "host" ? "host" : "ingress", ...chosen };
 }
 
-/** `data:/data`, `data:/data:other-driver`. */
+/** Parses `data:/data` or `data:/data:other-driver`. */
 function mount(source: string, target: string, driver: string): Mount {
   const mounted = { Type: "volume", Source: source, Target: target } as const;
   return driver === "" ? mounted : { ...mounted, VolumeOptions: { DriverConfig: { Name: driver } } };

@@ -24,21 +24,21 @@ export interface TurnResult {
 }
 
 export interface WorldOptions {
-  /** Services with more tasks than these are looked at slot by slot. */
+  /** Services with more tasks than this are reconciled per slot. */
   readonly wholeMax?: number;
-  /** Every turn is planned twice, and the first plan undone. */
+  /** If true, every cycle is planned twice, and the first plan is undone. */
   readonly rehearse?: boolean;
-  /** The networks of the founder's machine, see NodeDescription. */
+  /** The host networks of the first manager (see NodeDescription). */
   readonly networks?: readonly string[];
-  /** The view through which turns read the committed rows. */
+  /** Wraps the view through which cycles read the committed rows. */
   readonly look?: (state: State) => IndexedView;
-  /** Called with the rows that a turn has decided, and with the same rows as read from its entry. */
+  /** Called with a cycle's rows, and with the same rows as decoded from its entry. */
   readonly compare?: (decided: readonly Change[], read: readonly Change[]) => void;
 }
 
 /**
- * A leader without a network: the real store, control and plan, with simulated time and ids. Every entry is encoded and
- * decoded.
+ * A leader without a network: the real store, commands and planner, with simulated time and IDs. Every entry is encoded
+ * and decoded.
  */
 export class World {
   now: Instant = 1_000_000;
@@ -46,7 +46,7 @@ export class World {
   wakeAt: Instant = never;
   /** Called after every entry. */
   onApplied: (changes: readonly AppliedChange[]) => void = () => undefined;
-  /** Bytes of the largest entry so far. */
+  /** The size in bytes of the largest entry so far. */
   largestEntry = 0;
   readonly #options: WorldOptions;
   #cache: PlanCache;
@@ -69,14 +69,14 @@ export class World {
     this.observe({ kind: "nodeStatus", nodeId: asId("m1"), state: "ready", message: "", address: "192.168.0.1" });
   }
 
-  /** One turn: all inputs, one entry. It is applied at once, as if Raft had committed it. */
+  /** Runs one planning cycle with all inputs. Its entry is applied immediately, as if Raft had committed it. */
   turn(commands: readonly Command[], observations: readonly Observation[] = []): TurnResult {
     if (this.#options.rehearse === true) this.#rehearse(commands, observations);
     const { draft, results } = this.#decide(commands, observations);
     return { changes: this.#commit(draft.changes()), results };
   }
 
-  /** Plans a turn and undoes it, as a leader does when the entry came out too large. */
+  /** Plans a cycle and undoes it, as a leader does when the entry is too large. */
   #rehearse(commands: readonly Command[], observations: readonly Observation[]): void {
     const [minted, wakeAt] = [this.#minted, this.wakeAt];
     this.#decide(commands, observations);
@@ -105,7 +105,7 @@ export class World {
     return { draft, results };
   }
 
-  /** A leader that knows only what was committed: state through a snapshot, cache from nothing. */
+  /** Simulates a leader change: restores the state from a snapshot and starts with an empty cache. */
   changeLeader(): TurnResult {
     const restored = restoreSnapshot();
     for (const chunk of captureSnapshot(this.state)) restored.push(chunk);
@@ -121,7 +121,7 @@ export class World {
     return this.turn([], observations);
   }
 
-  /** Runs a command that has to succeed. */
+  /** Runs a command that must succeed. */
   must(command: Command): TurnResult {
     const turn = this.turn([command]);
     const [result] = turn.results;
@@ -129,7 +129,7 @@ export class World {
     return turn;
   }
 
-  /** Plans everything from nothing on the committed rows. In a cluster at rest that must change nothing. */
+  /** Runs a full plan on the committed rows with an empty cache. In a converged cluster, it must change nothing. */
   replan(): readonly Change[] {
     const draft = draftOf(this.state);
     plan(draft, { now: this.now, mint: this.mint, dirty: "everything", cache: new PlanCache() });
@@ -141,7 +141,7 @@ export class World {
     return asId(`id${this.#minted}`);
   };
 
-  /** What the leader has counted after the last turn. */
+  /** The leader's index after the last cycle. */
   get clusterIndex(): ClusterIndex {
     return this.#cache.begin(draftOf(this.state));
   }
@@ -162,9 +162,9 @@ export class World {
     const bytes = encodeEntry(this.now, changes);
     this.largestEntry = Math.max(this.largestEntry, bytes.length);
     const entry = decodeEntry(bytes);
-    assert(entry.nowMs === this.now, "the entry carries the turn's time");
+    assert(entry.nowMs === this.now, "the entry has the cycle's timestamp");
     this.#options.compare?.(changes, entry.changes);
-    // Applies the rows that were decided, not those that the entry would give, as a leader does.
+    // Like a real leader, apply the original rows rather than the decoded rows.
     const applied = apply(this.state, { index: this.state.index + 1, nowMs: this.now, changes });
     this.onApplied(applied);
     return applied;
@@ -197,7 +197,7 @@ export function joining(
   };
 }
 
-/** The version that an update has to name. */
+/** Returns the version that an update must specify. */
 export function versionOf(state: State, table: "service" | "node" | "cluster", id: string): number {
   return assertPresent(state.get(table, id), `${table} ${id}`).meta.version;
 }
