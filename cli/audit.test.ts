@@ -11,11 +11,11 @@ afterEach(() => stub.stop());
 const run = (...words: readonly string[]): Promise<Outcome> =>
   skein(["audit", ...words], { host: stub.host, now: () => Date.UTC(2026, 0, 2, 4) });
 
-test("a line for each change, with its result", async () => {
+test("prints one line per change with its result", async () => {
   const { stdout } = await run();
   expect(stdout.split("\n").map((line) => line.trimEnd().replace(/ {2,}/g, " | "))).toEqual([
     "TIME | BY | FROM | CHANGE | DETAILS | RESULT",
-    "2026-01-02T03:04:06Z | ci | service rm web | refused 3 times: no",
+    "2026-01-02T03:04:06Z | ci | service rm web | rejected 3 times: no",
     "2026-01-02T03:04:05Z | root (alice) | socket on m1 | service update web | image web:1 → web:2 | done",
     "",
   ]);
@@ -23,7 +23,7 @@ test("a line for each change, with its result", async () => {
   expect(JSON.parse(lines.split("\n")[1] ?? "")).toMatchObject({ By: "root (alice)", Result: "done" });
 });
 
-test("the managers choose by time and name", async () => {
+test("passes the time and user filters to the managers", async () => {
   await run("--since", "2h", "--by", "ci");
   await run("--since", "2026-01-02T03:00:00Z");
   expect(stub.requests.map(({ call }) => call).filter((call) => call.startsWith("GET"))).toEqual([

@@ -6,19 +6,19 @@ import { sinceText } from "./text/since.ts";
 
 export const audit = command({
   usage: "audit [OPTIONS]",
-  summary: "List who changed what",
+  summary: "Show the audit log",
   about:
-    "Lists what people and programs have changed lately, at least a thousand changes, the newest first: when, who, from where, what, and " +
-    "how it ended. Refused ones are listed as well; those that are alike share a line. What managers do by themselves is not listed.",
+    "Show the audit log, newest first, with the time, user, source address, change and result. At least the last 1000 changes are kept. " +
+    "Rejected requests are included, and identical rejections are grouped. Automatic changes by the managers are not logged.",
   examples: [
-    ["skein audit --since 2h", "the last two hours"],
-    ["skein audit --by ci --format json", "all that the user ci did, for a program"],
+    ["skein audit --since 2h", "Show changes from the last two hours"],
+    ["skein audit --by ci --format json", "Show all changes by the user ci as JSON"],
   ],
-  next: "skein service history NAME shows a service's specs, and who made them",
+  next: "run 'skein service history NAME' to see a service's revisions and their authors",
   flags: {
-    since: text("Only changes since a time (2026-01-02T13:23:37Z) or for a while (2h)"),
-    by: text("Only what this user asked for"),
-    format: text("table, json, or a Go template such as '{{.By}} {{.Change}}'"),
+    since: text('Show changes since a timestamp (e.g. "2026-01-02T13:23:37Z") or relative time (e.g. "2h")'),
+    by: text("Only show changes requested by this user"),
+    format: text("Format output: 'table', 'json' or a Go template such as '{{.By}} {{.Change}}'"),
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal, now }, { since, by, format }) => {
@@ -48,5 +48,5 @@ function listing(changes: readonly AuditedChange[]): Listing {
 
 function resultOf({ Error: error, Count: count = 1 }: AuditedChange): string {
   if (error === undefined) return "done";
-  return count === 1 ? `refused: ${error}` : `refused ${count} times: ${error}`;
+  return count === 1 ? `rejected: ${error}` : `rejected ${count} times: ${error}`;
 }

@@ -4,45 +4,45 @@ import { type Flags, parseFlags, present, type Values } from "./flag.ts";
 import { helpOf } from "./help.ts";
 import type { Terminal } from "./terminal.ts";
 
-/** Everything outside of its own code that a command may use. */
+/** The external dependencies of a command. */
 export interface Context {
   readonly api: Api;
   readonly terminal: Terminal;
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly directory: string;
-  /** Milliseconds since 1970. */
+  /** Returns the Unix time in milliseconds. */
   readonly now: () => number;
   /** Aborts on Ctrl-C. */
   readonly signal: AbortSignal;
 }
 
 export interface CommandText {
-  /** Without the program's name: "service create [OPTIONS] IMAGE [COMMAND] [ARG...]". */
+  /** The usage line without the program name: "service create [OPTIONS] IMAGE [COMMAND] [ARG...]". */
   readonly usage: string;
-  /** One sentence for lists of commands. */
+  /** A one-line description for command lists. */
   readonly summary: string;
-  /** What the command does and what to know about it, for --help. */
+  /** The full description for --help. */
   readonly about: string;
   readonly examples: readonly (readonly [line: string, what: string])[];
-  /** What users usually do after the command. */
+  /** A suggested next step, shown at the end of --help. */
   readonly next?: string;
 }
 
 export interface CommandDefinition<Given extends Flags> extends CommandText {
   readonly flags: Given;
   readonly arguments: { readonly min: number; readonly max?: number };
-  /** Everything after the first argument belongs to the container, even flags. */
+  /** Stops flag parsing at the first argument, so that the rest is passed to the container. */
   readonly stopAtArguments?: boolean;
   /** Returns the exit code. */
   readonly run: (context: Context, values: Values<Given>, rest: readonly string[]) => Promise<number>;
 }
 
-/** A command without the types of its flags, so that all commands fit one table. */
+/** A command with its flag types erased, so that all commands fit in one table. */
 export interface Command extends CommandText {
   readonly execute: (context: Context, argv: readonly string[]) => Promise<number>;
 }
 
-/** The command parses flags, prints help, counts arguments, then calls `run`. */
+/** Defines a command that parses flags, handles --help, checks the argument count and then calls `run`. */
 export function command<Given extends Flags>(definition: CommandDefinition<Given>): Command {
   return {
     ...definition,
@@ -58,7 +58,7 @@ export function command<Given extends Flags>(definition: CommandDefinition<Given
   };
 }
 
-/** A failure with the usage line and where to read more, as docker prints them. */
+/** Creates an error with the usage line and a pointer to --help, in the docker CLI's format. */
 export function usageFailure(message: string, usage: string, exitCode: number): CliFailure {
   const words = ["skein", wordsOf(usage), "--help"].filter((word) => word !== "").join(" ");
   const seeHelp = `Run '${words}' for more information`;
@@ -79,15 +79,15 @@ type CommandShape = Pick<CommandDefinition<Flags>, "arguments" | "usage">;
 
 function reading<Given extends Flags>(definition: CommandDefinition<Given>, argv: readonly string[]) {
   try {
-    // --help is a flag like the others, so that it goes to the container when it stands after IMAGE.
-    return parseFlags({ ...definition.flags, help: present("Print this", "h") }, argv, definition.stopAtArguments);
+    // --help is parsed like any other flag, so that it is passed to the container when it follows IMAGE.
+    return parseFlags({ ...definition.flags, help: present("Print usage", "h") }, argv, definition.stopAtArguments);
   } catch (error) {
     if (!(error instanceof CliFailure) || error.exitCode !== 125) throw error;
     throw usageFailure(error.message, definition.usage, 125);
   }
 }
 
-/** "service create" of "service create [OPTIONS] IMAGE". */
+/** Extracts "service create" from "service create [OPTIONS] IMAGE". */
 function wordsOf(usage: string): string {
   return usage.replace(/(^|\s+)[[(A-Z].*$/, "");
 }

@@ -8,20 +8,20 @@ import { present } from "./flag.ts";
 
 export const dashboard = command({
   usage: "dashboard [OPTIONS]",
-  summary: "Open the cluster's pages in a browser",
+  summary: "Open the web dashboard in a browser",
   about:
-    "Serves pages that show the cluster live, on this machine alone, with your own rights. The printed link opens them in one " +
-    "browser, once. They end with this command: press Ctrl-C.",
+    "Serve the web dashboard on localhost, using your permissions. The printed link can be used only once, to sign in one " +
+    "browser. Press Ctrl-C to stop the dashboard.",
   examples: [
-    ["skein dashboard", "open the browser"],
-    ["skein --context shop dashboard --no-open", "the cluster of a docker context; print the link only"],
+    ["skein dashboard", "Open the dashboard in a browser"],
+    ["skein --context shop dashboard --no-open", "Print the dashboard link for the cluster of a Docker context"],
   ],
-  flags: { "no-open": present("Print the link, and open no browser") },
+  flags: { "no-open": present("Print the link without opening a browser") },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal, signal }, values) => {
-    await api.get("/version"); // There should be a daemon before anything is opened.
+    await api.get("/version"); // Fail early if the daemon is unreachable.
     const pages = findPages();
-    if (pages === undefined) throw new CliFailure("the pages are not built yet: npm run build");
+    if (pages === undefined) throw new CliFailure("the dashboard has not been built: run 'npm run build'");
     const open = await openDashboard({
       pages,
       api,
@@ -35,7 +35,7 @@ export const dashboard = command({
   },
 });
 
-/** Whoever has no browser here opens the printed link elsewhere, or through a tunnel. */
+/** Failures are ignored, because the user can open the printed link manually or through a tunnel. */
 function openBrowser(link: string): void {
   const program = process.platform === "darwin" ? "open" : "xdg-open";
   const browser = spawn(program, [link], { stdio: "ignore", detached: true });

@@ -8,18 +8,18 @@ import { visibleLine } from "./text/visible.ts";
 
 export const doctor = command({
   usage: "doctor [OPTIONS] [NODE...]",
-  summary: "Test the network between the nodes",
+  summary: "Diagnose network problems between nodes",
   about:
-    "Tests ports, MTU, clocks, names, virtual IPs, the mesh and the way outside with real packets, and says what is wrong " +
-    "between which nodes and what to do. With NODEs only those take part; a single one is tested with the managers. " +
-    "The exit code is 2 if an error was found, and 1 if the tests could not be run.",
+    "Send test traffic to check ports, MTU, clock skew, DNS, virtual IPs, the routing mesh and outbound connectivity. Each problem is reported " +
+    "with the affected nodes and a suggested fix. If you specify nodes, only those nodes are tested. A single node is tested against the managers. " +
+    "The exit code is 2 if an error is found, and 1 if the checks could not run.",
   examples: [
-    ["skein doctor", "test all nodes"],
-    ["skein doctor --egress registry.example.com:443 w1", "do tasks on w1 reach the registry?"],
+    ["skein doctor", "Check all nodes"],
+    ["skein doctor --egress registry.example.com:443 w1", "Check that tasks on w1 can reach the registry"],
   ],
   flags: {
-    egress: text("HOST:PORT that tasks should reach by TCP (default: each node's own nameserver is asked)"),
-    format: text("table, json, or a Go template such as '{{.Healthy}}'"),
+    egress: text("HOST:PORT to test outbound TCP connectivity (default: query each node's nameserver)"),
+    format: text("Format output: 'table', 'json' or a Go template such as '{{.Healthy}}'"),
   },
   arguments: { min: 0, max: Number.POSITIVE_INFINITY },
   run: async ({ api, terminal }, { egress, format = "table" }, names) => {
@@ -36,14 +36,16 @@ function reportText({ Checks, Findings, Omitted, Nodes, Groups }: DoctorReport):
   const lines = [
     ...findingLines(Findings),
     ...(Omitted > 0 ? [`${Omitted} more findings are not shown.`] : []),
-    ...(Groups > 1 ? [`${Nodes} nodes were tested in ${Groups} random groups. Name nodes to test certain pairs.`] : []),
+    ...(Groups > 1
+      ? [`${Nodes} nodes were tested in ${Groups} random groups. Specify node names to test particular pairs.`]
+      : []),
   ];
   return `${table}\n${lines.map((line) => `\n${visibleLine(line)}\n`).join("")}`;
 }
 
 const whyUntested: Partial<Record<DoctorCheck, string>> = {
   "encryption-port": "no two nodes use encryption",
-  egress: "name a target with --egress HOST:PORT",
+  egress: "specify a target with --egress HOST:PORT",
 };
 
 function resultOf({ Check, Passed, Warnings, Errors }: CheckSummary): string {

@@ -1,4 +1,4 @@
-/** A failure the user can act on: the text goes to stderr as it is, the process exits with `exitCode`. */
+/** A user-facing error. The message is printed to stderr unchanged, and the process exits with `exitCode`. */
 export class CliFailure extends Error {
   override readonly name = "CliFailure";
   readonly exitCode: number;

@@ -34,11 +34,11 @@ test.each([
   expect(read(line).values).toMatchObject(expected);
 });
 
-test("flags may stand between arguments, until --", () => {
+test("accepts flags between arguments, up to --", () => {
   expect(read("a -d b -- -q")).toMatchObject({ rest: ["a", "b", "-q"], values: { detach: true, quiet: undefined } });
 });
 
-test("a command of the container keeps its own flags", () => {
+test("passes flags after the image to the container command", () => {
   expect(read("-d image -q --name x", true)).toMatchObject({
     rest: ["image", "-q", "--name", "x"],
     values: { detach: true },
@@ -57,6 +57,6 @@ test.each([
   ["--delay 5", 'invalid argument "5" for "--delay" flag: invalid duration'],
   ["--memory 1x", 'invalid size "1x"'],
   ["--cpu 0.1234567891", 'invalid number of CPUs "0.1234567891"'],
-])("%s is refused", (line, message) => {
+])("rejects %s", (line, message) => {
   expect(() => read(line)).toThrow(message);
 });

@@ -3,16 +3,16 @@ import { parseDuration } from "./text/duration.ts";
 import { parseBytes, parseCpus } from "./text/size.ts";
 import { nearest } from "./text/words.ts";
 
-/** One option of a command. `read` turns each given text into the next value, starting from `initial`. */
+/** A command-line flag. `read` folds each occurrence into the value, starting from `initial`. */
 export interface Flag<Value> {
   readonly short?: string | undefined;
   readonly help: string;
-  /** The name of the value in help; a flag without one is a switch. */
+  /** The value's name in the help text. A flag without a placeholder is boolean. */
   readonly placeholder?: string;
   readonly initial: Value;
   /**
-   * A method, so that flags with values of any type fit into one table. As `before` each flag only gets values of its
-   * own.
+   * Declared as a method so that flags of any value type fit in one table. `before` is always this flag's previous
+   * value.
    */
   read(text: string, before: Value): Value;
 }
@@ -27,7 +27,7 @@ interface Parsed<Given extends Flags> {
   readonly rest: readonly string[];
 }
 
-/** A value that may be given once; the last one wins. Absent is undefined. */
+/** A single-valued flag. The last occurrence wins, and the default is undefined. */
 function single<Value>(placeholder: string, read: (text: string) => Value) {
   return (help: string, short?: string): Flag<Value | undefined> => ({
     help,
@@ -48,12 +48,12 @@ export const cpus = single("decimal", parseCpus);
 
 const timesMax = 10_000;
 
-/** May be given many times. */
+/** A repeatable flag. */
 export function list(help: string, options: { short?: string; placeholder?: string } = {}): Flag<readonly string[]> {
   return parsedList((given) => given, help, { placeholder: "list", ...options });
 }
 
-/** May be given many times, each checked and read as it comes. */
+/** A repeatable flag whose values are parsed individually. */
 export function parsedList<Value>(
   read: (text: string) => Value,
   help: string,
@@ -64,18 +64,20 @@ export function parsedList<Value>(
     ...options,
     initial: [],
     read: (given, before) => {
-      if (before.length === timesMax) throw new CliFailure(`given more than ${timesMax} times`);
+      if (before.length === timesMax) throw new CliFailure(`specified more than ${timesMax} times`);
       return [...before, read(given)];
     },
   };
 }
 
-/** A switch. Undefined unless given; `--flag=false` says no. */
+/** A boolean flag. The value is undefined by default, and false for `--flag=false`. */
 export function present(help: string, short?: string): Flag<boolean | undefined> {
   return { help, short, initial: undefined, read: readSwitch };
 }
 
-/** Reads `argv`: flags anywhere, or only before the first argument if `stopAtArguments`; `--` ends the flags. */
+/**
+ * Parses `argv`. Flags may appear anywhere before `--`, or only before the first argument if `stopAtArguments` is set.
+ */
 export function parseFlags<Given extends Flags>(
   flags: Given,
   argv: readonly string[],
@@ -89,7 +91,7 @@ export function parseFlags<Given extends Flags>(
     return argv[at - 1];
   };
   const take = (name: string, shown: string, attached: string | undefined): void => {
-    const flag = flags[name] as Flag<unknown>; // Callers looked the name up in `flags`.
+    const flag = flags[name] as Flag<unknown>; // Callers have checked that the flag exists.
     if (flag.placeholder !== undefined && attached === undefined && at >= argv.length) {
       throw new CliFailure(`flag needs an argument: ${shown}`, 125);
     }
@@ -106,7 +108,7 @@ export function parseFlags<Given extends Flags>(
       if (stopAtArguments) break;
     }
   }
-  return { values: values as Values<Given>, rest: before.concat(argv.slice(at)) }; // Each value came from its own flag's `read`.
+  return { values: values as Values<Given>, rest: before.concat(argv.slice(at)) }; // Each value was produced by its flag's `read`.
 }
 
 type Take = (name: string, shown: string, attached: string | undefined) => void;
@@ -117,7 +119,7 @@ function takeLong(flags: Flags, word: string, take: Take): void {
   take(name, `--${name}`, attached);
 }
 
-/** `-dq` is two switches, `-eA=1` and `-e A=1` are one value. */
+/** `-dq` is two boolean flags. `-eA=1` and `-e A=1` are each one flag with a value. */
 function takeShort(flags: Flags, word: string, take: Take): void {
   let letters = word.slice(1);
   while (letters !== "") {
@@ -162,7 +164,7 @@ function readWhole(given: string): number {
 function readNumber(given: string, pattern: RegExp): number {
   const value = Number(given);
   if (!pattern.test(given) || (Number.isInteger(value) && !Number.isSafeInteger(value))) {
-    throw new CliFailure(pattern.source.startsWith("^\\d") ? "must be a whole number, 0 or more" : "must be a number");
+    throw new CliFailure(pattern.source.startsWith("^\\d") ? "must be a non-negative integer" : "must be a number");
   }
   return value;
 }

@@ -1,10 +1,7 @@
 import type { Context } from "./command.ts";
 import { CliFailure } from "./failure.ts";
 
-/**
- * Runs `act` for each name in turn and prints the text that it returns. Reports every failure, and returns 1 if there
- * was any.
- */
+/** Runs `act` for each name in order and prints the result. Reports every error, and returns 1 if any call failed. */
 export async function forEachName(
   { terminal }: Context,
   names: readonly string[],

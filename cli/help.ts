@@ -3,7 +3,7 @@ import type { Flag, Flags } from "./flag.ts";
 
 const width = 100;
 
-/** The --help of one command: usage, what it does, its options, examples, what to do next. */
+/** Formats a command's --help output: usage, description, options, examples and next step. */
 export function helpOf(text: CommandText, flags: Flags): string {
   const options = Object.entries(flags).sort(([left], [right]) => (left < right ? -1 : 1));
   const sections = [
@@ -16,7 +16,7 @@ export function helpOf(text: CommandText, flags: Flags): string {
   return `${sections.join("\n\n")}\n`;
 }
 
-/** Two columns: a name and what it is, the second wrapped. */
+/** Formats names and descriptions in two columns, wrapping the descriptions. */
 export function columns(rows: readonly (readonly [string, string])[]): readonly string[] {
   const left = Math.max(...rows.map(([name]) => name.length)) + 3;
   return rows.flatMap(([name, what]) => {

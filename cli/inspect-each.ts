@@ -4,19 +4,20 @@ import { present, text } from "./flag.ts";
 import { printTemplate } from "./template/list.ts";
 import type { Terminal } from "./terminal.ts";
 
-export const inspectFlags = { format: text("json, or a Go template such as '{{.ID}}'", "f") };
-export const prettyFlags = { ...inspectFlags, pretty: present("Show what matters in a form for people") };
+export const inspectFlags = { format: text("Format output: 'json' or a Go template such as '{{.ID}}'", "f") };
+export const prettyFlags = { ...inspectFlags, pretty: present("Print the information in a human-friendly format") };
 
 interface Inspection {
   readonly names: readonly string[];
   readonly fetch: (name: string) => Promise<unknown>;
   readonly format: string | undefined;
-  /** For --pretty: the object as text. */
+  /** Formats the object for --pretty. */
   readonly pretty?: ((found: unknown) => string) | undefined;
 }
 
 /**
- * Fetches each object and prints all of them: a JSON list, or one line per template. Returns 1 if one was not found.
+ * Fetches the objects and prints them as a JSON array, or with the template. Returns 1 if any object could not be
+ * fetched.
  */
 export async function inspectEach({ terminal }: Context, inspection: Inspection): Promise<number> {
   const found: unknown[] = [];

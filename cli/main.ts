@@ -2,15 +2,15 @@ import { createApi } from "./api/client.ts";
 import { run } from "./run.ts";
 import { processTerminal } from "./terminal.ts";
 
-/** `skein`: one command line, one exit code. */
+/** Entry point of the `skein` CLI. */
 const interrupted = new AbortController();
 const graceMs = 500;
 process.once("SIGINT", () => {
   interrupted.abort(new Error("interrupted"));
-  setTimeout(() => process.exit(130), graceMs).unref(); // A call that cannot be aborted must not hold the user back.
+  setTimeout(() => process.exit(130), graceMs).unref(); // Exit even if a pending call cannot be aborted.
 });
 
-process.exitCode = 1; // Counts if the process ends before the command, because nothing is left to wait for.
+process.exitCode = 1; // Applies if the event loop empties before the command finishes.
 const command = run(process.argv.slice(2), {
   connect: (endpoint, patience) => createApi(endpoint, process.env["DOCKER_API_VERSION"], patience),
   terminal: processTerminal(),
@@ -20,7 +20,7 @@ const command = run(process.argv.slice(2), {
   signal: interrupted.signal,
 });
 
-// No `await` at the top level, because the program is shipped as CommonJS.
+// Top-level `await` is unavailable because the CLI is bundled as CommonJS.
 void command.then((code) => {
   process.exitCode = code;
 });

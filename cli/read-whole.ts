@@ -4,7 +4,7 @@ import { CliFailure } from "./failure.ts";
 
 const chunkBytes = 64 * 1024;
 
-/** All of a file, a pipe or a device; `name` is what the user calls it. */
+/** Reads a file, pipe or device to the end. `name` is used in error messages. */
 export function readWhole(path: string, name: string): Buffer {
   const file = openSync(path, "r");
   try {
@@ -20,14 +20,14 @@ export function readWhole(path: string, name: string): Buffer {
   }
 }
 
-/** All of standard input. */
+/** Reads standard input to the end. */
 export async function readStdin(): Promise<Buffer> {
   const whole = new Whole("standard input");
-  for await (const chunk of process.stdin) whole.add(chunk as Buffer); // No encoding is set: chunks are buffers.
+  for await (const chunk of process.stdin) whole.add(chunk as Buffer); // Chunks are buffers because no encoding is set.
   return whole.bytes();
 }
 
-/** Collects chunks, but no more than a request may have: a device may have no end. */
+/** Collects chunks up to the request size limit, because a device may never reach EOF. */
 class Whole {
   readonly #name: string;
   readonly #chunks: Buffer[] = [];
@@ -41,7 +41,8 @@ class Whole {
     this.#chunks.push(chunk);
     this.#length += chunk.length;
     const { requestBytesMax } = limits;
-    if (this.#length > requestBytesMax) throw new CliFailure(`${this.#name}: has more than ${requestBytesMax} bytes`);
+    if (this.#length > requestBytesMax)
+      throw new CliFailure(`${this.#name}: exceeds the maximum size of ${requestBytesMax} bytes`);
   }
 
   bytes(): Buffer {

@@ -1,6 +1,6 @@
 import type { Terminal } from "./terminal.ts";
 
-/** Returns a function that draws lines over those that it drew before. */
+/** Returns a function that prints lines, overwriting its previous output. */
 export function redrawing(terminal: Terminal): (lines: readonly string[]) => void {
   let drawn = 0;
   let last = "";

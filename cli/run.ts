@@ -9,25 +9,28 @@ import { columns } from "./help.ts";
 import type { Terminal } from "./terminal.ts";
 import { nearest } from "./text/words.ts";
 
-/** What `run` needs of the process; the API client is made lazily by `connect`. */
+/** The process dependencies of `run`. `connect` creates the API client lazily. */
 export interface Surroundings extends Omit<Context, "api"> {
   readonly connect: (endpoint: ReturnType<typeof chooseEndpoint>, patience: Patience) => Context["api"];
 }
 
 const globalFlags = {
-  host: text("Daemon to talk to (default $SKEIN_HOST, $DOCKER_HOST or unix:///run/skein/skein.sock)", "H"),
-  context: text("Docker context whose daemon to talk to (default $DOCKER_CONTEXT, or the current one)", "c"),
+  host: text("Daemon socket to connect to (default $SKEIN_HOST, $DOCKER_HOST or unix:///run/skein/skein.sock)", "H"),
+  context: text("Docker context to use (default $DOCKER_CONTEXT or the current context)", "c"),
   tlsverify: present("Use TLS and verify the daemon (default $DOCKER_TLS_VERIFY)"),
-  tlscacert: text("Trust certificates of this CA only (default ca.pem in $DOCKER_CERT_PATH)"),
-  tlscert: text("The certificate to show (default cert.pem there)"),
-  tlskey: text("Its private key (default key.pem there)"),
-  version: present("Print the version of this program and quit", "v"),
-  help: present("Print this", "h"),
+  tlscacert: text("Trust only certificates signed by this CA (default $DOCKER_CERT_PATH/ca.pem)"),
+  tlscert: text("Path to the TLS certificate file (default $DOCKER_CERT_PATH/cert.pem)"),
+  tlskey: text("Path to the TLS key file (default $DOCKER_CERT_PATH/key.pem)"),
+  version: present("Print version information and quit", "v"),
+  help: present("Print usage", "h"),
 };
 
 type GlobalOptions = Values<typeof globalFlags>;
 
-/** Runs one command line and returns the exit code: 0 done, 1 failed, 125 not understood, 130 interrupted. */
+/**
+ * Runs a command line and returns the exit code: 0 for success, 1 for failure, 125 for a usage error, 130 if
+ * interrupted.
+ */
 export async function run(argv: readonly string[], world: Surroundings): Promise<number> {
   try {
     return await dispatch(argv, world);
@@ -50,7 +53,7 @@ async function dispatch(argv: readonly string[], world: Surroundings): Promise<n
   if (second === undefined || second === "--help" || second === "-h")
     return printed(world.terminal, groupHelp(first, found));
   const entry = lookUp(found.commands, second, [first]);
-  if (isGroup(entry)) throw new CliFailure(`skein: '${first} ${second}' needs a command`);
+  if (isGroup(entry)) throw new CliFailure(`skein: '${first} ${second}' requires a subcommand`);
   return execute(entry, more, values, world);
 }
 
@@ -92,7 +95,7 @@ function printed(terminal: Terminal, text: string): number {
 
 function groupHelp(name: string, group: Group): string {
   const rows = Object.entries(group.commands).map(([word, entry]) => [`  ${word}`, entry.summary] as const);
-  const more = `Run 'skein ${name} COMMAND --help' for what a command does, with examples.`;
+  const more = `Run 'skein ${name} COMMAND --help' for more information on a command.`;
   return `Usage:  skein ${name} COMMAND\n\n${group.summary}\n\nCommands:\n${columns(rows).join("\n")}\n\n${more}\n`;
 }
 
@@ -104,8 +107,8 @@ function overview(): string {
   });
   return `Usage:  skein [OPTIONS] COMMAND
 
-Skein runs containers on a cluster of machines. It speaks docker's grammar and Docker's API: what you
-know of Docker Swarm works here, and the stock docker command works against skeind.
+Skein runs containers on a cluster of hosts. It uses the same commands and API as Docker Swarm mode,
+so you can also use the standard docker CLI with skeind.
 
 Commands:
 ${columns(rows).join("\n")}
@@ -113,13 +116,13 @@ ${columns(rows).join("\n")}
 Options:
 ${columns(options).join("\n")}
 
-Start here:
-  $ skein swarm init                                   make this machine the first manager
-  $ skein swarm join --token TOKEN HOST:2377           on every other machine; swarm init prints the line
-  $ skein service create --name web -p 8080:80 nginx   run a service, answered on port 8080 of every node
-  $ skein stack deploy -c compose.yml shop             or a whole compose file, and wait until it runs
-  $ skein service ps web                               see where its tasks are and how they do
+Getting started:
+  $ skein swarm init                                   Make this host the first manager
+  $ skein swarm join --token TOKEN HOST:2377           Join other hosts (swarm init prints this command)
+  $ skein service create --name web -p 8080:80 nginx   Run a service on port 8080 of every node
+  $ skein stack deploy -c compose.yml shop             Deploy a Compose file and wait until it is running
+  $ skein service ps web                               List the service's tasks and their status
 
-Run 'skein COMMAND --help' for what a command does, with examples.
+Run 'skein COMMAND --help' for more information on a command.
 `;
 }

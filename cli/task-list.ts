@@ -4,7 +4,7 @@ import type { Values } from "./flag.ts";
 import { namesFor, type taskListFlags, taskListing } from "./task-rows.ts";
 import { printList } from "./template/list.ts";
 
-/** Prints tasks the way the flags ask for, with the names of their services and nodes. */
+/** Prints tasks according to the flags, with service and node names resolved. */
 export async function printTasks(
   { api, terminal, now }: Context,
   tasks: readonly Task[],

@@ -13,23 +13,23 @@ const errorWidthMax = 30;
 
 /** Flags of every command that lists tasks. */
 export const taskListFlags = {
-  filter: list("Show only tasks with id=, name=, node= or desired-state=", { short: "f", placeholder: "filter" }),
-  format: text("table, json, or a Go template such as '{{.Name}} {{.CurrentState}}'"),
-  "no-resolve": present("Show ids instead of names"),
-  "no-trunc": present("Show whole ids, digests and errors"),
-  quiet: present("Show only ids", "q"),
+  filter: list("Filter output by id, name, node or desired-state (KEY=VALUE)", { short: "f", placeholder: "filter" }),
+  format: text("Format output: 'table', 'json' or a Go template such as '{{.Name}} {{.CurrentState}}'"),
+  "no-resolve": present("Do not map IDs to names"),
+  "no-trunc": present("Do not truncate output"),
+  quiet: present("Only display IDs", "q"),
 };
 
 export interface TaskListOptions {
   readonly now: number;
   readonly isTruncated: boolean;
-  /** Older tasks of a slot are marked in tables. */
+  /** Table output marks the older tasks of each slot. */
   readonly isTable: boolean;
   readonly serviceNames: ReadonlyMap<string, string>;
   readonly nodeNames: ReadonlyMap<string, string>;
 }
 
-/** Tasks as docker lists them: by name, the newest of a slot first, older ones marked ` \_ `. */
+/** Builds the same table as `docker service ps`: sorted by name, newest task first, with older tasks marked ` \_ `. */
 export function taskListing(tasks: readonly Task[], options: TaskListOptions): Listing {
   const named = tasks
     .map((task) => ({ task, name: nameOf(task, options.serviceNames) }))
@@ -56,10 +56,7 @@ export function taskListing(tasks: readonly Task[], options: TaskListOptions): L
   };
 }
 
-/**
- * The names of the services and nodes that the tasks belong to. Services and nodes that are gone are shown by their
- * ids.
- */
+/** Resolves the service and node names for the tasks. Removed services and nodes are shown by ID. */
 export async function namesFor(api: Api, tasks: readonly Task[], isResolved: boolean) {
   if (!isResolved || tasks.length === 0)
     return { serviceNames: new Map<string, string>(), nodeNames: new Map<string, string>() };

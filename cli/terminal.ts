@@ -6,22 +6,22 @@ interface Printer {
 }
 
 /**
- * Where a command's output goes. `print` and `warn` take whole texts, which have their own line ends. Most texts have
- * parts that come from nodes, containers and other people: so control characters are shown, not obeyed.
+ * A command's output. `print` and `warn` do not append a newline. Both escape control characters, because output often
+ * includes untrusted text from nodes, containers and other users.
  */
 export interface Terminal extends Printer {
   readonly isInteractive: boolean;
-  /** Whether warnings go to a terminal: they may go elsewhere than the output. */
+  /** Whether stderr is a terminal. It may be redirected separately from stdout. */
   readonly isWarned: boolean;
   readonly width: number;
   readonly height: number;
-  /** Prints a text on a line of its own, whatever is in it. */
+  /** Prints exactly one line, escaping any newlines in the text. */
   printLine(text: string): void;
-  /** Prints every character as it is: for texts that move the cursor, and for data that another program reads. */
+  /** Prints without escaping. Use this for cursor control sequences and machine-readable data. */
   readonly exact: Printer;
 }
 
-/** A terminal that writes with `exact`. */
+/** Creates a terminal that writes through `exact`. */
 export function createTerminal(about: Omit<Terminal, keyof Printer | "printLine">): Terminal {
   const { exact } = about;
   return {
@@ -32,7 +32,9 @@ export function createTerminal(about: Omit<Terminal, keyof Printer | "printLine"
   };
 }
 
-/** The process's own terminal. A reader that went away (`| head`) ends the process quietly, as for any Unix tool. */
+/**
+ * Creates the terminal for this process. Like other Unix tools, the process exits silently on a closed pipe (`| head`).
+ */
 export function processTerminal(): Terminal {
   for (const stream of [process.stdout, process.stderr]) {
     stream.on("error", (error: NodeJS.ErrnoException) => {

@@ -18,7 +18,7 @@ function running(service: Row | undefined, ContainerID: string, Slot: number): R
   return { ID: `task${Slot}`, ServiceID: service?.["ID"] ?? "", Slot, NodeID, DesiredState: "running", Status };
 }
 
-test("top lists the busiest task first, asks engines about what nodes have not measured, and lists those that do not answer last", async () => {
+test("sorts tasks by CPU usage, falls back to engine stats, and lists unresponsive tasks last", async () => {
   const { exitCode, stdout } = await skein(["top", "web"], { host: stub.host });
   expect({ exitCode, lines: stdout.split("\n").map((line) => line.split(/ {2,}/)) }).toEqual({
     exitCode: 0,
@@ -32,7 +32,7 @@ test("top lists the busiest task first, asks engines about what nodes have not m
   });
 });
 
-test("a service that is not there is named", async () => {
+test("names the service when it does not exist", async () => {
   const outcome = await skein(["top", "nothing"], { host: stub.host });
   expect(outcome).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("service nothing not found") });
 });

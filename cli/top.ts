@@ -12,25 +12,25 @@ import { humanBytes } from "./text/size.ts";
 import { ellipsis } from "./text/table.ts";
 import { naturalOrder } from "./text/words.ts";
 
-/** Engines take two seconds to measure one container, so they are asked about many at a time. */
+/** An engine takes two seconds to measure a container, so stats requests run concurrently. */
 const askedMax = 64;
-/** Between two pictures. Without running tasks there is nothing to measure, and the answer comes at once. */
+/** The refresh interval. It prevents a busy loop when there are no running tasks to measure. */
 const pauseMs = 2_000;
 
 export const top = command({
   usage: "top [OPTIONS] [SERVICE...]",
-  summary: "Show what tasks use of processor, memory, network and disk",
+  summary: "Display the resource usage of tasks",
   about:
-    "Asks all nodes what the running tasks use, of all services or only of some, and lists the busiest first. " +
-    "100 % is one core; network and disk are per second. On a terminal it goes on until Ctrl-C.",
+    "Display the CPU, memory, network and disk usage of running tasks on all nodes, sorted by CPU usage. " +
+    "100% CPU is one core. Network and disk values are per second. In a terminal, the display refreshes until you press Ctrl-C.",
   examples: [
-    ["skein top", "the busiest tasks of the cluster"],
-    ["skein top --no-stream web", "those of one service, once"],
+    ["skein top", "Show the busiest tasks in the cluster"],
+    ["skein top --no-stream web", "Show the usage of one service and exit"],
   ],
-  next: "skein service update --limit-cpu and --limit-memory keep a service within bounds",
+  next: "run 'skein service update' with --limit-cpu or --limit-memory to limit a service's usage",
   flags: {
-    format: text("table, json, or a Go template such as '{{.Name}} {{.CPU}}'"),
-    "no-stream": present("Ask only once"),
+    format: text("Format output: 'table', 'json' or a Go template such as '{{.Name}} {{.CPU}}'"),
+    "no-stream": present("Disable streaming and only show the first result"),
   },
   arguments: { min: 0 },
   run: async (context, values, names) => {
@@ -54,7 +54,7 @@ interface Usage {
   readonly id: string;
   readonly name: string;
   readonly node: string;
-  /** Undefined if the node does not answer, or the container has ended meanwhile. */
+  /** Undefined if the node does not respond or the container has exited. */
   readonly used: (Pick<TaskUsageSummary, "cpu" | "memory" | "memoryLimit"> & Partial<TaskUsageSummary>) | undefined;
 }
 
@@ -114,7 +114,10 @@ async function usages({ api }: Context, names: readonly string[]): Promise<reado
   return found;
 }
 
-/** Nodes and leaders of former versions measure nothing. About their tasks the engines are asked, one by one. */
+/**
+ * Older nodes and leaders collect no usage metrics. For their tasks, the caller falls back to the engine's stats
+ * endpoint.
+ */
 async function measuredOf(api: Context["api"], services: readonly string[]): Promise<readonly TaskUsageSummary[]> {
   try {
     return await api.get<readonly TaskUsageSummary[]>("/skein/v1/usage/tasks", { services: services.join() });
@@ -124,7 +127,7 @@ async function measuredOf(api: Context["api"], services: readonly string[]): Pro
   }
 }
 
-/** The part of `GET /containers/{id}/stats` that is read here. After the container's end the figures are missing. */
+/** The relevant fields of `GET /containers/{id}/stats`. The values are missing after the container exits. */
 interface Stats {
   readonly read: string;
   readonly preread: string;
@@ -144,7 +147,7 @@ async function usedBy(api: Context["api"], container: string): Promise<Usage["us
     const nanos = stats.cpu_stats.cpu_usage.total_usage - stats.precpu_stats.cpu_usage.total_usage;
     const ms = Date.parse(stats.read) - Date.parse(stats.preread);
     if (usage === undefined || !(ms > 0)) return undefined;
-    // Files that the kernel keeps in memory while nobody else needs it are no use of the container's, as for `docker stats`.
+    // Like `docker stats`, exclude the inactive page cache from memory usage.
     const cache = pages["total_inactive_file"] ?? pages["inactive_file"] ?? 0;
     return { cpu: nanos / 1e6 / ms, memory: usage - cache, memoryLimit: limit };
   } catch (error) {

@@ -44,8 +44,8 @@ test("skein swarm ca rotates to a user-provided root CA, and reports an invalid 
   const wrongKey = await run("--rotate", "--ca-cert", certificate, "--ca-key", file("other.key", other.key));
   expect(wrongKey).toMatchObject({ exitCode: 1, stdout: "" });
   expect(wrongKey.stderr).toContain("the root certificate does not match the key");
-  expect((await run("--ca-cert", certificate)).stderr).toContain("--ca-cert needs --rotate");
-  expect((await run("--rotate", "--ca-cert", certificate)).stderr).toContain("--ca-cert needs --ca-key");
+  expect((await run("--ca-cert", certificate)).stderr).toContain("--ca-cert requires --rotate");
+  expect((await run("--rotate", "--ca-cert", certificate)).stderr).toContain("--ca-cert requires either --ca-key");
   expect((await run("--rotate", "--ca-cert", docker)).stderr).toContain("is not in PEM format");
   const done = await run("--rotate", "--ca-cert", certificate, "--ca-key", key);
   expect(done).toMatchObject({ exitCode: 0, stdout: root.certificate });

@@ -1,7 +1,7 @@
 import { Agent, request as httpRequest, type IncomingMessage, type ServerResponse } from "node:http";
 import { type Duplex, pipeline } from "node:stream";
 
-/** The API, as whoever uses the dashboard reaches it. */
+/** The API connection and credentials of the dashboard user. */
 export interface ApiAccess {
   connect(): Duplex;
   /** Sent with each request. */
@@ -9,17 +9,17 @@ export interface ApiAccess {
 }
 
 /**
- * Whether the header tells of the browser and its pages. That is for whoever serves the pages: the API refuses what web
- * pages send.
+ * Whether the header is browser-specific. These headers must be stripped, because the API rejects requests from web
+ * pages.
  */
 export function isOfBrowser(name: string): boolean {
   return name === "cookie" || name === "origin" || name === "referer" || name.startsWith("sec-");
 }
 
-/** Headers that are for this server, and not for the API behind it. */
+/** Headers that apply to this server and are not forwarded to the API. */
 const ofConnection: ReadonlySet<string> = new Set(["host", "connection", "keep-alive", "authorization"]);
 
-/** Passes a request under `/api` on to the API, and its answer back, as it comes. */
+/** Proxies a request under `/api` to the API and streams the response back. */
 export function passOn(request: IncomingMessage, response: ServerResponse, api: ApiAccess): void {
   const passed = Object.entries(request.headers).filter(([name]) => !ofConnection.has(name) && !isOfBrowser(name));
   const { method = "GET", url = "/" } = request;
@@ -29,18 +29,18 @@ export function passOn(request: IncomingMessage, response: ServerResponse, api: 
   sent.once("response", (answer) => {
     response.writeHead(answer.statusCode ?? 502, { ...answer.headers, connection: "close" });
     response.flushHeaders();
-    pipeline(answer, response, () => undefined); // If either end breaks, the other ends: nothing is left to do.
+    pipeline(answer, response, () => undefined); // If either side fails, pipeline closes the other, so there is nothing to handle.
   });
   sent.once("error", (error) => {
     if (response.headersSent) return void response.destroy();
-    const message = `the API does not answer: ${error.message}`;
+    const message = `failed to reach the API: ${error.message}`;
     response.writeHead(502, { "content-type": "application/json" }).end(JSON.stringify({ message }));
   });
   response.once("close", () => sent.destroy());
   request.pipe(sent);
 }
 
-/** Opens one connection for each request: followed streams would keep others waiting. */
+/** Opens a new connection for each request, so that long-lived streams do not block other requests. */
 export class OneEach extends Agent {
   readonly #api: ApiAccess;
 

@@ -9,7 +9,7 @@ import { type Dashboard, openDashboard } from "./dashboard.ts";
 
 const pages = mkdtempSync(join(tmpdir(), "skein-pages-"));
 const asked: string[] = [];
-/** Stands for the API: it says what it was asked, and gives a shell that repeats. */
+/** A fake API that echoes requests and provides an echo shell. */
 const api = createServer((incoming, answer) => {
   asked.push(`${incoming.method} ${incoming.url} ${incoming.headers.authorization ?? "nobody"}`);
   answer.end(JSON.stringify({ url: incoming.url }));
@@ -43,7 +43,7 @@ afterAll(async () => {
   rmSync(pages, { recursive: true });
 });
 
-/** Not fetch, which would not send the headers that a browser sends. */
+/** Avoids fetch, which cannot send the headers that a browser sends. */
 function ask(path, headers = {}, { method = "GET", body = "" } = {}) {
   return new Promise<{ status?: number; text: string; policy: string }>((resolve, reject) => {
     const sent = request({ host: "127.0.0.1", port, path, method, headers: { host: `127.0.0.1:${port}`, ...headers } });
@@ -60,7 +60,7 @@ function open() {
   return ask("/open", {}, { method: "POST", body: new URL(dashboard.link).hash.replace("#open=", "") });
 }
 
-test("the pages are there for every browser, and the cluster for the one that was opened with the link, once", async () => {
+test("serves static files to any browser, but the API only to the first browser that opens the link", async () => {
   const page = await ask("/services/abc");
   expect(page).toMatchObject({ status: 200, text: "<title>Skein</title>" });
   expect(page.policy).toContain("default-src 'none'; script-src 'self'");
@@ -71,13 +71,13 @@ test("the pages are there for every browser, and the cluster for the one that wa
   expect((await ask("/api/services", { authorization: `Bearer ${session}` })).status).toBe(200);
 });
 
-test("nothing is there under another name", async () => {
+test("rejects requests for any other Host", async () => {
   const { text: session } = await open();
   const headers = { host: `evil.example:${port}`, authorization: `Bearer ${session}` };
   for (const path of ["/", "/api/services"]) expect((await ask(path, headers)).status).toBe(421);
 });
 
-test("requests reach the API as they are, without the session", async () => {
+test("proxies requests unchanged, without the session token", async () => {
   const { text: session } = await open();
   asked.length = 0;
   const { text } = await ask("/api/services?status=1", { authorization: `Bearer ${session}` });
@@ -85,7 +85,7 @@ test("requests reach the API as they are, without the session", async () => {
   expect(asked).toEqual(["GET /services?status=1 nobody"]);
 });
 
-test("a terminal is joined with its exec session, for whoever has the session", async () => {
+test("connects a terminal to its exec session only with a valid session token", async () => {
   const { text: session } = await open();
   const shell = new WebSocket(`ws://127.0.0.1:${port}/terminal/abc`, ["skein", `bearer.${session}`]);
   let screen = "";

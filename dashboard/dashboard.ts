@@ -7,20 +7,20 @@ import { Sessions } from "./sessions.ts";
 import { openTerminal } from "./terminal.ts";
 
 export interface DashboardOptions {
-  /** The folder with the built pages. */
+  /** The directory of the built UI. */
   readonly pages: string;
   readonly api: ApiAccess;
-  /** A new random text that nobody can guess. */
+  /** Generates an unguessable random string. */
   readonly secret: () => string;
 }
 
 export interface Dashboard {
-  /** Opens the pages in one browser, once. */
+  /** A one-time link that signs in one browser. */
   readonly link: string;
   close(): Promise<void>;
 }
 
-/** Serves the pages on this machine alone, to the browser that was opened with the link. */
+/** Serves the dashboard on localhost. Only the browser that opens the link gets API access. */
 export async function openDashboard({ pages, api, secret }: DashboardOptions): Promise<Dashboard> {
   const servePages = pagesIn(pages);
   const server = createServer();
@@ -69,6 +69,6 @@ function open(request: IncomingMessage, response: ServerResponse, sessions: Sess
 function listening(server: Server): Promise<number> {
   return new Promise((resolve, reject) => {
     server.once("error", reject);
-    server.listen({ host: "127.0.0.1", port: 0 }, () => resolve((server.address() as AddressInfo).port)); // Not a pipe.
+    server.listen({ host: "127.0.0.1", port: 0 }, () => resolve((server.address() as AddressInfo).port)); // The server listens on TCP.
   });
 }

@@ -7,7 +7,7 @@ import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { pagesIn } from "./pages.ts";
 
-/* On the API's own address, whoever reaches the port may ask for these files: nothing in such a request may harm skeind. */
+/* On the remote API port these files need no authentication, so no request for them may harm skeind. */
 
 let folder: string;
 const server = createServer();
@@ -27,7 +27,7 @@ afterEach(async () => {
 });
 
 function open(path: string, headers: Record<string, string> = {}): Promise<IncomingMessage> {
-  const { port } = server.address() as AddressInfo; // Not a pipe.
+  const { port } = server.address() as AddressInfo; // The server listens on TCP.
   return new Promise((resolve, reject) => {
     get({ host: "127.0.0.1", port, path, headers, agent: false }, resolve).once("error", reject);
   });
@@ -39,36 +39,36 @@ test.each([
   ["/assets/index-a1.js", 200, "text/javascript", script],
   ["/assets/../../secret", 404, undefined, ""],
   ["/assets/index-former.js", 404, undefined, ""],
-])("%s is answered with %s", async (path, status, type, body) => {
+])("responds to %s with %s", async (path, status, type, body) => {
   const reply = await open(path);
   expect({ status: reply.statusCode, type: reply.headers["content-type"] }).toEqual({ status, type });
   expect(await text(reply)).toBe(body);
 });
 
-test("a file that the browser has is not sent again", async () => {
+test("responds with 304 when the browser has the file cached", async () => {
   const { etag = "" } = (await open("/assets/index-a1.js")).resume().headers;
   const again = await open("/assets/index-a1.js", { "if-none-match": etag });
   expect([again.statusCode, await text(again)]).toEqual([304, ""]);
 });
 
-test("a part that cannot be is not looked for", async () => {
+test("does not access the file system for an invalid asset path", async () => {
   const reply = await open("/assets/index-a1.js", { range: "bytes=10-5" });
   expect([reply.statusCode, await text(reply)]).toEqual([200, script]);
 });
 
-test("the pages stay as they were when the package is upgraded or removed", async () => {
+test("keeps serving the same files after the package is upgraded or removed", async () => {
   rmSync(folder, { recursive: true });
   expect(await text(await open("/assets/index-a1.js"))).toBe(script);
 });
 
-test("a reader that leaves in the middle leaves no file open", async () => {
+test("leaks no file descriptor when a client disconnects early", async () => {
   const reply = await open("/assets/index-a1.js");
   reply.destroy();
   const files = readdirSync("/proc/self/fd").map((fd) => {
     try {
       return readlinkSync(`/proc/self/fd/${fd}`);
     } catch {
-      return ""; // The one that listed them.
+      return ""; // The descriptor that was used to list the directory.
     }
   });
   expect(files.filter((path) => path.startsWith(folder))).toEqual([]);

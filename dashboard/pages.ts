@@ -5,17 +5,17 @@ import { extname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gunzipSync, gzipSync } from "node:zlib";
 
-/** Where the built pages are: beside the built programs or, for programs that run from the sources, in `dist`. */
+/** The built UI is next to the bundled programs, or in `dist` when running from source. */
 const places = ["../web/", "../dist/skein/web/"].map((path) => fileURLToPath(new URL(path, import.meta.url)));
 
-/** The folder with the built pages; undefined if there is none. */
+/** Returns the directory of the built UI, or undefined if it has not been built. */
 export function findPages(): string | undefined {
   return places.find((folder) => existsSync(`${folder}assets`) && existsSync(`${folder}index.html`));
 }
 
 /**
- * Nothing is loaded from elsewhere, and no other page may frame these or send their forms. Styles may be inline, because
- * the terminal writes its own.
+ * The Content Security Policy blocks external resources, framing and form submission. Inline styles are allowed because
+ * xterm.js generates them.
  */
 const policy = [
   "default-src 'none'",
@@ -45,14 +45,14 @@ const types: Readonly<Record<string, string>> = {
 };
 
 interface Page {
-  /** Compressed, as browsers take it: that needs a third of the memory. */
+  /** Stored gzipped, which browsers accept and which uses a third of the memory. */
   readonly body: Buffer;
   readonly headers: Readonly<Record<string, string>>;
 }
 
 /**
- * Serves the files in the folder from memory: there are few, and an upgrade replaces them while the process runs. Every
- * other address is the page's own: it shows there what the address names.
+ * Serves the directory's files from memory, because they are few and an upgrade replaces them while the process runs.
+ * Any other path gets index.html for client-side routing.
  */
 export function pagesIn(folder: string): ServePages {
   const entries = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
@@ -78,6 +78,6 @@ function readPage(path: string): Page {
   const body = readFileSync(path);
   const etag = `"${createHash("sha256").update(body).digest("base64url")}"`;
   const type = types[extname(path)] ?? "application/octet-stream";
-  // Browsers ask each time whether they have the newest.
+  // `no-cache` makes browsers revalidate on every load.
   return { body: gzipSync(body), headers: { ...headers, "content-type": type, "cache-control": "no-cache", etag } };
 }

@@ -5,22 +5,25 @@ import { pagesIn } from "./pages.ts";
 import { tokenOf } from "./sessions.ts";
 import { openTerminal } from "./terminal.ts";
 
-/** What a browser asks for when it loads a page and its parts. Programs that call the API do not say such a thing. */
+/**
+ * The Sec-Fetch-Dest values that browsers send when loading a page and its assets. API clients do not send this header.
+ */
 const partsOfPages: ReadonlySet<unknown> = new Set(["document", "script", "style", "image", "font", "manifest"]);
 
 type Serve = (request: IncomingMessage, response: ServerResponse) => void;
 type Upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
 
 /**
- * Serves the pages on a server of the API. People sign in with their access token, which the pages then send with each
- * request, or are known by a client certificate. All that the pages ask goes the way of every other call.
+ * Adds the dashboard to an API server. Users authenticate with a client certificate or an access token, which the UI
+ * sends with each request. Dashboard requests are then handled like any other API request.
  */
 export function addDashboard(server: Server, folder: string): void {
   const servePages = pagesIn(folder);
-  // The server's own listeners, with the types that node:http documents.
+  // The server's existing listeners, with the types that node:http documents.
   const [serve] = server.listeners("request") as Serve[];
   const [upgrade] = server.listeners("upgrade") as Upgrade[];
-  if (serve === undefined || upgrade === undefined) throw new Error("the server does not serve the API yet");
+  if (serve === undefined || upgrade === undefined)
+    throw new Error("the API handlers must be registered before the dashboard");
   server.removeAllListeners("request").removeAllListeners("upgrade");
   server.on("request", (request: IncomingMessage, response: ServerResponse) => {
     const { url = "/", method, headers } = request;
@@ -43,7 +46,7 @@ export function addDashboard(server: Server, folder: string): void {
   });
 }
 
-/** Makes a page's request one of a program: without what browsers say about themselves. */
+/** Strips browser-specific headers, so that the API treats the request as coming from a regular client. */
 function asProgram({ headers, rawHeaders }: IncomingMessage): void {
   for (const name of Object.keys(headers)) if (isOfBrowser(name)) delete headers[name];
   for (let at = rawHeaders.length - 2; at >= 0; at -= 2) {
@@ -51,13 +54,13 @@ function asProgram({ headers, rawHeaders }: IncomingMessage): void {
   }
 }
 
-/** A connection to the API inside this process, whose requests are those of the caller of `request`. */
+/** Opens an in-process API connection that is authenticated as the caller of `request`. */
 function callAs(request: IncomingMessage, upgrade: Upgrade): Duplex {
   const [own, served] = duplexPair();
   const server = createServer().on("upgrade", (asked: IncomingMessage, end: Duplex, head: Buffer) => {
     const token = tokenOf(request);
     if (token !== undefined) asked.headers.authorization = `Bearer ${token}`;
-    // The caller is known by the browser's connection, and is sent away by closing it.
+    // Use the browser's socket, which identifies the caller and is closed when access is revoked.
     asked.socket = request.socket;
     upgrade(asked, end, head);
   });

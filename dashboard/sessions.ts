@@ -1,11 +1,11 @@
 import type { IncomingMessage } from "node:http";
 
 /**
- * Admits one browser. Every program on the machine can connect, and so can every page that the browser shows: none of them
- * knows the session, which the pages keep for their own address and send with each request.
+ * Authenticates a single browser. Any local process or web page can connect to the port, but only the dashboard has the
+ * session token, which it stores per origin and sends with each request.
  */
 export class Sessions {
-  /** Opens the pages in one browser, once. */
+  /** A one-time ticket that is exchanged for the session token. */
   readonly ticket: string;
   readonly #session: string;
   readonly #host: string;
@@ -17,7 +17,7 @@ export class Sessions {
     this.#host = host;
   }
 
-  /** The session, for the first who shows the ticket. */
+  /** Returns the session token to the first caller that presents the ticket. */
   open(ticket: string): string | undefined {
     if (ticket !== this.ticket || this.#isOpened) return undefined;
     this.#isOpened = true;
@@ -28,13 +28,16 @@ export class Sessions {
     return this.isAddressed(request) && tokenOf(request) === this.#session;
   }
 
-  /** A name that somebody else's server resolves to this machine must not make its pages ours. */
+  /** Checks the Host header to prevent DNS rebinding. */
   isAddressed({ headers }: IncomingMessage): boolean {
     return headers.host === this.#host;
   }
 }
 
-/** The token that a page sends with a request, or with a WebSocket among the protocols, because it can send no headers there. */
+/**
+ * Extracts the token from the Authorization header, or from the subprotocol list for WebSockets, which cannot set
+ * headers.
+ */
 export function tokenOf({ headers }: IncomingMessage): string | undefined {
   const { authorization = "", "sec-websocket-protocol": protocols = "" } = headers;
   return /^Bearer (\S+)$/.exec(authorization)?.[1] ?? /(?:^|[,\s])bearer\.([^,\s]+)/.exec(protocols)?.[1];

@@ -4,14 +4,14 @@ import { pipeline } from "node:stream";
 import { createWebSocketStream, type WebSocket, WebSocketServer } from "ws";
 import { type ApiAccess, OneEach } from "./api-proxy.ts";
 
-/** Nobody types more at once, and nobody pastes a file. */
+/** Large enough for any typed or pasted input. */
 const messageBytesMax = 1024 * 1024;
 
 const sockets = new WebSocketServer({ noServer: true, maxPayload: messageBytesMax });
 
 /**
- * Joins a browser's WebSocket with an exec session that it has created: browsers cannot take over a connection, as
- * docker's command does. False if the request is for something else.
+ * Bridges a browser's WebSocket to an exec session, because browsers cannot hijack a connection as the docker CLI does.
+ * Returns false if the request is not for a terminal.
  */
 export function openTerminal(request: IncomingMessage, socket: Duplex, head: Buffer, api: ApiAccess): boolean {
   const [, session] = /^\/terminal\/(\w+)$/.exec(request.url ?? "") ?? [];
@@ -21,7 +21,7 @@ export function openTerminal(request: IncomingMessage, socket: Duplex, head: Buf
 }
 
 function start(browser: WebSocket, session: string, api: ApiAccess): void {
-  const page = createWebSocketStream(browser); // At once: it keeps what is typed before the shell is there.
+  const page = createWebSocketStream(browser); // Create the stream first, so that it buffers input typed before the shell starts.
   const body = JSON.stringify({ Detach: false, Tty: true });
   const sent = httpRequest({
     method: "POST",
@@ -41,11 +41,11 @@ function start(browser: WebSocket, session: string, api: ApiAccess): void {
   sent.once("error", (error) => fail(error.message));
   sent.once("response", (answer) => {
     answer.resume();
-    fail(`the API answered ${answer.statusCode}`);
+    fail(`the API responded with status ${answer.statusCode}`);
   });
   sent.once("upgrade", (_answer, shell, first: Buffer) => {
     if (first.length > 0) page.write(first);
-    // If either end breaks, the other one ends: nothing is left to do.
+    // If either side fails, close the other.
     pipeline(shell, page, () => shell.destroy());
     pipeline(page, shell, () => shell.destroy());
   });

@@ -3,7 +3,7 @@ import { defineConfig } from "vite";
 
 const source = (path: string): string => fileURLToPath(new URL(`src/${path}`, import.meta.url));
 
-/** The pages run the code of `skein stack deploy`. These stand in for the little that it takes from Node. */
+/** The UI runs the `skein stack deploy` code. These shims replace the few Node.js modules that it imports. */
 const alias = {
   "node:net": source("node/net.ts"),
   "node:path/posix": fileURLToPath(import.meta.resolve("pathe")),
@@ -11,12 +11,16 @@ const alias = {
   "node:util": source("node/util.ts"),
 };
 
-/** Vite would put an empty module in place of any other, and the page would fail when somebody deploys. */
+/**
+ * Fails the build on any other Node.js import. Vite would substitute an empty module, and the page would fail at deploy
+ * time.
+ */
 function refuseNode(name: string, importer = ""): undefined {
-  if (name.startsWith("node:")) throw new Error(`${importer} runs in browsers, too, and cannot import ${name}`);
+  if (name.startsWith("node:"))
+    throw new Error(`${importer} cannot import ${name}, because it also runs in the browser`);
 }
 
-/** `npm run build` puts the pages into dist/skein/web, from where `skein dashboard` serves them. */
+/** `npm run build` writes the UI to dist/skein/web, where `skein dashboard` finds it. */
 export default defineConfig({
   root: fileURLToPath(new URL(".", import.meta.url)),
   resolve: { alias },
@@ -25,9 +29,9 @@ export default defineConfig({
     outDir: fileURLToPath(new URL("../dist/skein/web", import.meta.url)),
     emptyOutDir: true,
     target: "es2022",
-    // For older browsers light-dark() would be rewritten to follow the system alone, and not the theme that the user chooses.
+    // For older targets, light-dark() would be rewritten to follow only the system theme and ignore the user's choice.
     cssTarget: ["chrome123", "firefox120", "safari17.5"],
-    // Nothing is inlined: the pages' content policy takes no data in place of files.
+    // Disable inlining, because the Content Security Policy blocks data URLs.
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
   },

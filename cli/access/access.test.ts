@@ -23,7 +23,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** A manager that says where it serves the API to others. */
+/** Returns a manager that advertises its remote API addresses. */
 function listening(hosts: string): Node {
   const node = sample.node("nodeonenodeonenodeonenode", "m1", { manager: { raftId: 1, address: "m1:2377" } });
   return {
@@ -32,17 +32,17 @@ function listening(hosts: string): Node {
   };
 }
 
-/** On a manager, by its local socket. */
+/** Runs skein on a manager, through its local socket. */
 function onManager(...words: readonly string[]): Promise<Outcome> {
   return skein(words, { host: `unix://${remote.endpoint.socketPath}`, directory: folder, now: Date.now });
 }
 
-/** On another machine, which has only these files and variables. */
+/** Runs skein on a remote host that has only these files and environment variables. */
 function elsewhere(variables: Readonly<Record<string, string>>, ...words: readonly string[]): Promise<Outcome> {
   return skein(words, { host: remote.host, directory: folder, environment: { HOME: folder, ...variables } });
 }
 
-/** The stock docker command there. */
+/** Runs the stock docker CLI on the remote host. */
 function dockerElsewhere(variables: Readonly<Record<string, string>>, words: readonly string[], input = "") {
   const env = { HOME: folder, ...variables };
   return new Promise<Outcome>((resolve) => {
@@ -56,14 +56,14 @@ function dockerElsewhere(variables: Readonly<Record<string, string>>, words: rea
 const names = ["service", "ls", "--format", "{{.Name}}"];
 const seen = { exitCode: 0, stdout: "shop_web\n", stderr: "" };
 
-describe("a folder", () => {
+describe("certificate directory", () => {
   const variables = () => ({
     DOCKER_HOST: remote.host,
     DOCKER_TLS_VERIFY: "1",
     DOCKER_CERT_PATH: join(folder, "alice"),
   });
 
-  test("lets docker and skein in from another machine, until it is revoked", async () => {
+  test("gives docker and skein remote access until the grant is revoked", async () => {
     const granted = await onManager("access", "grant", "alice", "--role", "deploy", "--expires", "90d");
     expect(granted).toMatchObject({ exitCode: 0, stderr: "" });
     expect(granted.stdout).toContain(`export DOCKER_HOST=${remote.host} DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=~/alice`);
@@ -80,7 +80,7 @@ describe("a folder", () => {
     });
   });
 
-  test("is its owner's alone, and managers know only the key's hash", async () => {
+  test("is readable only by its owner, and managers store only the key hash", async () => {
     await onManager("access", "grant", "alice", "--role", "view", "--expires", "1d12h", "-o", "new/certs");
     const read = (name: string): string => readFileSync(join(folder, "new/certs", name), "utf8");
     expect(statSync(join(folder, "new/certs/key.pem")).mode & 0o777).toBe(0o600);
@@ -95,35 +95,35 @@ describe("a folder", () => {
     expect([...remote.endpoint.manager.tables.grant.values()]).toMatchObject([{ credential: { kind: "key", digest } }]);
   });
 
-  test("that has keys already is left as it is, and so is what was granted before", async () => {
+  test("leaves existing keys and the previous grant unchanged", async () => {
     await onManager("access", "grant", "alice", "--role", "view");
     const before = [...remote.endpoint.manager.tables.grant.values()];
     const again = await onManager("access", "grant", "alice", "--role", "deploy");
-    expect(again).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("ca.pem exists already: remove it") });
+    expect(again).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("ca.pem already exists: remove it") });
     expect([...remote.endpoint.manager.tables.grant.values()]).toEqual(before);
     expect(await elsewhere(variables(), ...names)).toEqual(seen);
     const elsewhereToo = await onManager("access", "grant", "alice", "--role", "deploy", "-o", "other");
     expect(elsewhereToo).toMatchObject({ exitCode: 0, stderr: "there was one before\n" });
   });
 
-  test("has the CA that is given, without what else is in its file", async () => {
+  test("contains only the certificates from the --ca file", async () => {
     const grant = ["access", "grant", "alice", "--role", "view", "--ca", "own-ca.pem"];
-    expect((await onManager(...grant)).stderr).toContain(`no certificate in PEM form in ${folder}/own-ca.pem`);
+    expect((await onManager(...grant)).stderr).toContain(`no PEM certificate found in ${folder}/own-ca.pem`);
     const certificate = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----";
     writeFileSync(join(folder, "own-ca.pem"), `Größte CA\n${certificate}\n-----BEGIN PRIVATE KEY-----\nsecret\n`);
     expect((await onManager(...grant)).exitCode).toBe(0);
     expect(readFileSync(join(folder, "alice/ca.pem"), "utf8")).toBe(`${certificate}\n`);
   });
 
-  test("is removed again if the managers refuse", async () => {
+  test("is removed when the managers reject the grant", async () => {
     remote.endpoint.manager.submit = () => Promise.reject(new Error("no"));
     expect(await onManager("access", "grant", "alice", "--role", "view")).toMatchObject({ exitCode: 1 });
     expect(readdirSync(folder)).toEqual([]);
   });
 });
 
-describe("a docker context", () => {
-  test.runIf(existsSync(docker))("is imported from a pipe or a file; docker and skein use it", async () => {
+describe("docker context", () => {
+  test.runIf(existsSync(docker))("can be imported from a pipe or a file and used by docker and skein", async () => {
     const piped = await onManager("access", "grant", "alice", "--role", "view", "--context", "-");
     expect(piped).toMatchObject({ exitCode: 0, stderr: "alice has the role view.\n" });
     const imported = await dockerElsewhere({}, ["context", "import", "shop", "-"], piped.stdout);
@@ -137,13 +137,13 @@ describe("a docker context", () => {
     expect(await dockerElsewhere({ DOCKER_CONTEXT: "bobs" }, names)).toEqual(seen);
   });
 
-  test("that is not there is named", async () => {
+  test("is named in the error when it does not exist", async () => {
     const outcome = await skein(["--context", "shop", ...names], { host: remote.host, environment: { HOME: folder } });
-    expect(outcome.stderr).toBe('there is no docker context "shop": `docker context ls` lists them\n');
+    expect(outcome.stderr).toBe('docker context "shop" not found: run `docker context ls` to list contexts\n');
   });
 });
 
-test("a token is printed alone and once; docker and skein take it from a variable", async () => {
+test("prints only the token on stdout, and docker and skein read it from an environment variable", async () => {
   const { stdout, stderr } = await onManager("access", "grant", "ci", "--role", "view", "--token");
   expect(stdout).toMatch(/^skein_[0-9a-f]{64}\n$/);
   expect(stderr).toContain("skein swarm ca > ca.pem");
@@ -157,10 +157,10 @@ test("a token is printed alone and once; docker and skein take it from a variabl
   if (existsSync(docker)) expect(await dockerElsewhere(custom, names)).toEqual(seen);
 });
 
-describe("addresses", () => {
+describe("manager addresses", () => {
   const grant = ["access", "grant", "alice", "--role", "view"];
 
-  test("are those that managers tell, or the one that is given", async () => {
+  test("come from the managers unless --host is given", async () => {
     remote.endpoint.manager.put("node", listening("tcp://m1.example:2376,tcp://10.0.0.1:2376"));
     const told = await onManager(...grant);
     expect(told.stdout).toContain("DOCKER_HOST=tcp://m1.example:2376");
@@ -169,34 +169,37 @@ describe("addresses", () => {
     expect(given.stdout).toContain("DOCKER_HOST=tcp://swarm.example:2376");
   });
 
-  test("without any, the error says how to turn the listener on, and nothing is granted", async () => {
+  test("fails with a hint to enable the remote API when no manager listens", async () => {
     remote.endpoint.manager.put("node", listening(""));
     const { exitCode, stderr } = await onManager(...grant);
     expect(exitCode).toBe(1);
-    expect(stderr).toContain("start skeind there with --host tcp://0.0.0.0:2376");
+    expect(stderr).toContain("start skeind on a manager with --host tcp://0.0.0.0:2376");
     expect(remote.endpoint.manager.tables.grant.size).toBe(0);
     expect(readdirSync(folder)).toEqual([]);
   });
 });
 
 test.each([
-  ["alice", "say what alice may do: --role view, deploy or admin"],
+  ["alice", "a role is required for alice: specify --role view, deploy or admin"],
   ["a/b --role view", 'invalid name "a/b"'],
   ["alice --role owner", 'invalid argument "owner" for "--role" flag: must be view, deploy or admin'],
-  ["alice --role admin --stack shop", "--stack is not for admins"],
+  ["alice --role admin --stack shop", "--stack cannot be used with --role admin"],
   ["alice --role view --stack a,b", 'invalid argument "a,b" for "--stack" flag'],
-  ["alice --role view --privileged", "--privileged is for --role deploy alone"],
-  ["alice --role view --expires 90", 'invalid argument "90" for "--expires" flag: write it as 12h, 90d or 1d12h'],
+  ["alice --role view --privileged", "--privileged can only be used with --role deploy"],
+  [
+    "alice --role view --expires 90",
+    'invalid argument "90" for "--expires" flag: expected a duration such as 12h, 90d or 1d12h',
+  ],
   ["alice --role view --expires -1h", 'for "--expires" flag'],
-  ["alice --role view --host m1:2376", 'for "--host" flag: write it as tcp://manager.example.com:2376'],
-  ["alice --role view --token --context a.tar", "--token and --context exclude each other"],
-])("access grant %s is refused", async (words, message) => {
+  ["alice --role view --host m1:2376", 'for "--host" flag: expected an address such as tcp://manager.example.com:2376'],
+  ["alice --role view --token --context a.tar", "cannot specify both --token and --context"],
+])("rejects access grant %s", async (words, message) => {
   const { exitCode, stderr } = await onManager("access", "grant", ...words.split(" "));
   expect({ exitCode, stderr }).toEqual({ exitCode: 125, stderr: expect.stringContaining(message) });
   expect(remote.endpoint.manager.tables.grant.size).toBe(0);
 });
 
-test("the list says who may do what, and until when", async () => {
+test("lists the role and expiry of each grant", async () => {
   await onManager(
     "access",
     "grant",

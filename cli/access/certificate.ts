@@ -3,21 +3,21 @@ import { createHash, generateKeyPairSync, randomBytes, sign } from "node:crypto"
 export interface ClientCertificate {
   /** PEM. */
   readonly certificate: string;
-  /** PEM, not encrypted: Docker's clients read no other. */
+  /** Unencrypted PEM, the only format that Docker clients read. */
   readonly key: string;
-  /** SHA-256 of the public key (SPKI, DER) in hexadecimal, by which managers know the client. */
+  /** Hex SHA-256 of the public key (SPKI, DER). Managers identify the client by this digest. */
   readonly digest: string;
 }
 
 interface Validity {
   readonly notBefore: number;
-  /** Undefined for a certificate without an end. */
+  /** Undefined if the certificate never expires. */
   readonly notAfter: number | undefined;
 }
 
 /**
- * Makes a key, and a certificate for it that it has signed itself: managers trust the key alone, so nobody else has to
- * sign anything. The dates only inform people, too.
+ * Generates a key and a self-signed certificate. Managers trust the key itself, so no CA signature is needed and the
+ * validity dates are informational.
  */
 export function newClientCertificate(name: string, { notBefore, notAfter }: Validity): ClientCertificate {
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
@@ -58,7 +58,7 @@ const tag = {
   explicit3: 0xa3,
 } as const;
 
-/** One DER item of less than 64 KiB. */
+/** Encodes a DER value of less than 64 KiB. */
 function item(type: number, ...parts: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(parts);
   const { length } = content;
@@ -71,10 +71,10 @@ const ecdsaWithSha256 = item(tag.oid, Buffer.from("2a8648ce3d040302", "hex")); /
 const extendedKeyUsage = item(tag.oid, Buffer.from("551d25", "hex")); // 2.5.29.37
 const clientAuth = item(tag.oid, Buffer.from("2b06010505070302", "hex")); // 1.3.6.1.5.5.7.3.2
 const forClients = item(tag.octets, item(tag.sequence, clientAuth));
-/** What RFC 5280 has for "no end". */
+/** The RFC 5280 value for "no expiration date". */
 const noEnd = item(tag.generalizedTime, Buffer.from("99991231235959Z"));
 
-/** Until 2049 with two digits for the year, as RFC 5280 wants it. */
+/** RFC 5280 requires two-digit years (UTCTime) through 2049. */
 function time(at: number): Buffer {
   const text = new Date(at).toISOString().replace(/[-:T]|\.\d{3}/g, "");
   const isLate = Number(text.slice(0, 4)) >= 2050;

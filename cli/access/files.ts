@@ -3,25 +3,25 @@ import { join } from "node:path";
 import { createTar } from "../../base/tar.ts";
 import { CliFailure } from "../failure.ts";
 
-/** What a client needs for TLS, all PEM, by the names under which Docker's clients look for it. */
+/** A client's PEM files for TLS, keyed by the file names that Docker clients expect. */
 export interface ClientFiles {
   readonly "ca.pem": string;
   readonly "cert.pem": string;
   readonly "key.pem": string;
 }
 
-/** Writes a new file that only its owner can read. Returns what removes it again. */
+/** Creates a file that only its owner can read. Returns a function that removes the file. */
 export function writeNew(path: string, content: string | Buffer): () => void {
   try {
     writeFileSync(path, content, { flag: "wx", mode: 0o600, flush: true });
   } catch (error) {
-    if (existsSync(path)) throw new CliFailure(`${path} exists already: remove it, or choose another place`);
-    throw new CliFailure(`cannot write ${path}: ${error instanceof Error ? error.message : String(error)}`);
+    if (existsSync(path)) throw new CliFailure(`${path} already exists: remove it or choose another path`);
+    throw new CliFailure(`failed to write ${path}: ${error instanceof Error ? error.message : String(error)}`);
   }
   return () => rmSync(path);
 }
 
-/** Writes a folder for DOCKER_CERT_PATH. Returns what removes it again. */
+/** Writes a directory for DOCKER_CERT_PATH. Returns a function that undoes the write. */
 export function writeFolder(folder: string, files: ClientFiles): () => void {
   const undoing: (() => void)[] = [];
   const undo = (): void => {
@@ -36,15 +36,15 @@ export function writeFolder(folder: string, files: ClientFiles): () => void {
   } catch (error) {
     undo();
     if (error instanceof CliFailure) throw error;
-    throw new CliFailure(`cannot make ${folder}: ${error instanceof Error ? error.message : String(error)}`);
+    throw new CliFailure(`failed to create ${folder}: ${error instanceof Error ? error.message : String(error)}`);
   }
   return undo;
 }
 
-/** The archive that `docker context export` would write for a context with this host. */
+/** Builds the archive that `docker context export` would write for a context with this host. */
 export function contextArchive(host: string, description: string, files: ClientFiles): Buffer {
   const metadata = {
-    Name: "skein", // Whoever imports the context gives it a name.
+    Name: "skein", // The user chooses the real name on import.
     Metadata: { Description: description },
     Endpoints: { docker: { Host: host, SkipTLSVerify: false } },
   };

@@ -7,12 +7,12 @@ import { newClientCertificate } from "./certificate.ts";
 import { type ClientFiles, contextArchive, writeFolder, writeNew } from "./files.ts";
 import { type GrantRequest, submitGrant, variablesFor } from "./request.ts";
 
-/** Writes a folder for DOCKER_CERT_PATH. */
+/** Writes a directory for DOCKER_CERT_PATH. */
 export async function grantFolder(context: Context, request: GrantRequest, ca: string, output?: string): Promise<void> {
   const folder = resolve(context.directory, output ?? request.name);
   await grantFiles(context, request, ca, (files) => writeFolder(folder, files));
   const use = `export ${variablesFor(request.hosts[0], `~/${basename(folder)}`)}\n  docker service ls`;
-  explain(context, request, { what: folder, where: "home folder", use });
+  explain(context, request, { what: folder, where: "home directory", use });
 }
 
 /** Writes an archive for `docker context import`. */
@@ -20,14 +20,14 @@ export async function grantContext(context: Context, request: GrantRequest, ca: 
   const path = resolve(context.directory, file);
   await grantFiles(context, request, ca, (files) => writeNew(path, archiveOf(request, files)));
   const use = `docker context import skein ${basename(path)}\n  docker --context skein service ls`;
-  explain(context, request, { what: path, where: "machine", use });
+  explain(context, request, { what: path, where: "computer", use });
 }
 
-/** Writes the same archive to standard output, and all else elsewhere. */
+/** Writes the context archive to stdout and all messages to stderr. */
 export async function pipeContext(context: Context, request: GrantRequest, ca: string): Promise<void> {
   let archive = "";
   await grantFiles(context, request, ca, (files) => {
-    archive = archiveOf(request, files).toString("latin1"); // PEM and JSON, which are ASCII.
+    archive = archiveOf(request, files).toString("latin1"); // The archive contains only ASCII (PEM and JSON).
     return () => undefined;
   });
   context.terminal.warn(`${request.sentence}\n`);
@@ -35,8 +35,8 @@ export async function pipeContext(context: Context, request: GrantRequest, ca: s
 }
 
 /**
- * Makes a certificate, lets `write` keep it, and only then asks the managers: if there is no room for the files, what
- * the name was granted before still works. `write` returns what undoes it.
+ * Generates a certificate and saves it with `write` before submitting the grant, so that a failed write leaves the
+ * previous grant intact. `write` returns an undo function.
  */
 async function grantFiles(
   context: Context,
@@ -55,30 +55,30 @@ async function grantFiles(
   }
 }
 
-/** The swarm's root certificate, or that of the file that a user names. */
+/** Returns the CA certificate from `file`, or the swarm's root CA certificate by default. */
 export async function caFor({ api, directory }: Context, file: string | undefined): Promise<string> {
   if (file !== undefined) return certificatesIn(resolve(directory, file));
   const { TLSInfo } = await api.get<Swarm>("/swarm");
   if (TLSInfo.TrustRoot === undefined)
-    throw new CliFailure("the managers do not tell their root certificate: use --ca");
+    throw new CliFailure("the managers did not return their root CA certificate: specify it with --ca");
   return TLSInfo.TrustRoot;
 }
 
-/** Without whatever else is in the file: some have comments, and some a private key. */
+/** Extracts only the certificates, because the file may also contain comments or a private key. */
 function certificatesIn(path: string): string {
   const text = readIfAny(path) ?? "";
   const blocks = text.match(/-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g);
-  if (blocks === null) throw new CliFailure(`--ca: there is no certificate in PEM form in ${path}`);
+  if (blocks === null) throw new CliFailure(`invalid --ca: no PEM certificate found in ${path}`);
   return `${blocks.join("\n")}\n`;
 }
 
 function archiveOf({ name, hosts: [host] }: GrantRequest, files: ClientFiles): Buffer {
-  return contextArchive(host, `Skein, as ${name}`, files);
+  return contextArchive(host, `Skein (user ${name})`, files);
 }
 
 interface Explanation {
   readonly what: string;
-  /** Where it is to be moved. */
+  /** Where the user should move the credentials. */
   readonly where: string;
   readonly use: string;
 }
@@ -87,7 +87,7 @@ function explain({ terminal }: Context, request: GrantRequest, { what, where, us
   const { name, sentence, hosts } = request;
   const others = hosts.length === 1 ? "" : `\nOther addresses: ${hosts.slice(1).join(" ")}\n`;
   terminal.print(
-    `${sentence}\nMove ${what} to ${name}'s ${where}, and keep no copy: whoever has it has the access. ` +
-      `There:\n\n  ${use}\n${others}`,
+    `${sentence}\nMove ${what} to ${name}'s ${where} and do not keep a copy: anyone with these credentials has access. ` +
+      `Then run:\n\n  ${use}\n${others}`,
   );
 }

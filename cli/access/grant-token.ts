@@ -2,16 +2,16 @@ import type { Context } from "../command.ts";
 import { type GrantRequest, submitGrant, variablesFor } from "./request.ts";
 import { newToken } from "./token.ts";
 
-/** Prints a new token, and nothing else to standard output, so that scripts can take it from there. */
+/** Creates a token. Only the token goes to stdout, so that scripts can capture it. */
 export async function grantToken(context: Context, request: GrantRequest): Promise<void> {
   const { token, digest } = newToken();
   await submitGrant(context, request, { Kind: "token", Digest: digest });
   const [host] = request.hosts;
   const variables = variablesFor(host, ".");
   context.terminal.warn(
-    `${request.sentence}\nThe token is shown only now. Clients also need the swarm's root certificate:\n\n` +
+    `${request.sentence}\nThe token will not be shown again. Clients also need the swarm's root CA certificate:\n\n` +
       "  skein swarm ca > ca.pem\n\n" +
-      "With the token in $TOKEN, and ca.pem in the current folder:\n\n" +
+      "With the token in $TOKEN and ca.pem in the current directory, run:\n\n" +
       `  curl --cacert ca.pem -H "Authorization: Bearer $TOKEN" ${host.replace("tcp:", "https:")}/services\n` +
       `  ${variables} SKEIN_TOKEN=$TOKEN skein service ls\n` +
       `  ${variables} DOCKER_CUSTOM_HEADERS="Authorization=Bearer $TOKEN" docker service ls\n\n`,

@@ -11,7 +11,7 @@ import { rightsFlags, rightsOf } from "./rights-flags.ts";
 import { rightsText } from "./rights-text.ts";
 
 const host: Flag<string | undefined> = {
-  help: "Address of the managers for others, tcp://HOST:PORT (default: one at which a manager listens)",
+  help: "Manager address that the client connects to, tcp://HOST:PORT (default: a manager's remote API address)",
   placeholder: "string",
   initial: undefined,
   read: parseRemoteHost,
@@ -19,30 +19,33 @@ const host: Flag<string | undefined> = {
 
 const flags = {
   ...rightsFlags,
-  output: text("Folder for ca.pem, cert.pem and key.pem (default ./NAME)", "o"),
-  context: text("Instead write an archive for docker context import; - is standard output"),
-  token: present("Instead print a token, for programs that know no client certificates"),
+  output: text("Output directory for ca.pem, cert.pem and key.pem (default ./NAME)", "o"),
+  context: text("Write an archive for 'docker context import' to this file instead (\"-\" for stdout)"),
+  token: present("Print a bearer token instead, for clients that do not support client certificates"),
   host,
-  ca: text("File with the CA of the managers' certificates, if these do not come from the swarm's own"),
+  ca: text("CA certificate file, if the managers' TLS certificates are not signed by the swarm's CA"),
 };
 
 export const grant = command({
   usage: "access grant [OPTIONS] NAME",
-  summary: "Let somebody use the swarm from another machine",
+  summary: "Grant a user remote access to the swarm",
   about:
-    "Makes a certificate or a token with which docker, skein, and other clients of Docker's API can use this swarm over " +
-    "the network. The private key is made here, and managers keep only a hash. Granting a name again replaces what it " +
-    "was granted before.\n" +
-    "The role view sees all but secrets, configs' content and the values of variables; deploy also changes services, " +
-    "networks, secrets and configs; admin may do what root may on a manager.",
+    "Create a client certificate or token that gives docker, skein and other Docker API clients remote access to this " +
+    "swarm. The private key is generated locally, and managers store only a hash. Granting access to the same name again " +
+    "replaces the previous grant.\n" +
+    "The view role can read everything except secrets, config contents and environment variable values. The deploy role " +
+    "can also change services, networks, secrets and configs. The admin role is equivalent to root on a manager.",
   examples: [
-    ["skein access grant alice --role deploy --stack shop --expires 90d", "a folder for DOCKER_CERT_PATH"],
+    [
+      "skein access grant alice --role deploy --stack shop --expires 90d",
+      "Write a certificate directory for DOCKER_CERT_PATH",
+    ],
     [
       "ssh root@m1 skein access grant alice --role view --context - | docker context import skein -",
-      "on alice's own machine, in one line",
+      "Grant access and import the Docker context in one step, from alice's computer",
     ],
   ],
-  next: "skein access ls shows who has access; skein access revoke NAME ends it at once",
+  next: "run 'skein access ls' to list grants, or 'skein access revoke NAME' to revoke access",
   flags,
   arguments: { min: 1, max: 1 },
   run: async (context, values, [name = ""]) => {
@@ -65,13 +68,12 @@ function checkFlags({ terminal }: Context, values: Values<typeof flags>, name: s
   const { token, context, output, ca } = values;
   const given = { "--token": token || undefined, "--context": context, "--output": output };
   const [first, second] = Object.entries(given).flatMap(([flag, value]) => (value === undefined ? [] : [flag]));
-  if (second !== undefined) throw new CliFailure(`${first} and ${second} exclude each other`, 125);
-  if (token === true && ca !== undefined) throw new CliFailure("--ca is for files, and --token writes none", 125);
+  if (second !== undefined)
+    throw new CliFailure(`conflicting options: cannot specify both ${first} and ${second}`, 125);
+  if (token === true && ca !== undefined)
+    throw new CliFailure("conflicting options: cannot specify both --ca and --token", 125);
   if (context === "-" && terminal.isInteractive)
-    throw new CliFailure(
-      "--context -: a terminal can do nothing with the archive: pipe it to docker context import",
-      125,
-    );
+    throw new CliFailure("cannot write the context archive to a terminal: pipe it to 'docker context import'", 125);
 }
 
 async function requestOf({ api, now }: Context, values: Values<typeof flags>, name: string): Promise<GrantRequest> {

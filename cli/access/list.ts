@@ -7,16 +7,16 @@ import { naturalOrder } from "../text/words.ts";
 
 export const list = command({
   usage: "access ls [OPTIONS]",
-  summary: "List who has access from other machines",
-  about: "Lists what was granted. Access that has expired is listed for a month or more.",
+  summary: "List access grants",
+  about: "List access grants. Expired grants remain listed for at least a month.",
   examples: [
-    ["skein access ls", "all"],
-    ["skein access ls --format '{{.Name}} {{.Role}}'", "who has which role"],
+    ["skein access ls", "List all grants"],
+    ["skein access ls --format '{{.Name}} {{.Role}}'", "Show the role of each user"],
   ],
   next: "skein access revoke NAME",
   flags: {
-    format: text("table, json, or a Go template such as '{{.Name}}'"),
-    quiet: present("Show only ids", "q"),
+    format: text("Format output: 'table', 'json' or a Go template such as '{{.Name}}'"),
+    quiet: present("Only display IDs", "q"),
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal, now }, values) => {

@@ -3,10 +3,10 @@ import type { Api } from "../api/client.ts";
 import { CliFailure } from "../failure.ts";
 import { naturalOrder } from "../text/words.ts";
 
-/** The label in which a node says at which addresses it serves the API to others, separated by commas. */
+/** The label in which a node advertises its remote API addresses, separated by commas. */
 const apiLabel = "skein.api";
 
-/** Where somebody on another machine reaches the managers: tcp://host:port, the best first. Throws if nowhere. */
+/** Returns the managers' remote API addresses (tcp://host:port), preferred address first. Throws if there are none. */
 export async function remoteHosts(api: Api): Promise<readonly [string, ...string[]]> {
   const nodes = await api.get<readonly Node[]>("/nodes");
   const listening = nodes
@@ -14,20 +14,20 @@ export async function remoteHosts(api: Api): Promise<readonly [string, ...string
     .toSorted((left, right) => naturalOrder(left.Description.Hostname ?? "", right.Description.Hostname ?? ""))
     .flatMap(({ Description }) => (Description.Engine?.Labels?.[apiLabel] ?? "").split(","))
     .filter((host) => host !== "");
-  // Who comes over the network knows an address that works, perhaps that of a load balancer.
+  // A remote caller already uses a working address, which may belong to a load balancer.
   const own = /^tcp:\/\/(?!localhost|127\.|\[::1\])/.test(api.endpoint) ? [withPort(api.endpoint)] : [];
   const [first, ...others] = new Set([...own, ...listening]);
   if (first !== undefined) return [first, ...others];
   throw new CliFailure(
-    "no manager listens for clients on other machines: start skeind there with --host tcp://0.0.0.0:2376 " +
-      "--tlsverify, or name the address to connect to with --host tcp://ADDRESS:PORT",
+    "no manager has the remote API enabled: start skeind on a manager with --host tcp://0.0.0.0:2376 " +
+      "--tlsverify, or specify the manager address with --host tcp://ADDRESS:PORT",
   );
 }
 
-/** Checks an address that a user gives. */
+/** Validates a --host value and adds the default port. */
 export function parseRemoteHost(text: string): string {
   if (/^tcp:\/\/(?:\[[0-9a-fA-F:]+\]|[\w.-]+)(?::\d{1,5})?$/.test(text)) return withPort(text);
-  throw new CliFailure("write it as tcp://manager.example.com:2376");
+  throw new CliFailure("expected an address such as tcp://manager.example.com:2376");
 }
 
 /** Docker contexts have no default port. */

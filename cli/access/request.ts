@@ -3,19 +3,19 @@ import type { Context } from "../command.ts";
 import { quoted } from "../text/visible.ts";
 import type { Rights } from "./rights-flags.ts";
 
-/** What is to be granted to whom. */
+/** A grant to be created. */
 export interface GrantRequest {
   readonly name: string;
   readonly rights: Rights;
-  /** Where the managers are reached from elsewhere, the best address first. */
+  /** The managers' remote API addresses, preferred address first. */
   readonly hosts: readonly [string, ...string[]];
-  /** Milliseconds since 1970. The managers reckon it themselves, by their own clock. */
+  /** Unix time in milliseconds. Managers compute the actual expiry from their own clock. */
   readonly expiresAt: number | undefined;
-  /** All of it in a sentence. */
+  /** A one-sentence summary of the grant. */
   readonly sentence: string;
 }
 
-/** Tells the managers how to recognise the new caller, and prints what they warn of. */
+/** Registers the credential with the managers and prints their warnings. */
 export async function submitGrant(
   { api, terminal }: Context,
   { name, rights }: GrantRequest,
@@ -26,7 +26,7 @@ export async function submitGrant(
   for (const warning of Warnings ?? []) terminal.warn(`${quoted(warning)}\n`);
 }
 
-/** The variables by which docker and skein find the managers, with a folder that has ca.pem. */
+/** Formats the environment variables that point docker and skein at the managers. `directory` contains ca.pem. */
 export function variablesFor(host: string, folder: string): string {
   return `DOCKER_HOST=${host} DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=${folder}`;
 }

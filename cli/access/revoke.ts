@@ -3,11 +3,11 @@ import { removeEach } from "../for-each-name.ts";
 
 export const revoke = command({
   usage: "access revoke NAME [NAME...]",
-  summary: "End somebody's access",
-  about: "Ends access at once, on every manager, and closes what is open: logs, events, shells in containers.",
+  summary: "Revoke access from one or more users",
+  about: "Revoke access immediately on all managers, and close the user's open log, event and exec streams.",
   examples: [
-    ["skein access revoke alice", "one name"],
-    ["skein access revoke $(skein access ls -q)", "everybody"],
+    ["skein access revoke alice", "Revoke one user's access"],
+    ["skein access revoke $(skein access ls -q)", "Revoke all grants"],
   ],
   next: "skein access ls",
   flags: {},

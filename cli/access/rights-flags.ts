@@ -4,15 +4,15 @@ import type { AccessRole } from "../../model/cluster/access.ts";
 import { CliFailure } from "../failure.ts";
 import { type Flag, parsedList, present, type Values } from "../flag.ts";
 
-/** The flags that say what somebody may do, and until when. */
+/** Flags that set a grant's permissions and expiry. */
 export const rightsFlags = {
-  role: one("What they may do: view, deploy or admin", "role", parseRole),
-  stack: parsedList(parseStack, "Only in this stack; repeat it for several", { placeholder: "name" }),
-  privileged: present("With the role deploy: also what gives root on nodes, such as host mounts"),
-  expires: one("End the access after this time, such as 12h or 90d", "duration", parseLifetime),
+  role: one('Role to grant ("view", "deploy", "admin")', "role", parseRole),
+  stack: parsedList(parseStack, "Restrict access to this stack (can be repeated)", { placeholder: "name" }),
+  privileged: present("Allow the deploy role to use options that give root access to nodes, such as bind mounts"),
+  expires: one("Time until the grant expires, such as 12h or 90d", "duration", parseLifetime),
 };
 
-/** Rights as `POST /skein/v1/access` takes them. */
+/** Permissions in the format of `POST /skein/v1/access`. */
 export interface Rights {
   readonly Role: AccessRole;
   readonly Stacks?: readonly string[];
@@ -20,13 +20,18 @@ export interface Rights {
   readonly ExpiresIn?: number;
 }
 
-/** Throws for rights that do not fit together. */
+/** Throws if the flags conflict. */
 export function rightsOf(name: string, values: Values<typeof rightsFlags>): Rights {
   const { role, stack: stacks, privileged, expires } = values;
-  if (role === undefined) throw new CliFailure(`say what ${name} may do: --role view, deploy or admin`, 125);
+  if (role === undefined)
+    throw new CliFailure(`a role is required for ${name}: specify --role view, deploy or admin`, 125);
   if (role === "admin" && stacks.length > 0)
-    throw new CliFailure("--stack is not for admins, who may change the whole swarm: use --role deploy", 125);
-  if (role !== "deploy" && privileged === true) throw new CliFailure("--privileged is for --role deploy alone", 125);
+    throw new CliFailure(
+      "--stack cannot be used with --role admin, which applies to the whole swarm: use --role deploy",
+      125,
+    );
+  if (role !== "deploy" && privileged === true)
+    throw new CliFailure("--privileged can only be used with --role deploy", 125);
   return {
     Role: role,
     ...(stacks.length > 0 && { Stacks: stacks }),
@@ -53,12 +58,13 @@ function parseStack(text: string): string {
   return text;
 }
 
-/** Nanoseconds of a duration that may have days, which Go's have not: "90d", "1d12h". */
+/** Parses a duration to nanoseconds. Unlike Go durations, it may include days: "90d", "1d12h". */
 function parseLifetime(text: string): number {
   const [, days = "0", rest = ""] = /^(?:(\d{1,5})d)?(.*)$/s.exec(text) ?? [];
   const nanos = rest === "" ? 0 : parseDurationNanos(rest);
   const all = nanos === undefined || nanos < 0 ? 0 : Number(days) * 24 * (nanosPerUnit["h"] ?? 0) + nanos;
-  if (all <= 0 || all > lifetimeMax) throw new CliFailure("write it as 12h, 90d or 1d12h, up to 36500d");
+  if (all <= 0 || all > lifetimeMax)
+    throw new CliFailure("expected a duration such as 12h, 90d or 1d12h (maximum 36500d)");
   return all;
 }
 

@@ -1,9 +1,9 @@
 import { createHash, randomBytes } from "node:crypto";
 
-/** By this prefix, programs that look for leaked secrets know a token. */
+/** Lets secret scanners recognize a leaked token. */
 const prefix = "skein_";
 
-/** A new bearer token with 256 random bits, and its SHA-256 in hexadecimal, which is all that managers get. */
+/** Generates a 256-bit bearer token and its hex SHA-256 digest. Managers receive only the digest. */
 export function newToken(): { readonly token: string; readonly digest: string } {
   const token = `${prefix}${randomBytes(32).toString("hex")}`;
   return { token, digest: createHash("sha256").update(token).digest("hex") };

@@ -6,13 +6,13 @@ import { rightsText } from "./rights-text.ts";
 
 export const whoami = command({
   usage: "access whoami [OPTIONS]",
-  summary: "Show who you are to the managers, and what you may do",
-  about: "Shows the name and the rights with which the managers see this command's requests.",
+  summary: "Show the current user and permissions",
+  about: "Show the user name and permissions that the managers apply to your requests.",
   examples: [
-    ["skein access whoami", "in a sentence"],
-    ["skein access whoami --format '{{.Role}}'", "one field"],
+    ["skein access whoami", "Show your user name and role"],
+    ["skein access whoami --format '{{.Role}}'", "Show only the role"],
   ],
-  flags: { format: text("json, or a Go template such as '{{.Role}}'", "f") },
+  flags: { format: text("Format output: 'json' or a Go template such as '{{.Role}}'", "f") },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, { format }) => {
     const found = await api.get<Whoami>("/skein/v1/access/whoami");

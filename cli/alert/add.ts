@@ -4,17 +4,17 @@ import { text } from "../flag.ts";
 
 export const add = command({
   usage: "alert add [OPTIONS] URL",
-  summary: "Tell a webhook what goes wrong",
+  summary: "Add an alert webhook",
   about:
-    "Sends what is wrong in the cluster to a webhook, once when it begins and once when it is over: a node that is down, a " +
-    "service that does not run, a paused update, a failed job. What passes within half a minute is not told. The first " +
-    "message says that alerts arrive. Slack, Discord and ntfy are known by their addresses.",
+    "Send alerts to a webhook when a problem starts and when it is resolved. Alerts cover down nodes, services that are " +
+    "not running, paused updates and failed jobs. Problems that last less than 30 seconds are not reported. A test " +
+    "message is sent first. The Slack, Discord and ntfy formats are detected from the URL.",
   examples: [
-    ["skein alert add https://hooks.slack.com/services/T0/B0/x", "to a channel of Slack"],
-    ["skein alert add --format ntfy https://push.example.com/cluster", "to an ntfy server of your own"],
+    ["skein alert add https://hooks.slack.com/services/T0/B0/x", "Send alerts to a Slack channel"],
+    ["skein alert add --format ntfy https://push.example.com/cluster", "Send alerts to a self-hosted ntfy server"],
   ],
-  next: "skein alert ls shows whether they arrive",
-  flags: { format: text('"slack", "discord", "ntfy" or "json" (default: as the address tells)') },
+  next: "run 'skein alert ls' to check the delivery status",
+  flags: { format: text('Message format ("slack", "discord", "ntfy", "json") (default: detected from the URL)') },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [url = ""]) => {
     const body = { URL: url, Format: values.format ?? "" };

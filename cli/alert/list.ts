@@ -5,16 +5,16 @@ import { printList } from "../template/list.ts";
 
 export const list = command({
   usage: "alert ls [OPTIONS]",
-  summary: "List the webhooks that are told what goes wrong",
-  about: "Lists the webhooks, whether messages arrive there, and what they were told of that is not over yet.",
+  summary: "List alert webhooks",
+  about: "List alert webhooks with their delivery status and unresolved alerts.",
   examples: [
-    ["skein alert ls", "all"],
-    ["skein alert ls --format '{{.URL}} {{.State}}'", "whether messages arrive"],
+    ["skein alert ls", "List all webhooks"],
+    ["skein alert ls --format '{{.URL}} {{.State}}'", "Show the delivery status of each webhook"],
   ],
   next: "skein alert rm ID",
   flags: {
-    format: text("table, json, or a Go template such as '{{.URL}}'"),
-    quiet: present("Show only ids", "q"),
+    format: text("Format output: 'table', 'json' or a Go template such as '{{.URL}}'"),
+    quiet: present("Only display IDs", "q"),
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
@@ -24,7 +24,7 @@ export const list = command({
       URL: url,
       Format,
       Open: Open.join("; "),
-      State: failure ?? (Arrives ? "arrives" : "not tried yet"),
+      State: failure ?? (Arrives ? "delivered" : "pending"),
     }));
     const titles = { ID: "ID", URL: "URL", Format: "FORMAT", State: "STATE", Open: "OPEN" };
     const table = "{{.ID}}\t{{.URL}}\t{{.Format}}\t{{.State}}\t{{.Open}}";

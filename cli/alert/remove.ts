@@ -3,11 +3,11 @@ import { removeEach } from "../for-each-name.ts";
 
 export const remove = command({
   usage: "alert rm ALERT [ALERT...]",
-  summary: "Tell webhooks no more",
-  about: "Ends alerts to these webhooks, named by id or URL.",
+  summary: "Remove one or more alert webhooks",
+  about: "Remove one or more alert webhooks by ID or URL.",
   examples: [
-    ["skein alert rm https://hooks.slack.com/services/T0/B0/x", "by its address"],
-    ["skein alert rm $(skein alert ls -q)", "all"],
+    ["skein alert rm https://hooks.slack.com/services/T0/B0/x", "Remove a webhook by URL"],
+    ["skein alert rm $(skein alert ls -q)", "Remove all webhooks"],
   ],
   next: "skein alert ls",
   flags: {},

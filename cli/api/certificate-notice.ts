@@ -3,8 +3,8 @@ import { noticeOrganization } from "../../base/certificate-notice.ts";
 const handshakeMs = 5_000;
 
 /**
- * The reason that a node without a trusted certificate has put into its issuer's name; undefined for any other certificate. The connection
- * is not verified, so no credentials and no request are sent.
+ * Returns the reason that a node without a trusted certificate embeds in its issuer name, or undefined for any other
+ * certificate. The connection is unverified, so no credentials or requests are sent.
  */
 export function readCertificateNotice({
   host,

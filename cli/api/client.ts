@@ -10,7 +10,7 @@ const newestVersion = "1.50";
 
 type Query = Readonly<Record<string, string | undefined>>;
 
-/** The daemon has answered with an error status; `reason` is its own text. */
+/** An error response from the daemon. `reason` is the daemon's message. */
 export class ApiFailure extends CliFailure {
   readonly status: number;
   readonly reason: string;
@@ -24,40 +24,41 @@ export class ApiFailure extends CliFailure {
 interface SendOptions {
   readonly query?: Query;
   readonly body?: unknown;
-  /** Sent as it is, instead of a JSON body. Such a request is never repeated. */
+  /** A raw request body, sent instead of JSON. Uploads are never retried. */
   readonly upload?: Readable;
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
 }
 
-/** What the daemon's first answer says about the daemon. */
+/** Daemon capabilities, read from the ping response. */
 interface Greeting {
-  /** "/v1.41", or "" if it names no version. */
+  /** The API path prefix, such as "/v1.41", or "" if the daemon reports no version. */
   readonly prefix: string;
-  /** Whether the daemon makes a change only once if it gets the same idempotency key twice. */
+  /** Whether the daemon deduplicates requests by idempotency key. */
   readonly knowsKeys: boolean;
 }
 
-/** One daemon's REST API. Answers are the daemon's JSON, trusted to have the documented shape. */
+/** A daemon's REST API. JSON responses are assumed to match the documented types. */
 export interface Api {
   readonly endpoint: string;
   get<Answer>(path: string, query?: Query, headers?: SendOptions["headers"]): Promise<Answer>;
   /**
-   * As `get`, but throws AwayFailure at once if the managers cannot be asked: for callers that try again themselves.
+   * Like `get`, but throws UnavailableError immediately if the managers are unavailable. For callers with their own
+   * retry loop.
    */
   poll<Answer>(path: string, query: Query, signal: AbortSignal): Promise<Answer>;
   post<Answer>(path: string, options?: SendOptions): Promise<Answer>;
   delete(path: string, query?: Query): Promise<void>;
-  /** The answer as a stream, which the caller has to read to its end. */
+  /** Returns the response as a stream, which the caller must consume. */
   stream(path: string, query: Query, signal: AbortSignal): Promise<IncomingMessage>;
-  /** Opens a connection to the daemon, for callers that speak HTTP themselves and send `headers` with each request. */
+  /** Opens a raw connection to the daemon. The caller implements HTTP and must send `headers` with each request. */
   connect(): Duplex;
   readonly headers: Readonly<Record<string, string>>;
 }
 
 /**
- * An API client. With the first call it also asks the daemon which API version both sides speak. If managers go away
- * during a command, the client waits for them, and repeats calls that are safe to repeat.
+ * Creates an API client that negotiates the API version on the first call. If the managers become unavailable during a
+ * command, the client waits and retries requests that are safe to retry.
  */
 export function createApi(endpoint: Endpoint, wantedVersion: string | undefined, patience: Patience): Api {
   const outage = new Outage(patience);
@@ -76,7 +77,7 @@ export function createApi(endpoint: Endpoint, wantedVersion: string | undefined,
     const text = await textOf(await send(method, path, options));
     hasAnswered ||= isOfManagers(path);
     outage.end();
-    return (text.trim() === "" ? undefined : parsed(text)) as Answer; // The documented shape; see the interface.
+    return (text.trim() === "" ? undefined : parsed(text)) as Answer; // Assumed to match the documented type.
   };
   const json = async <Answer>(method: string, path: string, options: SendOptions): Promise<Answer> => {
     const isChange = method !== "GET";
@@ -88,7 +89,7 @@ export function createApi(endpoint: Endpoint, wantedVersion: string | undefined,
       } catch (error) {
         if (!(error instanceof AwayFailure)) throw error;
         const isSafe = !isChange || error.isUndone || (keyed !== options && (await greeting)?.knowsKeys === true);
-        // Waits only for managers that have answered before, or that may already be making the change.
+        // Retry only if the managers have responded before, or may already be applying the change.
         isAwaited ||= hasAnswered || (isChange && !error.isUndone);
         if (!isSafe || !isAwaited) throw error;
         await outage.wait(error);
@@ -116,12 +117,12 @@ export function createApi(endpoint: Endpoint, wantedVersion: string | undefined,
   };
 }
 
-/** False for calls that the asked node serves itself, such as joining a swarm. */
+/** False for requests that the local node handles itself, such as joining a swarm. */
 function isOfManagers(path: string): boolean {
   return !/^\/(?:swarm\/(?!update)|info|version|distribution|skein\/v1\/(?:status|restore|reconnect))/.test(path);
 }
 
-/** Adds a random idempotency key, sent with every repeat of the change. */
+/** Adds a random idempotency key, which all retries of the request reuse. */
 function withKey(options: SendOptions): SendOptions {
   const { randomBytes } = process.getBuiltinModule("node:crypto");
   return { ...options, headers: { ...options.headers, "idempotency-key": randomBytes(16).toString("hex") } };
@@ -129,7 +130,7 @@ function withKey(options: SendOptions): SendOptions {
 
 async function greet(endpoint: Endpoint): Promise<Greeting> {
   const answer = await exchange(endpoint, "HEAD", "/_ping", {});
-  await textOf(answer); // Only then can the next request have the connection.
+  await textOf(answer); // Drain the response so that the connection can be reused.
   const offered = String(answer.headers["api-version"] ?? "");
   const knowsKeys = String(answer.headers["skein-features"] ?? "").includes("idempotency-key");
   if (!/^1\.\d+$/.test(offered)) return { prefix: "", knowsKeys };
@@ -137,7 +138,10 @@ async function greet(endpoint: Endpoint): Promise<Greeting> {
   return { prefix: `/v1.${minor}`, knowsKeys };
 }
 
-/** A 503 that will pass has Retry-After; from older managers it only says that there is no leader. */
+/**
+ * A transient 503 has a Retry-After header. Older managers omit the header, so their "no leader" message is matched
+ * too.
+ */
 async function refusal(answer: IncomingMessage): Promise<CliFailure> {
   const status = answer.statusCode ?? 0;
   const reason = messageIn(await textOf(answer), status);
@@ -147,7 +151,7 @@ async function refusal(answer: IncomingMessage): Promise<CliFailure> {
 }
 
 function exchange(endpoint: Endpoint, method: string, path: string, options: SendOptions): Promise<IncomingMessage> {
-  // Not imported: an import would also load the fetch that node:http offers, which takes as long as everything else.
+  // Not a static import, which would also load the fetch implementation of node:http and double the startup time.
   const { request } = process.getBuiltinModule("node:http");
   const body = options.body === undefined ? undefined : JSON.stringify(options.body);
   const headers = {
@@ -203,16 +207,16 @@ function connectionOf(endpoint: Endpoint): Duplex {
 
 const agents = new WeakMap<Endpoint, Agent>();
 
-/** How a request gets its connection. */
+/** Returns the connection options for a request. */
 function connectionTo(endpoint: Endpoint): Pick<RequestOptions, "agent" | "createConnection" | "protocol"> {
   const { connect, isIP } = process.getBuiltinModule("node:net");
-  // Connects by itself: an agent would first look for a TLS server name, which takes as long as the request.
+  // Bypass the agent, whose TLS server name lookup takes as long as the request itself.
   if (endpoint.kind === "unix" || endpoint.tls === undefined) return { createConnection: () => connect(endpoint) };
   const { host, port, tls } = endpoint;
   const protocol = "https:";
   const known = agents.get(endpoint);
   if (known !== undefined) return { agent: known, protocol };
-  // With TLS a new connection takes three times as long as a request, so one is kept for all of them.
+  // A TLS handshake takes three times as long as a request, so all requests share one connection.
   const { Agent: TlsAgent } = process.getBuiltinModule("node:https");
   const agent = new TlsAgent({ keepAlive: true, host, port, ...tls(), ...(isIP(host) === 0 && { servername: host }) });
   agents.set(endpoint, agent);
@@ -222,7 +226,8 @@ function connectionTo(endpoint: Endpoint): Pick<RequestOptions, "agent" | "creat
 async function unreached(endpoint: Endpoint, error: NodeJS.ErrnoException): Promise<CliFailure> {
   const isUntrusted = endpoint.kind === "tcp" && error.message.includes("certificate");
   const notice = isUntrusted ? await readCertificateNotice(endpoint) : undefined;
-  const why = notice === undefined ? whyOf(endpoint, error) : `its certificate is not trusted, and states: ${notice}`;
+  const why =
+    notice === undefined ? whyOf(endpoint, error) : `its certificate is not trusted (the node reports: ${notice})`;
   const text = `Cannot connect to the daemon at ${endpoint.text}: ${why}`;
   const isUndone = error.code === "ENOENT" || error.code === "ECONNREFUSED";
   return isUndone || error.code === "ECONNRESET" || error.code === "EPIPE"
@@ -232,18 +237,19 @@ async function unreached(endpoint: Endpoint, error: NodeJS.ErrnoException): Prom
 
 function whyOf(endpoint: Endpoint, { code = "", message }: NodeJS.ErrnoException): string {
   const isTls = endpoint.kind === "tcp" && endpoint.tls !== undefined;
-  if (isTls && message.includes("wrong version number")) return "it speaks no TLS. Choose another port.";
+  if (isTls && message.includes("wrong version number"))
+    return "the server does not use TLS on this port. Check the port number.";
   if (code === "ECONNRESET" && endpoint.kind === "tcp" && !isTls)
-    return `${message}. If it speaks TLS, as most do on port 2376, set DOCKER_TLS_VERIFY=1.`;
+    return `${message}. If the daemon uses TLS (usually on port 2376), set DOCKER_TLS_VERIFY=1.`;
   return knownFailures[code] ?? message;
 }
 
 const otherRoot =
-  "another CA than that in ca.pem has signed its certificate. `skein swarm ca` on a manager prints the right one.";
+  "its certificate is not signed by the CA in ca.pem. Run `skein swarm ca` on a manager to get the correct CA certificate.";
 
 const knownFailures: Readonly<Record<string, string>> = {
-  ENOENT: "there is no such socket. Is skeind running? Start it, or choose another daemon with -H or SKEIN_HOST.",
-  ECONNREFUSED: "nobody listens there. Is skeind running?",
+  ENOENT: "the socket does not exist. Is skeind running? Start it, or specify another daemon with -H or SKEIN_HOST.",
+  ECONNREFUSED: "connection refused. Is skeind running?",
   EACCES: "permission denied. Run as root, or as a member of the socket's group.",
   ENOTFOUND: "no such host.",
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: otherRoot,
@@ -263,7 +269,7 @@ function messageIn(text: string, status: number | undefined): string {
     const answer: unknown = JSON.parse(text);
     if (typeof answer === "object" && answer !== null && "message" in answer) return String(answer.message);
   } catch {
-    // Not JSON, so a proxy or another server has answered: its text is the best explanation there is.
+    // A non-JSON body comes from a proxy or another server, so show it as plain text.
   }
   return text.trim() === "" ? `HTTP status ${status}` : text.trim();
 }
@@ -272,7 +278,7 @@ function parsed(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw new CliFailure(`the daemon answered something that is not JSON: ${text.slice(0, 200)}`);
+    throw new CliFailure(`invalid JSON response from daemon: ${text.slice(0, 200)}`);
   }
 }
 
@@ -282,13 +288,13 @@ async function textOf(answer: IncomingMessage): Promise<string> {
   return Buffer.concat(chunks).toString("utf8");
 }
 
-/** The answer's bytes. If the connection breaks, that is a failure for the user to read, not a crash. */
+/** Yields the response body. A broken connection becomes a user-facing error instead of a crash. */
 export async function* chunksOf(answer: IncomingMessage): AsyncGenerator<Buffer> {
   try {
-    for await (const chunk of answer) yield chunk as Buffer; // No encoding is set: chunks are buffers.
+    for await (const chunk of answer) yield chunk as Buffer; // Chunks are buffers because no encoding is set.
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    const text = `the connection to the daemon broke before its answer was complete (${why}): look, then try again`;
+    const text = `lost the connection to the daemon before the response was complete (${why}): check whether the command took effect before retrying`;
     throw new AwayFailure(text, { isUndone: false });
   }
 }

@@ -4,22 +4,25 @@ import { dockerFolder, readIfAny, type Tls } from "./tls.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** What a context's meta.json says of its endpoint. */
+/** The endpoint fields of a context's meta.json. */
 interface Metadata {
   readonly Endpoints?: { readonly docker?: { readonly Host?: string; readonly SkipTLSVerify?: boolean } };
 }
 
-/** Where a docker context leads, as `docker context create` or `docker context import` has stored it. */
+/** Reads the endpoint of a context stored by `docker context create` or `docker context import`. */
 export function contextEndpoint(name: string, environment: Environment): { readonly host: string; readonly tls?: Tls } {
   const folder = join(dockerFolder(environment), "contexts");
-  // Not imported: hardly any command needs it, and loading it takes time.
+  // Loaded lazily, because few commands need this module and it slows startup.
   const { createHash } = process.getBuiltinModule("node:crypto");
   const id = createHash("sha256").update(name).digest("hex");
   const text = readIfAny(join(folder, "meta", id, "meta.json"));
   if (text === undefined)
-    throw new CliFailure(`there is no docker context "${name}": \`docker context ls\` lists them`);
+    throw new CliFailure(`docker context "${name}" not found: run \`docker context ls\` to list contexts`);
   const { Host: host = "", SkipTLSVerify: isUnverified } = metadataIn(text, name).Endpoints?.docker ?? {};
-  if (isUnverified === true) throw new CliFailure(`context "${name}" trusts every server: skein wants its ca.pem`);
+  if (isUnverified === true)
+    throw new CliFailure(
+      `context "${name}" skips TLS verification, which skein does not support: add a CA certificate to the context`,
+    );
   const [ca, cert, key] = ["ca.pem", "cert.pem", "key.pem"].map((file) =>
     readIfAny(join(folder, "tls", id, "docker", file)),
   );
@@ -27,26 +30,26 @@ export function contextEndpoint(name: string, environment: Environment): { reado
   return { host, tls: { ca, ...(cert !== undefined && { cert }), ...(key !== undefined && { key }) } };
 }
 
-/** Throws CliFailure for a context that cannot be used. */
+/** Throws CliError if the context is unusable. */
 export function isOverTcp(name: string, environment: Environment): boolean {
   return contextEndpoint(name, environment).host.startsWith("tcp://");
 }
 
-/** The context of `docker context use`, if it leads somewhere over TCP. */
+/** Returns the context selected by `docker context use`, if it has a TCP endpoint. */
 export function currentContext(environment: Environment): string | undefined {
   try {
     const text = readIfAny(join(dockerFolder(environment), "config.json")) ?? "{}";
-    const { currentContext: name } = JSON.parse(text) as { readonly currentContext?: string }; // Docker's own file.
+    const { currentContext: name } = JSON.parse(text) as { readonly currentContext?: string }; // Docker's config format.
     return name && isOverTcp(name, environment) ? name : undefined;
   } catch {
-    return undefined; // Commands that need no daemon must work, whatever docker's files are like.
+    return undefined; // Commands that need no daemon must work even if Docker's files are invalid.
   }
 }
 
 function metadataIn(text: string, name: string): Metadata {
   try {
-    return JSON.parse(text) as Metadata; // Docker's own file; unknown keys are ignored.
+    return JSON.parse(text) as Metadata; // Docker's format; unknown keys are ignored.
   } catch {
-    throw new CliFailure(`the file of context "${name}" is not JSON: import the context again`);
+    throw new CliFailure(`the metadata of context "${name}" is not valid JSON: import the context again`);
   }
 }

@@ -7,7 +7,7 @@ import { chooseEndpoint } from "./endpoint.ts";
 
 const verified = { DOCKER_TLS_VERIFY: "1" };
 
-test("DOCKER_TLS_VERIFY and --tlsverify ask for TLS, and then port 2376 is the usual one", () => {
+test("enables TLS and defaults to port 2376 with DOCKER_TLS_VERIFY or --tlsverify", () => {
   expect(chooseEndpoint("tcp://m1", {})).toEqual({ kind: "tcp", host: "m1", port: 2375, text: "tcp://m1" });
   expect(chooseEndpoint("tcp://m1", verified)).toMatchObject({ port: 2376, tls: expect.any(Function) });
   expect(chooseEndpoint("tcp://m1:99", {}, { tlsverify: true })).toMatchObject({ port: 99, tls: expect.any(Function) });
@@ -16,20 +16,20 @@ test("DOCKER_TLS_VERIFY and --tlsverify ask for TLS, and then port 2376 is the u
   expect(chooseEndpoint("unix:///run/a.sock", verified)).not.toHaveProperty("tls");
 });
 
-test("a token goes only where nobody else can read it", () => {
+test("sends a token only over TLS or loopback", () => {
   const withToken = { SKEIN_TOKEN: "skein_1" };
-  expect(() => chooseEndpoint("tcp://m1", withToken)).toThrow(/SKEIN_TOKEN is not sent to tcp:\/\/m1 without TLS: set/);
+  expect(() => chooseEndpoint("tcp://m1", withToken)).toThrow(/cannot send SKEIN_TOKEN to tcp:\/\/m1 without TLS: set/);
   expect(chooseEndpoint("tcp://m1", { ...withToken, ...verified })).toMatchObject({ token: "skein_1" });
   for (const host of ["localhost", "127.0.0.1", "[::1]"])
     expect(chooseEndpoint(`tcp://${host}`, withToken)).toMatchObject({ token: "skein_1" });
   expect(chooseEndpoint("unix:///run/a.sock", withToken)).not.toHaveProperty("token");
 });
 
-test("a host and a context exclude each other", () => {
+test("rejects --host together with --context", () => {
   expect(() => chooseEndpoint("tcp://m1", {}, { context: "shop" })).toThrow(/both --host and --context/);
 });
 
-describe("a context that no flag names", () => {
+describe("context selection without --context", () => {
   const own = "unix:///run/skein/skein.sock";
   const hosts = {
     shop: "tcp://m1:2376",
@@ -58,7 +58,7 @@ describe("a context that no flag names", () => {
     return chooseEndpoint(undefined, { DOCKER_CONFIG: folder, ...variables }, { context }, () => isNode).text;
   }
 
-  test("counts in docker's order", () => {
+  test("follows the docker CLI's precedence", () => {
     expect(chosen("shop", {}, false)).toBe(hosts.shop);
     expect(chosen("shop", { DOCKER_CONTEXT: "bank" }, false)).toBe(hosts.bank);
     expect(chosen("shop", { DOCKER_CONTEXT: "default" }, false)).toBe(own);
@@ -67,13 +67,13 @@ describe("a context that no flag names", () => {
     expect(chosen("shop", {}, false, "default")).toBe(own);
   });
 
-  test("leads away from a node's own skeind only by DOCKER_CONTEXT", () => {
+  test("overrides a node's local skeind only with DOCKER_CONTEXT", () => {
     expect(chosen("shop", {}, true)).toBe(own);
     expect(chosen("shop", { DOCKER_CONTEXT: "bank" }, true)).toBe(hosts.bank);
-    expect(() => chosen("shop", { DOCKER_CONTEXT: "gone" }, true)).toThrow('there is no docker context "gone"');
+    expect(() => chosen("shop", { DOCKER_CONTEXT: "gone" }, true)).toThrow('docker context "gone" not found');
   });
 
-  test("is left alone if it is meant for the docker command, or broken", () => {
+  test("ignores a context that is invalid or meant for a Docker Engine", () => {
     for (const name of ["desktop", "ssh"]) expect(chosen("", { DOCKER_CONTEXT: name }, true)).toBe(own);
     for (const name of ["desktop", "ssh", "gone", ""]) expect(chosen(name, {}, false)).toBe(own);
     writeFileSync(join(folder, "config.json"), "{");

@@ -10,7 +10,7 @@ export type Endpoint =
       readonly host: string;
       readonly port: number;
       readonly text: string;
-      /** Reads the files for TLS. Throws CliFailure. */
+      /** Reads the TLS files. Throws CliError. */
       readonly tls?: () => Tls;
       /** Sent with every request. */
       readonly token?: string;
@@ -18,7 +18,7 @@ export type Endpoint =
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** As the docker command's flags of these names. */
+/** These flags match the docker CLI flags of the same name. */
 interface ConnectionFlags extends TlsFlags {
   /** The name of a docker context. */
   readonly context?: string | undefined;
@@ -26,12 +26,12 @@ interface ConnectionFlags extends TlsFlags {
 
 const ownSocket = "/run/skein/skein.sock";
 const defaultEndpoint = `unix://${ownSocket}`;
-/** Docker's name for no context. */
+/** The context name that Docker uses when no context is selected. */
 const noContext = "default";
 
 /**
- * The endpoint to use: the flag, then SKEIN_HOST, then DOCKER_HOST, then a context, then this machine's own skeind. With
- * DOCKER_TLS_VERIFY it is spoken to with TLS, and with SKEIN_TOKEN it gets that token.
+ * Selects the endpoint in this order: --host, SKEIN_HOST, DOCKER_HOST, a Docker context, the local skeind.
+ * DOCKER_TLS_VERIFY enables TLS, and SKEIN_TOKEN sets the bearer token.
  */
 export function chooseEndpoint(
   host: string | undefined,
@@ -48,13 +48,15 @@ export function chooseEndpoint(
   const token = environment["SKEIN_TOKEN"] ?? "";
   if (endpoint.kind === "unix" || token === "") return endpoint;
   if (endpoint.tls !== undefined || isLoopback(endpoint.host)) return { ...endpoint, token };
-  const remedy = "set DOCKER_TLS_VERIFY=1, and DOCKER_CERT_PATH to a folder with the swarm's root certificate, ca.pem";
-  throw new CliFailure(`SKEIN_TOKEN is not sent to ${endpoint.text} without TLS: ${remedy}`, 125);
+  const remedy =
+    "set DOCKER_TLS_VERIFY=1, and set DOCKER_CERT_PATH to a directory that contains the swarm's root CA certificate as ca.pem";
+  throw new CliFailure(`cannot send SKEIN_TOKEN to ${endpoint.text} without TLS: ${remedy}`, 125);
 }
 
 /**
- * Only contexts over TCP count: a socket is usually an engine's, as with Docker Desktop, and ssh is not spoken here. On a
- * node, `docker context use` must not turn the scripts that manage its own swarm against another one.
+ * Only TCP contexts apply: a socket usually belongs to a Docker Engine (as with Docker Desktop), and SSH is
+ * unsupported. On a node, `docker context use` is ignored so that local scripts cannot end up managing a different
+ * swarm.
  */
 function impliedContext(environment: Environment, isNode: () => boolean): string {
   const named = environment["DOCKER_CONTEXT"] ?? "";
@@ -62,7 +64,7 @@ function impliedContext(environment: Environment, isNode: () => boolean): string
   return (isNode() ? undefined : currentContext(environment)) ?? noContext;
 }
 
-/** The state counts, too, because the socket is gone while skeind is stopped. */
+/** Also checks the state directory, because the socket does not exist while skeind is stopped. */
 function hasSkeind(): boolean {
   return existsSync(ownSocket) || existsSync("/var/lib/skein");
 }
@@ -70,7 +72,7 @@ function hasSkeind(): boolean {
 function direct(text: string, environment: Environment, flags: ConnectionFlags): Endpoint {
   const isTls = flags.tlsverify ?? (environment["DOCKER_TLS_VERIFY"] ?? "") !== "";
   const endpoint = parseEndpoint(text, isTls);
-  // "http:" asks for a connection without TLS.
+  // The "http:" scheme disables TLS.
   if (endpoint.kind === "unix" || !isTls || text.startsWith("http:")) return endpoint;
   return { ...endpoint, tls: () => readTls(flags, environment) };
 }
@@ -81,13 +83,13 @@ function inContext(context: string, environment: Environment): Endpoint {
   return endpoint.kind === "unix" || tls === undefined ? endpoint : { ...endpoint, tls: () => tls };
 }
 
-/** Reads an endpoint: unix:///path/to.sock, tcp://host:2375 or http://host:2375. With TLS, the default port is 2376. */
+/** Parses unix:///path/to.sock, tcp://host:2375 or http://host:2375. With TLS, the default port is 2376. */
 function parseEndpoint(text: string, isTls: boolean): Endpoint {
   const unix = /^unix:\/\/(.+)$/.exec(text);
   if (unix?.[1] !== undefined) return { kind: "unix", path: unix[1], text };
   const tcp = /^(?:tcp|http):\/\/(\[[^\]]+\]|[^:/]+)(?::(\d+))?\/?$/.exec(text);
   if (tcp?.[1] === undefined) {
-    throw new CliFailure(`invalid host "${text}": write unix:///path/to.sock or tcp://host:port`, 125);
+    throw new CliFailure(`invalid host "${text}": expected unix:///path/to.sock or tcp://host:port`, 125);
   }
   return { kind: "tcp", host: tcp[1].replace(/^\[|\]$/g, ""), port: Number(tcp[2] ?? (isTls ? 2376 : 2375)), text };
 }

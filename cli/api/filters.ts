@@ -1,7 +1,10 @@
 import { CliFailure } from "../failure.ts";
 import { cut } from "../text/words.ts";
 
-/** The `filters` parameter of "key=value" words and fixed filters, or undefined if there are none. */
+/**
+ * Encodes "key=value" arguments and fixed filters as the `filters` query parameter. Returns undefined if there are
+ * none.
+ */
 export function filtersOf(words: readonly string[], fixed: Readonly<Record<string, readonly string[]>> = {}) {
   const filters: Record<string, Record<string, boolean>> = {};
   const add = (key: string, value: string): void => {
@@ -10,7 +13,7 @@ export function filtersOf(words: readonly string[], fixed: Readonly<Record<strin
   for (const [key, values] of Object.entries(fixed)) for (const value of values) add(key, value);
   for (const word of words) {
     const { key, value } = cut(word, "=");
-    if (value === undefined) throw new CliFailure(`invalid filter "${word}": write it as key=value`, 125);
+    if (value === undefined) throw new CliFailure(`invalid filter "${word}": expected key=value`, 125);
     add(key.trim().toLowerCase(), value.trim());
   }
   return Object.keys(filters).length === 0 ? undefined : JSON.stringify(filters);

@@ -10,14 +10,14 @@ interface Distribution {
 
 export interface Pinned {
   readonly task: TaskSpec;
-  /** Tells the user that the registry gave no digest. */
+  /** Set if the digest could not be resolved. */
   readonly warning?: string;
 }
 
-/** The task with its image pinned to the digest that the registry has now, and the platforms it runs on. */
+/** Pins the task's image to its current registry digest and adds the image's supported platforms. */
 export async function pinImage(api: Api, task: TaskSpec, auth: string | undefined): Promise<Pinned> {
   const image = withTag(task.ContainerSpec.Image);
-  if (!isImage(image)) return { task }; // The daemon refuses it with a better message.
+  if (!isImage(image)) return { task }; // The daemon rejects the invalid image with a better message.
   const found = await ask(api, image, auth);
   if (found instanceof ApiFailure)
     return { task: pinned(task, image, []), warning: `${unpinned(image)}Cause: ${quoted(found.reason)}\n` };

@@ -1,8 +1,8 @@
 import { CliFailure } from "../failure.ts";
 
-/** The managers cannot be asked now, as during an election. */
+/** The managers are temporarily unavailable, for example during a leader election. */
 export class AwayFailure extends CliFailure {
-  /** False if the request was sent, so that it may have been carried out. */
+  /** False if the request was sent and may have been applied. */
   readonly isUndone: boolean;
   constructor(message: string, { isUndone }: { readonly isUndone: boolean }) {
     super(message);
@@ -11,18 +11,18 @@ export class AwayFailure extends CliFailure {
 }
 
 export interface Patience {
-  /** Says once for each outage that the command waits, and why. */
+  /** Called once per outage with the reason for waiting. */
   readonly warn: (text: string) => void;
-  /** Ends the waiting. */
+  /** Cancels the wait. */
   readonly signal: AbortSignal;
-  /** How long the managers may be away in the midst of a command; skeind restarts in a few seconds. */
+  /** How long a running command waits for unavailable managers. A skeind restart takes a few seconds. */
   readonly patienceMs?: number;
 }
 
 const defaultPatienceMs = 30_000;
 const pauseMs = 500;
 
-/** Waits for managers that answered a moment ago and have stopped. */
+/** Tracks a manager outage that begins while a command is running. */
 export class Outage {
   readonly #patience: Patience;
   #since: number | undefined;
@@ -31,27 +31,24 @@ export class Outage {
     this.#patience = patience;
   }
 
-  /** To be called when the managers have answered. */
+  /** Call this when the managers respond. */
   end(): void {
     this.#since = undefined;
   }
 
-  /** Tells the user, once for each outage, that the managers do not answer. */
+  /** Warns once per outage that the managers are unavailable. */
   note(error: AwayFailure): void {
     if (this.#since !== undefined) return;
     this.#since = performance.now();
     this.#patience.warn(`waiting for the managers: ${error.message}\n`);
   }
 
-  /**
-   * Resolves when it is time to ask again. Throws `error` if the managers have been away for too long, or the signal's
-   * reason.
-   */
+  /** Resolves when it is time to retry. Throws `error` after the timeout, or the signal's reason on abort. */
   async wait(error: AwayFailure): Promise<void> {
     const { patienceMs = defaultPatienceMs, signal } = this.#patience;
     this.note(error);
     if (performance.now() - (this.#since ?? 0) > patienceMs) throw error;
-    // Not imported: few commands ever wait, and loading the module takes time.
+    // Loaded lazily, because few commands wait and the module slows startup.
     await process.getBuiltinModule("node:timers/promises").setTimeout(pauseMs, undefined, { signal });
   }
 }

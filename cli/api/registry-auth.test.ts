@@ -73,7 +73,7 @@ test("uses the platform's default store when the config file has no credential s
 });
 
 test("names the source of invalid credentials", async () => {
-  await expect(headerFor({}, { DOCKER_AUTH_CONFIG: "{" })).rejects.toThrow("DOCKER_AUTH_CONFIG is not JSON");
+  await expect(headerFor({}, { DOCKER_AUTH_CONFIG: "{" })).rejects.toThrow("DOCKER_AUTH_CONFIG is not valid JSON");
   await expect(headerFor({ auths: { [host]: { auth: btoa("joe") } } })).rejects.toThrow(`invalid auth for ${host} in`);
   await expect(headerFor({ credsStore: "absent" })).rejects.toThrow("from docker-credential-absent");
 });

@@ -43,7 +43,7 @@ async function findCredentials(registry: string, environment: Environment): Prom
   if (fromVariable !== undefined) return fromVariable;
   const file = join(environment["DOCKER_CONFIG"] || join(environment["HOME"] || homedir(), ".docker"), "config.json");
   const config = parseConfig(await readIfPresent(file), file);
-  // An empty name selects the file, even as a registry's exception from `credsStore`.
+  // An empty helper name selects config.json, even if it overrides `credsStore` for one registry.
   const helper =
     config.credHelpers?.[registry] ?? (config.credsStore || (await detectDefaultStore(config, environment)));
   return helper === "" ? (findInAuths(config, registry, file) ?? {}) : runHelper(helper, registry, environment);
@@ -62,7 +62,7 @@ function parseConfig(content: string, source: string): DockerConfig {
   try {
     return (JSON.parse(content.trim() || "{}") as DockerConfig | null) ?? {}; // Docker's format; unknown keys are ignored.
   } catch {
-    throw new CliFailure(`${source} is not JSON`); // The parser's message would quote the credentials.
+    throw new CliFailure(`${source} is not valid JSON`); // The parser's message would quote the credentials.
   }
 }
 
@@ -102,13 +102,13 @@ async function runHelper(helper: string, registry: string, env: Environment): Pr
   running.child.stdin?.on("error", () => undefined).end(registry);
   try {
     const { stdout } = await running;
-    const login = JSON.parse(stdout) as { readonly Username: string; readonly Secret: string }; // The helpers' protocol.
+    const login = JSON.parse(stdout) as { readonly Username: string; readonly Secret: string }; // Defined by the credential helper protocol.
     if (login.Username === "<token>") return { identitytoken: login.Secret, serveraddress: registry };
     return login.Secret ? { username: login.Username, password: login.Secret, serveraddress: registry } : {};
   } catch (error) {
     const output = error instanceof Error && "stdout" in error ? String(error.stdout).trim() : "";
     if (output.includes("credentials not found")) return {};
-    const reason = error instanceof SyntaxError ? "its output is not JSON" : output || getErrorMessage(error);
+    const reason = error instanceof SyntaxError ? "its output is not valid JSON" : output || getErrorMessage(error);
     throw new CliFailure(`failed to get credentials for ${registry} from ${command}: ${reason}`);
   }
 }

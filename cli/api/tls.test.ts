@@ -25,19 +25,17 @@ async function failureOf(host: string, environment: Readonly<Record<string, stri
   return stderr;
 }
 
-test("without ca.pem, the error names the file and where it comes from", async () => {
+test("names ca.pem and how to get it when the file is missing", async () => {
   const said = await failureOf(remote.host, { DOCKER_TLS_VERIFY: "1" });
-  expect(said).toContain(`there is no ${folder}/ca.pem, which TLS needs: \`skein swarm ca\``);
+  expect(said).toContain(`TLS file ${folder}/ca.pem not found: run \`skein swarm ca\``);
 });
 
-test("a server of another CA is not trusted", async () => {
+test("rejects a server certificate signed by another CA", async () => {
   writeFileSync(join(folder, "ca.pem"), createRoot(Date.now(), realRandom).certificate);
-  expect(await failureOf(remote.host, { DOCKER_TLS_VERIFY: "1" })).toContain(
-    "another CA than that in ca.pem has signed",
-  );
+  expect(await failureOf(remote.host, { DOCKER_TLS_VERIFY: "1" })).toContain("not signed by the CA in ca.pem");
 });
 
-test("a command makes one connection for all its requests", async () => {
+test("reuses one connection for all requests of a command", async () => {
   const host = `unix://${remote.endpoint.socketPath}`;
   await skein(["access", "grant", "a", "--role", "view", "--host", remote.host], {
     host,
@@ -50,10 +48,12 @@ test("a command makes one connection for all its requests", async () => {
   expect(remote.connections).toBe(1);
 });
 
-test("TLS on one side alone is named", async () => {
+test("explains the mismatch when only one side uses TLS", async () => {
   expect(await failureOf(remote.host, {})).toContain("set DOCKER_TLS_VERIFY=1");
   writeFileSync(join(folder, "ca.pem"), createRoot(Date.now(), realRandom).certificate);
   const server = await remote.endpoint.api.listen({ host: "localhost", port: 0 });
-  const { port } = server.address() as { readonly port: number }; // It listens on TCP.
-  expect(await failureOf(`tcp://localhost:${port}`, { DOCKER_TLS_VERIFY: "1" })).toContain("it speaks no TLS");
+  const { port } = server.address() as { readonly port: number }; // The server listens on TCP.
+  expect(await failureOf(`tcp://localhost:${port}`, { DOCKER_TLS_VERIFY: "1" })).toContain(
+    "does not use TLS on this port",
+  );
 });

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { CliFailure } from "../failure.ts";
 
-/** PEM: the roots that are trusted, and the client's own certificate with its key. */
+/** The trusted CA certificates, and the client's certificate and key, in PEM format. */
 export interface Tls {
   readonly ca: string;
   readonly cert?: string;
@@ -17,8 +17,8 @@ export interface TlsFlags {
 }
 
 /**
- * The files that the docker command would take: those of the flags, else ca.pem, cert.pem and key.pem in
- * DOCKER_CERT_PATH or in docker's own folder. Only ca.pem has to be there.
+ * Reads the same files as the docker CLI: the paths in the flags, or else ca.pem, cert.pem and key.pem in
+ * DOCKER_CERT_PATH or the Docker config directory. Only ca.pem is required.
  */
 export function readTls(flags: TlsFlags, environment: Readonly<Record<string, string | undefined>>): Tls {
   const folder = environment["DOCKER_CERT_PATH"] || dockerFolder(environment);
@@ -33,12 +33,12 @@ export function readTls(flags: TlsFlags, environment: Readonly<Record<string, st
   };
 }
 
-/** Where the docker command keeps its settings. */
+/** Returns the docker CLI's config directory. */
 export function dockerFolder(environment: Readonly<Record<string, string | undefined>>): string {
   return environment["DOCKER_CONFIG"] || join(environment["HOME"] ?? "/", ".docker");
 }
 
-/** Undefined if there is no such file. */
+/** Returns undefined if the file does not exist. */
 export function readIfAny(path: string): string | undefined {
   try {
     return readFileSync(path, "utf8");
@@ -52,10 +52,10 @@ function readPem(path: string): string {
   const text = readIfAny(path);
   if (text !== undefined) return text;
   const remedy =
-    "`skein swarm ca` on a manager prints the root certificate, `skein access grant` makes all three files";
-  throw new CliFailure(`there is no ${path}, which TLS needs: ${remedy}`);
+    "run `skein swarm ca` on a manager to get the root CA certificate, or `skein access grant` to create all three TLS files";
+  throw new CliFailure(`TLS file ${path} not found: ${remedy}`);
 }
 
 function unreadable(path: string, error: unknown): CliFailure {
-  return new CliFailure(`cannot read ${path}: ${error instanceof Error ? error.message : String(error)}`);
+  return new CliFailure(`failed to read ${path}: ${error instanceof Error ? error.message : String(error)}`);
 }

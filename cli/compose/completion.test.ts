@@ -9,11 +9,11 @@ test.each([
   [["services", "web", "depends_on", "db", "condition"], "value", "service_healthy"],
   [["services", "web", "deploy", "update_config", "failure_action"], "value", "rollback"],
   [["networks", "back", "internal"], "value", "true"],
-])("at %j a %s may be %s", (path, kind, word) => {
+])("at %j, suggests as a %s: %s", (path, kind, word) => {
   expect(choicesAt(path, kind)).toContain(word);
 });
 
-test("names are the user's own, and keys without effect are not offered", () => {
+test("does not suggest user-defined names or ignored keys", () => {
   expect(choicesAt(["services"], "key")).toEqual([]);
   expect(choicesAt(["services", "web"], "key")).not.toContain("build");
 });

@@ -3,8 +3,8 @@ import { attempt, nameOf, newNotes, type Path, type Place } from "./place.ts";
 import { compose } from "./schema.ts";
 
 /**
- * The keys, or the words, that a file may have at this path. The schema itself tells them while it reads a file with
- * nothing but that path, so that there is no second list to keep up.
+ * Returns the keys or enum values allowed at this path. They are collected by running the schema on a file that
+ * contains only this path, so there is no second list to maintain.
  */
 export function choicesAt(path: Path, kind: "key" | "value"): readonly string[] {
   const found = new Set<string>();

@@ -3,7 +3,7 @@ import { cpus, memory, pids } from "./quantity.ts";
 import { count } from "./shape.ts";
 import { valueAt, withValueAt } from "./tree.ts";
 
-/** Short keys of services, each of which means the same as a key under `deploy`. */
+/** Service keys that are shorthand for a key under `deploy`. */
 export const shortKeys = {
   scale: count,
   cpus,
@@ -20,14 +20,12 @@ const counterparts: Readonly<Record<string, Path>> = {
   pids_limit: ["deploy", "resources", "limits", "pids"],
 };
 
-/** The path under which a service's value is kept. For a short key that is the key under `deploy`. */
+/** Returns the canonical path of a service key. A shorthand key maps to its path under `deploy`. */
 export function counterpartOf(path: Path): Path {
   return counterparts[String(path[0])] ?? path;
 }
 
-/**
- * Moves a service's short keys to where `deploy` has them. Two different values are an error that shows both places.
- */
+/** Moves a service's shorthand keys under `deploy`. Conflicting values cause an error that shows both locations. */
 export function withoutShortKeys(service: object, place: Place): object {
   const given = Object.entries(service);
   const isShort = (key: string): boolean => Object.hasOwn(counterparts, key);
@@ -43,5 +41,5 @@ export function withoutShortKeys(service: object, place: Place): object {
 
 function failDifferent(key: string, path: Path, place: Place): never {
   const other = whereIs({ ...place, path: [...place.path, ...path] });
-  return fail(inside(place, key), `not the same as ${path.join(".")} at ${other}: keep one of the two`);
+  return fail(inside(place, key), `conflicts with ${path.join(".")} at ${other}: specify only one of them`);
 }

@@ -11,31 +11,31 @@ test.each([
   [
     "a name that is none",
     "a: { image: x, depends_on: [db] }",
-    'compose.yml:2:18 services.a.depends_on.db: there is no service "db"',
+    'compose.yml:2:18 services.a.depends_on.db: undefined service "db"',
   ],
   [
     "itself",
     "a: { image: x, depends_on: [a] }",
-    "compose.yml:2:18 services.a.depends_on: services depend on each other in a circle: a, a",
+    "compose.yml:2:18 services.a.depends_on: dependency cycle between services: a, a",
   ],
   [
     "a circle behind others",
     "a: { image: x, depends_on: [b] }\n  b: { image: x, depends_on: [c] }\n  c: { image: x, depends_on: [b] }",
-    "services depend on each other in a circle: b, c, b",
+    "dependency cycle between services: b, c, b",
   ],
   ["no such condition", "a: { image: x, depends_on: { b: { condition: up } } }\n  b: { image: x }", "service_healthy"],
-])("%s is an error", (_, services, message) => {
+])("rejects %s", (_, services, message) => {
   expect(() => load(`services:\n  ${services}\n`)).toThrow(message);
 });
 
-test("who is not deployed now, or not required, is waited for by nobody", () => {
+test("does not wait for optional dependencies or services in inactive profiles", () => {
   const text = `services:
   a: { image: x, depends_on: { shell: {}, gone: { required: false } } }
   shell: { image: x, profiles: [debug] }`;
   expect(Object.keys(load(text) ?? {})).toEqual(["a"]);
 });
 
-describe("what has to complete", () => {
+describe("a service_completed_successfully dependency", () => {
   const file = (more: string) => `services:
   app: { image: x, depends_on: { migrate: { condition: service_completed_successfully } } }
   migrate: { image: x${more} }`;
@@ -46,7 +46,7 @@ describe("what has to complete", () => {
     [", deploy: { replicas: 2 }", { mode: "replicated-job", replicas: 2, restart_policy: { condition: "none" } }],
     [", deploy: { update_config: { delay: 1s } }", { mode: "replicated-job", restart_policy: { condition: "none" } }],
     [", deploy: { mode: global-job }", { mode: "global-job" }],
-  ])("is a job%s", (more, deploy) => {
+  ])("becomes a job%s", (more, deploy) => {
     expect(load(file(more))?.["migrate"]?.deploy).toEqual(deploy);
   });
 });

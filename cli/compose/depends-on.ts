@@ -10,19 +10,19 @@ const longDependency = record({
 
 type Dependencies = Readonly<Record<string, Shaped<typeof longDependency>>>;
 
-/** The services that have to run, or to have ended well, before a deploy starts this one. */
+/** The services that must be running or complete before a deploy starts this service. */
 export const dependsOn: Shape<Dependencies> = (value, place) => {
   if (Array.isArray(value)) return Object.fromEntries(listOf(text)(value, place).map((name) => [name, {}]));
   const dependencies = mapOf(longDependency)(value, place);
   if (Object.values(dependencies).some(({ restart }) => restart === true)) {
-    warn(place, "restart: true is ignored: services that run are left alone when what they depend on is updated");
+    warn(place, "restart: true is ignored: running services are not restarted when a dependency is updated");
   }
   return dependencies;
 };
 
 type Services = Readonly<Record<string, Service>>;
 
-/** If other services wait for a service to complete, it becomes a job, unless the file gives it a mode. */
+/** Turns a service into a job if other services wait for it to complete, unless the file sets its mode. */
 export function withJobs(services: Services): Services {
   const jobs = new Set(
     Object.values(services).flatMap(({ depends_on = {} }) =>
@@ -33,7 +33,7 @@ export function withJobs(services: Services): Services {
     const { deploy, restart = "no" } = service;
     if (!jobs.has(name) || (deploy?.mode ?? undefined) !== undefined) return [name, service];
     const policy = restart === "no" ? { restart_policy: { condition: "none" as const } } : {};
-    // Files often share settings for updates among all services. For a job they mean nothing, and managers refuse them.
+    // Files often share update_config across all services, but managers reject it for jobs.
     const { update_config: _, ...rest } = deploy ?? {};
     return [name, { ...service, deploy: { ...policy, ...rest, mode: "replicated-job" } }];
   });
@@ -42,24 +42,21 @@ export function withJobs(services: Services): Services {
 
 type PlaceIn = (service: string, ...path: readonly string[]) => Place;
 
-/**
- * Refuses dependencies on services that do not exist, and circles, in which no service could ever start. `elsewhere`
- * are the services that are not deployed now.
- */
+/** Rejects undefined and circular dependencies. `disabled` lists the services in inactive profiles. */
 export function checkDependencies(services: Services, elsewhere: readonly string[], placeIn: PlaceIn): void {
   for (const [name, { depends_on: dependencies = {} }] of Object.entries(services)) {
     for (const [other, { required = true }] of Object.entries(dependencies)) {
       if (!required || Object.hasOwn(services, other) || elsewhere.includes(other)) continue;
-      refuse(placeIn(name, "depends_on", other), `there is no service "${other}"`);
+      refuse(placeIn(name, "depends_on", other), `undefined service "${other}"`);
     }
   }
   const placed = new Set(startOrder(services).flat());
   const [first, ...others] = circle(services, placed);
   if (first === undefined) return;
-  refuse(placeIn(first, "depends_on"), `services depend on each other in a circle: ${[first, ...others].join(", ")}`);
+  refuse(placeIn(first, "depends_on"), `dependency cycle between services: ${[first, ...others].join(", ")}`);
 }
 
-/** Removes dependencies on services that are not deployed now: the deploy does not wait for those. */
+/** Removes dependencies on services that are not part of this deploy, so that the deploy does not wait for them. */
 export function withoutAbsent(services: Services): Services {
   const entries = Object.entries(services).map(([name, service]): [string, Service] => {
     const { depends_on: dependencies, ...rest } = service;
@@ -71,10 +68,7 @@ export function withoutAbsent(services: Services): Services {
   return Object.fromEntries(entries);
 }
 
-/**
- * The services in groups. A service may start when those that it depends on, all of them in earlier groups, have
- * started.
- */
+/** Groups the services in topological order. Each service's dependencies are all in earlier groups. */
 export function startOrder(services: Services): readonly (readonly string[])[] {
   const names = Object.keys(services);
   const order = new Map(names.map((name, index) => [name, index]));
@@ -99,14 +93,12 @@ export function startOrder(services: Services): readonly (readonly string[])[] {
   return groups;
 }
 
-/** The services of this deploy on which the named one depends. */
+/** Returns the named service's dependencies that are part of this deploy. */
 export function dependenciesOf(name: string, services: Services): readonly string[] {
   return Object.keys(services[name]?.depends_on ?? {}).filter((other) => Object.hasOwn(services, other));
 }
 
-/**
- * A circle of dependencies such as a, b, a, where each service waits for the next. Empty if all services are placed.
- */
+/** Finds a dependency cycle such as a, b, a. Returns an empty list if all services could be ordered. */
 function circle(services: Services, placed: ReadonlySet<string>): readonly string[] {
   const waitsFor = (name: string): string | undefined =>
     Object.keys(services[name]?.depends_on ?? {}).find((other) => Object.hasOwn(services, other) && !placed.has(other));

@@ -25,13 +25,13 @@ test.each([
   expect(parse(line)).toEqual({ found: { X: value }, warnings: [] });
 });
 
-test("values may speak of earlier lines and files; the caller's variables count more", () => {
+test("expands variables from earlier lines and files, and prefers the caller's environment", () => {
   expect(parse("A=1\nB=2", "C=$A$B\nB=3").found).toEqual({ A: "1", B: "3", C: "shell2" });
 });
 
-test("a variable that is not there is said with its line, one that must be there is an error", () => {
+test("warns about an unset variable with its line number, and fails on a required variable", () => {
   expect(parse("\nPASSWORD=abc$def").warnings).toEqual([
-    '0.env:2 PASSWORD: the "def" variable is not set. Defaulting to a blank string. Single quotes keep a $ as it is.',
+    '0.env:2 PASSWORD: the "def" variable is not set. Defaulting to a blank string. Use single quotes to keep a literal $.',
   ]);
   expect(() => parse(`X=\${NO:?say it}`)).toThrow("0.env:1 X: required variable NO is missing a value: say it");
 });

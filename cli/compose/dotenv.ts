@@ -4,15 +4,15 @@ import { filled } from "./interpolate.ts";
 import type { Variables } from "./place.ts";
 
 export interface NamedText {
-  /** The file's name as the user knows it. */
+  /** The file name shown in messages. */
   readonly name: string;
   readonly text: string;
 }
 
 /**
- * The variables of `.env` files: KEY=VALUE lines, with or without `export`. Quotes are taken off, comments and blank
- * lines are skipped. A value in quotes may have several lines. Values may refer to the caller's variables and to the
- * lines before them, except in single quotes.
+ * Parses `.env` files: KEY=VALUE lines with an optional `export`. Strips quotes, and skips comments and blank lines.
+ * Quoted values may span lines. Unless single-quoted, values may refer to the caller's environment and to earlier
+ * lines.
  */
 export function parseDotenv(
   files: readonly NamedText[],
@@ -27,11 +27,11 @@ export function parseDotenv(
   for (const { key, raw, quoted, place } of files.flatMap((file) => assignmentsIn(file, effort))) {
     const report = {
       fail: (what: string) => failAt(place, what),
-      warn: (what: string) => void warnings.push(`${place}: ${what} Single quotes keep a $ as it is.`),
+      warn: (what: string) => void warnings.push(`${place}: ${what} Use single quotes to keep a literal $.`),
       effort,
     };
     if (quoted === undefined && /^["']/.test(raw)) {
-      warnings.push(`${place}: the quotes are a part of the value, because something stands behind them`);
+      warnings.push(`${place}: the quotes are kept in the value, because there is text after the closing quote`);
     }
     const whole = quoted?.quote === "'" ? quoted.text : filled(withDollars(quoted, raw), known, report);
     found.set(key, whole);
@@ -40,12 +40,14 @@ export function parseDotenv(
   return Object.fromEntries(found);
 }
 
-/** The most characters of one file. Linux gives a program two million at most. */
+/** The maximum file length. Linux limits a process's arguments and environment to about 2 MB. */
 const fileLengthMax = 2 * 1024 * 1024;
 
 interface Quoted {
   readonly quote: string;
-  /** The text between the quotes, with its escapes. Between single quotes it is the value already. */
+  /**
+   * The text between the quotes. Escapes are still unresolved in double quotes, and already resolved in single quotes.
+   */
   readonly text: string;
 }
 
@@ -58,7 +60,7 @@ interface Assignment {
 }
 
 function assignmentsIn({ name, text }: NamedText, effort: Effort): readonly Assignment[] {
-  if (text.length > fileLengthMax) throw new CliFailure(`${name}: has more than ${fileLengthMax} characters`);
+  if (text.length > fileLengthMax) throw new CliFailure(`${name}: file is longer than ${fileLengthMax} characters`);
   spend(effort, text.length);
   const lines = text.replace(/^\uFEFF/, "").split(/\r\n?|\n/);
   const found: Assignment[] = [];
@@ -68,7 +70,7 @@ function assignmentsIn({ name, text }: NamedText, effort: Effort): readonly Assi
     const raw = rest.trim();
     const place = `${name}:${at + 1} ${key}`;
     const quoted = /^["']/.test(raw) ? quotedValue(raw, lines, at + 1) : undefined;
-    if (quoted === "open") failAt(place, `the quote before the value is never closed: write ${raw[0]} behind it, too`);
+    if (quoted === "open") failAt(place, `unterminated quoted value: add the closing ${raw[0]}`);
     found.push({ key, raw, place, ...(quoted === undefined ? {} : { quoted }) });
     at += quoted?.more ?? 0;
   }
@@ -76,8 +78,8 @@ function assignmentsIn({ name, text }: NamedText, effort: Effort): readonly Assi
 }
 
 /**
- * The value that begins with a quote in `first` and ends there or in one of the lines from `next` on; `more` is how
- * many of these lines it takes. "open" if the quote never ends, undefined if anything but a comment follows it.
+ * Parses a quoted value that starts in `first` and may continue from `lines[next]`. `more` is the number of extra lines
+ * consumed. Returns "open" if the quote is never closed, and undefined if anything but a comment follows it.
  */
 export function quotedValue(
   first: string,
@@ -112,7 +114,7 @@ function isEscaped(line: string, at: number): boolean {
   return (at - start) % 2 === 1;
 }
 
-/** The text before a comment: that begins with a # after a blank. */
+/** Strips a trailing comment, which starts with a # after whitespace. */
 function withoutComment(raw: string): string {
   const comment = /\s#/.exec(raw);
   return comment === null ? raw : raw.slice(0, comment.index).trimEnd();
@@ -125,8 +127,8 @@ function failAt(place: string, what: string): never {
 const escapes: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", $: "$$" };
 
 /**
- * The value in the form that `filled` reads. A dollar that begins no variable stays a dollar, because passwords may
- * have one.
+ * Prepares a value for interpolation. A dollar sign that does not start a variable is kept, because passwords may
+ * contain one.
  */
 function withDollars(quoted: Quoted | undefined, raw: string): string {
   const value = quoted === undefined ? withoutComment(raw).replace(/\\\$/g, () => "$$") : unescaped(quoted.text);

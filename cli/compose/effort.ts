@@ -1,27 +1,27 @@
 import { CliFailure } from "../failure.ts";
 
 /**
- * How much work reading a stack's files may still cost, in characters. With other files, anchors and variables a few
- * words can become a huge text.
+ * The remaining work allowed for parsing a stack's files, in characters. Includes, anchors and variables can expand a
+ * tiny file into a huge document.
  */
 export interface Effort {
   left: number;
 }
 
-/** Even stacks of thousands of services cost only a tenth of this. */
+/** Even a stack with thousands of services uses only a tenth of this budget. */
 const effortMax = 100_000_000;
 
 export function newEffort(): Effort {
   return { left: effortMax };
 }
 
-/** Ends the reading of all files, not only of one value. */
+/** Aborts parsing of all files, unlike an error in a single value. */
 export class TooMuch extends CliFailure {}
 
 export function spend(effort: Effort, characters: number): void {
   effort.left -= characters;
   if (effort.left < 0)
     throw new TooMuch(
-      "the files come to more than anybody deploys, with all that they include, extend, repeat and fill in: name fewer at a time",
+      "the compose files are too large after expanding includes, extends, anchors and variables: deploy fewer files at a time",
     );
 }

@@ -10,19 +10,20 @@ import { listOf, nullablePairs, oneOfTexts, record, type Shape, text, texts, tru
 type Environment = Readonly<Record<string, string | null>>;
 
 /**
- * A service's variables. A variable without a value gets the caller's. An empty text is a value: it can switch a proxy
- * off.
+ * Parses `environment`. A variable without a value is taken from the caller's environment. An empty string is a real
+ * value, for example to disable a proxy.
  */
 export const environment: Shape<Environment> = (value, place) => {
   const given = nullablePairs(value, place);
   const odd = (Array.isArray(value) ? Object.keys(given) : []).find((key) => /^\s|\s$/.test(key));
-  if (odd !== undefined) warn(place, `the blank beside the = is a part of the name: "${odd}"`);
+  if (odd !== undefined)
+    warn(place, `the variable name "${odd}" starts or ends with whitespace: remove the space next to the =`);
   return completed(given, place.source.variables);
 };
 
 const longFile = record({ path: text, required: truth, format: oneOfTexts("raw") });
 
-/** The variables of the files in `env_file`. If two files set the same variable, the later file counts. */
+/** Parses `env_file`. If two files set the same variable, the later file wins. */
 export const environmentFiles: Shape<Environment> = (value, place) => {
   const files = typeof value === "string" ? [fileLines(value, place)] : listOf(fileLines)(value, place);
   const given = files.flat().map((line) => cut(line, "="));
@@ -31,12 +32,12 @@ export const environmentFiles: Shape<Environment> = (value, place) => {
 
 const fileLines: Shape<readonly string[]> = (value, place) => {
   const {
-    path = fail(place, "needs a path"),
+    path = fail(place, "path is required"),
     required,
     format,
   } = isText(value) ? { path: value } : longFile(value, place);
   const content = contentOf(path, place);
-  if (content === undefined) return required === false ? [] : fail(place, `${path}: there is no such file`);
+  if (content === undefined) return required === false ? [] : fail(place, `${path}: no such file`);
   if (format === "raw") return envFileLines(content, place.source.variables, path);
   const { single, long } = byLength(content);
   const lines = envFileLines(single, place.source.variables, path);
@@ -46,9 +47,9 @@ const fileLines: Shape<readonly string[]> = (value, place) => {
 };
 
 /**
- * Divides a file into its ordinary lines and its values of several lines. Taken word for word, the lines of such a
- * value would be variables of their own, which nobody means: so they are read as docker compose reads them. Both parts
- * keep the numbers of the lines, for messages.
+ * Separates a file's single-line entries from its multi-line values. Read literally, each line of a multi-line value
+ * would become a separate variable, so those values follow docker compose's rules instead. Both parts keep their line
+ * numbers for error messages.
  */
 function byLength(content: string): { readonly single: string; readonly long: string } {
   const single = content.split(/\r\n?|\n/);
@@ -66,16 +67,19 @@ function byLength(content: string): { readonly single: string; readonly long: st
   return { single: single.join("\n"), long: long.join("\n") };
 }
 
-/** Warns where docker stack deploy takes a value literally and docker compose does not, since it may be a password. */
+/**
+ * Warns about values that docker stack deploy reads literally but docker compose does not, because the value may be a
+ * password.
+ */
 function warnOfOthers(taken: Readonly<Record<string, string>>, file: NamedText, place: Place): void {
   const read = asDotenv(file, place);
   const different = Object.keys(taken).find((key) => (read?.[key] ?? taken[key]) !== taken[key]);
   if (different === undefined) return;
-  const what = `the value of ${different} counts word for word here, with its quotes, comments and dollars`;
-  warn(place, `${file.name}: ${what}, not so with docker compose; format: raw says that it is meant so`);
+  const what = `the value of ${different} is used literally, including any quotes, comments and dollar signs`;
+  warn(place, `${file.name}: ${what}, unlike in docker compose; set format: raw if this is intended`);
 }
 
-/** The variables that docker compose reads from the file; undefined if it would refuse the file. */
+/** Returns the variables that docker compose would read from the file, or undefined if it would reject the file. */
 function asDotenv(file: NamedText, { source }: Place) {
   try {
     return parseDotenv([file], { ...source, warnings: [] });
@@ -85,10 +89,10 @@ function asDotenv(file: NamedText, { source }: Place) {
   }
 }
 
-/** The labels of the files in `label_file`. If two files set the same label, the later file counts. */
+/** Parses `label_file`. If two files set the same label, the later file wins. */
 export const labelFiles: Shape<Readonly<Record<string, string>>> = (value, place) => {
   const files = texts(value, place).map((name) => {
-    return { name, text: contentOf(name, place) ?? fail(place, `${name}: there is no such file`) };
+    return { name, text: contentOf(name, place) ?? fail(place, `${name}: no such file`) };
   });
   return parseDotenv(files, place.source);
 };

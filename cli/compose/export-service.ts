@@ -19,17 +19,20 @@ import { cut } from "../text/words.ts";
 import { imageLabel, namespaceLabel } from "./plan.ts";
 import { writtenSecurity } from "./security.ts";
 
-/** The rest of the file, as one service needs it. */
+/** Collects the top-level declarations that an exported service needs. */
 export interface Declarations {
-  /** Declares an object at the top of the file, and returns its key. Without settings it is external. */
+  /** Declares a top-level object and returns its key. An object without settings is external. */
   declare(section: "volumes" | "secrets" | "configs", name: string, settings?: object): string;
-  /** The same for a network, by its id or name. */
+  /** Declares a network by ID or name, and returns its key. */
   network(target: string): string;
-  /** Notes those of the fields that are set: compose files have no key for them. */
+  /** Records any set fields that have no compose key. */
   omit(fields: object): void;
 }
 
-/** The reverse of `serviceSpec`: a service as a compose file has it under `key`. Keys without a value are still there. */
+/**
+ * Converts a spec back to a compose service named `key` (the inverse of `buildServiceSpec`). Empty keys are not yet
+ * removed.
+ */
 export function exportService(spec: ServiceSpec, key: string, file: Declarations): object {
   const { Labels, TaskTemplate, EndpointSpec } = spec;
   const { ContainerSpec, Resources = {}, LogDriver, Placement = {}, Networks = spec.Networks ?? [] } = TaskTemplate;
@@ -38,7 +41,7 @@ export function exportService(spec: ServiceSpec, key: string, file: Declarations
   const { SwapBytes: swap, Limits } = Resources;
   const networks = Networks.map(({ Target, Aliases = [], DriverOpts, ...rest }) => {
     file.omit(rest);
-    const own = Aliases.lastIndexOf(key); // Every deploy adds this one.
+    const own = Aliases.lastIndexOf(key); // Every deploy adds this alias.
     return [file.network(Target), { aliases: Aliases.filter((_, at) => at !== own), driver_opts: DriverOpts }] as const;
   });
   return {
@@ -56,7 +59,7 @@ export function exportService(spec: ServiceSpec, key: string, file: Declarations
   };
 }
 
-/** Several platforms beside a digest are the image's own, which every deploy looks up. */
+/** Multiple platforms on a pinned image come from the registry, and every deploy resolves them again. */
 function platformOf({ Platforms = [] }: Placement, image: string, file: Declarations): string | undefined {
   const [first] = Platforms;
   if (Platforms.length === 1) return [first?.OS, first?.Architecture].filter(Boolean).join("/");
@@ -228,7 +231,7 @@ function updateOf(config: UpdateConfig = {}): object {
   };
 }
 
-/** Labels without those that every deploy adds. */
+/** Removes the labels that every deploy adds. */
 export function ownLabels(labels: Readonly<Record<string, string>> = {}): object {
   const { [namespaceLabel]: _, [imageLabel]: __, ...own } = labels;
   return own;

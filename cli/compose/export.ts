@@ -11,8 +11,9 @@ import { withDollars } from "./written.ts";
 type Section = "networks" | "volumes" | "secrets" | "configs";
 
 /**
- * Services of one stack, or of none, as a compose file. Deploying it under the stack's name keeps them as they are, unless a
- * comment at its top names a setting for which there is no key. Secrets and configs are external: no content is in it.
+ * Exports services as a compose file. Deploying the file under the same stack name changes nothing, unless a header
+ * comment lists settings that have no compose key. Secrets and configs are declared external, so their contents are not
+ * included.
  */
 export function exportCompose(specs: readonly ServiceSpec[], networks: readonly Network[]): string {
   const stack = specs[0]?.Labels[namespaceLabel];
@@ -24,11 +25,12 @@ export function exportCompose(specs: readonly ServiceSpec[], networks: readonly 
       const key = file.shortName(spec.Name);
       const service = exportService(spec, key, file);
       const omitted = [...new Set(file.omitted.splice(0))].join(", ");
-      if (omitted !== "") comments.push(`# ${key} also has ${omitted}, for which compose files have no key.\n`);
+      if (omitted !== "")
+        comments.push(`# These settings of ${key} cannot be expressed in a compose file: ${omitted}.\n`);
       return [key, service] as const;
     });
   const whole = withoutEmpty({ name: stack, services: Object.fromEntries(services), ...file.sections() });
-  // Programs that read YAML 1.1 take "no" and "22:22" for something else, unless they are in quotes.
+  // YAML 1.1 parsers misread unquoted values such as "no" and "22:22".
   const options = { lineWidth: 0, aliasDuplicateObjects: false, nullStr: "", compat: "yaml-1.1" };
   return comments.join("") + stringify(withDollars(whole), options);
 }
@@ -53,7 +55,7 @@ class TopLevel implements Declarations {
     const known = others.find((object) => object.name === name);
     if (known !== undefined) return known.key;
     const taken = new Set(others.map((object) => object.key));
-    let key = this.shortName(name).replace(/[^\w.-]|^\./g, ""); // Names of volumes may have templates.
+    let key = this.shortName(name).replace(/[^\w.-]|^\./g, ""); // Volume names may contain templates.
     while (key === "" || taken.has(key)) key += "_";
     const implied = settings === undefined ? key : `${this.#stack}_${key}`;
     const value = { ...(settings ?? { external: true }), name: name === implied ? undefined : name };
@@ -81,8 +83,8 @@ class TopLevel implements Declarations {
 }
 
 /**
- * Undefined for a network that no compose file can create. Subnets and VXLAN ids of overlays are left out: most are the managers'
- * choice, and a copy of the stack could not have them.
+ * Returns undefined for a network that a compose file cannot create. Overlay subnets and VXLAN IDs are omitted, because
+ * managers usually assign them and a copy of the stack could not reuse them.
  */
 function settingsOf(network: Network): object | undefined {
   const { Driver, ConfigFrom, IPAM, Internal, Attachable, EnableIPv6, Options, Labels } = network;

@@ -11,21 +11,19 @@ import { withoutReplaced } from "./without-replaced.ts";
 
 type Services = Readonly<Record<string, Service>>;
 
-/** A file that has services to extend. */
+/** A file whose services can be extended. */
 interface Origin {
   readonly file: Read;
   readonly find: (name: string) => Service | undefined;
-  /** The other files that were opened, by path: hundreds of services may extend those of one file. */
+  /** A cache of opened files by path, because hundreds of services may extend services from one file. */
   readonly opened: Map<string, Origin>;
 }
 
 const chainMax = 100;
-/** What it costs to copy one line of a service into another service, in characters. */
+/** The budget cost of copying one line of a service, in characters. */
 const copyEffort = 100;
 
-/**
- * Every service merged over the service that it extends. All keys are inherited, even profiles, as with docker compose.
- */
+/** Resolves `extends` for all services. As in docker compose, all keys are inherited, including profiles. */
 export function withExtended(services: Services, file: Read): Services {
   const find = (name: string): Service | undefined => (Object.hasOwn(services, name) ? services[name] : undefined);
   const origin: Origin = { file, find, opened: new Map() };
@@ -36,22 +34,22 @@ export function withExtended(services: Services, file: Read): Services {
   return Object.fromEntries(entries);
 }
 
-/** `above` are the services that extend this one, directly or not. */
+/** `above` lists the services that extend this service, directly or indirectly. */
 function extended(service: Service, name: string, origin: Origin, above: readonly string[]): Service {
   const { extends: base, ...own } = service;
   if (base === undefined) return own;
   const place = inside(placeOf(name, origin), "extends");
   const waiting = [...above, nameOf(name, origin)];
   const from = base.file === undefined ? origin : originAt(base.file, place, origin.opened);
-  const wanted = base.service ?? fail(place, "needs a service");
+  const wanted = base.service ?? fail(place, "service is required");
   if (waiting.includes(nameOf(wanted, from))) {
-    fail(place, `services extend each other in a circle: ${[...waiting, nameOf(wanted, from)].join(", ")}`);
+    fail(place, `circular extends between services: ${[...waiting, nameOf(wanted, from)].join(", ")}`);
   }
-  if (waiting.length > chainMax) fail(place, `more than ${chainMax} services extend each other in a row`);
-  const found = from.find(wanted) ?? fail(place, `there is no service "${wanted}" in ${from.file.source.file}`);
+  if (waiting.length > chainMax) fail(place, `the extends chain is longer than ${chainMax} services`);
+  const found = from.find(wanted) ?? fail(place, `service "${wanted}" not found in ${from.file.source.file}`);
   const inherited = { services: { [name]: extended(found, wanted, from, waiting) } };
   spend(place.source.effort, copyEffort * linesOf(inherited.services[name] ?? {}));
-  // A tag on the whole service is about earlier files, not about the service that it extends.
+  // A tag on the whole service applies to earlier files, not to the extended service.
   const replaced = origin.file.source.replaced.filter((path) => path.length > 2);
   return withoutTwins(mergedService(withoutReplaced(inherited, replaced).services?.[name] ?? {}, own));
 }
@@ -64,10 +62,7 @@ const sets: readonly Path[] = [
   ["deploy", "resources", "reservations", "generic_resources"],
 ];
 
-/**
- * Removes items that stand twice in a list because both services have them: two reservations of one GPU would be two
- * GPUs.
- */
+/** Removes list items that both services define. Otherwise an inherited GPU reservation would reserve two GPUs. */
 function withoutTwins(service: Service): Service {
   return sets.reduce((whole: Service, path) => {
     const items = valueAt(whole, path);
@@ -77,7 +72,7 @@ function withoutTwins(service: Service): Service {
   }, service);
 }
 
-/** Relative paths in another file start from its own folder. */
+/** Relative paths in another file are resolved against that file's directory. */
 function originAt(path: string, place: Place, opened: Origin["opened"]): Origin {
   const absolute = resolve(place.source.directory, path);
   const known = opened.get(absolute);
@@ -93,7 +88,7 @@ function originAt(path: string, place: Place, opened: Origin["opened"]): Origin 
   return origin;
 }
 
-/** About as many lines as `stack config` would print for the service. */
+/** Estimates the number of lines that `stack config` would print for the service. */
 function linesOf(service: Service): number {
   const counts = Object.values(service).map((value) =>
     typeof value === "object" ? Object.keys(value ?? {}).length : 1,
@@ -106,5 +101,5 @@ function placeOf(name: string, { file }: Origin): Place {
 }
 
 function nameOf(service: string, { file }: Origin): string {
-  return `${service} of ${file.source.file}`;
+  return `${service} in ${file.source.file}`;
 }

@@ -15,16 +15,16 @@ const fields = {
   environment: text,
   external,
   labels: pairs,
-  driver: refusedKey("secrets are kept by the managers: leave it out, and give a file"),
-  driver_opts: refusedKey("leave it out"),
+  driver: refusedKey("secrets are stored by the managers; remove this key and specify a file"),
+  driver_opts: refusedKey("remove this key"),
   template_driver: oneOfTexts("golang"),
 };
 const secretRecord = record(fields);
 const configRecord = record({ ...fields, content: text });
 
 /**
- * A secret or config of the top level. `value` is the value of the variable that it names, which may be another one in
- * an included file.
+ * A top-level secret or config. `value` holds its environment variable's value, because an included file may have a
+ * different environment.
  */
 export type FileObject = ReturnType<typeof configRecord> & { readonly value?: string };
 
@@ -39,7 +39,7 @@ function withValue(shape: Shape<FileObject>): Shape<FileObject> {
   };
 }
 
-/** The objects as the file has them. The values of variables are left out, because they may be passwords. */
+/** Strips the resolved environment variable values, which may be passwords. */
 export function withoutValues(objects: Readonly<Record<string, FileObject>> | undefined) {
   if (objects === undefined) return undefined;
   return Object.fromEntries(Object.entries(objects).map(([name, { value: _, ...object }]) => [name, object]));

@@ -2,7 +2,7 @@ import { ellipsis } from "../text/table.ts";
 import { type Effort, spend } from "./effort.ts";
 import { attempt, fail, inside, type Place, type Variables, warn } from "./place.ts";
 
-/** The value with ${VARIABLES} filled in, in every text below it; keys stay as they are. */
+/** Interpolates ${VARIABLES} in every nested string. Keys are not interpolated. */
 export function interpolate(value: unknown, place: Place): unknown {
   if (typeof value === "string")
     return attempt(place, () => filled(value, place.source.variables, reportAt(place))) ?? value;
@@ -12,23 +12,26 @@ export function interpolate(value: unknown, place: Place): unknown {
   return Object.fromEntries(entries) as unknown;
 }
 
-/** Reports errors and warnings about a text. */
+/** Receives interpolation errors and warnings. */
 interface Report {
   readonly fail: (what: string) => never;
   readonly warn: (what: string) => void;
   readonly effort: Effort;
 }
 
-/** How deep defaults may stand within defaults. */
+/** The maximum nesting depth of default values. */
 const depthMax = 20;
 
 function reportAt(place: Place): Report {
   return { fail: (what) => fail(place, what), warn: (what) => warn(place, what), effort: place.source.effort };
 }
 
-/** $V ${V} ${V:-d} ${V-d} ${V:?e} ${V?e} ${V:+a} ${V+a}, $$ for a dollar; defaults may contain variables themselves. */
+/**
+ * Expands $V ${V} ${V:-d} ${V-d} ${V:?e} ${V?e} ${V:+a} ${V+a}, and $$ for a literal dollar sign. Defaults may contain
+ * variables.
+ */
 export function filled(text: string, variables: Variables, report: Report, depth = 0): string {
-  if (depth > depthMax) report.fail(`more than ${depthMax} variables stand within each other`);
+  if (depth > depthMax) report.fail(`variables are nested more than ${depthMax} levels deep`);
   let result = "";
   let at = 0;
   while (at < text.length) {
@@ -61,13 +64,13 @@ function pieceAt(text: string, dollar: number, report: Report): Piece {
   if (plain !== undefined) {
     return { kind: "variable", name: plain, operator: "", operand: "", end: dollar + 1 + plain.length };
   }
-  // The Compose Specification keeps a dollar that starts no variable, as in $(date), $? and $1.
+  // The Compose Specification keeps a dollar sign that does not start a variable, as in $(date), $? and $1.
   if (!rest.startsWith("{")) return { kind: "dollar", end: dollar + 1 };
   const closing = closingBrace(rest);
   const body = rest.slice(1, Math.max(closing, 1));
   const [, name, operator = "", operand = ""] = /^([_a-zA-Z][_a-zA-Z0-9]*)(?:(:?[-?+])([\s\S]*))?$/.exec(body) ?? [];
   if (name === undefined)
-    return report.fail(`invalid variable in ${JSON.stringify(ellipsis(text, 200))}: write $$ for a plain dollar`);
+    return report.fail(`invalid variable in ${JSON.stringify(ellipsis(text, 200))}: use $$ for a literal dollar sign`);
   return { kind: "variable", name, operator, operand, end: dollar + 1 + closing + 1 };
 }
 

@@ -4,8 +4,8 @@ import { expect, test } from "vitest";
 import { documentWith, everyKey, sentFor } from "./test/every-key.ts";
 
 /*
- * docs/reference/compose.md tells for every key of the Compose Specification what Skein does with it. These tests try every form
- * of every key: it is refused, causes a warning, or changes what managers are sent.
+ * docs/reference/compose.md documents how Skein handles each key of the Compose Specification. These tests try every
+ * form of every key, and check that it is rejected, causes a warning, or changes the requests sent to managers.
  */
 
 type Outcome = "supported" | "warning" | "rejected" | "no effect";
@@ -30,7 +30,7 @@ const titles: Readonly<Record<string, string>> = {
   "configs.app": "Secrets and configs",
 };
 
-/** What the page says about the keys in a section: `key`, `key` | word | … */
+/** Parses a section's table rows: `key`, `key` | support | … */
 function rowsOf(title: string): ReadonlyMap<string, string> {
   const [, text = ""] = page.split(`\n## ${title}\n`);
   const [own = ""] = text.split("\n## ");
@@ -43,7 +43,7 @@ function rowsOf(title: string): ReadonlyMap<string, string> {
   );
 }
 
-/** The row of the key itself, or of the nearest key above it. */
+/** Finds the row for the key or its nearest documented ancestor. */
 function rowFor(key: string, rows: ReadonlyMap<string, string>): string | undefined {
   const parts = key
     .replaceAll("[]", "")
@@ -55,15 +55,15 @@ function rowFor(key: string, rows: ReadonlyMap<string, string>): string | undefi
 }
 
 const page = readFileSync(new URL("../../docs/reference/compose.md", import.meta.url), "utf8");
-test.each(everyKey)("%s: %s counts as docs/reference/compose.md says", (section, key, values) => {
+test.each(everyKey)("%s: %s behaves as documented in docs/reference/compose.md", (section, key, values) => {
   const rows = rowsOf(titles[section] ?? "");
   const outcomes = new Set(values.map((value) => outcomeOf(section, key, value)));
-  // Some forms change nothing anyway, such as `command:` without a value.
+  // Some forms never have an effect, such as `command:` without a value.
   if (outcomes.size > 1) outcomes.delete("no effect");
   expect([...outcomes]).toEqual([rows.get(rowFor(key, rows) ?? "")]);
 });
 
-test("docs/reference/compose.md has no keys but those of the specification", () => {
+test("docs/reference/compose.md lists only keys from the specification", () => {
   for (const [section, title] of Object.entries(titles)) {
     const rows = rowsOf(title);
     const used = everyKey.filter(([other]) => titles[other] === title).map(([, key]) => rowFor(key, rows));

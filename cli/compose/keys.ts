@@ -2,30 +2,30 @@ import { fail, type Place, warn } from "./place.ts";
 import type { Shape } from "./shape.ts";
 
 /*
- * What happens to service keys that a stack cannot honour. Docker's own command drops some of them without a word. Here
- * each one causes a warning with its place, or an error that says what to write instead. docs/reference/compose.md has all keys.
+ * Service keys that a stack cannot honour. The docker CLI silently drops some of them. Here each key causes either a
+ * warning with its location or an error that suggests an alternative. docs/reference/compose.md lists all keys.
  */
 
 const noPlace = "a stack's tasks can run on any node";
 const ignored: Readonly<Record<string, string>> = {
   annotations: "not supported by services; use labels",
-  attach: "skein service logs shows what tasks print",
-  build: "stacks run images that exist: build and push it first, and name it under image",
+  attach: "use skein service logs to view task output",
+  build: "stacks cannot build images: build and push the image first, then specify it under image",
   cgroup_parent: "not supported by services",
   cgroupns_mode: "not supported by services",
-  container_name: `${noPlace}, so containers are named after service, slot and task`,
-  develop: "only docker compose watches files",
-  domainname: "not supported by services; write it behind a dot in hostname",
-  expose: "services on one network reach each other on every port",
+  container_name: `${noPlace}, so containers are named after their service, slot and task`,
+  develop: "only docker compose supports watching files",
+  domainname: "not supported by services; append the domain to hostname",
+  expose: "services on the same network can reach each other on all ports",
   external_links: "use networks",
   mac_address: "not supported by services",
-  pull_refresh_after: "nodes ask for a tag once for each version of the service",
+  pull_refresh_after: "nodes resolve an image tag once per service version",
   userns_mode: "not supported by services",
 };
 
-/** Keys that are an error, because users would miss what they ask for. */
+/** Keys that cause an error, because ignoring them would drop behaviour that the user relies on. */
 const refused: Readonly<Record<string, string>> = {
-  blkio_config: "leave it out; nodes share their disks between all containers alike",
+  blkio_config: "remove this key; all containers on a node share disk I/O equally",
   cpu_count: "use deploy.resources.limits.cpus",
   cpu_percent: "use deploy.resources.limits.cpus",
   cpu_period: "use deploy.resources.limits.cpus",
@@ -34,29 +34,29 @@ const refused: Readonly<Record<string, string>> = {
   cpu_rt_runtime: "use deploy.resources.reservations.cpus",
   cpu_shares: "use deploy.resources.reservations.cpus",
   cpuset: "use deploy.resources",
-  credential_spec: "that needs Windows nodes; leave it out",
-  device_cgroup_rules: "name the devices under devices",
-  models: "run the model as a service of its own",
-  post_start: "let the image's own start script do it",
-  pre_start: "let the image's own start script do it",
-  pre_stop: "let the program do it when it gets its stop_signal",
-  provider: "run what it provides as a service of its own, or outside the stack",
-  runtime: "nodes run all containers with their engine's default; for graphics cards use gpus",
-  storage_opt: "set it for the nodes' engines",
-  volume_driver: "define the volume under volumes and give it a driver there",
-  volumes_from: "define the volume under volumes and mount it in both services",
+  credential_spec: "this requires Windows nodes; remove this key",
+  device_cgroup_rules: "list the devices under devices",
+  models: "run the model as a separate service",
+  post_start: "do this in the image's entrypoint script",
+  pre_start: "do this in the image's entrypoint script",
+  pre_stop: "handle stop_signal in the application instead",
+  provider: "run the dependency as a separate service, or outside the stack",
+  runtime: "all containers use the engine's default runtime; for GPUs, use gpus",
+  storage_opt: "set this option in the Docker Engine configuration on each node",
+  volume_driver: "set the driver in the top-level volumes section",
+  volumes_from: "declare the volume in the top-level volumes section and mount it in both services",
 };
 
-/** Keys that may only have the value that all services have anyway. */
+/** Keys that are accepted only with their default value. */
 const fixed: Readonly<Record<string, readonly [usual: unknown, instead: string]>> = {
-  cgroup: ["private", "leave it out; containers have control groups of their own"],
-  isolation: ["default", "that needs Windows nodes; leave it out"],
+  cgroup: ["private", "remove this key; containers always have a private cgroup namespace"],
+  isolation: ["default", "this requires Windows nodes; remove this key"],
   oom_kill_disable: [false, "use deploy.resources.reservations.memory and oom_score_adj"],
   use_api_socket: [false, "mount /var/run/docker.sock as a volume"],
   uts: ["", "set hostname instead"],
 };
 
-/** Service keys that are accepted and have no effect. */
+/** Service keys that are accepted but have no effect. */
 export const ignoredKeys: readonly string[] = [...Object.keys(ignored), ...Object.keys(fixed)];
 
 /** Warns if the key has no effect. */
@@ -65,7 +65,7 @@ export function warnIgnored(key: string, place: Place): void {
   if (why !== undefined) warn(place, `ignored: ${why}`);
 }
 
-/** Checks the value of a key that is accepted and has no effect. */
+/** Validates the value of a key that is accepted but has no effect. */
 export function uselessValue(key: string): Shape<unknown> {
   const [usual, instead] = fixed[key] ?? [];
   if (instead === undefined) return () => undefined;
@@ -75,13 +75,13 @@ export function uselessValue(key: string): Shape<unknown> {
   };
 }
 
-/** Why a service key is an error, if it is a known one. */
+/** Returns the error message for a known unsupported service key. */
 export function explainServiceKey(key: string): string | undefined {
   const instead = Object.hasOwn(refused, key) ? refused[key] : undefined;
   return instead === undefined ? undefined : `not supported by services: ${instead}`;
 }
 
-/** Why a top-level key is an error, if it is a known one. */
+/** Returns the error message for a known unsupported top-level key. */
 export function explainTopKey(key: string): string | undefined {
-  return key === "models" ? "not supported by services: run the model as a service of its own" : undefined;
+  return key === "models" ? "not supported by services: run the model as a separate service" : undefined;
 }

@@ -4,7 +4,7 @@ import type { Service } from "./schema.ts";
 
 type Services = Readonly<Record<string, Service>>;
 
-/** One name for a service on some of its networks. */
+/** A service's DNS alias on some of its networks. */
 interface Alias {
   readonly target: string;
   readonly networks: readonly string[];
@@ -13,14 +13,14 @@ interface Alias {
 
 interface Known {
   readonly services: Services;
-  /** The names of services that are not deployed now. */
+  /** The names of services in inactive profiles. */
   readonly disabled: readonly string[];
   readonly placeOf: (service: string) => Place;
 }
 
 /**
- * Removes `links` from the services. Services on one network find each other by name anyway. If a link gives a service
- * another name, that becomes an alias of the service, which everybody on the network can use.
+ * Removes `links`, because services on the same network already resolve each other by name. A link alias becomes a
+ * network alias, which is visible to every service on that network.
  */
 export function withoutLinks(known: Known): Services {
   const { services, placeOf } = known;
@@ -34,7 +34,10 @@ export function withoutLinks(known: Known): Services {
     const all = networks.flatMap((network) => [...(owners.get(`${network} ${name}`) ?? [])]);
     const other = all.find((owner) => owner !== target);
     if (other === undefined) continue;
-    refuse(placeOf(from), `"${name}" cannot be ${target}: on their network it is ${other} already, for everybody`);
+    refuse(
+      placeOf(from),
+      `cannot use "${name}" as an alias for ${target}: it already refers to ${other} on their shared network`,
+    );
   }
   const byTarget = Map.groupBy(aliases, ({ target }) => target);
   const entries = Object.entries(services).map(([name, { links: _, ...service }]): [string, Service] => {
@@ -47,17 +50,17 @@ function aliasOf(from: string, link: string, { services, disabled, placeOf }: Kn
   const { key: target, value: name = target } = cut(link, ":");
   const linked = Object.hasOwn(services, target) ? services[target] : undefined;
   if (linked === undefined) {
-    if (!disabled.includes(target)) refuse(placeOf(from), `there is no service "${target}"`);
+    if (!disabled.includes(target)) refuse(placeOf(from), `undefined service "${target}"`);
     return [];
   }
   const own = networksOf(services[from] ?? {});
   const networks = networksOf(linked).filter((network) => own.includes(network));
   if (networks.length > 0) return [{ target, networks, name }];
-  warn(placeOf(from), `"${name}" will not be found: ${from} and ${target} have no network in common`);
+  warn(placeOf(from), `"${name}" will not resolve: ${from} and ${target} do not share a network`);
   return [];
 }
 
-/** The services that answer to a name on a network. The keys are "network name". */
+/** Maps "<network> <name>" to the services that have that DNS name on the network. */
 function ownersOf(services: Services, links: readonly Alias[]): ReadonlyMap<string, ReadonlySet<string>> {
   const owners = new Map<string, Set<string>>();
   const add = ({ target, networks, name }: Alias): void => {

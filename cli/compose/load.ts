@@ -12,27 +12,27 @@ import { type Read, readYaml } from "./read-yaml.ts";
 import type { Compose, Service } from "./schema.ts";
 
 export interface ComposeInput extends Setting {
-  /**
-   * In the order of -c: later files win. `path` is absolute; without it the name is a path that starts from the
-   * directory.
-   */
+  /** In -c order, so later files win. `path` is absolute, and defaults to `name` resolved against the directory. */
   readonly files: readonly { readonly name: string; readonly path?: string; readonly text: string }[];
-  /** The stack's name; without it the `name` in the files counts. */
+  /** The stack name. Defaults to the `name` in the files. */
   readonly stack?: string | undefined;
-  /** A service with profiles is left out unless one of its profiles is among these. */
+  /** The active profiles. A service with profiles is loaded only if one of them is active. */
   readonly profiles?: readonly string[];
 }
 
 export interface Loaded {
   readonly compose: Compose;
-  /** Services that the files have, but whose profiles are not asked for. */
+  /** Services that are defined in the files but belong to inactive profiles. */
   readonly disabled: readonly string[];
   readonly warnings: readonly string[];
-  /** Where everything in the files was written, and what is wrong with it. */
+  /** Source locations, errors and warnings for the files. */
   readonly notes: Notes;
 }
 
-/** Merges compose files into one, in long form, and checks it. All problems are shown at once, each with its place. */
+/**
+ * Merges compose files, converts them to long syntax and validates them. All errors are reported at once, with their
+ * locations.
+ */
 export function loadCompose(input: ComposeInput): Loaded {
   const notes = newNotes();
   const files = input.files.map(({ name, path = resolve(input.directory, name), text }) =>
@@ -48,14 +48,14 @@ export function loadCompose(input: ComposeInput): Loaded {
   return { compose: { ...whole, services: joined }, disabled, warnings: [...new Set(notes.warnings)], notes };
 }
 
-/** Throws CliFailure with all problems, if there are any. */
+/** Throws a CliError that lists all recorded errors, if there are any. */
 export function failWith({ problems }: Notes): void {
   if (problems.length > 0) throw new CliFailure([...new Set(problems)].join("\n"));
 }
 
 type Services = NonNullable<Compose["services"]>;
 
-/** Resolves what concerns several services or files: links, the addresses of ports, dependencies. */
+/** Resolves the settings that span services or files: links, port addresses and dependencies. */
 function joinedServices(services: Services, disabled: readonly string[], notes: Notes): Services {
   const placeIn = (name: string, ...path: Path): Place => placeOf(notes.files, ["services", name, ...path]);
   const linked = withoutLinks({ services, disabled, placeOf: (name) => placeIn(name, "links") });
@@ -69,16 +69,14 @@ function joinedServices(services: Services, disabled: readonly string[], notes: 
   return withJobs(withoutAbsent(whole));
 }
 
-/** The stack's name in the file. It is read before anything else, because variables may refer to it. */
+/** Reads the stack name from the file. This happens first, because variables may refer to the name. */
 function nameIn({ value, source }: Read): string | undefined {
   if (typeof value !== "object" || value === null || !("name" in value)) return undefined;
   const name = interpolate(value.name, { path: ["name"], source });
   return typeof name === "string" && name !== "" ? name : undefined;
 }
 
-/**
- * Replaces `env_file` and `label_file` by the content of these files. What the compose file itself says counts more.
- */
+/** Inlines the contents of `env_file` and `label_file`. Values in the compose file take precedence. */
 function withoutFiles(services: Services): Services {
   const entries = Object.entries(services).map(([name, service]): [string, Service] => {
     const { env_file, label_file, ...rest } = service;
@@ -89,8 +87,8 @@ function withoutFiles(services: Services): Services {
   return Object.fromEntries(entries);
 }
 
-/** The mappings that are not empty. */
+/** Drops empty mappings. */
 function someOf<Mappings extends Readonly<Record<string, object>>>(mappings: Mappings): Partial<Mappings> {
   const entries = Object.entries(mappings).filter(([, mapping]) => Object.keys(mapping).length > 0);
-  return Object.fromEntries(entries) as Partial<Mappings>; // Some of the same entries.
+  return Object.fromEntries(entries) as Partial<Mappings>; // A subset of the same entries.
 }

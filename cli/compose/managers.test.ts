@@ -8,8 +8,8 @@ import { parseConstraints } from "../../scheduler/constraint.ts";
 import { documentWith, everyKey, sentFor } from "./test/every-key.ts";
 
 /*
- * The command has to find what managers would refuse before it makes anything. So whatever the value of a key is,
- * either the command refuses the file, or managers accept all that it sends.
+ * The CLI must catch everything that managers would reject before it changes anything. For any value of any key, either
+ * the CLI rejects the file or managers accept all of its requests.
  */
 
 const odd = [

@@ -2,10 +2,7 @@ import { byText } from "../text/words.ts";
 import type { Compose, Service } from "./schema.ts";
 import { isMapping } from "./tree.ts";
 
-/**
- * Merges two files: the right one's values win, mappings are joined, and lists are joined by what identifies their
- * items.
- */
+/** Merges two files. Scalars in `right` win, mappings are merged, and lists are merged by item identity. */
 export function mergeCompose(left: Compose, right: Compose): Compose {
   return {
     ...left,
@@ -31,15 +28,13 @@ function mergedServices(left: Services, right: Services): Services {
   return { ...left, ...Object.fromEntries(both) };
 }
 
-/**
- * A variable in a later file's env_file counts more than the same one in an earlier file, as with docker stack deploy.
- */
+/** As in docker stack deploy, a variable in a later file's env_file overrides the same variable in an earlier file. */
 function withoutKeysOf(later: Service["env_file"], { environment, ...base }: Service): Service {
   const kept = Object.entries(environment ?? {}).filter(([key]) => !Object.hasOwn(later ?? {}, key));
   return { ...base, ...(kept.length === 0 ? {} : { environment: Object.fromEntries(kept) }) };
 }
 
-/** Merges the right service over the left one. */
+/** Merges `right` over `left`. */
 export function mergedService(left: Service, right: Service): Service {
   return omitAbsent({
     ...deep(left, right),
@@ -63,7 +58,7 @@ function bySource(left: { readonly source?: string }, right: { readonly source?:
   return byText(left.source ?? "", right.source ?? "");
 }
 
-/** If the driver is another one, the former driver's options are dropped. */
+/** Drops the previous driver's options when the driver changes. */
 function mergedLogging(left: Service["logging"], right: Service["logging"]): Service["logging"] {
   if (left === undefined || right === undefined) return right ?? left;
   const isOther = left.driver !== undefined && right.driver !== undefined && left.driver !== right.driver;
@@ -79,15 +74,15 @@ function keyed<Item>(
   return [...new Map([...left, ...right].map((item) => [keyOf(item), item])).values()];
 }
 
-/** Mappings joined at every level, lists appended, anything else replaced. */
+/** Merges mappings recursively, appends lists and replaces everything else. */
 function deep<Value extends object>(left: Value, right: Value): Value {
   const entries = Object.entries(right).map(([key, item]: [string, unknown]) => {
-    const before: unknown = Object.hasOwn(left, key) ? (left as Record<string, unknown>)[key] : undefined; // Any object.
+    const before: unknown = Object.hasOwn(left, key) ? (left as Record<string, unknown>)[key] : undefined; // Any object can be indexed by a string.
     if (Array.isArray(before) && Array.isArray(item)) return [key, [...(before as unknown[]), ...(item as unknown[])]];
     if (isMapping(before) && isMapping(item)) return [key, deep(before, item)];
     return [key, item ?? before];
   });
-  return { ...left, ...Object.fromEntries(entries) } as Value; // The same keys with values of the same shapes.
+  return { ...left, ...Object.fromEntries(entries) } as Value; // Merging preserves the keys and their types.
 }
 
 function omitAbsent<Shape extends object>(fields: { readonly [Key in keyof Shape]: Shape[Key] | undefined }): Shape {

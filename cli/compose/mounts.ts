@@ -6,7 +6,7 @@ import type { Compose, VolumeObject } from "./schema.ts";
 import { isExternal } from "./shape.ts";
 import type { Volume } from "./volume.ts";
 
-/** A service's volumes as mounts; the nodes create named volumes on first use, from the options that come with them. */
+/** Converts a service's volumes to mounts. Nodes create named volumes on first use, with the options in the mount. */
 export function mountsOf(stack: string, volumes: readonly Volume[], declared: Compose["volumes"]): readonly Mount[] {
   return volumes.map((volume) => {
     const base = omitEmpty<Mount>({

@@ -20,7 +20,7 @@ import { isMapping } from "./tree.ts";
 export type Network = Shaped<typeof ownNetwork>;
 type ServiceNetwork = Shaped<typeof serviceNetwork>;
 
-const addressing = ignored("addresses are given by the swarm");
+const addressing = ignored("addresses are assigned by the swarm");
 
 const serviceNetwork = record({
   aliases: listOf(text),
@@ -29,32 +29,35 @@ const serviceNetwork = record({
   ipv6_address: addressing,
   link_local_ips: addressing,
   mac_address: addressing,
-  interface_name: ignored("interfaces are named by the nodes"),
-  priority: ignored("networks are attached in the order of their names"),
-  gw_priority: ignored("the way out is the nodes' own"),
+  interface_name: ignored("interface names are assigned by the nodes"),
+  priority: ignored("networks are attached in alphabetical order"),
+  gw_priority: ignored("outbound traffic always uses the node's default route"),
 });
 
-/** The networks of a service: a list of names, or a mapping with settings. */
+/** Parses a service's networks: a list of names, or a mapping with settings. */
 export const serviceNetworks: Shape<Readonly<Record<string, ServiceNetwork | null>>> = (value, place) =>
   Array.isArray(value)
     ? Object.fromEntries(listOf(text)(value, place).map((name) => [name, null]))
     : mapOf(nullable(serviceNetwork))(value, place);
 
-/** `network_mode`: the node's own network, or none. Values that mean the usual network are dropped. */
+/** Parses `network_mode`: host or none. Values that select the default network are dropped. */
 export const networkMode: Shape<string | undefined> = (value, place) => {
   const mode = text(value, place);
   if (mode === "host" || mode === "none") return mode;
   if (mode === "bridge")
-    return warn(place, "bridge is ignored: it is on one node only; the stack's own network is taken") as undefined;
+    return warn(
+      place,
+      "bridge is ignored, because it is limited to one node; the stack's default network is used instead",
+    ) as undefined;
   if (mode === "" || mode === "default") return undefined;
   const [kind] = mode.split(":");
   if (kind !== "service" && kind !== "container") {
-    return fail(place, `must be host or none, not "${mode}": name networks under networks`);
+    return fail(place, `must be host or none, not "${mode}": list other networks under networks`);
   }
-  const why = "a task cannot share the network of another one, which may run on another node";
+  const why = "a task cannot share the network namespace of another task, which may run on another node";
   return fail(
     place,
-    `"${mode}" is not supported by services: ${why}. Put both programs into one service, or use networks`,
+    `"${mode}" is not supported by services: ${why}. Run both processes in one service, or use networks`,
   );
 };
 
@@ -80,7 +83,7 @@ const pools: Shape<readonly Shaped<typeof pool>[]> = (value, place) => {
   for (const [index, one] of found.entries()) {
     const addresses = [one.gateway, one.ip_range, ...Object.values(one.aux_addresses ?? {})];
     const other = addresses.find((given) => given !== undefined && given.includes(":") !== isOfIpv6(one));
-    if (other !== undefined) fail(inside(place, index), `${other} is no address of ${one.subnet}`);
+    if (other !== undefined) fail(inside(place, index), `${other} is not in subnet ${one.subnet}`);
   }
   return found;
 };
@@ -89,7 +92,7 @@ function isOfIpv6({ subnet = "" }: Shaped<typeof pool>): boolean {
   return subnet.includes(":");
 }
 
-/** Managers take an IPv6 subnet for a wish for IPv6, so a file that says otherwise must not send it. */
+/** Managers enable IPv6 whenever they receive an IPv6 subnet, so the subnet is dropped if the file disables IPv6. */
 function withoutDisabledPools(own: Network, place: Place): Network {
   const config = own.ipam?.config ?? [];
   if (own.enable_ipv6 !== false || !config.some(isOfIpv6)) return own;
@@ -97,7 +100,7 @@ function withoutDisabledPools(own: Network, place: Place): Network {
   return { ...own, ipam: { ...own.ipam, config: config.filter((one) => !isOfIpv6(one)) } };
 }
 
-/** `driver`. Nearly every file that says "bridge" does not need it, so that is only a warning. */
+/** Parses `driver`. Most files that specify "bridge" do not depend on it, so it is only a warning. */
 const driver: Shape<string | undefined> = (value, place) => {
   const given = text(value, place);
   if (["", "default", "overlay"].includes(given)) return given === "overlay" ? given : undefined;
@@ -105,26 +108,26 @@ const driver: Shape<string | undefined> = (value, place) => {
   if (given === "bridge") {
     return warn(
       place,
-      "bridge is ignored: that would be on one node only, and this becomes an overlay network",
+      "bridge is ignored, because it is limited to one node; an overlay network is created instead",
     ) as undefined;
   }
-  const instead = given === "host" || given === "none" ? `; for the service write network_mode: ${given}` : "";
+  const instead = given === "host" || given === "none" ? `; set network_mode: ${given} on the service instead` : "";
   return fail(
     place,
-    `"${given}" is not supported by services: the drivers are overlay, macvlan and ipvlan. Leave it out${instead}`,
+    `"${given}" is not supported by services: the supported drivers are overlay, macvlan and ipvlan. Remove this key${instead}`,
   );
 };
 
 const ipamDriver: Shape<string> = (value, place) => {
   const given = text(value, place);
-  return given === "default" || given === "" ? given : fail(place, `must be default, not "${given}": leave it out`);
+  return given === "default" || given === "" ? given : fail(place, `must be default, not "${given}": remove this key`);
 };
 
 const driverOptions: Shape<Readonly<Record<string, string>>> = (value, place) => {
   const given = Object.entries(options(value, place));
   const [useless] = given.filter(isOfBridge);
   if (useless !== undefined)
-    warn(inside(place, useless[0]), "ignored: it is for bridge networks, and this is an overlay network");
+    warn(inside(place, useless[0]), "ignored: this option applies to bridge networks, not overlay networks");
   return Object.fromEntries(given.filter((option) => !isOfBridge(option)));
 };
 
@@ -136,7 +139,7 @@ const ownNetwork = record({
   name: objectName,
   driver,
   driver_opts: driverOptions,
-  ipam: record({ driver: ipamDriver, config: pools, options: ignored("addresses are given by the managers") }),
+  ipam: record({ driver: ipamDriver, config: pools, options: ignored("addresses are assigned by the managers") }),
   external,
   internal: truth,
   attachable: truth,
@@ -145,7 +148,7 @@ const ownNetwork = record({
   labels: pairs,
 });
 
-const made = ignored("the network is there already, as whoever made it wanted");
+const made = ignored("an external network keeps its existing settings");
 const externalNetwork: Shape<Network> = record({
   name: objectName,
   external,
@@ -159,7 +162,7 @@ const externalNetwork: Shape<Network> = record({
   labels: made,
 });
 
-/** A network of the top level. */
+/** Parses a top-level network. */
 export const network: Shape<Network> = (value, place) => {
   if (value === null) return {};
   return isExternalValue(value, place)

@@ -5,7 +5,7 @@ import { type Effort, newEffort, TooMuch } from "./effort.ts";
 
 export type Path = readonly (string | number)[];
 
-/** A place in a compose file, with the lists in which errors and warnings about it are noted. */
+/** A location in a compose file, together with the lists that collect its errors and warnings. */
 export interface Place {
   readonly path: Path;
   readonly source: Source;
@@ -13,27 +13,27 @@ export interface Place {
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
-/** What the values in a compose file refer to: a folder, variables and other files. */
+/** The context in which a compose file is resolved: a directory, variables and other files. */
 export interface Setting {
-  /** The folder from which relative paths start. */
+  /** The base directory for relative paths. */
   readonly directory: string;
-  /** For ${VARIABLES}, and for the variables that a container takes over from the caller. */
+  /** Used for ${VARIABLES}, and for environment variables that a container inherits from the caller. */
   readonly variables: Variables;
-  /** Content of a file that a compose file names; undefined if there is none. */
+  /** Reads a file that a compose file references. Returns undefined if the file does not exist. */
   readonly readText: (path: string) => string | undefined;
   readonly skipInterpolation?: boolean;
-  /** The text came without a folder: `directory` is no path on any machine. */
+  /** True if the text was pasted, in which case `directory` is not a real path. */
   readonly isPasted?: boolean;
 }
 
-/** Errors, warnings and places of all files, collected while they are read. */
+/** The errors, warnings and source locations collected while loading all files. */
 export interface Notes {
   readonly problems: string[];
   readonly warnings: string[];
   readonly effort: Effort;
-  /** Where the members of lists and mappings were written. They are still the same objects after files were merged. */
+  /** The source locations of list items and mapping values. Their object identity survives merging. */
   readonly origins: WeakMap<object, Place>;
-  /** The files that were merged, later ones last. */
+  /** The merged files, in order. */
   readonly files: Source[];
 }
 
@@ -41,27 +41,27 @@ export function newNotes(): Notes {
   return { problems: [], warnings: [], effort: newEffort(), origins: new WeakMap(), files: [] };
 }
 
-/** Nobody reads more messages than this, and it takes time to find the line for each. */
+/** Limits the number of messages, because finding the line for each message is slow. */
 const notesMax = 1_000;
 const noteLengthMax = 2_000;
 
-/** One compose file while it is being read. */
+/** A compose file that is being loaded. */
 export interface Source extends Setting, Notes {
-  /** The file's name as the user knows it. */
+  /** The file name shown in messages. */
   readonly file: string;
   readonly path: string;
-  /** Paths at which this file's value replaces those of earlier files instead of being merged with them. */
+  /** Paths at which this file replaces the values of earlier files instead of merging with them. */
   readonly replaced: readonly Path[];
   /**
-   * Where the path stands in the file. If the file does not have it, the nearest part above it counts; `depth` is the
-   * length of that part.
+   * Finds the path's position in the file, or the position of its nearest existing ancestor. `depth` is the length of
+   * the path that was found.
    */
   readonly locate: (path: Path) => { readonly line: number; readonly column: number; readonly depth: number };
-  /** Hears which keys or words may stand at a path, for editors. */
+  /** Receives the keys or enum values allowed at a path, for editor completion. */
   readonly onChoice?: (path: Path, kind: "key" | "value", words: readonly string[]) => void;
 }
 
-/** Thrown by shapes and caught by the record around them, so that one bad key does not hide errors in the next. */
+/** Thrown by parsers and caught by the enclosing record, so that one invalid key does not hide errors in other keys. */
 class ComposeProblem extends Error {
   override readonly name = "ComposeProblem";
 }
@@ -70,19 +70,16 @@ export function inside(place: Place, key: string | number): Place {
   return { ...place, path: [...place.path, key] };
 }
 
-/** Returns the value, and remembers its place for `placeOf`. */
+/** Records the value's source location for `findLocation`, and returns the value. */
 export function placed<Value>(value: Value, place: Place): Value {
   if (typeof value === "object" && value !== null) place.source.origins.set(value, place);
   return value;
 }
 
-/**
- * The place of `part` in the merged files, if it is known; otherwise the place of the path in the last file that has
- * it.
- */
+/** Returns the recorded location of `part`, or else the location of the path in the last file that contains it. */
 export function placeOf(files: readonly Source[], path: Path, part?: unknown): Place {
   const [first, ...others] = files.toReversed();
-  assert(first !== undefined, "a stack has files");
+  assert(first !== undefined, "a stack must have at least one file");
   const own = typeof part === "object" && part !== null ? first.origins.get(part) : undefined;
   if (own !== undefined) return own;
   const depthIn = (source: Source): number => source.locate(path).depth;
@@ -90,25 +87,25 @@ export function placeOf(files: readonly Source[], path: Path, part?: unknown): P
   return { path, source };
 }
 
-/** Notes an error at the place and goes on. */
+/** Records an error at the location and continues. */
 export function refuse(place: Place, what: string): void {
   attempt(place, () => fail(place, what));
 }
 
-/** Stops reading this value: `compose.yml:9:5 services.web.portz: unknown key`. */
+/** Stops parsing this value with an error such as `compose.yml:9:5 services.web.portz: unknown key`. */
 export function fail(place: Place, what: string): never {
   throw new ComposeProblem(describe(place, what));
 }
 
-/** Notes a warning: something in the file has no effect, or not the expected one. */
+/** Records a warning about a setting that has no effect or an unexpected effect. */
 export function warn(place: Place, what: string): void {
   if (place.source.warnings.length < notesMax) place.source.warnings.push(describe(place, what));
 }
 
-/** Runs `read`. If it fails, the problem is noted, and undefined is returned. */
+/** Runs `read`. On failure, records the error and returns undefined. */
 export function attempt<Value>(place: Place, read: () => Value): Value | undefined {
   if (place.source.problems.length >= notesMax) {
-    throw new TooMuch([...place.source.problems, "and there may be more problems"].join("\n"));
+    throw new TooMuch([...place.source.problems, "too many errors; stopped checking"].join("\n"));
   }
   try {
     return read();
@@ -121,7 +118,7 @@ export function attempt<Value>(place: Place, read: () => Value): Value | undefin
   }
 }
 
-/** The place as `compose.yml:9:5`. */
+/** Formats a location as `compose.yml:9:5`. */
 export function whereIs({ source, path }: Place): string {
   const { line, column } = source.locate(path);
   return `${source.file}:${line}:${column}`;
@@ -131,7 +128,7 @@ function describe(place: Place, what: string): string {
   return `${whereIs(place)} ${nameOf(place.path)}: ${ellipsis(what, noteLengthMax)}`;
 }
 
-/** The path as `services.web.ports[0]`. An empty path means the whole file. */
+/** Formats a path as `services.web.ports[0]`. An empty path refers to the whole file. */
 export function nameOf(path: Path): string {
   if (path.length === 0) return "the file";
   const name = path.map((key) => (typeof key === "number" ? `[${key}]` : `.${key}`)).join("");

@@ -10,7 +10,7 @@ function read(text: string): unknown {
   return readYaml({ name: "compose.yml", path: "/compose.yml", text }, setting).value;
 }
 
-test("whatever is written as YAML is read as it was", () => {
+test("round-trips any value through YAML", () => {
   fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 5 }), (value) => {
       expect(read(stringify(value))).toEqual(parse(stringify(value)));
@@ -26,20 +26,23 @@ test.each([
   "&k key: 1\nother: *k\nb: { *k : 2 }\n80: x\n~: y\ntrue: z\n? long\n: w",
   '"<<": 1\n"__proto__": 2\nconstructor: 3',
   "",
-])("anchors and merge keys mean what the YAML library says: %j", (text) => {
+])("resolves anchors and merge keys like the YAML library: %j", (text) => {
   expect(read(text)).toEqual(parse(text, { merge: true, uniqueKeys: false }));
 });
 
 test.each([
   ["a: 1\nb: 2\na: 3", "compose.yml:3:1 not valid YAML: Map keys must be unique"],
-  ["a: *b", "compose.yml:1:4 not valid YAML: there is no &b above it"],
-  ["a: &a [*a]", "compose.yml:1:8 not valid YAML: there is no &a above it"],
-  ["a: { <<: 1 }", "compose.yml:1:6 a: << needs a mapping, not 1"],
-  ["[a]: 1", "compose.yml:1:1 not valid YAML: a key must be a text"],
-  [`a: ${"[".repeat(101)}${"]".repeat(101)}`, "not valid YAML: lists and mappings are nested more than 100 deep"],
+  ["a: *b", "compose.yml:1:4 not valid YAML: anchor &b must be defined before it is used"],
+  ["a: &a [*a]", "compose.yml:1:8 not valid YAML: anchor &a must be defined before it is used"],
+  ["a: { <<: 1 }", "compose.yml:1:6 a: << requires a mapping, not 1"],
+  ["[a]: 1", "compose.yml:1:1 not valid YAML: a key must be a string"],
+  [
+    `a: ${"[".repeat(101)}${"]".repeat(101)}`,
+    "not valid YAML: lists and mappings are nested more than 100 levels deep",
+  ],
   [`a: ${"[".repeat(50_000)}`, "not valid YAML"],
-  [`[${"a,".repeat(10_001)}]`, "compose.yml:1:1 not valid YAML: more than 10000 entries in one list or mapping"],
-  ["#".repeat(1024 * 1024 + 1), "compose.yml: has more than 1048576 characters"],
-])("%.50j is refused", (text, message) => {
+  [`[${"a,".repeat(10_001)}]`, "compose.yml:1:1 not valid YAML: a list or mapping has more than 10000 entries"],
+  ["#".repeat(1024 * 1024 + 1), "compose.yml: file is longer than 1048576 characters"],
+])("rejects %.50j", (text, message) => {
   expect(() => read(text)).toThrow(message);
 });

@@ -5,16 +5,16 @@ import { isMapping, kindOf } from "./tree.ts";
 
 const depthMax = 100;
 const entriesMax = 10_000;
-/** What one value costs the code that reads it after this, in characters. */
+/** The budget cost of processing one value downstream, in characters. */
 const valueEffort = 100;
 
 interface Reading {
   readonly effort: Effort;
-  /** Must not return. With a path, the text is valid YAML but wrong at that path. */
+  /** Must throw. A path means that the YAML syntax is valid but the value at that path is not. */
   readonly refuse: (node: unknown, why: string, path?: Path) => never;
 }
 
-/** A node's path as a chain from the inside out: most paths are never needed, so no list is made of them. */
+/** A node's path as a linked list. Most paths are never used, so this avoids building arrays. */
 interface Spot {
   readonly key: string | number;
   readonly above: Spot | undefined;
@@ -27,16 +27,17 @@ interface Anchored {
 }
 
 /**
- * The plain value of a node of a YAML document, with anchors and merge keys resolved. For a chain of merge keys, the
- * time that the library's own function takes grows with the cube of the chain's length.
+ * Converts a YAML node to a plain value, resolving anchors and merge keys. The library's own conversion takes cubic
+ * time on a chain of merge keys.
  */
 export function plainValue(top: unknown, { effort, refuse }: Reading): unknown {
   const anchors = new Map<string, Anchored>();
 
   const read = (node: unknown, at: Spot | undefined): unknown => {
-    if ((at?.depth ?? 0) > depthMax) refuse(node, `lists and mappings are nested more than ${depthMax} deep`);
+    if ((at?.depth ?? 0) > depthMax) refuse(node, `lists and mappings are nested more than ${depthMax} levels deep`);
     if (isAlias(node)) {
-      const found = anchors.get(node.source) ?? refuse(node, `there is no &${node.source} above it`);
+      const found =
+        anchors.get(node.source) ?? refuse(node, `anchor &${node.source} must be defined before it is used`);
       spend(effort, found.effort);
       return found.value;
     }
@@ -62,7 +63,7 @@ export function plainValue(top: unknown, { effort, refuse }: Reading): unknown {
       if (isScalar(key) && typeof key.value === "symbol") merge(entries, { key, value }, at);
       else {
         const name = textOfKey(key) ?? read(key, inside(at, "?"));
-        if (typeof name === "object" && name !== null) refuse(key, "a key must be a text");
+        if (typeof name === "object" && name !== null) refuse(key, "a key must be a string");
         if (own.has(name)) refuse(key, "Map keys must be unique");
         own.add(name);
         entries.set(String(name ?? ""), read(value, inside(at, String(name ?? ""))));
@@ -72,7 +73,7 @@ export function plainValue(top: unknown, { effort, refuse }: Reading): unknown {
     return Object.fromEntries(entries);
   };
 
-  /** `<<: *base` or `<<: [*one, *other]`: keys that are there already count more. */
+  /** Applies `<<: *base` or `<<: [*one, *other]`. Existing keys take precedence. */
   const merge = (entries: Map<string, unknown>, pair: { key: unknown; value: unknown }, at: Spot | undefined): void => {
     const given = read(pair.value, inside(at, "<<"));
     for (const [index, source] of (Array.isArray(given) ? (given as readonly unknown[]) : [given]).entries()) {
@@ -88,11 +89,11 @@ export function plainValue(top: unknown, { effort, refuse }: Reading): unknown {
   ): never => {
     const node = isSeq(value) ? value.items[index] : value;
     const kind = kindOf(read(node, undefined));
-    return refuse(key, `<< needs a mapping, ${isAlias(node) ? `and ${node.source} is` : "not"} ${kind}`, pathOf(at));
+    return refuse(key, `<< requires a mapping, ${isAlias(node) ? `but ${node.source} is` : "not"} ${kind}`, pathOf(at));
   };
 
   const checkCount = (node: unknown, count: number): void => {
-    if (count > entriesMax) refuse(node, `more than ${entriesMax} entries in one list or mapping`);
+    if (count > entriesMax) refuse(node, `a list or mapping has more than ${entriesMax} entries`);
   };
 
   return read(top, undefined);
@@ -109,8 +110,8 @@ function pathOf(spot: Spot | undefined): Path {
 }
 
 /**
- * Keys stay the text that was written, even if they look like a number or a truth value: a variable may be called TRUE,
- * and a label 1.10.
+ * Keys keep their source text even if they look like numbers or booleans, because a variable may be named TRUE and a
+ * label 1.10.
  */
 export function textOfKey(key: unknown): string | undefined {
   if (!isScalar(key)) return undefined;

@@ -10,9 +10,9 @@ import { isExternal } from "./shape.ts";
 export const namespaceLabel = "com.docker.stack.namespace";
 export const imageLabel = "com.docker.stack.image";
 
-/** What a stack needs besides its services, in the order in which it is made. */
+/** A stack's networks, secrets and configs, in creation order. */
 export interface StackPlan {
-  /** Networks that must exist already, by name. */
+  /** The names of networks that must already exist. */
   readonly externalNetworks: readonly string[];
   readonly networks: readonly NetworkRequest[];
   readonly secrets: readonly SecretOrConfigSpec[];
@@ -45,7 +45,7 @@ export interface NetworkRequest {
   readonly Labels: Readonly<Record<string, string>>;
 }
 
-/** The requests for a stack's networks, secrets and configs. `readData` returns a file's content as base64. */
+/** Builds the requests for a stack's networks, secrets and configs. `readData` returns a file's content as base64. */
 export function planStack(stack: string, compose: Compose, readData: (file: string) => string): StackPlan {
   const used = usedNetworks(compose);
   const declared = compose.networks ?? {};
@@ -58,7 +58,7 @@ export function planStack(stack: string, compose: Compose, readData: (file: stri
   };
 }
 
-/** The name in the swarm of the object that the file calls `key`. */
+/** Returns the swarm name of the object that the file calls `key`. */
 export function objectName(
   stack: string,
   key: string,
@@ -69,12 +69,12 @@ export function objectName(
   return object?.external === true ? key : `${stack}_${key}`;
 }
 
-/** Labels with the stack's own on top. */
+/** Adds the stack namespace label. */
 export function stackLabels(stack: string, labels: Readonly<Record<string, string>> | undefined) {
   return { ...labels, [namespaceLabel]: stack };
 }
 
-/** Keys of the networks that services are on, "default" for those that name none; sorted. */
+/** Returns the sorted keys of the networks that services use. A service without networks uses "default". */
 function usedNetworks(compose: Compose): readonly string[] {
   const keys = Object.values(compose.services ?? {}).flatMap((service) => {
     if (service.network_mode !== undefined) return [];

@@ -15,7 +15,7 @@ const longPort = record({
     if (typeof value === "string" && /^\d+-\d+$/.test(value)) {
       fail(
         place,
-        `not supported by services: a port of a range that is free; write one port, or the range as "${value}:80"`,
+        `publishing on any free port in a range is not supported by services; specify one port, or publish the whole range as "${value}:80"`,
       );
     }
     return value === "" || Number(value) === 0 ? undefined : portNumber(value, place);
@@ -26,60 +26,62 @@ const longPort = record({
   app_protocol: text,
 });
 
-/** Published ports in long form. A short entry may be a range, which becomes several ports. */
+/** Parses published ports into long syntax. A range in short syntax expands to several ports. */
 export const ports: Shape<readonly Port[]> = (value, place) =>
   listOf(portsIn)(value, place).flatMap((some, index) => {
     const at = inside(place, index);
     return some.map((port) => placed(port, at));
   });
 
-/** What each port costs, in characters: a short range can mean many ports. */
+/** The budget cost per port, in characters, because a short range can expand to many ports. */
 const portEffort = 100;
 
 function portsIn(value: unknown, place: Place): readonly Port[] {
   if (typeof value === "object") {
     const port = longPort(value, place);
-    return port.target === undefined ? fail(place, "needs a target: the port in the container") : [port];
+    return port.target === undefined ? fail(place, "target is required (the port in the container)") : [port];
   }
   const { ports: found, address } = parseShortPort(typeof value === "number" ? String(value) : text(value, place));
   const hostIp = addressIn(address ?? "", place);
   spend(place.source.effort, portEffort * found.length);
   return found.map((port) => ({
     mode: port.PublishMode === "host" ? "host" : "ingress",
-    target: port.TargetPort === undefined ? fail(place, "ports are numbers from 1 to 65535") : port.TargetPort,
+    target: port.TargetPort === undefined ? fail(place, "ports must be numbers from 1 to 65535") : port.TargetPort,
     ...(port.PublishedPort === undefined ? {} : { published: port.PublishedPort }),
     protocol: port.Protocol === "udp" || port.Protocol === "sctp" ? port.Protocol : "tcp",
     ...(hostIp === undefined ? {} : { host_ip: hostIp }),
   }));
 }
 
-/** The address to publish on; undefined means every address. */
+/** Returns the address to publish on, or undefined for all addresses. */
 function addressIn(given: string, place: Place): string | undefined {
   const address = given.replace(/^\[(.*)\]$/, "$1");
   if (["", "0.0.0.0", "::"].includes(address)) return undefined;
-  return isIP(address) === 0 ? fail(place, `"${given}" is no address of a node, such as 127.0.0.1`) : address;
+  return isIP(address) === 0
+    ? fail(place, `invalid host IP "${given}": expected an address such as 127.0.0.1`)
+    : address;
 }
 
 type FindPlace = (port: Port) => Place;
 
 /**
- * The ports that can be published as the file says. All ports of a service are published on the same addresses. So a
- * port that is for fewer addresses than the others is left out rather than opened to everybody. A port for every
- * address needs no second entry for one of them.
+ * Returns the ports that can be published as the file specifies. All ports of a service share the same host addresses,
+ * so a port restricted to fewer addresses is dropped rather than exposed more widely. A port published on all addresses
+ * makes its address-specific entries redundant.
  */
 export function answeredPorts(all: readonly Port[], placeOf: FindPlace): readonly Port[] {
   const open = new Set(all.filter((port) => port.host_ip === undefined).map(nameOf));
   const closed = all.filter((port) => port.host_ip !== undefined && !open.has(nameOf(port)));
   if (open.size > 0) {
-    warnOf(closed, placeOf, (address) => leftOut(address, "on every address"));
+    warnOf(closed, placeOf, (address) => leftOut(address, "all addresses"));
     return all.filter((port) => port.host_ip === undefined);
   }
   return ofOneAddress(closed, placeOf);
 }
 
 /**
- * Leaves out ports on loopback addresses if there are others. Only processes on the node can reach them, so they are
- * for people who work on the service, and the other ports decide about the addresses.
+ * Drops loopback ports if there are other ports. Loopback ports are reachable only from the node and are usually for
+ * debugging, so the other ports determine the addresses.
  */
 function ofOneAddress(ports: readonly Port[], placeOf: FindPlace): readonly Port[] {
   if (haveSameAddresses(ports)) return ports;
@@ -88,29 +90,29 @@ function ofOneAddress(ports: readonly Port[], placeOf: FindPlace): readonly Port
     warnOf(
       ports.filter((port) => !isIPv4(port.host_ip ?? "")),
       placeOf,
-      (address) => leftOut(address, "on those of IPv4"),
+      (address) => leftOut(address, "the IPv4 addresses"),
     );
     return ofOneAddress(ipv4, placeOf);
   }
   const wider = ports.filter((port) => !isLoopback(port));
   const [first] = wider;
   if (first !== undefined && haveSameAddresses(wider)) {
-    const where = `on ${addressesOf(wider).join(" and ")}`;
+    const where = `${addressesOf(wider).join(" and ")}`;
     warnOf(ports.filter(isLoopback), placeOf, (address) => leftOut(address, where));
     return wider;
   }
   const [one, other] = addressesOf(first === undefined ? ports : wider);
   const last = ports.find((port) => port.host_ip === other);
-  const what = `all ports of a service are answered on the same addresses, not some on ${one} and some on ${other}`;
-  if (last !== undefined) refuse(placeOf(last), `${what}: make two services of it`);
+  const what = `all ports of a service must be published on the same addresses, but some use ${one} and some use ${other}`;
+  if (last !== undefined) refuse(placeOf(last), `${what}: split the service into two services`);
   return ports;
 }
 
 function leftOut(address: string, where: string): string {
-  return `not published: it is for ${address} alone, and all ports of a service are answered on the same addresses, here ${where}`;
+  return `not published: this port is restricted to ${address}, but all ports of a service must be published on the same addresses (here, ${where})`;
 }
 
-/** Warns once for each entry of the file, which may be a range of ports. */
+/** Warns once per entry in the file, because an entry may be a port range. */
 function warnOf(ports: readonly Port[], placeOf: FindPlace, what: (address: string) => string): void {
   const entries = new Map(ports.map((port) => [placeOf(port), port.host_ip ?? ""]));
   for (const [place, address] of entries) warn(place, what(address));
@@ -129,17 +131,17 @@ function isLoopback({ host_ip: address = "" }: Port): boolean {
   return address.startsWith("127.") || address === "::1";
 }
 
-/** The port as "8080:80/tcp". Two entries that differ only in their addresses are one port. */
+/** Formats a port as "8080:80/tcp". Entries that differ only in their address are the same port. */
 function nameOf({ published = 0, target = 0, protocol = "tcp" }: Port): string {
   return `${published}:${target}/${protocol}`;
 }
 
-/** Each port once, whatever addresses it is published on. */
+/** Removes duplicate ports that differ only in their address. */
 export function distinctPorts(ports: readonly Port[]): readonly Port[] {
   return [...new Map(ports.map((port) => [`${nameOf(port)} ${port.mode ?? "ingress"}`, port])).values()];
 }
 
-/** The label that limits ports to the addresses on which they are published. */
+/** Returns the label that restricts published ports to their host addresses. */
 export function addressLabels(published: readonly Port[] = []): Readonly<Record<string, string>> {
   const addresses = addressesOf(published);
   return addresses.length === 0 ? {} : { "skein.publish-on": addresses.join() };

@@ -26,7 +26,7 @@ function problem(files: Files): string {
 }
 
 describe("extends", () => {
-  test("a service of the same file: mappings are joined, lists too, single words replaced", () => {
+  test("merges mappings and lists from a service in the same file, and replaces scalars", () => {
     const text = `services:
       base:
         image: nginx
@@ -50,7 +50,7 @@ describe("extends", () => {
       directory: "/stack",
       variables: {},
       readText: () => "",
-      profiles: ["template"], // Inherited: else `web` would not be here.
+      profiles: ["template"], // The profile is inherited; otherwise `web` would be missing.
     }).compose.services as NonNullable<Loaded["compose"]["services"]>;
     expect(web).toEqual({
       image: "nginx",
@@ -68,7 +68,7 @@ describe("extends", () => {
     });
   });
 
-  test("a service of another file, whose paths are its own, and whose other services are nobody's business", () => {
+  test("resolves paths relative to the other file and ignores its other services", () => {
     const files = {
       "main.yml": `services: { web: { extends: { file: common/base.yml, service: web }, env_file: own.env } }`,
       "common/base.yml": `services:
@@ -90,17 +90,17 @@ describe("extends", () => {
   test.each([
     [
       "{ a: { extends: b }, b: { extends: a } }",
-      "main.yml:1:18 services.a.extends: services extend each other in a circle: b of main.yml, a of main.yml, b of",
+      "main.yml:1:18 services.a.extends: circular extends between services: b in main.yml, a in main.yml, b in",
     ],
-    ["{ a: { extends: { file: no.yml, service: x } } }", "main.yml:1:18 services.a.extends: no.yml: there is no such"],
-    ["{ a: { extends: { file: more.yml, service: x } } }", 'services.a.extends: there is no service "x" in more.yml'],
+    ["{ a: { extends: { file: no.yml, service: x } } }", "main.yml:1:18 services.a.extends: no.yml: no such file"],
+    ["{ a: { extends: { file: more.yml, service: x } } }", 'services.a.extends: service "x" not found in more.yml'],
     ["{ a: { extends: { file: more.yml, service: bad } } }", "more.yml:1:20 services.bad.portz: unknown key"],
     [
       "{ a: { extends: { file: more.yml, service: back } } }",
-      "in a circle: a of main.yml, back of more.yml, a of main.yml",
+      "circular extends between services: a in main.yml, back in more.yml, a in main.yml",
     ],
-    ["{ a: { extends: { file: more.yml } } }", "main.yml:1:18 services.a.extends: needs a service"],
-  ])("%s is an error", (services, message) => {
+    ["{ a: { extends: { file: more.yml } } }", "main.yml:1:18 services.a.extends: service is required"],
+  ])("rejects %s", (services, message) => {
     const more = "services: { bad: { portz: [] }, back: { extends: { file: main.yml, service: a } } }";
     expect(problem({ "main.yml": `services: ${services}`, "more.yml": more })).toContain(message);
   });
@@ -109,7 +109,7 @@ describe("extends", () => {
 describe("include", () => {
   const db = `services: { db: { image: "postgres:$TAG", volumes: [./data:/data], hostname: $SHELL } }\nnetworks: { back: }`;
 
-  test("takes over what another file has, with its own folder and its own .env below the caller's variables", () => {
+  test("loads an included file with its own directory and .env, overridden by the caller's environment", () => {
     const files = {
       "main.yml": "include: [db/compose.yml]\nservices: { web: { image: nginx, networks: [back] } }",
       "db/compose.yml": db,
@@ -130,7 +130,7 @@ describe("include", () => {
     });
   });
 
-  test("long form: files merged into one, another folder, other files of variables", () => {
+  test("supports long syntax with merged files, project_directory and env_file", () => {
     const files = {
       "main.yml": `include: [{ path: [db/compose.yml, over.yml], project_directory: elsewhere, env_file: [a.env, b.env] }]`,
       "db/compose.yml": db,
@@ -142,7 +142,7 @@ describe("include", () => {
     expect(servicesOf(files)).toEqual({ db: { image: "postgres:b", hostname: "shell", init: true, volumes } });
   });
 
-  test("a later -c file changes what an earlier one includes", () => {
+  test("lets a later -c file override what an earlier file includes", () => {
     const files = {
       "main.yml": "include: [db.yml]",
       "db.yml": "services: { db: { image: postgres } }",
@@ -151,7 +151,7 @@ describe("include", () => {
     expect(servicesOf(files, "over.yml")).toEqual({ db: { image: "postgres", hostname: "x" } });
   });
 
-  test("of two different things of one name the file's own counts, with a warning; equal ones are one", () => {
+  test("prefers the including file's object with a warning when names conflict, and accepts identical objects", () => {
     const files = {
       "main.yml": "include: [a.yml, b.yml]\nservices: { web: { image: mine } }",
       "a.yml": "include: [b.yml]\nservices: { web: { image: theirs } }",
@@ -160,17 +160,17 @@ describe("include", () => {
     const { compose, warnings } = load(files);
     expect(compose.services).toEqual({ web: { image: "mine" }, same: { image: "x" } });
     expect(warnings).toEqual([
-      "main.yml:1:11 include[0]: services.web of this include is ignored: there is another one of this name",
+      "main.yml:1:11 include[0]: the included services.web is ignored, because this name is already defined",
     ]);
   });
 
   test.each([
-    ["[no.yml]", "main.yml:1:11 include[0]: no.yml: there is no such file"],
-    ["[{ env_file: x }]", "main.yml:1:11 include[0]: needs a path"],
-    ["[{ path: sub/a.yml, env_file: x }]", "main.yml:1:30 include[0].env_file: x: there is no such file"],
-    ["[sub/a.yml]", "sub/a.yml:1:11 include[0]: files include each other in a circle: main.yml, sub/a.yml, main.yml"],
+    ["[no.yml]", "main.yml:1:11 include[0]: no.yml: no such file"],
+    ["[{ env_file: x }]", "main.yml:1:11 include[0]: path is required"],
+    ["[{ path: sub/a.yml, env_file: x }]", "main.yml:1:30 include[0].env_file: x: no such file"],
+    ["[sub/a.yml]", "sub/a.yml:1:11 include[0]: include cycle: main.yml, sub/a.yml, main.yml"],
     ["[sub/bad.yml]", "sub/bad.yml:1:1 serwices: unknown key (did you mean services?)"],
-  ])("%s is an error", (include, message) => {
+  ])("rejects %s", (include, message) => {
     const others = { "sub/a.yml": "include: [../main.yml]", "sub/bad.yml": "serwices: {}" };
     expect(problem({ "main.yml": `include: ${include}`, ...others })).toBe(message);
   });

@@ -14,8 +14,8 @@ const depthMax = 20;
 type Include = NonNullable<Compose["include"]>[number];
 
 /**
- * Merges files into one, each with what it extends and includes. A later file is merged over what an earlier one
- * includes: that is how an override file changes services of an included one. `above` are the files that include these.
+ * Merges files, resolving `extends` and `include` in each. A later file is merged over an earlier file's includes, so
+ * an override file can change included services. `above` lists the files that include these files.
  */
 export function readProject(files: readonly Read[], above: readonly Source[] = []): Compose {
   let merged: Compose | undefined;
@@ -33,10 +33,7 @@ export function readProject(files: readonly Read[], above: readonly Source[] = [
   return merged ?? {};
 }
 
-/**
- * An included project has its own folder and its own .env file. The including project's variables win over those of
- * that file.
- */
+/** An included project has its own directory and .env file. The including project's variables take precedence. */
 function readIncluded(entry: Include, place: Place, above: readonly Source[]): Compose {
   const { source } = place;
   const paths = entry.path.map((path) => resolve(source.directory, path));
@@ -44,9 +41,9 @@ function readIncluded(entry: Include, place: Place, above: readonly Source[]): C
   if (circle !== undefined) {
     const first = above.findIndex((other) => other.path === circle);
     const names = [...above.slice(first), above[first]].map((other) => other?.file);
-    fail(place, `files include each other in a circle: ${names.join(", ")}`);
+    fail(place, `include cycle: ${names.join(", ")}`);
   }
-  if (above.length > depthMax) fail(place, `more than ${depthMax} files include each other in a row`);
+  if (above.length > depthMax) fail(place, `includes are nested more than ${depthMax} levels deep`);
   const directory =
     entry.project_directory === undefined
       ? dirname(paths[0] ?? source.path)
@@ -64,7 +61,7 @@ function dotenvOf({ env_file: given }: Include, directory: string, place: Place)
   const usual = { name: ".env", path: resolve(directory, ".env") };
   const texts = (files ?? [usual]).map(({ name, path }) => {
     const text = source.readText(path);
-    if (text === undefined && files !== undefined) fail(inside(place, "env_file"), `${name}: there is no such file`);
+    if (text === undefined && files !== undefined) fail(inside(place, "env_file"), `${name}: no such file`);
     return { name: nameBeside(source, path), text: text ?? "" };
   });
   return parseDotenv(texts, source);
@@ -73,15 +70,15 @@ function dotenvOf({ env_file: given }: Include, directory: string, place: Place)
 const sections = ["services", "networks", "volumes", "secrets", "configs"] as const;
 
 /**
- * Adds what a file includes. Objects of the same name are not merged, as the specification says: two files that do not
- * know each other mean two different objects.
+ * Adds a file's included objects. The specification says not to merge objects with the same name, because independent
+ * files define different objects.
  */
 function withIncluded(own: Compose, included: Compose, place: Place): Compose {
   const joined = sections.map((section) => {
     const [mine, theirs] = [own[section] ?? {}, included[section] ?? {}];
     for (const [name, object] of Object.entries(theirs)) {
       if (!Object.hasOwn(mine, name) || isDeepStrictEqual(mine[name], object)) continue;
-      warn(place, `${section}.${name} of this include is ignored: there is another one of this name`);
+      warn(place, `the included ${section}.${name} is ignored, because this name is already defined`);
     }
     return [section, { ...theirs, ...mine }] as const;
   });

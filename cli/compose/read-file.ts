@@ -8,7 +8,7 @@ import { isMapping } from "./tree.ts";
 
 const filledSections = ["name", "include", "services", "volumes", "networks", "secrets", "configs"];
 
-/** A whole file in long form. The files and services that it extends and includes are only named. */
+/** Parses a whole file into long syntax, without resolving `extends` or `include`. */
 export function readFile(file: Read): Compose {
   const top: Place = { path: [], source: file.source };
   if (file.value === null || file.value === undefined) {
@@ -21,7 +21,7 @@ export function readFile(file: Read): Compose {
   return read;
 }
 
-/** One service of a file, without the errors of the file's other services. */
+/** Parses one service of a file, ignoring errors in the other services. */
 export function readService(file: Read, name: string): NonNullable<Compose["services"]>[string] | undefined {
   const { value } = file;
   const services = isMapping(value) ? value["services"] : undefined;
@@ -29,15 +29,15 @@ export function readService(file: Read, name: string): NonNullable<Compose["serv
   return readFile({ ...file, value: { services: { [name]: services[name] } } }).services?.[name];
 }
 
-/** Opens the file that another one names at `place`. `setting` is what differs from the other file's setting. */
+/** Opens a file that another file references at `location`. `setting` overrides the referencing file's context. */
 export function openNamed(path: string, place: Place, setting: Partial<Setting>): Read {
   const { source } = place;
   const name = nameBeside(source, path);
-  const text = source.readText(path) ?? fail(place, `${name}: there is no such file`);
+  const text = source.readText(path) ?? fail(place, `${name}: no such file`);
   return readYaml({ name, path, text }, { ...source, ...setting });
 }
 
-/** The name of the file at `path` for messages: it starts from the name by which the user knows this file. */
+/** Returns the name to show for `path` in messages, based on the displayed name of the referencing file. */
 export function nameBeside({ file, path: own }: Source, path: string): string {
   return join(dirname(file), relative(dirname(own), path));
 }
@@ -52,13 +52,13 @@ function withVariables({ value, source }: Read): unknown {
 }
 
 /**
- * The specification has no versions any more. A file of a version that stacks did not take may have meant something
- * else, so there is a warning.
+ * The specification no longer has versions. Warn about versions that docker stack deploy never accepted, because their
+ * keys may have had other meanings.
  */
 function checkVersion(version: string | undefined, top: Place): void {
   if (version === undefined || /^3(\.\d+)?$/.test(version)) return;
   warn(
     inside(top, "version"),
-    `ignored: the file is read as the Compose Specification says, not as version ${version}`,
+    `ignored: the file is parsed according to the Compose Specification, not as version ${version}`,
   );
 }

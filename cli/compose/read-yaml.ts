@@ -12,21 +12,23 @@ export interface Read {
 }
 
 interface Given {
-  /** The file's name as the user knows it. */
+  /** The file name shown in messages. */
   readonly name: string;
   readonly path: string;
   readonly text: string;
 }
 
-/** The most characters that a file may have. Files for whole clouds have a tenth of that. */
+/** The maximum file length. Very large real-world files are about a tenth of this size. */
 const fileLengthMax = 1024 * 1024;
-/** What every file costs, however short it is. */
+/** The fixed budget cost of each file. */
 const fileEffort = 10_000;
 
-/** A YAML text as plain values, and a function that finds the place of each. Anchors and merge keys are resolved. */
+/**
+ * Parses YAML into plain values with anchors and merge keys resolved, plus a function that finds each value's position.
+ */
 export function readYaml(given: Given, setting: Setting & Notes): Read {
   const { name: file, path, text } = given;
-  if (text.length > fileLengthMax) throw new CliFailure(`${file}: has more than ${fileLengthMax} characters`);
+  if (text.length > fileLengthMax) throw new CliFailure(`${file}: file is longer than ${fileLengthMax} characters`);
   spend(setting.effort, fileEffort + text.length);
   const lines = new LineCounter();
   const refuseAt = (offset: number, why: string): never => {
@@ -36,7 +38,7 @@ export function readYaml(given: Given, setting: Setting & Notes): Read {
   const refuse = (node: unknown, why: string): never => refuseAt((isNode(node) ? node.range?.[0] : 0) ?? 0, why);
   const document = parsed(text, lines, refuseAt);
   const replaced = replacedPaths(document.contents, (item) =>
-    refuse(item, `${item.tag} belongs behind a key, not into a list`),
+    refuse(item, `${item.tag} can only be used on the value of a key, not on a list item`),
   );
   const value = plainValue(document.contents, {
     effort: setting.effort,
@@ -53,12 +55,12 @@ export function readYaml(given: Given, setting: Setting & Notes): Read {
 function parsed(text: string, lines: LineCounter, refuse: (offset: number, why: string) => never): Document {
   const { stackTraceLimit } = Error;
   try {
-    Error.stackTraceLimit = 0; // For some texts the parser makes an error per character, whose stacks take minutes.
+    Error.stackTraceLimit = 0; // Some inputs produce one error per character, and capturing their stack traces takes minutes.
     const document = parseDocument(text, {
       lineCounter: lines,
       merge: true,
       prettyErrors: false,
-      uniqueKeys: false, // Would compare every key with every other; plainValue finds equal keys.
+      uniqueKeys: false, // The built-in check is quadratic. `toPlainValue` detects duplicate keys instead.
       customTags: (tags) => [octal, ...tags],
     });
     const [problem] = document.errors;
@@ -84,7 +86,7 @@ function parsed(text: string, lines: LineCounter, refuse: (offset: number, why: 
   }
 }
 
-/** `mode: 0440` is octal for everybody who writes it and for Docker's parser, though not in YAML 1.2. */
+/** Users and Docker's parser treat `mode: 0440` as octal, although YAML 1.2 does not. */
 const octal: ScalarTag = {
   identify: () => false,
   default: true,
@@ -94,8 +96,8 @@ const octal: ScalarTag = {
 };
 
 /**
- * The position of the path's key. If that came by a merge key or short syntax, it is the position of the nearest key
- * above it.
+ * Finds the position of the path's key. For a key that comes from a merge key or short syntax, uses the nearest
+ * ancestor key.
  */
 function nearestTo(document: Document, path: Path): { readonly offset: number; readonly depth: number } {
   for (let depth = path.length; depth > 0; depth -= 1) {

@@ -13,14 +13,11 @@ import type { Path } from "./place.ts";
 
 interface Refusal {
   readonly reason: string;
-  /** The path to the service's key that managers would refuse. */
+  /** The path of the offending key within the service. */
   readonly path: Path;
 }
 
-/**
- * Why managers would refuse the spec; undefined if they would take it. These are their own checks, as far as they need
- * nothing but the spec.
- */
+/** Runs the managers' validators that need only the spec. Returns undefined if the spec is valid. */
 export function refusalOf(sent: ServiceSpec): Refusal | undefined {
   try {
     const spec = parseServiceSpec(sent);
@@ -40,7 +37,7 @@ export function refusalOf(sent: ServiceSpec): Refusal | undefined {
   }
 }
 
-/** Fields of a container whose errors begin with their name, and where a compose file has them. */
+/** Maps the container spec fields that appear in validation errors to compose keys. */
 const keysOfFields = [
   ["Command", "entrypoint"],
   ["Env", "environment"],

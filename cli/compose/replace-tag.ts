@@ -2,9 +2,8 @@ import { isMap, isNode, isScalar, isSeq, type Node, parse } from "yaml";
 import type { Path } from "./place.ts";
 
 /**
- * Paths of the values with a tag that says not to merge them with what earlier files have there. `!override` replaces
- * the earlier value. `!reset` removes it, and the value with this tag is taken out of the document here. `misplaced`
- * must not return.
+ * Returns the paths of values whose tag disables merging with earlier files. `!override` replaces the earlier value.
+ * `!reset` removes it, and the tagged value is deleted from the document here. `misplaced` must throw.
  */
 export function replacedPaths(node: unknown, misplaced: (item: Node) => never, above: Path = []): readonly Path[] {
   if (isSeq(node)) {
@@ -18,7 +17,7 @@ export function replacedPaths(node: unknown, misplaced: (item: Node) => never, a
   });
   node.items = node.items.filter(({ value }) => replacingTag(value) !== "!reset");
   for (const { value } of node.items) {
-    // The parser takes every word after an unknown tag for a text. So 5 and true have to be parsed once more.
+    // The parser reads any scalar with an unknown tag as a string, so values such as 5 and true must be parsed again.
     if (replacingTag(value) === "!override" && isScalar(value) && value.type === "PLAIN")
       value.value = parse(`${value}`);
   }

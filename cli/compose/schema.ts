@@ -51,13 +51,15 @@ export type Compose = Shaped<typeof compose>;
 
 const owner: Shape<string> = (value, place) => {
   const id = textOrNumber(value, place);
-  return /^\d*$/.test(id) ? id : fail(place, `must be a number, not "${id}": names are known only inside the image`);
+  return /^\d*$/.test(id)
+    ? id
+    : fail(place, `must be a numeric ID, not "${id}": names can only be resolved inside the image`);
 };
 
 const longFile = record({ source: text, target: objectName, uid: owner, gid: owner, mode: fileMode });
 const fileUse: Shape<FileUse> = (value, place) => {
   const use = typeof value === "string" ? { source: value } : longFile(value, place);
-  return use.source === undefined ? fail(place, "needs a source") : use;
+  return use.source === undefined ? fail(place, "source is required") : use;
 };
 
 const healthcheck = record({
@@ -71,7 +73,7 @@ const healthcheck = record({
     const words = typeof value === "string" ? ["CMD-SHELL", value] : listOf(text)(value, place);
     const [first = "NONE"] = words;
     if (["NONE", "CMD", "CMD-SHELL"].includes(first)) return words;
-    return fail(place, `a list begins with CMD, CMD-SHELL or NONE, not with "${first}"`);
+    return fail(place, `the list must start with CMD, CMD-SHELL or NONE, not "${first}"`);
   },
 });
 
@@ -82,7 +84,7 @@ const updateSettings = record({
   monitor: duration,
   max_failure_ratio: (value, place) => {
     const ratio = decimal(value, place);
-    return ratio >= 0 && ratio <= 1 ? ratio : fail(place, `must be from 0 to 1, not ${ratio}`);
+    return ratio >= 0 && ratio <= 1 ? ratio : fail(place, `must be between 0 and 1, not ${ratio}`);
   },
   order: oneOfTexts("start-first", "stop-first"),
 });
@@ -92,14 +94,14 @@ const longGeneric = record({ discrete_resource_spec: discrete });
 const generic = listOf((value, place) => {
   const { discrete_resource_spec: spec } = longGeneric(value, place);
   return (spec?.kind ?? "") === ""
-    ? fail(place, "needs a discrete_resource_spec with a kind")
+    ? fail(place, "requires a discrete_resource_spec with a kind")
     : { discrete_resource_spec: spec };
 });
 
 const constraint: Shape<string> = (value, place) => {
   const given = text(value, place);
   if (/[=!]=/.test(given)) return given;
-  return fail(place, `must have == or !=, as in "node.role == worker", not "${given}"`);
+  return fail(place, `invalid constraint "${given}": must contain == or !=, as in "node.role == worker"`);
 };
 
 const swarmCondition = wordOf("none", "on-failure", "any");
@@ -143,7 +145,7 @@ const extraHosts: Shape<readonly string[]> = (value, place) => {
         .flatMap(([key, addresses]) => addresses.map((address) => ({ key, value: address })))
         .toSorted((left, right) => (left.key < right.key ? -1 : 1));
   return entries.map(({ key, value: address = "" }) => {
-    if (key.trim() === "" || address.trim() === "") fail(place, `"${key}" needs an address: write name:address`);
+    if (key.trim() === "" || address.trim() === "") fail(place, `"${key}" has no address: expected name:address`);
     return `${key}:${address.replace(/^\[(.+)\]$/, "$1")}`;
   });
 };
@@ -151,7 +153,7 @@ const extraHosts: Shape<readonly string[]> = (value, place) => {
 const ulimit: Shape<{ readonly soft: number; readonly hard: number }> = (value, place) => {
   if (typeof value !== "object") return { soft: whole(value, place), hard: whole(value, place) };
   const { soft, hard } = record({ soft: whole, hard: whole })(value, place);
-  return soft === undefined || hard === undefined ? fail(place, "needs soft and hard") : { soft, hard };
+  return soft === undefined || hard === undefined ? fail(place, "both soft and hard are required") : { soft, hard };
 };
 
 const pullPolicy: Shape<string | undefined> = (value, place) => {
@@ -160,12 +162,12 @@ const pullPolicy: Shape<string | undefined> = (value, place) => {
   if (!/^(?:|never|build|refresh|daily|weekly|every_(?:\d+[wdhms])+)$/.test(policy)) {
     fail(place, `must be always or missing, not "${policy}"`);
   }
-  const usual = 'nodes ask for a tag once for each version, or with "always" at every start';
-  return (policy === "" ? undefined : warn(place, `"${policy}" is ignored: ${usual}`)) as undefined; // A function that returns nothing.
+  const usual = 'nodes resolve an image tag once per service version, or on every start with "always"';
+  return (policy === "" ? undefined : warn(place, `"${policy}" is ignored: ${usual}`)) as undefined; // `warn` returns nothing.
 };
 
 const restart: Shape<string> = (value, place) => {
-  const policy = value === false ? "no" : text(value, place); // `no` is false for older parsers.
+  const policy = value === false ? "no" : text(value, place); // YAML 1.1 parsers read `no` as false.
   if (/^(?:|no|always|unless-stopped|on-failure(?::\d+)?)$/.test(policy)) return policy;
   return fail(place, `must be no, always, on-failure, on-failure:5 or unless-stopped, not "${policy}"`);
 };
@@ -178,7 +180,7 @@ const address: Shape<string> = (value, place) => {
 const addresses: Shape<readonly string[]> = (value, place) =>
   Array.isArray(value) ? listOf(address)(value, place) : [address(value, place)];
 
-/** The limit for a container's memory and swap together; -1 means no limit. */
+/** The combined limit for memory and swap. -1 means no limit. */
 const swapLimit: Shape<number> = (value, place) => (Number(value) === -1 ? -1 : size(value, place));
 
 const longExtends = record({ service: text, file: text });
@@ -248,17 +250,17 @@ const withIgnored = record(
   { explain: explainServiceKey, seen: warnIgnored },
 );
 
-const service: Shape<Service> = (value, place) => withoutShortKeys(withIgnored(value, place), place) as Service; // Keys without effect answer nothing, so that what is left has these shapes.
+const service: Shape<Service> = (value, place) => withoutShortKeys(withIgnored(value, place), place) as Service; // Ignored keys produce no value, so the remaining fields match this type.
 
 const volumeRecord = record({ name: objectName, driver: text, driver_opts: options, external, labels: pairs });
 const volumeObject: Shape<Shaped<typeof volumeRecord>> = (value, place) => {
   if (value === null) return {};
   const object = volumeRecord(value, place);
   const name = object.name ?? (typeof object.external === "object" ? object.external.name : undefined);
-  if (name?.startsWith("/") === true) fail(place, `"${name}" is no name: mount a path with type: bind`);
+  if (name?.startsWith("/") === true) fail(place, `invalid volume name "${name}": use type: bind to mount a path`);
   const extra = (["driver", "driver_opts", "labels"] as const).find((key) => object[key] !== undefined);
   if (extra !== undefined && isExternal(object)) {
-    fail(inside(place, extra), "means nothing beside external: the volume is there already; keep one of the two");
+    fail(inside(place, extra), "cannot be combined with external, because an external volume already exists");
   }
   return object;
 };
@@ -266,10 +268,10 @@ const volumeObject: Shape<Shaped<typeof volumeRecord>> = (value, place) => {
 const longInclude = record({ path: texts, project_directory: text, env_file: texts });
 const include: Shape<Shaped<typeof longInclude> & { readonly path: readonly string[] }> = (value, place) => {
   const { path, ...rest } = typeof value === "string" ? { path: [value] } : longInclude(value, place);
-  return path === undefined || path.length === 0 ? fail(place, "needs a path") : { ...rest, path };
+  return path === undefined || path.length === 0 ? fail(place, "path is required") : { ...rest, path };
 };
 
-/** A whole compose file, every value in its long form. */
+/** Parses a whole compose file into long syntax. */
 export const compose = record(
   {
     version: textOrNumber,

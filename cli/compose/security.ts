@@ -14,17 +14,17 @@ const known: Readonly<Record<string, Privileges>> = {
   "label:disable": { SELinuxContext: { Disable: true } },
 };
 
-/** `security_opt` in the words of docker run. Options that services do not have are ignored with a warning. */
+/** Parses `security_opt` in docker run syntax. Options that services do not support are ignored with a warning. */
 export const securityOptions: Shape<Privileges> = (value, place) => {
   const options = listOf((item, at) => {
     const option = known[text(item, at).replace("=", ":")];
-    if (option === undefined) warn(at, `ignored: services know ${Object.keys(known).join(", ")}`);
+    if (option === undefined) warn(at, `ignored: services support only ${Object.keys(known).join(", ")}`);
     return option ?? {};
   })(value, place);
   return Object.fromEntries(options.flatMap((option) => Object.entries(option)));
 };
 
-/** The same as a compose file has it. */
+/** Converts privileges back to compose syntax. */
 export function writtenSecurity(privileges: Privileges): readonly string[] {
   const given = Object.entries(privileges).map((entry) => Object.fromEntries([entry]));
   const words = Object.entries(known).filter(([, option]) => given.some((one) => isDeepStrictEqual(one, option)));

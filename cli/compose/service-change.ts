@@ -11,15 +11,15 @@ import { CliFailure } from "../failure.ts";
 import { imageLabel } from "./plan.ts";
 
 export interface ServiceChange {
-  /** With "restart" all tasks are replaced; with "change" they run on. */
+  /** "restart" replaces all tasks. "change" keeps them running. */
   readonly effect: "create" | "change" | "restart" | "keep";
-  /** What differs, in a few words each. */
+  /** Short descriptions of the differences. */
   readonly details: readonly string[];
   readonly before?: ServiceSpec;
   readonly after?: ServiceSpec;
 }
 
-/** What managers will make of a spec that is sent in place of `stored`. Both name networks in the same way. */
+/** Predicts the effect of replacing `stored` with `sent`. Both specs must reference networks in the same way. */
 export function serviceChange(stored: ServiceSpec | undefined, sent: SentSpec): ServiceChange {
   const asked = parseServiceSpec(sent);
   if (stored === undefined)
@@ -27,21 +27,25 @@ export function serviceChange(stored: ServiceSpec | undefined, sent: SentSpec): 
   const before = parseServiceSpec(stored);
   const [was, mode] = [getMode(before.Mode), getMode(asked.Mode)];
   if (was.kind !== mode.kind) {
-    throw new CliFailure(`service ${asked.Name} is ${was.kind} and cannot become ${mode.kind}: remove it first`);
+    throw new CliFailure(
+      `cannot change the mode of service ${asked.Name} from ${was.kind} to ${mode.kind}: remove the service first`,
+    );
   }
   const after = mode.kind === "replicated" ? withReplicas(asked, before) : asked;
   if (isSameSpec(before, after)) return { effect: "keep", details: [] };
   const effect = restarts(before, after) ? "restart" : "change";
   const changes = describeChanges(comparable(before, after), comparable(after, after));
   const details = [
-    ...changes.map((words) => (words === "placement" ? "placement (tasks leave nodes that no longer suit)" : words)),
-    ...(isStopped(before) && !isStopped(after) ? ["starts again"] : []),
+    ...changes.map((words) =>
+      words === "placement" ? "placement (tasks move off nodes that no longer match)" : words,
+    ),
+    ...(isStopped(before) && !isStopped(after) ? ["starts the stopped service"] : []),
   ];
-  // If nothing else differs, it is the label with the image as the file has it.
+  // If nothing else differs, the change is in the label that records the file's image reference.
   return { effect, details: details.length > 0 ? details : ["labels"], before, after };
 }
 
-/** An autoscaled service keeps its number of replicas unless the file has one. */
+/** An autoscaled service keeps its replica count unless the file sets one. */
 function withReplicas(asked: ServiceSpec, before: ServiceSpec): ServiceSpec {
   if (asked.Mode.Replicated?.Replicas !== undefined) return asked;
   return { ...asked, Mode: parseAutoscale(asked) === undefined ? { Replicated: { Replicas: 1 } } : before.Mode };
@@ -49,10 +53,10 @@ function withReplicas(asked: ServiceSpec, before: ServiceSpec): ServiceSpec {
 
 function restarts(before: ServiceSpec, after: ServiceSpec): boolean {
   if (isStopped(after)) return false;
-  // Any change runs a job again, unless it waits for its schedule.
+  // Any change reruns a job, unless the job is scheduled.
   if (getMode(after.Mode).kind.endsWith("job")) return parseSchedule(after.Labels) === undefined;
   if (hasSameTasks(before, after)) return false;
-  // An image keeps its digest only while nothing else about the tasks changes.
+  // An image keeps its digest only if nothing else in the task spec changes.
   return isUnpinned(before, after) || !hasSameTasks(ofContainers(before), ofContainers(after));
 }
 
@@ -60,13 +64,13 @@ function isUnpinned(before: ServiceSpec, after: ServiceSpec): boolean {
   return isTagOf(after.TaskTemplate.ContainerSpec.Image, before.TaskTemplate.ContainerSpec.Image);
 }
 
-/** The spec without what can change around a running container: placement, and ports of the mesh. */
+/** Strips the settings that can change without restarting containers: placement and routing mesh ports. */
 function ofContainers(spec: ServiceSpec): ServiceSpec {
   const Ports = spec.EndpointSpec?.Ports?.filter(({ PublishMode }) => PublishMode === "host") ?? [];
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement: {} }, EndpointSpec: { Ports } };
 }
 
-/** The spec without differences from `other` that mean nothing, or that only repeat the image. */
+/** Normalizes the spec to hide differences from `other` that have no effect or only repeat the image change. */
 function comparable(spec: ServiceSpec, other: ServiceSpec): ServiceSpec {
   const { TaskTemplate, EndpointSpec } = hasSameTasks(spec, other) ? other : spec;
   const Labels = { ...spec.Labels, [imageLabel]: "" };

@@ -13,7 +13,7 @@ function specOf(lines: string) {
   return serviceSpec("shop", "web", compose, { secrets: [], configs: [] });
 }
 
-test("tmpfs is a mount in memory, unless a volume stands there", () => {
+test("converts tmpfs to a mount unless a volume has the same target", () => {
   const { TaskTemplate } = specOf("tmpfs: [/run, '/tmp:size=1m', /data]\nvolumes: [./data:/data]");
   expect(TaskTemplate.ContainerSpec.Mounts).toEqual([
     { Type: "bind", Source: "/stack/data", Target: "/data" },
@@ -22,7 +22,7 @@ test("tmpfs is a mount in memory, unless a volume stands there", () => {
   ]);
 });
 
-test("what containers get of their machine are labels of theirs", () => {
+test("converts host access keys to container labels", () => {
   const reserved = (count: string) => {
     return `deploy: { resources: { reservations: { devices: [{ driver: nvidia, ${count}capabilities: [gpu] }] } } }`;
   };
@@ -44,7 +44,7 @@ test("what containers get of their machine are labels of theirs", () => {
   expect(labelsOf("pid: host\nipc: host")).toEqual({ "skein.pid": "host", "skein.ipc": "host" });
 });
 
-test("security options and the score for lack of memory are fields of services", () => {
+test("maps security_opt and oom_score_adj to spec fields", () => {
   const options =
     "security_opt: ['no-new-privileges:true', seccomp=unconfined, 'apparmor:unconfined']\noom_score_adj: 5";
   expect(specOf(options).TaskTemplate.ContainerSpec).toMatchObject({
@@ -53,12 +53,12 @@ test("security options and the score for lack of memory are fields of services",
   });
 });
 
-test("network_mode puts a service on its node's own network, and makes no other", () => {
+test("attaches to the host network and creates no network with network_mode", () => {
   expect(specOf("network_mode: host").TaskTemplate.Networks).toEqual([{ Target: "host" }]);
   expect(planStack("shop", loaded("services: { a: { image: a, network_mode: none } }"), () => "").networks).toEqual([]);
 });
 
-test("an address that all ports are published on is the only one that answers", () => {
+test("restricts published ports to their common host address", () => {
   const answered = (ports: string) => specOf(`ports: [${ports}]`).Labels["skein.publish-on"];
   expect(answered('"127.0.0.1:80:80", { target: 81, host_ip: 127.0.0.1 }')).toBe("127.0.0.1");
   expect(answered('"127.0.0.1:80:80", "81:81"')).toBeUndefined();
@@ -66,14 +66,14 @@ test("an address that all ports are published on is the only one that answers", 
   const file = (address: string) => `services: { web: { image: a, ports: ["${address}:8${address.length}:80"] } }`;
   const files = ["127.0.0.1", "10.0.0.1"].map((address) => ({ name: address, text: file(address) }));
   const { warnings } = loadCompose({ files, directory: "/", variables: {}, readText: () => "" });
-  expect(warnings).toEqual([expect.stringContaining("not published: it is for 127.0.0.1 alone")]);
+  expect(warnings).toEqual([expect.stringContaining("not published: this port is restricted to 127.0.0.1")]);
 });
 
 test.each([
   ["linux/arm64/v8", { OS: "linux", Architecture: "arm64" }],
   ["linux/arm/v7", { OS: "linux" }],
   ["linux", { OS: "linux" }],
-])("platform %s chooses nodes", (platform, wanted) => {
+])("converts platform %s to a placement platform", (platform, wanted) => {
   expect(specOf(`platform: ${platform}`).TaskTemplate.Placement).toEqual({ Platforms: [wanted] });
 });
 
@@ -82,11 +82,11 @@ test.each([
   ["missing", "missing"],
   ["if_not_present", "missing"],
   ["daily", undefined],
-])("pull_policy %s is a label", (policy, label) => {
+])("converts pull_policy %s to a label", (policy, label) => {
   expect(specOf(`pull_policy: ${policy}`).Labels["skein.pull"]).toBe(label);
 });
 
-test("a network's addresses are chosen as written", () => {
+test("passes a network's IPAM settings through unchanged", () => {
   const pool = "subnet: 10.7.0.0/24, gateway: 10.7.0.9, ip_range: 10.7.0.128/25, aux_addresses: { a: 10.7.0.5 }";
   const compose = loaded(
     `services: { web: { image: a, networks: [back] } }\nnetworks: { back: { ipam: { config: [{ ${pool} }] } } }`,

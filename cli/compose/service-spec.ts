@@ -32,7 +32,7 @@ export interface References {
   readonly configs: readonly ConfigReference[];
 }
 
-/** The secrets and configs that a service asks for, under their names in the swarm. */
+/** Returns the secrets and configs that a service references, by their swarm names. */
 export function wantedFiles(stack: string, service: Service, compose: Compose) {
   return {
     secrets: (service.secrets ?? []).map((use) => wanted(stack, use, compose.secrets)),
@@ -41,8 +41,8 @@ export function wantedFiles(stack: string, service: Service, compose: Compose) {
 }
 
 /**
- * The spec of one service of a stack: exactly what docker stack deploy sends. `key` is the service's name in the file.
- * `checkStack` must have accepted the stack before.
+ * Builds the same service spec as docker stack deploy. `key` is the service's name in the file. The stack must already
+ * have passed `checkStack`.
  */
 export function serviceSpec(stack: string, key: string, compose: Compose, references: References): ServiceSpec {
   const service = compose.services?.[key] ?? {};
@@ -161,13 +161,13 @@ function resourcesOf({ memswap_limit: total, mem_swappiness: swappiness }: Servi
   };
 }
 
-/** The limit for swap alone, as managers want it: compose files have one for memory and swap together. */
+/** Converts compose's combined memory and swap limit to the swap-only limit that the API uses. */
 function swapOf(total: number | undefined, memory = 0): number | undefined {
   if (total === undefined || total === 0) return undefined;
   return total < 0 ? total : total - memory;
 }
 
-/** deploy.restart_policy, or what the older `restart` says. */
+/** Uses deploy.restart_policy, or falls back to the older `restart` key. */
 function restartPolicyOf(service: Service, deploy: Deploy): RestartPolicy | undefined {
   const policy = deploy.restart_policy;
   if (policy !== undefined) {
@@ -199,8 +199,8 @@ function pullLabels(policy: string | undefined): Readonly<Record<string, string>
 }
 
 /**
- * A platform such as "linux/arm64/v8". Nodes have many names for 32-bit ARM, so for that only the system counts, as
- * with image digests.
+ * Parses a platform such as "linux/arm64/v8". Nodes report 32-bit ARM under many names, so only the OS is kept for it,
+ * as when pinning an image.
  */
 function platformOf(platform: string): NonNullable<Placement["Platforms"]>[number] {
   const [OS = "", Architecture] = platform.split("/");
@@ -214,7 +214,7 @@ function networksOf(stack: string, key: string, service: Service, compose: Compo
   const attachments = (used.length === 0 ? [["default", null] as const] : used).map(([name, settings]) => {
     const declared = compose.networks?.[name];
     const target = objectName(stack, name, declared);
-    // The engine's own networks have no name service: an alias there would be refused.
+    // The engine's predefined networks have no service discovery and reject aliases.
     const own = ["bridge", "host", "none", "default"].includes(target) || target.startsWith("container:") ? [] : [key];
     const aliases = [...(settings?.aliases ?? []), ...own];
     return {

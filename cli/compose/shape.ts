@@ -4,7 +4,7 @@ import { cut, nearest, shellWords } from "../text/words.ts";
 import { attempt, fail, inside, type Place, placed, warn } from "./place.ts";
 import { kindOf } from "./tree.ts";
 
-/** Turns a YAML value into what the rest of the program works with. If it cannot, it fails with the value's place. */
+/** Converts a YAML value to a typed value, or fails with the value's source location. */
 export type Shape<Value> = (value: unknown, place: Place) => Value;
 export type Shaped<Given> = Given extends Shape<infer Value> ? Value : never;
 
@@ -12,15 +12,15 @@ type Fields = Readonly<Record<string, Shape<unknown>>>;
 type Record_<Given extends Fields> = { readonly [Key in keyof Given]?: Exclude<Shaped<Given[Key]>, undefined> };
 
 interface RecordOptions {
-  /** The error for a key that is not a field, or undefined for the usual error. */
+  /** Returns a custom error message for an unknown key, or undefined for the default message. */
   readonly explain?: (key: string) => string | undefined;
-  /** Called for every key in the file, whether it is a field or not; for warnings. */
+  /** Called for every key in the file, known or not, so that it can emit warnings. */
   readonly seen?: (key: string, place: Place) => void;
 }
 
 /**
- * A mapping with known keys, all of them optional; x-* keys may stand in every mapping. Problems with values are noted,
- * so that all of them are shown at once.
+ * Parses a mapping with known, optional keys. x-* keys are always allowed. Errors are recorded rather than thrown, so
+ * that all of them are reported at once.
  */
 export function record<Given extends Fields>(fields: Given, options: RecordOptions = {}): Shape<Record_<Given>> {
   return (value, place) => {
@@ -36,11 +36,11 @@ export function record<Given extends Fields>(fields: Given, options: RecordOptio
       );
       if (read !== undefined) result[key] = read;
     }
-    return result as Record_<Given>; // Each value came from its own field's shape.
+    return result as Record_<Given>; // Each value was produced by its field's parser.
   };
 }
 
-/** A mapping from names to values of the same shape. */
+/** Parses a mapping from names to values of one type. */
 export function mapOf<Value>(
   shape: Shape<Value | undefined>,
   names = /^[a-zA-Z0-9._-]+$/,
@@ -49,7 +49,7 @@ export function mapOf<Value>(
     const result: Record<string, Value> = {};
     for (const [key, item] of entriesOf(value, place)) {
       const at = inside(place, key);
-      if (!names.test(key)) attempt(at, () => fail(at, "invalid name: letters, digits, '.', '_' and '-' are allowed"));
+      if (!names.test(key)) attempt(at, () => fail(at, "invalid name: use only letters, digits, '.', '_' and '-'"));
       const read = attempt(at, () => placed(shape(item, at), at));
       if (read !== undefined) result[key] = read;
     }
@@ -70,34 +70,34 @@ export function listOf<Value>(shape: Shape<Value>): Shape<readonly Value[]> {
 
 export const text: Shape<string> = (value, place) => {
   if (typeof value === "string") return value;
-  const hint = typeof value === "number" || typeof value === "boolean" ? `: write it in quotes, "${value}"` : "";
-  return fail(place, `must be a text, not ${kindOf(value)}${hint}`);
+  const hint = typeof value === "number" || typeof value === "boolean" ? `: quote it as "${value}"` : "";
+  return fail(place, `must be a string, not ${kindOf(value)}${hint}`);
 };
 
-/** A whole number, or a text with one, as variables give it. */
+/** Parses an integer. Also accepts a numeric string, because interpolation produces strings. */
 export const whole: Shape<number> = (value, place) => {
   const number = typeof value === "string" && /^-?\d+$/.test(value) ? Number(value) : value;
   return typeof number === "number" && Number.isSafeInteger(number)
     ? number
-    : fail(place, `must be a whole number, not ${kindOf(value)}`);
+    : fail(place, `must be an integer, not ${kindOf(value)}`);
 };
 
-/** A whole number from `min` to `max`. */
+/** Parses an integer between `min` and `max`, inclusive. */
 export function between(min: number, max = Number.POSITIVE_INFINITY): Shape<number> {
   return (value, place) => {
     const number = whole(value, place);
     if (number >= min && number <= max) return number;
     return fail(
       place,
-      `must be ${max === Number.POSITIVE_INFINITY ? `${min} or more` : `from ${min} to ${max}`}, not ${number}`,
+      `must be ${max === Number.POSITIVE_INFINITY ? `at least ${min}` : `between ${min} and ${max}`}, not ${number}`,
     );
   };
 }
 
-/** A whole number that is not negative. */
+/** Parses a non-negative integer. */
 export const count = between(0);
 
-/** Permissions: in quotes and from variables 440 is octal, too. */
+/** Parses file permissions. A quoted or interpolated 440 is also octal. */
 export const fileMode: Shape<number> = (value, place) => {
   const mode =
     typeof value === "string" && /^(?:0o)?[0-7]+$/.test(value) ? Number.parseInt(value.replace("o", ""), 8) : value;
@@ -117,34 +117,34 @@ export const truth: Shape<boolean> = (value, place) => {
   return fail(place, `must be true or false, not ${kindOf(value)}`);
 };
 
-/** A duration as text, checked here and read again where it is used, so that `stack config` can show it. */
+/** Validates a duration but keeps it as a string, so that `stack config` can print it unchanged. */
 export const duration: Shape<string> = (value, place) => {
   if (value === 0) return "0s";
-  if (typeof value === "number") fail(place, `must be a duration, not ${value}: write it with its unit, ${value}s`);
+  if (typeof value === "number") fail(place, `must be a duration, not ${value}: add a unit, as in ${value}s`);
   const given = text(value, place);
   return parseDuration(given) < 0 ? fail(place, `a duration cannot be negative: ${given}`) : given;
 };
 
-/** Bytes, as a number or "64m". */
+/** Parses a size in bytes: a number, or a string such as "64m". */
 export const size: Shape<number> = (value, place) =>
   typeof value === "number" ? count(value, place) : parseBytes(text(value, place));
 
 export const textOrNumber: Shape<string> = (value, place) => {
   if (typeof value !== "number") return text(value, place);
   return Number.isInteger(value) && !Number.isSafeInteger(value)
-    ? fail(place, "this number has too many digits to be read exactly: write it in quotes")
+    ? fail(place, "this number is too large to be represented exactly: put it in quotes")
     : String(value);
 };
 
-/** One text, or a list of them. */
+/** Parses a string or a list of strings. */
 export const texts: Shape<readonly string[]> = (value, place) =>
   typeof value === "string" ? [value] : listOf(text)(value, place);
 
-/** A command line, or the list of its words. */
+/** Parses a command line or a list of arguments. */
 export const words: Shape<readonly string[]> = (value, place) =>
   typeof value === "string" ? shellWords(value) : listOf(text)(value, place);
 
-/** A mapping to texts, numbers or truth values, or a list of "key=value". A missing value stays null. */
+/** Parses a mapping of strings, numbers or booleans, or a list of "key=value". A missing value is null. */
 export const nullablePairs: Shape<Readonly<Record<string, string | null>>> = (value, place) => {
   if (Array.isArray(value)) {
     const lines = listOf(text)(value, place).map((line) => cut(line, "="));
@@ -156,19 +156,19 @@ export const nullablePairs: Shape<Readonly<Record<string, string | null>>> = (va
   }, /./)(value, place);
 };
 
-/** The same, but a missing value becomes the empty text. */
+/** Like `nullablePairs`, but a missing value becomes an empty string. */
 export const pairs: Shape<Readonly<Record<string, string>>> = (value, place) =>
   Object.fromEntries(Object.entries(nullablePairs(value, place)).map(([key, given]) => [key, given ?? ""]));
 
-/** Options of a driver: a mapping to texts or numbers. */
+/** Parses driver options: a mapping of strings or numbers. */
 export const options: Shape<Readonly<Record<string, string>>> = (value, place) =>
   mapOf((item, at) => (item === null ? "" : textOrNumber(item, at)), /./)(value, place);
 
-/** true, or the old form {name: …}; `false` is as if the key were not there. */
+/** Parses a boolean or the legacy form {name: …}. `false` is equivalent to omitting the key. */
 export const external: Shape<boolean | { readonly name?: string }> = (value, place) =>
   typeof value === "object" ? record({ name: objectName })(value, place) : truth(value, place);
 
-/** The name of something in the swarm; an empty name is as if the key were not there. */
+/** Parses the name of a swarm object. An empty name is equivalent to omitting the key. */
 export const objectName: Shape<string | undefined> = (value, place) => {
   const name = text(value, place);
   return name === "" ? undefined : name;
@@ -178,14 +178,14 @@ export function isExternal(object: { readonly external?: ReturnType<typeof exter
   return object.external !== undefined && object.external !== false;
 }
 
-/** The shape, or null if the file has no value there. */
+/** Wraps a parser so that it also accepts null. */
 export function nullable<Value>(shape: Shape<Value>): Shape<Value | null> {
   return (value, place) => (value === null ? null : shape(value, place));
 }
 
-/** A key that is read and has no effect. */
+/** Accepts a key with a warning that it is ignored. */
 export function ignored(why: string): Shape<undefined> {
-  return (_, place) => warn(place, `ignored: ${why}`) as undefined; // A function that returns nothing.
+  return (_, place) => warn(place, `ignored: ${why}`) as undefined; // `warn` returns nothing.
 }
 
 export function oneOfTexts<Word extends string>(...known: readonly Word[]): Shape<Word> {
@@ -197,7 +197,7 @@ export function oneOfTexts<Word extends string>(...known: readonly Word[]): Shap
 }
 
 /**
- * Like `oneOfTexts`, but in upper or lower case, as managers take such words. An empty text is as if it were not there.
+ * Like `oneOfStrings`, but case-insensitive, as the managers are. An empty string is equivalent to omitting the key.
  */
 export function wordOf<Word extends string>(...known: readonly Word[]): Shape<Word | undefined> {
   const exact = oneOfTexts(...known);
@@ -207,7 +207,7 @@ export function wordOf<Word extends string>(...known: readonly Word[]): Shape<Wo
   };
 }
 
-/** "a, b or c". */
+/** Joins words as "a, b or c". */
 function eitherOf(words: readonly string[]): string {
   return [words.slice(0, -1).join(", "), ...words.slice(-1)].filter((part) => part !== "").join(" or ");
 }

@@ -5,15 +5,15 @@ import { isMapping } from "./tree.ts";
 type Labels = Readonly<Record<string, string>>;
 
 /**
- * `x-skein` of a service, each value under the dotted name of its keys: {restart: {max-delay: 2m}} is
- * "restart.max-delay". Only managers know which names and values are valid.
+ * Flattens a service's `x-skein` to dotted keys: {restart: {max-delay: 2m}} becomes "restart.max-delay". The managers
+ * validate the names and values.
  */
 export const skeinKeys: Shape<Labels> = (value, place) => {
   if (!isMapping(value)) return fail(place, "must be a mapping such as {restart: {max-delay: 2m}}");
   return Object.fromEntries(flattened(value, "", place));
 };
 
-/** The same as labels of the service. */
+/** Converts flattened `x-skein` keys to service labels. */
 export function skeinLabels(keys: Labels | undefined): Labels {
   return Object.fromEntries(Object.entries(keys ?? {}).map(([key, value]) => [`skein.${key}`, value]));
 }
@@ -23,7 +23,7 @@ function flattened(mapping: object, prefix: string, place: Place): readonly (rea
     const at = inside(place, key);
     if (isMapping(value)) return flattened(value, `${prefix}${key}.`, at);
     if (!["string", "number", "boolean"].includes(typeof value))
-      return fail(at, "must be a text, a number or a mapping");
+      return fail(at, "must be a string, a number or a mapping");
     return [[`${prefix}${key}`, String(value)] as const];
   });
 }

@@ -1,18 +1,18 @@
 import type { Path } from "./place.ts";
 
-/** The value at a path through mappings; undefined if there is none. */
+/** Returns the value at a path of mapping keys, or undefined if there is none. */
 export function valueAt(value: unknown, path: Path): unknown {
   return path.reduce((inner: unknown, key) => (isMapping(inner) ? inner[key] : undefined), value);
 }
 
-/** A copy with `item` at the path. Mappings that are missing on the way are added. */
+/** Returns a copy with `item` at the path, creating missing mappings. */
 export function withValueAt(value: unknown, [key, ...rest]: Path, item: unknown): object {
   const mapping = isMapping(value) ? value : {};
   if (key === undefined) return mapping;
   return { ...mapping, [key]: rest.length === 0 ? item : withValueAt(mapping[key], rest, item) };
 }
 
-/** A copy without the value at the path. */
+/** Returns a copy without the value at the path. */
 export function withoutValueAt<Whole>(value: Whole, [key, ...rest]: Path): Whole {
   if (!isMapping(value) || key === undefined || !Object.hasOwn(value, key)) return value;
   const { [key]: inner, ...others } = value;
@@ -23,9 +23,9 @@ export function isMapping(value: unknown): value is Readonly<Record<string, unkn
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** What kind of value it is, for messages: "the text …", "a list". */
+/** Describes a value's type for error messages: "the string …", "a list". */
 export function kindOf(value: unknown): string {
-  if (value === null || value === undefined) return "nothing";
+  if (value === null || value === undefined) return "an empty value";
   if (Array.isArray(value)) return "a list";
-  return typeof value === "object" ? "a mapping" : typeof value === "string" ? `the text "${value}"` : String(value);
+  return typeof value === "object" ? "a mapping" : typeof value === "string" ? `the string "${value}"` : String(value);
 }

@@ -3,7 +3,7 @@ import type { Path } from "./place.ts";
 import type { Compose } from "./schema.ts";
 import { withoutValueAt } from "./tree.ts";
 
-/** What earlier files say, without the values that a later file replaces or removes. */
+/** Removes from the earlier files' result the values that a later file overrides or resets. */
 export function withoutReplaced(earlier: Compose, replaced: readonly Path[]): Compose {
   const kept = replaced.map((path) =>
     path[0] === "services" ? [...path.slice(0, 2), ...counterpartOf(path.slice(2))] : path,

@@ -8,8 +8,8 @@ import { writtenSecurity } from "./security.ts";
 import { isMapping } from "./tree.ts";
 
 /**
- * A stack as a compose file that means the same to every program that reads it. `hasVariables` says that a $ still
- * begins a variable; otherwise it is an ordinary dollar.
+ * Serializes a stack as a portable compose file. If `hasVariables` is set, $ still starts a variable. Otherwise it is
+ * escaped as a literal dollar sign.
  */
 export function written(compose: Compose, hasVariables: boolean): string {
   const services = Object.entries(compose.services ?? {}).map(([name, service]) => [name, writtenService(service)]);
@@ -20,7 +20,7 @@ export function written(compose: Compose, hasVariables: boolean): string {
     secrets: withoutValues(compose.secrets),
     configs: withoutValues(compose.configs),
   };
-  // With anchors the file would be correct, but nobody would find anything in it.
+  // Anchors would be valid but would make the output hard to read.
   const options = { sortMapEntries: true, lineWidth: 0, aliasDuplicateObjects: false };
   return stringify(hasVariables ? whole : withDollars(whole), options);
 }
@@ -41,7 +41,7 @@ function writtenDeploy({ resources, ...deploy }: Deploy): object {
   return { ...deploy, resources: { ...resources, reservations: written } };
 }
 
-/** Variables are filled into values, and never into keys. */
+/** Escapes dollar signs in values. Keys are never interpolated. */
 export function withDollars(value: unknown): unknown {
   if (typeof value === "string") return value.replaceAll("$", "$$$$");
   if (Array.isArray(value)) return value.map(withDollars);

@@ -1,6 +1,8 @@
 import { type Document, visit } from "yaml";
 
-/* Mistakes that come from pasting or saving a file. The YAML parser reports only their consequences, often on another line. */
+/*
+ * A common mistake from pasting or saving a file. The YAML parser reports only the consequence, often on another line.
+ */
 
 export interface YamlMistake {
   readonly offset: number;

@@ -4,34 +4,34 @@ import { list, present, text } from "../flag.ts";
 import { networkRequest } from "./request.ts";
 
 export const networkFlags = {
-  driver: text("Driver (default overlay, as a swarm's networks span nodes; docker's default is bridge)", "d"),
-  attachable: present("Let containers that are started by hand connect, too"),
-  ingress: present("Make it the network of published ports"),
-  internal: present("No way out to other networks"),
-  ipv4: present("IPv4 addresses (default true)"),
-  ipv6: present("IPv6 addresses"),
-  scope: text("swarm or local; services can use macvlan, ipvlan and bridge networks of scope swarm"),
-  subnet: list("Subnet in CIDR form"),
-  gateway: list("Gateway of the subnet"),
-  "ip-range": list("Part of the subnet that addresses come from"),
-  "aux-address": list("Address that is taken, NAME=IP"),
-  "ipam-driver": text("Address management driver (default default)"),
-  "ipam-opt": list("Option of that driver, KEY=VALUE"),
-  opt: list("Driver option, KEY=VALUE", { short: "o" }),
-  label: list("Label, KEY=VALUE"),
-  "config-only": present("Only a configuration for other networks"),
-  "config-from": text("Network to take the configuration from"),
+  driver: text('Driver to manage the network (default "overlay", unlike docker\'s "bridge")', "d"),
+  attachable: present("Allow standalone containers to attach to the network"),
+  ingress: present("Create the routing mesh (ingress) network"),
+  internal: present("Restrict external access to the network"),
+  ipv4: present("Enable or disable IPv4 address assignment (default true)"),
+  ipv6: present("Enable or disable IPv6 address assignment"),
+  scope: text('Network scope ("swarm", "local"); services can use swarm-scoped macvlan, ipvlan and bridge networks'),
+  subnet: list("Subnet in CIDR format"),
+  gateway: list("IPv4 or IPv6 gateway for the subnet"),
+  "ip-range": list("Allocate container IPs from a sub-range"),
+  "aux-address": list("Auxiliary IP address to reserve (NAME=IP)"),
+  "ipam-driver": text('IP address management (IPAM) driver (default "default")'),
+  "ipam-opt": list("Set IPAM driver options (KEY=VALUE)"),
+  opt: list("Set driver-specific options (KEY=VALUE)", { short: "o" }),
+  label: list("Set metadata on the network (KEY=VALUE)"),
+  "config-only": present("Create a configuration-only network"),
+  "config-from": text("Network from which to copy the configuration"),
 };
 
 export const create = command({
   usage: "network create [OPTIONS] NETWORK",
   summary: "Create a network",
   about:
-    "Creates a network that services attach to by name. Containers on it reach each other on all nodes, and find services " +
-    "by name. Unlike docker's, the default driver is overlay.",
+    "Create a network for services. Containers on the network can communicate across nodes and discover services " +
+    "by DNS name. Unlike in docker, the default driver is overlay.",
   examples: [
-    ["skein network create backend", "a network across all nodes"],
-    ["skein network create --subnet 10.9.0.0/24 backend", "a chosen subnet"],
+    ["skein network create backend", "Create an overlay network"],
+    ["skein network create --subnet 10.9.0.0/24 backend", "Create a network with a specific subnet"],
   ],
   next: "skein service create --network NAME …",
   flags: networkFlags,

@@ -4,17 +4,18 @@ import { inspectEach, inspectFlags } from "../inspect-each.ts";
 
 export const inspect = command({
   usage: "network inspect [OPTIONS] NETWORK [NETWORK...]",
-  summary: "Show everything about networks",
-  about: "Shows a network's settings and, with --verbose, the services and tasks on it, as JSON.",
+  summary: "Display detailed information on one or more networks",
+  about:
+    "Display the settings of one or more networks as JSON. With --verbose, include the attached services and tasks.",
   examples: [
-    ["skein network inspect backend", "its settings"],
-    ["skein network inspect -v -f '{{json .Services}}' backend", "who is on it"],
+    ["skein network inspect backend", "Show the network's settings"],
+    ["skein network inspect -v -f '{{json .Services}}' backend", "List the attached services"],
   ],
-  next: "skein network rm NAME, once no service uses it",
+  next: "run 'skein network rm NAME' to remove an unused network",
   flags: {
     ...inspectFlags,
-    scope: text("swarm or local, where two have the same name"),
-    verbose: present("Also services and tasks", "v"),
+    scope: text('Network scope ("swarm", "local"), if two networks have the same name'),
+    verbose: present("Include attached services and tasks", "v"),
   },
   arguments: { min: 1 },
   run: (context, values, names) =>

@@ -9,20 +9,20 @@ import { naturalOrder } from "../text/words.ts";
 export const list = command({
   usage: "network ls [OPTIONS]",
   summary: "List networks",
-  about: "Lists the swarm's networks and those of the node that answers.",
+  about: "List the swarm's networks and the local networks of the current node.",
   examples: [
-    ["skein network ls --filter scope=swarm", "those that span nodes"],
-    ["skein network ls --format '{{.Name}} {{.Driver}}'", "two fields"],
+    ["skein network ls --filter scope=swarm", "List swarm-scoped networks"],
+    ["skein network ls --format '{{.Name}} {{.Driver}}'", "Show the name and driver of each network"],
   ],
   next: "skein network inspect NAME",
   flags: {
-    filter: listFlag("Show only networks with driver=, id=, label=, name=, scope= or type=", {
+    filter: listFlag("Filter output by driver, id, label, name, scope or type (KEY=VALUE)", {
       short: "f",
       placeholder: "filter",
     }),
-    format: text("table, json, or a Go template such as '{{.Name}} {{.Scope}}'"),
-    "no-trunc": present("Show whole ids"),
-    quiet: present("Show only ids", "q"),
+    format: text("Format output: 'table', 'json' or a Go template such as '{{.Name}} {{.Scope}}'"),
+    "no-trunc": present("Do not truncate output"),
+    quiet: present("Only display IDs", "q"),
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
@@ -32,7 +32,7 @@ export const list = command({
   },
 });
 
-/** Networks as docker lists them. */
+/** Builds the same table as `docker network ls`. */
 export function networkListing(networks: readonly Network[], isTruncated: boolean): Listing {
   return {
     titles: {

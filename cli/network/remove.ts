@@ -5,14 +5,14 @@ import { removeEach } from "../for-each-name.ts";
 
 export const remove = command({
   usage: "network rm [OPTIONS] NETWORK [NETWORK...]",
-  summary: "Remove networks",
-  about: "Removes networks that no service uses.",
+  summary: "Remove one or more networks",
+  about: "Remove one or more networks. A network cannot be removed while a service uses it.",
   examples: [
-    ["skein network rm backend", "one network"],
-    ["skein network rm -f old1 old2", "several; no error for those that do not exist"],
+    ["skein network rm backend", "Remove a network"],
+    ["skein network rm -f old1 old2", "Remove several networks, ignoring any that do not exist"],
   ],
   next: "skein network ls",
-  flags: { force: present("No error if a network does not exist", "f") },
+  flags: { force: present("Do not fail if the network does not exist", "f") },
   arguments: { min: 1 },
   run: (context, values, names) =>
     removeEach(context, names, async (name) => {

@@ -11,7 +11,7 @@ interface Pool {
   readonly AuxiliaryAddresses: Readonly<Record<string, string>>;
 }
 
-/** What `network create` sends. */
+/** Builds the request body for `network create`. */
 export function networkRequest(name: string, values: Values<typeof networkFlags>) {
   return {
     Name: name,
@@ -30,7 +30,7 @@ export function networkRequest(name: string, values: Values<typeof networkFlags>
   };
 }
 
-/** Gateways, ranges and taken addresses go to the subnet that contains them. */
+/** Assigns each gateway, IP range and auxiliary address to the subnet that contains it. */
 function poolsFrom(values: Values<typeof networkFlags>): readonly Pool[] {
   const subnets = words(values.subnet);
   const ranges = words(values["ip-range"]);

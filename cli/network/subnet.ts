@@ -1,19 +1,19 @@
 import { CliFailure } from "../failure.ts";
 
-/** Whether the CIDR `subnet` contains an address, or the address that another CIDR starts with. */
+/** Whether the CIDR `subnet` contains an address, or the first address of another CIDR. */
 export function contains(subnet: string, address: string): boolean {
   const [network = "", prefix] = subnet.split("/");
   const outer = bitsOf(network);
   const length = Number(prefix);
   if (outer === undefined || prefix === undefined || !/^\d+$/.test(prefix) || length > outer.length) {
-    throw new CliFailure(`invalid subnet ${subnet}: write it as 10.9.0.0/24`);
+    throw new CliFailure(`invalid subnet ${subnet}: expected CIDR notation, such as 10.9.0.0/24`);
   }
   const inner = bitsOf(address.split("/")[0] ?? "");
   if (inner === undefined) throw new CliFailure(`invalid address ${address}`);
   return inner.length === outer.length && inner.startsWith(outer.slice(0, length));
 }
 
-/** An address as a text of 32 or 128 ones and zeros. */
+/** Converts an address to a string of 32 or 128 binary digits. */
 function bitsOf(address: string): string | undefined {
   if (/^\d+(\.\d+){3}$/.test(address)) {
     const bytes = address.split(".").map(Number);

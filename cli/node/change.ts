@@ -3,7 +3,7 @@ import type { NodeSpec } from "../../model/node/node.ts";
 import type { Api } from "../api/client.ts";
 import type { Sent } from "../api/service-spec.ts";
 
-/** Reads a node, changes its spec and sends it back. Returns the node as it was before. */
+/** Applies `change` to a node's spec and saves it. Returns the node as it was before the update. */
 export async function changeNode(api: Api, name: string, change: (spec: NodeSpec) => Sent<NodeSpec>): Promise<Node> {
   const node = await api.get<Node>(`/nodes/${encodeURIComponent(name)}`);
   const after = change(node.Spec);

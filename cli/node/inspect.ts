@@ -7,13 +7,13 @@ import { nodeReference } from "./self.ts";
 
 export const inspect = command({
   usage: "node inspect [OPTIONS] self|NODE [NODE...]",
-  summary: "Show everything about nodes",
-  about: "Shows a node's spec, description and state as JSON.",
+  summary: "Display detailed information on one or more nodes",
+  about: "Display the spec, description and status of one or more nodes as JSON.",
   examples: [
-    ["skein node inspect --pretty self", "the node that answers, for people"],
-    ["skein node inspect -f '{{.Status.Addr}}' w1", "one field"],
+    ["skein node inspect --pretty self", "Show a summary of the current node"],
+    ["skein node inspect -f '{{.Status.Addr}}' w1", "Show a node's address"],
   ],
-  next: "skein node update changes labels, role and availability",
+  next: "run 'skein node update' to change a node's labels, role or availability",
   flags: prettyFlags,
   arguments: { min: 1 },
   run: (context, values, names) =>
@@ -21,11 +21,11 @@ export const inspect = command({
       names,
       fetch: async (name) => context.api.get(`/nodes/${encodeURIComponent(await nodeReference(context.api, name))}`),
       format: values.format,
-      pretty: values.pretty === true ? (found) => prettyNode(found as Node) : undefined, // GET /nodes/X's answer.
+      pretty: values.pretty === true ? (found) => prettyNode(found as Node) : undefined, // The response of GET /nodes/{id}.
     }),
 });
 
-/** A node as lines for people. */
+/** Formats a node for --pretty. */
 export function prettyNode(node: Node): string {
   const { Description: description, ManagerStatus: manager } = node;
   const labels = Object.entries(node.Spec.Labels ?? {}).map(([key, value]) => `${key}=${value}`);

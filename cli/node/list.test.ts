@@ -27,18 +27,18 @@ function printed(nodes: readonly Node[]): readonly string[] {
   return text.trimEnd().split("\n");
 }
 
-test("in a rolling upgrade the list shows which nodes run which version", () => {
+test("shows each node's version during a rolling upgrade", () => {
   const lines = printed([node("w1", { "skein.version": "0.2.0" }), node("w2", { disk: "ssd" })]);
   expect(lines[0]).toMatch(/ENGINE VERSION +SKEIN VERSION$/);
   expect(lines[1]).toMatch(/28\.0\.1 +0\.2\.0$/);
   expect(lines[2]).toMatch(/28\.0\.1$/);
 });
 
-test("a node that has not said what it is has no name yet", () => {
+test("shows an empty hostname for a node that has not reported its description", () => {
   const { Description: _, ...unnamed } = node("w2", {});
   expect(printed([node("w1", {}), { ...unnamed, Description: {} }])[1]).toMatch(/^id-w2 +Ready/);
 });
 
-test("without such nodes it is docker's", () => {
+test("matches docker's table when no node reports a version", () => {
   expect(printed([node("w1", {})])[0]).toMatch(/ENGINE VERSION$/);
 });

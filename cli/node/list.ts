@@ -8,20 +8,23 @@ import { naturalOrder } from "../text/words.ts";
 
 export const list = command({
   usage: "node ls [OPTIONS]",
-  summary: "List nodes",
-  about: "Lists the nodes of the swarm; the star marks the one that answers.",
+  summary: "List nodes in the swarm",
+  about: "List the nodes in the swarm. An asterisk marks the current node.",
   examples: [
-    ["skein node ls", "all nodes"],
-    ["skein node ls --filter role=manager --format '{{.Hostname}} {{.ManagerStatus}}'", "managers and who leads"],
+    ["skein node ls", "List all nodes"],
+    [
+      "skein node ls --filter role=manager --format '{{.Hostname}} {{.ManagerStatus}}'",
+      "List the managers and show which is the leader",
+    ],
   ],
-  next: "skein node ps NAME shows what runs there; skein node update --availability drain NAME empties it",
+  next: "run 'skein node ps NAME' to list a node's tasks, or 'skein node update --availability drain NAME' to drain it",
   flags: {
-    filter: listFlag("Show only nodes with id=, name=, role=, membership=, label= or node.label=", {
+    filter: listFlag("Filter output by id, name, role, membership, label or node.label (KEY=VALUE)", {
       short: "f",
       placeholder: "filter",
     }),
-    format: text("table, json, or a Go template such as '{{.Hostname}} {{.Status}}'"),
-    quiet: present("Show only ids", "q"),
+    format: text("Format output: 'table', 'json' or a Go template such as '{{.Hostname}} {{.Status}}'"),
+    quiet: present("Only display IDs", "q"),
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
@@ -36,10 +39,7 @@ export const list = command({
 const dockerTable =
   "{{.ID}} {{if .Self}}*{{else}} {{end}}\t{{.Hostname}}\t{{.Status}}\t{{.Availability}}\t{{.ManagerStatus}}\t{{.EngineVersion}}";
 
-/**
- * Nodes as docker lists them, in the natural order of their host names. During a rolling upgrade their versions are
- * shown as well.
- */
+/** Builds the same table as `docker node ls`, sorted by hostname. Adds a version column during a rolling upgrade. */
 export function nodeListing(nodes: readonly Node[], self: Info["Swarm"] | undefined): Listing {
   const isVersioned = nodes.some((node) => skeinVersion(node) !== "");
   const hasProblems = nodes.some((node) => problemText(node) !== "");
@@ -79,12 +79,15 @@ function hostnameOf({ Description: { Hostname = "" } }: Node): string {
   return Hostname;
 }
 
-/** The node's version of Skein; "" if that version does not report it. */
+/** Returns the node's Skein version, or "" if the node does not report it. */
 function skeinVersion({ Description: { Engine: engine } }: Node): string {
   return engine?.Labels?.["skein.version"] ?? "";
 }
 
-/** What is wrong with a node that is ready, such as a full disk. For other nodes the status column shows the problem. */
+/**
+ * Returns the problem that a ready node reports, such as a full disk. For other nodes, the status column shows the
+ * problem.
+ */
 function problemText({ Status: status }: Node): string {
   return status.State === "ready" ? (status.Message ?? "") : "";
 }
@@ -94,7 +97,7 @@ function managerText({ ManagerStatus: status }: Node): string {
   return status.Leader === true ? "Leader" : capitalized(status.Reachability ?? "unknown");
 }
 
-/** Whether the node's certificate comes from the root that the swarm has now. */
+/** Reports whether the node's certificate was issued by the current root CA. */
 function tlsText(node: Node, self: Info["Swarm"] | undefined): string {
   const own = node.Description.TLSInfo;
   const wanted = self?.Cluster?.TLSInfo;

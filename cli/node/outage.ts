@@ -9,18 +9,18 @@ import { nodeReference } from "./self.ts";
 
 export const outage = command({
   usage: "node outage [OPTIONS] self|NODE",
-  summary: "Show what would happen if a node failed",
+  summary: "Simulate the failure of a node",
   about:
-    "Plans the node's outage without making it: where its tasks would start, once their services have given the node up, " +
-    "which would not, and why. It also says if too few managers would be left.",
+    "Simulate a node failure without changing anything. The output shows where the node's tasks would be rescheduled, " +
+    "and which tasks could not be rescheduled and why. It also warns if the managers would lose quorum.",
   examples: [
-    ["skein node outage w1", "may w1 be switched off?"],
-    ["skein node outage --format '{{.Service}} {{.Lost}}' w1", "how many tasks of each service would be missing"],
+    ["skein node outage w1", "Check whether w1 can be shut down safely"],
+    ["skein node outage --format '{{.Service}} {{.Lost}}' w1", "Show how many tasks each service would lose"],
   ],
-  next: "skein node update --availability drain NODE moves its tasks first, and then it can be switched off",
+  next: "run 'skein node update --availability drain NODE' to move the tasks before you shut down the node",
   flags: {
-    drain: present("Plan a drain of the node, not its failure"),
-    format: text("table, json, or a Go template such as '{{.Service}} {{.Lost}} {{.Reasons}}'"),
+    drain: present("Simulate draining the node instead of a failure"),
+    format: text("Format output: 'table', 'json' or a Go template such as '{{.Service}} {{.Lost}} {{.Reasons}}'"),
   },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [name = ""]) => {
@@ -28,12 +28,12 @@ export const outage = command({
     const query = values.drain === true ? { drain: "true" } : {};
     const found = await api.get<Outage>(`/skein/v1/nodes/${reference}/outage`, query);
     if (values.drain === true && found.Drain !== true)
-      throw new CliFailure("--drain needs a newer leader: upgrade the managers");
+      throw new CliFailure("the leader's version does not support --drain: upgrade the managers");
     printList(terminal, listing(found.Services), values);
     if (!found.KeepsMajority) {
       terminal.warn(
-        `Too few managers would be left: what runs would go on, and nothing could be changed until ${visibleLine(found.Hostname)} ` +
-          "is back, nor would lost tasks start elsewhere.\n",
+        `The managers would lose quorum. Running tasks would continue, but until ${visibleLine(found.Hostname)} ` +
+          "returns, the cluster could not be changed and failed tasks would not be rescheduled.\n",
       );
       for (const manager of found.UnhealthyManagers ?? []) terminal.warn(`Unhealthy manager ${visibleLine(manager)}\n`);
     }
@@ -43,7 +43,7 @@ export const outage = command({
 
 function listing(services: readonly ServiceOutage[]): Listing {
   return {
-    titles: { Service: "SERVICE", Tasks: "TASKS", Moves: "START ON", Lost: "MISSING", Reasons: "WHY", ID: "ID" },
+    titles: { Service: "SERVICE", Tasks: "TASKS", Moves: "MOVED TO", Lost: "MISSING", Reasons: "REASONS", ID: "ID" },
     table: "{{.Service}}\t{{.Tasks}}\t{{.Moves}}\t{{.Lost}}\t{{.Reasons}}",
     rows: services
       .toSorted((left, right) => naturalOrder(left.ServiceName, right.ServiceName))

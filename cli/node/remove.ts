@@ -6,15 +6,15 @@ import { removeEach } from "../for-each-name.ts";
 
 export const remove = command({
   usage: "node rm [OPTIONS] NODE [NODE...]",
-  summary: "Remove nodes that left",
+  summary: "Remove one or more nodes from the swarm",
   about:
-    "Takes nodes off the list after they left. --force removes one that is still there or lost; its certificate is then refused. Tasks that need volume data of a removed node wait until its host joins again, or until `skein volume forget` abandons the data.",
+    "Remove nodes that have left the swarm. Use --force to remove a node that is still a member or is unreachable; its certificate is then rejected. Tasks that need volume data from a removed node stay pending until the host rejoins or you run `skein volume forget`.",
   examples: [
-    ["skein node rm w1", "after `skein swarm leave` on w1"],
-    ["skein node rm --force w2", "a host that will not come back; its volume data is unavailable"],
+    ["skein node rm w1", "Remove w1 after running `skein swarm leave` on it"],
+    ["skein node rm --force w2", "Remove a permanently failed node (its volume data becomes unavailable)"],
   ],
   next: "skein node ls",
-  flags: { force: present("Remove although the node did not leave", "f") },
+  flags: { force: present("Force remove a node that has not left the swarm", "f") },
   arguments: { min: 1 },
   run: (context, values, names) =>
     removeEach(context, names, async (name) => {
@@ -34,7 +34,7 @@ async function volumesWithData({ api }: Context, node: string): Promise<readonly
         (Content === "data" || Content === "mounted") && !Stale && Availability !== "removed",
     );
   } catch (error) {
-    // Older managers do not have the route, and the removal reports any other error itself.
+    // Older managers do not have this route. Any other error is reported by the remove request.
     if (error instanceof CliFailure) return [];
     throw error;
   }

@@ -4,13 +4,14 @@ import { changeNode } from "./change.ts";
 
 export const promote: Command = command({
   usage: "node promote NODE [NODE...]",
-  summary: "Make workers managers",
-  about: "Makes nodes managers. An odd number of managers is best: three survive the loss of one, five of two.",
+  summary: "Promote one or more nodes to manager",
+  about:
+    "Promote one or more nodes to manager. Use an odd number of managers: three tolerate one failure, and five tolerate two.",
   examples: [
-    ["skein node promote w1", "one more manager"],
-    ["skein node promote w1 w2", "two more"],
+    ["skein node promote w1", "Promote one node"],
+    ["skein node promote w1 w2", "Promote two nodes"],
   ],
-  next: "skein node ls shows them as Reachable",
+  next: "run 'skein node ls' to check that the new managers are Reachable",
   flags: {},
   arguments: { min: 1 },
   run: (context, _values, names) => setRole(context, names, "manager"),
@@ -18,11 +19,11 @@ export const promote: Command = command({
 
 export const demote: Command = command({
   usage: "node demote NODE [NODE...]",
-  summary: "Make managers workers",
-  about: "Makes managers plain workers; their tasks stay. The last manager cannot be demoted.",
+  summary: "Demote one or more managers to worker",
+  about: "Demote one or more managers to worker. Their tasks keep running. The last manager cannot be demoted.",
   examples: [
-    ["skein node demote m3", "before m3 leaves the swarm"],
-    ["skein node demote m2 m3", "two at once"],
+    ["skein node demote m3", "Demote m3 before it leaves the swarm"],
+    ["skein node demote m2 m3", "Demote two managers"],
   ],
   next: "skein node ls",
   flags: {},

@@ -2,10 +2,10 @@ import type { Info } from "../../model/api/responses.ts";
 import type { Api } from "../api/client.ts";
 import { CliFailure } from "../failure.ts";
 
-/** The node's name for the API: `self` is the node that answers. */
+/** Resolves `self` to the current node's ID. Other names are returned unchanged. */
 export async function nodeReference(api: Api, name: string): Promise<string> {
   if (name !== "self") return name;
   const info = await api.get<Info>("/info");
   if (info.Swarm.NodeID !== "") return info.Swarm.NodeID;
-  throw new CliFailure("this node is not part of a swarm, so there is no node 'self'");
+  throw new CliFailure("cannot resolve 'self': this node is not part of a swarm");
 }

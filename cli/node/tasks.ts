@@ -7,13 +7,13 @@ import { nodeReference } from "./self.ts";
 
 export const tasks = command({
   usage: "node ps [OPTIONS] [NODE...]",
-  summary: "List tasks of nodes",
-  about: "Lists the tasks on nodes, by default on the one that answers.",
+  summary: "List tasks running on one or more nodes",
+  about: "List the tasks on one or more nodes. Defaults to the current node.",
   examples: [
-    ["skein node ps w1", "what is and was on w1"],
-    ["skein node ps --filter desired-state=running w1 w2", "what should run on two nodes"],
+    ["skein node ps w1", "List the current and past tasks on w1"],
+    ["skein node ps --filter desired-state=running w1 w2", "List the tasks that should be running on two nodes"],
   ],
-  next: "skein service ps NAME shows a service's tasks on all nodes",
+  next: "run 'skein service ps NAME' to list a service's tasks on all nodes",
   flags: taskListFlags,
   arguments: { min: 0 },
   run: async (context, values, names) => {

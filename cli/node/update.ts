@@ -7,22 +7,24 @@ import { pairs } from "../text/words.ts";
 import { changeNode } from "./change.ts";
 
 const flags = {
-  availability: text('"active": gets tasks; "pause": keeps its tasks, gets no new ones; "drain": its tasks move away'),
-  role: text('"worker" or "manager"'),
-  "label-add": list("Add or change a label, KEY=VALUE; constraints see it as node.labels.KEY"),
-  "label-rm": list("Remove a label by its key"),
+  availability: text(
+    'Availability of the node: "active" (accepts tasks), "pause" (accepts no new tasks) or "drain" (moves its tasks to other nodes)',
+  ),
+  role: text('Role of the node ("worker", "manager")'),
+  "label-add": list("Add or update a node label (KEY=VALUE), available in constraints as node.labels.KEY"),
+  "label-rm": list("Remove a node label by its key"),
 };
 
 export const update = command({
   usage: "node update [OPTIONS] NODE",
-  summary: "Change availability, role or labels",
+  summary: "Update a node's availability, role or labels",
   about:
-    "Changes a node. What no flag names stays. A drain of a node with the label skein.drain=now waits for nothing.",
+    "Update a node. Settings that you do not specify are unchanged. A node with the label skein.drain=now is drained immediately.",
   examples: [
-    ["skein node update --availability drain w1", "before maintenance: move its tasks elsewhere"],
-    ["skein node update --label-add disk=ssd w1", "a label for constraints: node.labels.disk==ssd"],
+    ["skein node update --availability drain w1", "Drain a node before maintenance"],
+    ["skein node update --label-add disk=ssd w1", "Add a label for the constraint node.labels.disk==ssd"],
   ],
-  next: "skein node ps NAME shows what is still there",
+  next: "run 'skein node ps NAME' to list the tasks that remain on the node",
   flags,
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [name = ""]) => {
@@ -32,7 +34,7 @@ export const update = command({
   },
 });
 
-/** The spec with the changes that the flags ask for. */
+/** Applies the flags to a node spec. */
 export function changedNode(spec: NodeSpec, values: Values<typeof flags>): Sent<NodeSpec> {
   const { Labels: had = {} } = spec;
   const added = pairs(values["label-add"]);

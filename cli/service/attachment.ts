@@ -9,7 +9,10 @@ import type {
 import { CliFailure } from "../failure.ts";
 import { commaFields, cut } from "../text/words.ts";
 
-/** --network: a name, or "name=web,alias=www,driver-opt=key=value". `Target` is still the name. Values keep their letter case. */
+/**
+ * Parses --network: a name, or "name=web,alias=www,driver-opt=key=value". `Target` is not yet resolved to an ID. Values
+ * are case-sensitive.
+ */
 export function parseNetwork(text: string): NetworkAttachment {
   if (!/\w=\w/.test(text)) return { Target: text };
   const aliases: string[] = [];
@@ -23,7 +26,7 @@ export function parseNetwork(text: string): NetworkAttachment {
     if (name === "name") target = given;
     else if (name === "alias") aliases.push(given);
     else if (name === "driver-opt") Object.assign(options, pairOf(given));
-    else throw new CliFailure(`invalid field key ${key}: services know name, alias and driver-opt`);
+    else throw new CliFailure(`invalid field key ${key}: must be name, alias or driver-opt`);
   }
   if (target === "") throw new CliFailure("network name/id is not specified");
   return {
@@ -33,19 +36,19 @@ export function parseNetwork(text: string): NetworkAttachment {
   };
 }
 
-/** A secret or config that a service asks for, before its id is known. */
+/** A service's reference to a secret or config, before its ID is resolved. */
 export interface WantedFile {
   readonly source: string;
   readonly reference: Pick<SecretReference, "File">;
 }
 
-/** Not every config becomes a file in the container: credential specs are read by the engine alone. */
+/** A config may have no file in the container, because a credential spec is read only by the engine. */
 export interface WantedConfig {
   readonly source: string;
   readonly reference: Pick<ConfigReference, "File" | "Runtime">;
 }
 
-/** --secret and --config: a name, or "source=key,target=app.key,uid=0,gid=0,mode=0400". */
+/** Parses --secret and --config: a name, or "source=key,target=app.key,uid=0,gid=0,mode=0400". */
 export function parseFile(text: string): WantedFile {
   const fields = commaFields(text);
   const [only = ""] = fields;
@@ -63,7 +66,7 @@ export function parseFile(text: string): WantedFile {
   return fileOf(given);
 }
 
-/** --ulimit "nofile=1024:2048": soft, then hard; hard defaults to soft. */
+/** Parses --ulimit "nofile=1024:2048" (soft:hard). The hard limit defaults to the soft limit. */
 export function parseUlimit(text: string): NonNullable<ContainerSpec["Ulimits"]>[number] {
   const [, name, soft, hard] = /^([a-z]+)=(-?\d+)(?::(-?\d+))?$/.exec(text) ?? [];
   if (name === undefined) throw new CliFailure(`invalid ulimit argument: ${text}`);
@@ -74,18 +77,23 @@ export function parseUlimit(text: string): NonNullable<ContainerSpec["Ulimits"]>
   return limit;
 }
 
-/** --generic-resource "gpu=2" for a number, or "gpu=UUID1" for a resource with that name. */
+/** Parses --generic-resource: "gpu=2" for a count, or "gpu=UUID1" for a named resource. */
 export function parseGenericResource(text: string): GenericResource {
   const { key: Kind, value: Value = "" } = cut(text, "=");
   if (Kind === "" || Value === "") {
-    throw new CliFailure(`invalid generic-resource request \`${text}\`: write KIND=NUMBER or KIND=NAME, as gpu=2`);
+    throw new CliFailure(
+      `invalid generic-resource request \`${text}\`: expected KIND=NUMBER or KIND=NAME, such as gpu=2`,
+    );
   }
   return /^\d+$/.test(Value)
     ? { DiscreteResourceSpec: { Kind, Value: Number(Value) } }
     : { NamedResourceSpec: { Kind, Value } };
 }
 
-/** --credential-spec "config://name", "file://name" or "registry://name"; an empty text removes the credential spec. */
+/**
+ * Parses --credential-spec: "config://name", "file://name" or "registry://name". An empty string removes the credential
+ * spec.
+ */
 export function parseCredentialSpec(text: string): CredentialSpec {
   const { key, value = "" } = cut(text, "://");
   if (text === "") return {};
@@ -95,7 +103,7 @@ export function parseCredentialSpec(text: string): CredentialSpec {
   throw new CliFailure('invalid credential spec: value must be prefixed with "config://", "file://", or "registry://"');
 }
 
-/** --placement-pref "spread=node.labels.zone". */
+/** Parses --placement-pref "spread=node.labels.zone". */
 export function parsePreference(text: string) {
   const { key, value } = cut(text, "=");
   if (value === undefined || key === "") {
@@ -105,7 +113,7 @@ export function parsePreference(text: string) {
   return { Spread: { SpreadDescriptor: value } };
 }
 
-/** --host "name:ip" in the order that swarm wants: "ip name". */
+/** Converts --host "name:ip" to Swarm's "ip name" format. */
 export function parseHost(text: string): string {
   const { key: name, value: address } = cut(text, ":");
   if (address === undefined || name === "" || address === "")

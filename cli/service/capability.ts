@@ -9,8 +9,8 @@ interface Capabilities {
 }
 
 /**
- * The capabilities that a new service asks for, written as CAP_X and sorted. A capability that is both added and
- * dropped is added. ALL stands for all others.
+ * Normalizes a new service's capabilities to sorted CAP_X names. A capability that is both added and dropped is added.
+ * ALL replaces all other entries.
  */
 export function effectiveCapabilities(add: readonly string[], drop: readonly string[]): Capabilities {
   const added = swallowed(normalized(add));
@@ -19,8 +19,8 @@ export function effectiveCapabilities(add: readonly string[], drop: readonly str
 }
 
 /**
- * The capabilities after an update. To drop one that the service had added only takes the addition back, and the other
- * way round. RESET forgets what the service had.
+ * Applies --cap-add and --cap-drop to existing capabilities. Dropping an added capability only cancels the addition,
+ * and vice versa. RESET clears the existing list.
  */
 export function updatedCapabilities(
   before: Capabilities,

@@ -20,22 +20,22 @@ import { parseMount } from "./mount.ts";
 import { isWritten, type Removals, unmatched, without } from "./removal.ts";
 import { healthcheckFrom } from "./spec.ts";
 
-/** What had to be looked up before the spec can be changed. */
+/** Values that must be resolved before a spec can be updated. */
 export interface LookedForChange {
-  /** Ids of --network-rm. */
+  /** The network IDs for --network-rm. */
   readonly networksGone: readonly string[];
-  /** --network-add with ids as targets. */
+  /** The --network-add values, with targets resolved to IDs. */
   readonly networksNew: readonly NetworkAttachment[];
   readonly secretsNew: readonly SecretReference[];
   readonly configsNew: readonly ConfigReference[];
   readonly environment: readonly string[];
   readonly resolvePath: (path: string) => string;
-  /** The service's ports, including those that managers have chosen. */
+  /** The service's current ports, including automatically assigned ports. */
   readonly portsNow: readonly PortConfig[];
   readonly warn: Removals["warn"];
 }
 
-/** The container part of a spec after the flags of `service update`. */
+/** Applies the `service update` flags to a container spec. */
 export function changedContainer(before: ContainerSpec, values: UpdateValues, looked: LookedForChange): ContainerSpec {
   const removals = { values, warn: looked.warn };
   const after = {
@@ -55,11 +55,11 @@ export function changedContainer(before: ContainerSpec, values: UpdateValues, lo
     ...changedFiles(before, values, looked),
   };
   const isEmptied = (value: unknown): boolean => Array.isArray(value) && value.length === 0;
-  // Like Docker's client, this does not send a list that has lost its last item.
-  return Object.fromEntries(Object.entries(after).filter(([, value]) => !isEmptied(value))) as unknown as ContainerSpec; // Only optional lists went.
+  // Like the docker CLI, omit lists that have become empty.
+  return Object.fromEntries(Object.entries(after).filter(([, value]) => !isEmptied(value))) as unknown as ContainerSpec; // Only optional lists were removed.
 }
 
-/** A map after --X-add KEY=VALUE and --X-rm KEY. */
+/** Applies --X-add KEY=VALUE and --X-rm KEY to a map. */
 export function changedMap(
   before: Readonly<Record<string, string>> | undefined,
   name: "label" | "container-label" | "sysctl",
@@ -71,7 +71,7 @@ export function changedMap(
     `${name}-rm`,
     { values, warn },
     {
-      // As with docker's command, a kernel parameter may be named with its value.
+      // As in the docker CLI, --sysctl-rm also accepts KEY=VALUE.
       ways: [([key], value) => key === (name === "sysctl" ? cut(value, "=").key : value)],
       text: ([key]) => key,
     },
@@ -227,15 +227,12 @@ function changedFiles(before: ContainerSpec, values: UpdateValues, looked: Looke
   };
 }
 
-/** The length of ids in lists. A shorter text may be the name of something that is gone already. */
+/** The length of a truncated ID. A shorter string could be the name of an object that was already removed. */
 const idLengthMin = 12;
 
 type FileReference = SecretReference | ConfigReference;
 
-/**
- * The ways to name a secret or config: by its name, by its id, or by its file in the container. Relative paths of files
- * start from `folder`.
- */
+/** Matches a secret or config by name, ID or target path. Relative targets are resolved against `directory`. */
 function fileNaming(folder: string) {
   const idOf = (file: FileReference): string => ("SecretID" in file ? file.SecretID : file.ConfigID);
   const nameOf = (file: FileReference): string => ("SecretName" in file ? file.SecretName : file.ConfigName);
@@ -253,7 +250,7 @@ function fileNaming(folder: string) {
   };
 }
 
-/** Whether the credential spec names the config: a config of this kind stays exactly as long as it does. */
+/** Whether the credential spec refers to this config. A runtime config is kept only while it is referenced. */
 function isNamedBy(credential: CredentialSpec | undefined, file: ConfigReference, before: ContainerSpec): boolean {
   if (credential !== undefined) return file.ConfigName === credential.Config;
   return file.ConfigID === before.Privileges?.CredentialSpec?.Config;

@@ -17,7 +17,7 @@ import { comparePorts, parsePublish } from "./publish.ts";
 import { without } from "./removal.ts";
 import { logDriverFrom, restartPolicyFrom, updateConfigFrom } from "./spec.ts";
 
-/** The spec with the changes that the flags of `service update` ask for. Everything else stays as it was. */
+/** Applies the `service update` flags to a spec. All other fields are preserved. */
 export function changedSpec(before: ServiceSpec, values: UpdateValues, looked: LookedForChange): ServiceSpec {
   return {
     ...before,
@@ -91,7 +91,7 @@ function changedPlacement(before: TaskSpec, values: UpdateValues, looked: Looked
   });
 }
 
-/** "node.role == worker" as "node.role==worker": managers make no difference between them. */
+/** Normalizes "node.role == worker" to "node.role==worker", which managers treat as equivalent. */
 function tight(constraint: string): string {
   return constraint.trim().replace(/\s*([!=]=)\s*/, "$1");
 }
@@ -147,7 +147,9 @@ function changedEndpoint(
   };
 }
 
-/** "80" means every port that leads to 80; "8080:80" means only that one, even if managers have chosen the 8080. */
+/**
+ * "80" matches every port with target 80. "8080:80" matches only that mapping, even if 8080 was assigned automatically.
+ */
 function isMeant(port: PortConfig, gone: PortConfig, portsNow: readonly PortConfig[]): boolean {
   const isAlike = (one: PortConfig): boolean =>
     one.TargetPort === gone.TargetPort &&
@@ -159,7 +161,7 @@ function isMeant(port: PortConfig, gone: PortConfig, portsNow: readonly PortConf
   return isChosen && portsNow.some((one) => isAlike(one) && one.PublishedPort === gone.PublishedPort);
 }
 
-/** The port as --publish takes it. */
+/** Formats a port in --publish syntax. */
 function portText({ PublishedPort = 0, TargetPort, Protocol = "tcp", PublishMode = "ingress" }: PortConfig): string {
   if (PublishMode === "ingress") return `${PublishedPort === 0 ? "" : `${PublishedPort}:`}${TargetPort}/${Protocol}`;
   const published = PublishedPort === 0 ? "" : `,published=${PublishedPort}`;

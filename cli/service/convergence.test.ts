@@ -24,8 +24,8 @@ const service = (mode: Service["Spec"]["Mode"], condition = "any"): Service => (
 
 let made = 0;
 /**
- * A task from words such as "1 running running": slot or node, desired state, observed state. Each task is newer than
- * the last.
+ * Builds a task from a string such as "1 running running" (slot or node, desired state, observed state). Each task is
+ * newer than the previous task.
  */
 const task = (words: string): Task => {
   const [place = "", DesiredState = "", State = "", Err] = words.split(" ");
@@ -49,13 +49,19 @@ test.each([
   ["none wanted", { Replicated: { Replicas: 0 } }, "any", [], "0/0 settled"],
   ["one restarting", two, "any", ["1 running running", "2 shutdown failed boom", "2 ready ready"], "1/2 working"],
   ["failed, its successor not made yet", two, "any", ["1 running running", "2 running failed boom"], "1/2 working"],
-  ["failed for good", two, "none", ["1 running running", "2 shutdown failed boom"], "1/2 failed: web.2 ended: boom"],
+  [
+    "failed for good",
+    two,
+    "none",
+    ["1 running running", "2 shutdown failed boom"],
+    "1/2 failed: task web.2 failed: boom",
+  ],
   [
     "rejected for good",
     two,
     "on-failure",
     ["1 running running", "2 shutdown rejected bad"],
-    "1/2 failed: web.2 ended: bad",
+    "1/2 failed: task web.2 failed: bad",
   ],
   ["done for good", two, "none", ["1 running running", "2 shutdown complete"], "2/2 settled"],
   [
@@ -86,7 +92,7 @@ test.each([
     { ReplicatedJob: { TotalCompletions: 1 } },
     "none",
     ["1 shutdown failed boom"],
-    "0/1 failed: web.1 ended: boom",
+    "0/1 failed: task web.1 failed: boom",
   ],
   ["global job done", { GlobalJob: {} }, "none", ["n1 complete complete", "n2 complete complete"], "2/2 settled"],
 ])("%s", (_, mode, condition, tasks, expected) => {
@@ -95,7 +101,7 @@ test.each([
   expect(`${view.running}/${view.wanted} ${view.verdict.kind}${why}`).toBe(expected);
 });
 
-test("tasks of global services are named after their nodes, slots in natural order", () => {
+test("names global tasks after their nodes and sorts slots in natural order", () => {
   const global = viewOf({
     awaited: { id: "s" },
     service: service({ Global: {} }),
@@ -108,7 +114,7 @@ test("tasks of global services are named after their nodes, slots in natural ord
   expect(many.slots.map(({ name }) => name)).toEqual(["web.9", "web.10"]);
 });
 
-test("a job with a schedule is not waited for", () => {
+test("does not wait for a scheduled job", () => {
   const job = service({ ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } });
   const scheduled = { ...job, Spec: { ...job.Spec, Labels: { "skein.schedule": "@daily" } } };
   const verdicts = [job, scheduled].map((one) => {
@@ -117,14 +123,14 @@ test("a job with a schedule is not waited for", () => {
   expect(verdicts).toEqual(["working", "settled"]);
 });
 
-test("a job's first place is the same on whichever node it is tried again", () => {
+test("treats a job's first slot as the same slot when it is retried on another node", () => {
   const job = service({ ReplicatedJob: { TotalCompletions: 1 } }, "on-failure");
   const tasks = [task("0 shutdown failed boom"), { ...task("0 complete running"), NodeID: "n2" }];
   const { verdict, aim, slots } = viewOf({ awaited: { id: "s" }, service: job, tasks, nodes });
   expect([verdict.kind, aim, slots.map(({ name }) => name)]).toEqual(["working", "complete", ["web.0"]]);
 });
 
-test("what waits to be tried again after its image was not found says so", () => {
+test("shows the error of a task that is waiting to retry after its image was not found", () => {
   const tasks = [task("1 ready rejected missing")];
   const { slots } = viewOf({ awaited: { id: "s" }, service: service(two), tasks, nodes });
   expect(slots).toMatchObject([{ name: "web.1", error: "missing", isLost: false }]);

@@ -1,35 +1,35 @@
 import type { Node, Service, Task } from "../../model/api/responses.ts";
 import { naturalOrder } from "../text/words.ts";
 
-/** A slot of a service, or a node of a global one, with the state of its newest task. */
+/** The state of the newest task in a slot (or on a node, for a global service). */
 export interface SlotView {
   readonly name: string;
   readonly state: string;
   readonly error: string;
-  /** The progress of the newest task's pull, while that takes long. */
+  /** The newest task's image pull progress, if the pull is slow. */
   readonly pullProgress?: string;
   /** Set if the newest task uses a cached image because its pull failed. */
   readonly imageWarning?: string;
   readonly isRunning: boolean;
-  /** The task ended and no other replaces it. */
+  /** The task failed and will not be replaced. */
   readonly isLost: boolean;
 }
 
 type Verdict =
   | { readonly kind: "working" }
-  /** Everything is as wanted now, but has to stay so for a while. */
+  /** The service is in the desired state, but must remain so for the monitor period. */
   | { readonly kind: "settled" }
   | { readonly kind: "failed"; readonly why: string };
 
 export interface Convergence {
   readonly name: string;
-  /** How many tasks are as wanted: they run or, where that is their purpose, have completed. */
+  /** The number of tasks that are running or, for a job, complete. */
   readonly running: number;
   readonly wanted: number;
   readonly aim: "running" | "complete";
   readonly slots: readonly SlotView[];
   readonly verdict: Verdict;
-  /** The message of the rolling update, if one is going on. */
+  /** The status message of the rolling update in progress, if any. */
   readonly note: string;
   /** How long the service must stay settled to count as converged. */
   readonly watchMs: number;
@@ -44,13 +44,13 @@ export interface Awaited {
   readonly id: string;
   /** StartedAt of the update before this command's own. That update's result is ignored. */
   readonly olderUpdate?: string | undefined;
-  /** The user asked for a rollback, so a completed rollback is a success. */
+  /** The user requested a rollback, so a completed rollback is a success. */
   readonly isRollback?: boolean;
   /** The pinned image that the service keeps, because the requested tag could not be resolved. */
   readonly keptImage?: string | undefined;
 }
 
-/** How far a service is. A pure function: the same answers of the API give the same view. */
+/** Computes a service's convergence progress. This is a pure function of the API responses. */
 export function viewOf(input: {
   readonly awaited: Awaited;
   readonly service: Service;
@@ -82,7 +82,7 @@ function isStopped({ Spec }: Service): boolean {
   return Spec.Labels?.["skein.stopped"] === "true";
 }
 
-/** A stopped service has converged when none of its tasks is left on a node. */
+/** A stopped service has converged when none of its tasks remain on a node. */
 function stopping(service: Service, tasks: readonly Task[]): Convergence {
   const running = tasks.filter(({ Status, NodeID = "" }) => NodeID !== "" && !ended.includes(Status.State)).length;
   const verdict = { kind: running === 0 ? "settled" : "working" } as const;
@@ -110,7 +110,7 @@ function slotsOf(service: Service, tasks: readonly Task[], nodes: readonly Node[
   return views.toSorted((left, right) => naturalOrder(left.name, right.name));
 }
 
-/** Takes the slot's tasks, newest first. Undefined for a slot that the service no longer has. */
+/** `tasks` are the slot's tasks, newest first. Returns undefined if the slot has been removed. */
 function slotOf(tasks: readonly Task[], isRestarted: boolean): Omit<SlotView, "name"> | undefined {
   const newest = tasks[0];
   const isAlive = tasks.some(isWantedAlive);
@@ -135,7 +135,7 @@ function isWantedAlive(task: Task): boolean {
   return wantedAlive.includes(task.DesiredState) && !ended.includes(task.Status.State);
 }
 
-/** Whether managers replace every task that ends. */
+/** Whether the restart policy replaces every task that exits. */
 function mayRestart(service: Service): boolean {
   const policy = service.Spec.TaskTemplate.RestartPolicy;
   return (policy?.Condition ?? "any") === "any" && (policy?.MaxAttempts ?? 0) === 0;
@@ -182,12 +182,12 @@ function verdictOf(
       break;
   }
   const lost = slots.find((slot) => slot.isLost);
-  if (lost !== undefined) return { kind: "failed", why: `${lost.name} ended: ${lost.error || lost.state}` };
+  if (lost !== undefined) return { kind: "failed", why: `task ${lost.name} failed: ${lost.error || lost.state}` };
   if (isBetweenRuns(service)) return { kind: "settled" };
   return { kind: counts.running >= counts.wanted ? "settled" : "working" };
 }
 
-/** The command does not wait until a scheduled job is due. */
+/** Commands do not wait for a scheduled job's next run. */
 function isBetweenRuns({ Spec }: Service): boolean {
   return Spec.Labels?.["skein.schedule"] !== undefined;
 }

@@ -14,21 +14,26 @@ import { fileReferences, networkIds } from "./look-up.ts";
 import { specFrom } from "./spec.ts";
 import { waitForServices } from "./wait.ts";
 
-/** The request is a pure function of flags and look-ups (spec.ts); this file looks up, sends and waits. */
+/**
+ * Resolves references, sends the request and waits. The spec itself is built by the pure function `buildServiceSpec`.
+ */
 export const create = command({
   usage: "service create [OPTIONS] IMAGE [COMMAND] [ARG...]",
-  summary: "Create a service and wait until it runs",
+  summary: "Create a new service",
   about:
-    "Creates a service: a number of equal containers that the swarm keeps running on its nodes. Waits until all of them run " +
-    "and stay up; the exit code says whether they do. What comes after IMAGE goes to the container.",
+    "Create a service and wait until all of its tasks are running and stable. The exit code is 1 if the service does not converge. " +
+    "Arguments after IMAGE are passed to the container.",
   examples: [
-    ["skein service create --name web --replicas 3 -p 8080:80 nginx", "three web servers, answered on every node"],
+    [
+      "skein service create --name web --replicas 3 -p 8080:80 nginx",
+      "Run three replicas and publish port 8080 on every node",
+    ],
     [
       "skein service create --name agent --mode global --mount type=bind,src=/proc,dst=/host/proc,ro exporter",
-      "one on every node",
+      "Run one task on every node",
     ],
   ],
-  next: "skein service ps NAME shows where its tasks are; skein service logs NAME what they print",
+  next: "run 'skein service ps NAME' to list the tasks, or 'skein service logs NAME' to view their logs",
   flags: createFlags,
   arguments: { min: 1 },
   stopAtArguments: true,
@@ -76,6 +81,8 @@ function textOf(file: string, directory: string): string {
     return readWhole(resolve(directory, file), file).toString("utf8");
   } catch (error) {
     if (error instanceof CliFailure) throw error;
-    throw new CliFailure(`cannot read --env-file ${file}: ${error instanceof Error ? error.message : String(error)}`);
+    throw new CliFailure(
+      `failed to read --env-file ${file}: ${error instanceof Error ? error.message : String(error)}`,
+    );
   }
 }

@@ -3,7 +3,7 @@ import { cut } from "../text/words.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** `KEY` alone as `KEY=value` of the caller's own environment; stays `KEY` if that has none. */
+/** Expands a bare `KEY` to `KEY=value` from the caller's environment. An unset `KEY` is returned unchanged. */
 export function filledFrom(environment: Environment, line: string): string {
   const { key, value } = cut(line, "=");
   if (key === "") throw new CliFailure(`invalid environment variable: ${line}`, 125);
@@ -11,7 +11,10 @@ export function filledFrom(environment: Environment, line: string): string {
   return value === undefined && own !== undefined ? `${key}=${own}` : line;
 }
 
-/** The lines of an env file: comments and blanks dropped, `KEY` alone taken from the environment or left out. */
+/**
+ * Parses an env file, skipping comments and blank lines. A bare `KEY` is read from the environment, or omitted if
+ * unset.
+ */
 export function envFileLines(content: string, environment: Environment, file: string): readonly string[] {
   const lines = content.replace(/^\uFEFF/, "").split(/\r?\n/);
   return lines.flatMap((raw, index) => {
@@ -19,19 +22,19 @@ export function envFileLines(content: string, environment: Environment, file: st
     if (line === "" || line.startsWith("#")) return [];
     const { key, value } = cut(line, "=");
     if (key === "" || /\s/.test(key)) {
-      throw new CliFailure(`${file}:${index + 1}: variable '${key}' contains whitespaces or has no name`);
+      throw new CliFailure(`${file}:${index + 1}: variable name '${key}' is empty or contains whitespace`);
     }
     if (value !== undefined) return [`${key}=${value}`];
     return environment[key] === undefined ? [] : [`${key}=${environment[key]}`];
   });
 }
 
-/** The environment of a container. If a variable has two values, the last counts and stays where it stands. */
+/** Removes duplicate environment variables. The last value wins and keeps its position. */
 export function lastWins(lines: readonly string[]): readonly string[] {
   const kept = new Map<string, string>();
   for (const line of new Set(lines)) {
     const { key, value } = cut(line, "=");
-    // A line without a value removes a variable of the image. It stays even if a later line sets that variable.
+    // A bare `KEY` unsets a variable from the image, so it is kept even if a later line sets the variable.
     const what = value === undefined ? key : `${key}=`;
     kept.delete(`${key}=`);
     kept.set(what, line);

@@ -6,16 +6,18 @@ import { naturalOrder } from "../text/words.ts";
 
 export const explain = command({
   usage: "service explain [OPTIONS] SERVICE",
-  summary: "Show which nodes could take a service's next task, and why others not",
+  summary: "Explain which nodes can run a service's next task",
   about:
-    "Lists every node with whether it could take one more task of the service now, how many it has, and everything that " +
-    "speaks against it, with the numbers. Tasks that are pending are placed by themselves as soon as some node could.",
+    "Show whether each node can run another task of the service, how many tasks the node already has, and every reason " +
+    "why the node is not eligible. Pending tasks are scheduled automatically as soon as a node becomes eligible.",
   examples: [
-    ["skein service explain web", "why is a task of web pending?"],
-    ["skein service explain --format '{{.Hostname}} {{.Reasons}}' web", "two columns, for scripts"],
+    ["skein service explain web", "Find out why a task of web is pending"],
+    ["skein service explain --format '{{.Hostname}} {{.Reasons}}' web", "Show only hostnames and reasons"],
   ],
-  next: "skein service ps NAME shows which tasks are pending; skein node update changes labels and availability",
-  flags: { format: text("table, json, or a Go template such as '{{.Hostname}} {{.Fits}} {{.Reasons}}'") },
+  next: "run 'skein service ps NAME' to list pending tasks, or 'skein node update' to change a node's labels or availability",
+  flags: {
+    format: text("Format output: 'table', 'json' or a Go template such as '{{.Hostname}} {{.Fits}} {{.Reasons}}'"),
+  },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [name = ""]) => {
     const answer = await api.get<Explanation>(`/skein/v1/services/${encodeURIComponent(name)}/explain`);

@@ -1,8 +1,8 @@
 import type { CommonValues } from "./flags.ts";
 
 /*
- * Which field of a spec each flag sets, for the flags that `service create` and `service update` share. Create begins
- * with an empty spec, update with the service's own.
+ * Maps the flags shared by `service create` and `service update` to spec fields. Create applies them to an empty spec,
+ * and update applies them to the current spec.
  */
 
 export function containerFields(values: CommonValues) {
@@ -21,7 +21,7 @@ export function containerFields(values: CommonValues) {
   });
 }
 
-/** The fields without the command, which --health-cmd "" removes. */
+/** Excludes the test command, which needs special handling because --health-cmd "" removes it. */
 export function healthcheckFields(values: CommonValues) {
   return omitUndefined({
     Interval: values["health-interval"],
@@ -66,5 +66,5 @@ export function updateFields(values: CommonValues, which: "update" | "rollback")
 
 function omitUndefined<Shape extends object>(fields: Shape): { [Key in keyof Shape]?: Exclude<Shape[Key], undefined> } {
   const given = Object.entries(fields).filter(([, value]) => value !== undefined);
-  return Object.fromEntries(given) as { [Key in keyof Shape]?: Exclude<Shape[Key], undefined> }; // Just filtered.
+  return Object.fromEntries(given) as { [Key in keyof Shape]?: Exclude<Shape[Key], undefined> }; // Undefined values were filtered out above.
 }

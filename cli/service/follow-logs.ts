@@ -55,13 +55,13 @@ export async function* followFrames(
   }
 }
 
-/** The lines that have been printed, as a position per task. */
+/** Tracks the last printed log position of each task. */
 class LogProgress {
   readonly #query: Query;
   readonly #startNanos: bigint;
   readonly #positions = new Map<string, LogPosition>();
   #replays = new Map<string, ReplayFilter>();
-  /** After a reconnect, the time before which the lines of a task without a position are dropped. */
+  /** After a reconnect, older lines are dropped for tasks that have no recorded position. */
   #floorNanos = 0n;
 
   constructor(query: Query, startedAtMs: number) {
@@ -81,7 +81,9 @@ class LogProgress {
     };
   }
 
-  /** The frames that are new, without the timestamps and details that the user has not asked for. */
+  /**
+   * Yields the frames that have not been printed yet, without any timestamps or details that the user did not request.
+   */
   *accept(frames: readonly Frame[]): Generator<Frame> {
     for (const frame of frames) {
       const { stream } = frame;

@@ -17,9 +17,9 @@ test.each<[readonly string[], readonly string[], readonly string[]]>([
   expect(changedGeneric(read(before), read(add), [])).toEqual(read(after));
 });
 
-test("a kind is taken away whole, if it is there", () => {
+test("removes all resources of a kind, and fails if there are none", () => {
   expect(changedGeneric(read(["gpu=u1", "gpu=u2", "disk=3"]), [], ["gpu"])).toEqual(read(["disk=3"]));
   expect(() => changedGeneric(read(["disk=3"]), [], ["gpu"])).toThrow(
-    "--generic-resource-rm gpu matches nothing: there is disk",
+    "--generic-resource-rm gpu matches nothing (current values: disk)",
   );
 });

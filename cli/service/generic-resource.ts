@@ -1,7 +1,7 @@
 import type { GenericResource } from "../api/service-spec.ts";
 import { keysGone } from "./removal.ts";
 
-/** What a service asks for after --generic-resource-rm, which names kinds, and --generic-resource-add. */
+/** Applies --generic-resource-rm (by kind) and then --generic-resource-add. */
 export function changedGeneric(
   before: readonly GenericResource[],
   add: readonly GenericResource[],
@@ -15,7 +15,8 @@ export function changedGeneric(
 }
 
 /**
- * Adds one request. A number replaces all requests of its kind. A name replaces a number, but is added to other names.
+ * Adds a resource request. A count replaces all requests of its kind. A name replaces a count, but is appended to other
+ * names.
  */
 function withGeneric(before: readonly GenericResource[], item: GenericResource): readonly GenericResource[] {
   const name = item.NamedResourceSpec?.Value;

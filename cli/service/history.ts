@@ -7,18 +7,18 @@ import { withoutDigest } from "../text/image.ts";
 
 export const history = command({
   usage: "service history [OPTIONS] SERVICE",
-  summary: "List the specs that a service had",
+  summary: "List the revisions of a service",
   about:
-    "Lists the revisions of a service, the newest first: when each was asked for, by whom, and what it changed; the star marks the one " +
-    "that runs. The last ten beside it are kept. Restarts, stops and starts are no revisions.",
+    "List a service's revisions, newest first, with the time, author and changed fields. An asterisk marks the current " +
+    "revision. Up to ten other revisions are kept. Restarting, stopping or starting a service does not create a revision.",
   examples: [
-    ["skein service history web", "all that is known"],
-    ["skein service history --format '{{.Revision}} {{.Image}}' web", "two fields of each"],
+    ["skein service history web", "List all stored revisions"],
+    ["skein service history --format '{{.Revision}} {{.Image}}' web", "Show the image of each revision"],
   ],
-  next: "skein service rollback --to REVISION NAME goes back to one",
+  next: "run 'skein service rollback --to REVISION NAME' to roll back to a revision",
   flags: {
-    format: text("table, json, or a Go template such as '{{.Revision}} {{.Changes}}'"),
-    quiet: present("Show only numbers", "q"),
+    format: text("Format output: 'table', 'json' or a Go template such as '{{.Revision}} {{.Changes}}'"),
+    quiet: present("Only display revision numbers", "q"),
   },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal, now }, values, [name = ""]) => {

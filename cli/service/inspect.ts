@@ -9,13 +9,16 @@ import { portsText } from "./rows.ts";
 
 export const inspect = command({
   usage: "service inspect [OPTIONS] SERVICE [SERVICE...]",
-  summary: "Show everything about services",
-  about: "Shows a service's whole spec and state as JSON, defaults filled in.",
+  summary: "Display detailed information on one or more services",
+  about: "Display the full spec and status of one or more services as JSON, including default values.",
   examples: [
-    ["skein service inspect --pretty web", "what matters, for people"],
-    ["skein service inspect -f '{{json .Spec.TaskTemplate.ContainerSpec.Env}}' web", "one part"],
+    ["skein service inspect --pretty web", "Show a summary of the service"],
+    [
+      "skein service inspect -f '{{json .Spec.TaskTemplate.ContainerSpec.Env}}' web",
+      "Show the service's environment variables",
+    ],
   ],
-  next: "skein service update changes what you see here",
+  next: "run 'skein service update' to change the service",
   flags: prettyFlags,
   arguments: { min: 1 },
   run: (context, values, names) =>
@@ -23,11 +26,11 @@ export const inspect = command({
       names,
       fetch: (name) => context.api.get(`/services/${encodeURIComponent(name)}`, { insertDefaults: "true" }),
       format: values.format,
-      pretty: values.pretty === true ? (found) => prettyService(found as Service) : undefined, // GET /services/X's answer.
+      pretty: values.pretty === true ? (found) => prettyService(found as Service) : undefined, // The response of GET /services/{id}.
     }),
 });
 
-/** A service as lines for people; lines without content are left out. */
+/** Formats a service for --pretty, omitting empty fields. */
 export function prettyService(service: Service): string {
   const { Spec: spec } = service;
   const task = spec.TaskTemplate;

@@ -6,23 +6,23 @@ import { printList } from "../template/list.ts";
 import { serviceListing } from "./rows.ts";
 
 export const serviceListFlags = {
-  filter: listFlag("Show only services with id=, label=, mode= or name=", { short: "f", placeholder: "filter" }),
-  format: text("table, json, or a Go template such as '{{.Name}} {{.Replicas}}'"),
-  quiet: present("Show only ids", "q"),
+  filter: listFlag("Filter output by id, label, mode or name (KEY=VALUE)", { short: "f", placeholder: "filter" }),
+  format: text("Format output: 'table', 'json' or a Go template such as '{{.Name}} {{.Replicas}}'"),
+  quiet: present("Only display IDs", "q"),
 };
 
 export const list = command({
   usage: "service ls [OPTIONS]",
   summary: "List services",
-  about: "Lists services with how many of their tasks run.",
+  about: "List services with their running and desired task counts.",
   examples: [
-    ["skein service ls", "all services"],
+    ["skein service ls", "List all services"],
     [
       "skein service ls --filter name=shop --format '{{.Name}} {{.Replicas}}'",
-      "two fields of those whose name starts with shop",
+      "Show the replicas of services whose name starts with shop",
     ],
   ],
-  next: "skein service ps NAME for one service's tasks",
+  next: "run 'skein service ps NAME' to list a service's tasks",
   flags: serviceListFlags,
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {

@@ -12,26 +12,26 @@ import { followFrames } from "./follow-logs.ts";
 import { type Frame, frameReader, type LogLine, parseLogLine } from "./log-frames.ts";
 
 const flags = {
-  details: present("Show extra details that the log driver has"),
+  details: present("Show extra details provided to logs"),
   follow: present("Follow log output, across node failures and leader changes", "f"),
-  "no-resolve": present("Show ids instead of names"),
-  "no-task-ids": present("Leave the task ids out"),
-  "no-trunc": present("Show whole task ids"),
-  raw: present("Only the lines themselves"),
-  since: text("Lines since a time (2026-01-02T13:23:37Z) or for a while (42m)"),
-  tail: text('Only so many lines from the end (default "all")', "n"),
-  timestamps: present("Show when each line came", "t"),
+  "no-resolve": present("Do not map IDs to names"),
+  "no-task-ids": present("Do not include task IDs in output"),
+  "no-trunc": present("Do not truncate task IDs"),
+  raw: present("Print log lines without prefixes"),
+  since: text('Show logs since a timestamp (e.g. "2026-01-02T13:23:37Z") or relative time (e.g. "42m")'),
+  tail: text('Number of lines to show from the end of the logs (default "all")', "n"),
+  timestamps: present("Show timestamps", "t"),
 };
 
 export const logs = command({
   usage: "service logs [OPTIONS] SERVICE|TASK",
-  summary: "Show what the tasks print",
-  about: "Shows the output of all tasks of a service, or of one task, from whichever nodes they are on.",
+  summary: "Fetch the logs of a service or task",
+  about: "Fetch the logs of a single task, or of all tasks of a service across all nodes.",
   examples: [
-    ["skein service logs -f --tail 20 web", "the last lines, and new ones as they come"],
-    ["skein service logs --raw web.1 > web.log", "only the lines, of one task by its id or name"],
+    ["skein service logs -f --tail 20 web", "Show the last 20 lines and follow new output"],
+    ["skein service logs --raw web.1 > web.log", "Save the raw logs of one task, specified by name or ID"],
   ],
-  next: "skein service ps NAME shows which tasks there are",
+  next: "run 'skein service ps NAME' to list the service's tasks",
   flags,
   arguments: { min: 1, max: 1 },
   run: async (context, values, [target = ""]) => {
@@ -77,7 +77,7 @@ async function sourceOf(api: Api, target: string) {
 }
 
 function rawPrinter({ terminal }: Context): (chunk: Buffer) => Promise<void> {
-  const decoder = new StringDecoder("utf8"); // A character may begin in one chunk and end in the next.
+  const decoder = new StringDecoder("utf8"); // A multi-byte character may span two chunks.
   return async (chunk) => terminal.exact.print(decoder.write(chunk));
 }
 
@@ -88,7 +88,8 @@ function framePrinter(context: Context, values: Values<typeof flags>, slots: num
     if (frame.stream === "system") throw new CliFailure(`error from daemon in stream: ${quoted(frame.text)}`);
     const isError = frame.stream === "stderr";
     const isRead = isError ? terminal.isWarned : terminal.isInteractive;
-    // The lines of many containers stand below each other: no container may write into another one's lines.
+    // Output from many containers is interleaved, so escape control characters that could overwrite another container's
+    // lines.
     const show = isRead ? visibleLog : (text: string): string => text;
     const line = values.raw === true ? frame.text : await dressed(frame.text, values, { prefix, show });
     if (isError) terminal.exact.warn(line);
@@ -114,7 +115,7 @@ async function dressed(
   return `${visibleLine(`${time}${await prefix(line)}    | ${details}`)}${show(line.text)}`;
 }
 
-/** The prefix `<service>.<slot>.<task>@<node>`. The names for it are asked for once per task. */
+/** Builds the `<service>.<slot>.<task>@<node>` prefix. Names are resolved once per task. */
 function prefixer(api: Api, values: Values<typeof flags>, width: number): (line: LogLine) => Promise<string> {
   const known = new Map<string, string>();
   const isResolved = values["no-resolve"] !== true;
@@ -136,7 +137,7 @@ function prefixer(api: Api, values: Values<typeof flags>, width: number): (line:
   };
 }
 
-/** The object, or undefined if it is gone or the managers are unavailable: its log lines are still worth showing. */
+/** Returns undefined if the object was removed or the managers are unavailable, so that its logs are still shown. */
 async function orNothing<Answer>(asked: Promise<Answer>): Promise<Answer | undefined> {
   try {
     return await asked;

@@ -6,12 +6,12 @@ import { CliFailure } from "../failure.ts";
 import type { WantedConfig, WantedFile } from "./attachment.ts";
 import { type Removals, singles, unmatched } from "./removal.ts";
 
-/** The id of a network that services can use, by name or id. */
+/** Resolves the name or ID of a swarm-scoped network to its ID. */
 async function networkId(api: Api, name: string): Promise<string> {
   return (await api.get<Network>(`/networks/${encodeURIComponent(name)}`, { scope: "swarm" })).Id;
 }
 
-/** The attachments with ids instead of names. */
+/** Resolves the attachments' network names to IDs. */
 export async function networkIds(
   api: Api,
   wanted: readonly NetworkAttachment[],
@@ -22,8 +22,8 @@ export async function networkIds(
 }
 
 /**
- * The ids of the networks that --network-rm names. As with docker's command, it is a failure if a network does not
- * exist, but not if the service is not on it.
+ * Resolves the --network-rm values to IDs. As in the docker CLI, a nonexistent network is an error, but a network that
+ * the service is not attached to is not.
  */
 export async function networksGone(
   api: Api,
@@ -55,7 +55,7 @@ async function networkIfAny(api: Api, name: string): Promise<Network | undefined
 
 type FileReference = Partial<SecretReference> & Partial<ConfigReference>;
 
-/** References with ids to the wanted secrets or configs. A failure names all that do not exist. */
+/** Resolves secret or config names to references with IDs. The error lists all missing objects. */
 export async function fileReferences(
   api: Api,
   kind: "secret",
@@ -91,7 +91,7 @@ function storedBy(api: Api, kind: "secret" | "config", wanted: Readonly<Record<s
   return api.get<readonly SecretOrConfig[]>(`/${kind}s`, { filters: filtersOf([], wanted) });
 }
 
-/** Without a target the file has the object's name, even if the user gave its id. */
+/** The default target is the object's name, even if the user specified its ID. */
 function referenceTo(
   kind: "secret" | "config",
   { ID, Spec: { Name } }: SecretOrConfig,

@@ -7,7 +7,8 @@ const types = ["volume", "bind", "tmpfs", "npipe", "cluster", "image"];
 const switches = ["readonly", "ro", "volume-nocopy", "bind-create-src"];
 
 /**
- * --mount: "type=volume,source=data,target=/data,volume-driver=local". A relative source is made absolute by `resolve`.
+ * Parses --mount: "type=volume,source=data,target=/data,volume-driver=local". `resolve` makes a relative source
+ * absolute.
  */
 export function parseMount(text: string, resolve: (path: string) => string): Mount {
   if (text.trim() === "") throw new CliFailure("value is empty");
@@ -21,7 +22,7 @@ export function parseMount(text: string, resolve: (path: string) => string): Mou
   return { ...mount, Type, Target };
 }
 
-/** The fields of a --mount by key. Some keys may be given several times. */
+/** The fields of a --mount value. Some keys can be repeated. */
 class Fields {
   private readonly given = new Map<string, readonly string[]>();
   add(key: string, value: string): void {

@@ -33,7 +33,7 @@ test.each([
 
 const mount = (text: string) => parseMount(text, (path) => `/here/${path.replace("./", "")}`);
 
-test("a relative source of a mount becomes absolute", () => {
+test("makes a relative mount source absolute", () => {
   expect(mount("type=bind,src=./data,dst=/data")).toEqual({ Type: "bind", Source: "/here/data", Target: "/data" });
 });
 
@@ -66,28 +66,28 @@ test.each<[string, () => unknown, string]>([
   ["host", () => parseHost("db"), "bad format for add-host"],
   ["preference", () => parsePreference("pack=a"), "unsupported placement preference pack"],
   ["credential", () => parseCredentialSpec("x://y"), "value must be prefixed with"],
-  ["environment file", () => envFileLines("A=1\nB C=2\n", {}, "f.env"), "f.env:2: variable 'B C'"],
-])("%s is refused", (_, read, message) => {
+  ["environment file", () => envFileLines("A=1\nB C=2\n", {}, "f.env"), "f.env:2: variable name 'B C'"],
+])("rejects %s", (_, read, message) => {
   expect(read).toThrow(message);
 });
 
-test("an env file: comments and blanks dropped, values as they are, bare names from the caller", () => {
+test("parses an env file, skipping comments and reading bare names from the environment", () => {
   const lines = envFileLines("# c\n\n A=1 # not a comment\nHERE\nABSENT\nQ='q'\n", { HERE: "h" }, "f");
   expect(lines).toEqual(["A=1 # not a comment", "HERE=h", "Q='q'"]);
 });
 
-test("of two values of a variable the last one counts", () => {
+test("keeps the last value of a duplicate environment variable", () => {
   expect(lastWins(["A=1", "B=2", "A=3", "B=2"])).toEqual(["B=2", "A=3"]);
 });
 
-test("capabilities of an update: taking back what was, adding what was not, RESET forgets", () => {
+test("cancels, adds and resets capabilities in an update", () => {
   const before = { add: ["CAP_A"], drop: ["CAP_B"] };
   expect(updatedCapabilities(before, ["b"], [])).toEqual({ add: ["CAP_A"], drop: [] });
   expect(updatedCapabilities(before, ["c"], ["a"])).toEqual({ add: ["CAP_C"], drop: ["CAP_B"] });
   expect(updatedCapabilities(before, ["RESET"], [])).toEqual({ add: [], drop: ["CAP_B"] });
 });
 
-test("neighbouring ports are shown as ranges", () => {
+test("shows consecutive ports as ranges", () => {
   const ports = [
     port(81, 81),
     port(80, 80),

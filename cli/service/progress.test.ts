@@ -13,7 +13,7 @@ const view = (error: string): Convergence => ({
   slots: [{ name: "web.1", state: "ready", error, isRunning: false, isLost: false }],
 });
 
-test("a log has a line for each attempt to restart, not for each second until then", () => {
+test("logs each restart attempt once, not on every countdown tick", () => {
   const errors = ["", "restarting in 1m5s, attempt 1: boom", "restarting in 59s, attempt 1: boom"];
   const views = [...errors, "restarting in 2m, attempt 2: boom"].map(view);
   const lines = views.flatMap((after, at) => news(at === 0 ? [] : [views[at - 1] ?? after], [after]));

@@ -5,8 +5,8 @@ import type { Convergence, SlotView } from "./convergence.ts";
 const slotsShownMax = 20;
 
 /**
- * The whole picture for a terminal that is redrawn: one line per service, then one per task. Never higher than the
- * terminal.
+ * Renders progress for an interactive terminal: one line per service, followed by one per task. The output never
+ * exceeds the terminal height.
  */
 export function picture(
   views: readonly Convergence[],
@@ -22,7 +22,7 @@ export function picture(
   return heads.length <= height ? heads : [...heads.slice(0, height - 1), `and ${heads.length - height + 1} more`];
 }
 
-/** What has changed, as lines for logs and pipes, where nothing can be redrawn. */
+/** Formats the changes between two polls, for non-interactive output that cannot be redrawn. */
 export function news(before: readonly Convergence[], after: readonly Convergence[]): readonly string[] {
   const byName = new Map(before.map((view) => [view.name, view]));
   return after.flatMap((view) => {
@@ -42,7 +42,7 @@ export function news(before: readonly Convergence[], after: readonly Convergence
   });
 }
 
-/** Why a service has not converged, for the end of a wait that gives up. */
+/** Explains why a service has not converged, for the timeout error. */
 export function complaint(view: Convergence): string {
   const waiting = view.slots.filter((slot) => !slot.isRunning).map((slot) => `  ${slotLine(slot)}`);
   return [visibleLine(`${view.name}: ${view.running} of ${view.wanted} ${view.aim}`), ...waiting].join("\n");
@@ -59,7 +59,10 @@ function slotLine(slot: SlotView): string {
   return visibleLine(`${slot.name} ${slot.state}${progress}${error}`);
 }
 
-/** "restarting in 9s, attempt 2: …" is no news after "restarting in 10s, attempt 2: …". */
+/**
+ * Strips the countdown, so that "restarting in 9s, attempt 2: …" is not printed after "restarting in 10s, attempt 2:
+ * …". The API reports the countdown only as part of the error text.
+ */
 function withoutCountdown(line: string | undefined): string | undefined {
   return line?.replace(/restarting in [0-9dhms]+,/, "restarting,");
 }

@@ -4,7 +4,7 @@ import { byText, commaFields, cut } from "../text/words.ts";
 
 const protocols = ["tcp", "udp", "sctp"];
 
-/** --publish, short or long: "8080:80/tcp", "8080-8090:80", "target=80,published=8080,mode=host". */
+/** Parses --publish in short or long syntax: "8080:80/tcp", "8080-8090:80", "target=80,published=8080,mode=host". */
 export function parsePublish(text: string): readonly PortConfig[] {
   if (/\w=\w/.test(text)) return [longForm(text)];
   const { ports, address } = parseShortPort(text);
@@ -12,7 +12,7 @@ export function parsePublish(text: string): readonly PortConfig[] {
   return ports;
 }
 
-/** "[ip:][published[-range]:]target[-range][/protocol]" as ingress ports. */
+/** Parses "[ip:][published[-range]:]target[-range][/protocol]" into ingress ports. */
 export function parseShortPort(text: string): { readonly ports: readonly PortConfig[]; readonly address?: string } {
   const { key: body, value: protocol = "tcp" } = cut(text, "/");
   if (!protocols.includes(protocol.toLowerCase()))
@@ -34,9 +34,7 @@ export function parseShortPort(text: string): { readonly ports: readonly PortCon
   return { ports, ...(address === undefined || address === "" ? {} : { address: address.replace(/^\[|\]$/g, "") }) };
 }
 
-/**
- * The order of ports in a spec. It is fixed, so that no task restarts if a file lists the same ports in another order.
- */
+/** Sorts ports deterministically, so that reordering them in a file does not restart tasks. */
 export function comparePorts(left: PortConfig, right: PortConfig): number {
   return (
     byText(left.Protocol ?? "", right.Protocol ?? "") ||

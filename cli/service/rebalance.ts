@@ -14,24 +14,25 @@ const defaultTimeoutNanos = 600e9;
 
 export const rebalance = command({
   usage,
-  summary: "Spread tasks evenly again",
+  summary: "Rebalance tasks across nodes",
   about:
-    "Moves as few tasks as needed so that services are spread over the nodes as if they were placed anew: by number of tasks, " +
-    "reservations, constraints and spread preferences. A new task runs before the old one stops; as many move at a time as the " +
-    "update settings allow. The label skein.rebalance=auto does it when a node joins or comes back.",
+    "Move the fewest tasks needed to distribute services as if they were newly scheduled, based on task counts, " +
+    "reservations, constraints and spread preferences. Each new task starts before the old task stops, and the service's update " +
+    "settings limit how many tasks move at once. Set the label skein.rebalance=auto to rebalance whenever a node joins or recovers.",
   examples: [
-    ["skein service rebalance --dry-run --all", "what would be moved, of all services"],
-    ["skein service rebalance web", "move, and wait"],
+    ["skein service rebalance --dry-run --all", "Preview the moves for all services"],
+    ["skein service rebalance web", "Rebalance a service and wait for completion"],
   ],
-  next: "skein service ps NAME shows where the tasks are",
+  next: "run 'skein service ps NAME' to see where the tasks are running",
   flags: {
-    all: present("All replicated services that are not stopped"),
-    "dry-run": present("Only show what would be moved"),
+    all: present("Rebalance all replicated services that are not stopped"),
+    "dry-run": present("Show the planned moves without making them"),
     ...waitFlags,
   },
   arguments: { min: 0 },
   run: async (context, values, rest) => {
-    if ((values.all === true) === rest.length > 0) throw usageFailure("skein: name services, or --all", usage, 1);
+    if ((values.all === true) === rest.length > 0)
+      throw usageFailure("skein: specify either service names or --all", usage, 1);
     const names = values.all === true ? await movable(context) : rest;
     if (values["dry-run"] === true) return showMoves(context, names);
     const limitMs = (values.timeout ?? defaultTimeoutNanos) / 1e6;
@@ -65,7 +66,7 @@ async function showMoves({ api, terminal }: Context, names: readonly string[]): 
   return 0;
 }
 
-/** Waits until the rebalance is over. Returns its result. */
+/** Waits for the rebalance to finish and returns its status message. */
 async function ended({ api, now, signal }: Context, name: string, limitMs: number): Promise<string> {
   const startedAt = now();
   for (;;) {
@@ -73,7 +74,7 @@ async function ended({ api, now, signal }: Context, name: string, limitMs: numbe
     if (Status?.State === "stopped") throw new CliFailure(`${name}: ${quoted(Status.Message)}`);
     if (Status?.State !== "running") return Status?.Message ?? "";
     if (limitMs > 0 && now() - startedAt > limitMs) {
-      throw new CliFailure(`${name}: not done after ${limitMs / 1_000}s; the swarm goes on`);
+      throw new CliFailure(`${name}: timed out after ${limitMs / 1_000}s; the rebalance continues in the background`);
     }
     await pause(pollMs, undefined, { signal });
   }

@@ -32,9 +32,7 @@ const everything = [
   ...["--generic-resource", "gpu=2", "--sysctl", "a.b=1", "--ulimit", "nofile=5:6"],
 ];
 
-/**
- * Runs an update. Returns what it has taken away from the spec and added to it, each item of a list or map as a text.
- */
+/** Runs an update and returns the list and map items that it removed from and added to the spec, as strings. */
 async function change(...words: readonly string[]) {
   const before = itemsOf(specNow());
   const { exitCode, stderr } = await run("update", ...words, "web");
@@ -43,7 +41,7 @@ async function change(...words: readonly string[]) {
   return { exitCode, stderr, gone, come: after.filter((item) => !before.includes(item)) };
 }
 
-const specNow = (): Row => [...stub.state.services.values()][0]?.["Spec"] as Row; // The service was just made.
+const specNow = (): Row => [...stub.state.services.values()][0]?.["Spec"] as Row; // The service was created above.
 
 function itemsOf(value: unknown): readonly string[] {
   if (typeof value !== "object" || value === null) return [];
@@ -55,13 +53,13 @@ function itemsOf(value: unknown): readonly string[] {
 
 function textOf(member: unknown): string {
   if (typeof member !== "object" || member === null) return String(member);
-  const { SecretName, ConfigName, File, Target, PublishedPort, TargetPort, ...rest } = member as Row; // Neither null nor a text.
+  const { SecretName, ConfigName, File, Target, PublishedPort, TargetPort, ...rest } = member as Row; // Null and strings were handled above.
   if (File !== undefined) return `${String(SecretName ?? ConfigName)} at ${String((File as Row)["Name"])}`;
   if (TargetPort !== undefined) return `${String(PublishedPort ?? "")}:${String(TargetPort)}`;
   return Target === undefined ? JSON.stringify(rest) : String(Target);
 }
 
-describe("takes away what was named, and nothing else", () => {
+describe("removes only the specified item", () => {
   test.each<[string, readonly string[]]>([
     ["--label-rm a", ["a 1"]],
     ["--label-rm b,c", ["b,c 1"]],
@@ -109,7 +107,7 @@ describe("takes away what was named, and nothing else", () => {
     expect(await change(...words)).toEqual({ exitCode: 0, stderr: "", gone, come: [] });
   });
 
-  test("a port that managers have chosen can be named by it", async () => {
+  test("matches an automatically assigned published port", async () => {
     const [id, row = {}] = [...stub.state.services][0] ?? [""];
     const Ports = [{ Protocol: "tcp", TargetPort: 81, PublishedPort: 30_000, PublishMode: "ingress" }];
     stub.state.services.set(id, { ...row, Endpoint: { Ports } });
@@ -117,63 +115,65 @@ describe("takes away what was named, and nothing else", () => {
   });
 });
 
-describe("what is not there is said, with what is; the exit code is that of docker's command", () => {
+describe("lists the current values and uses docker's exit code when nothing matches", () => {
   test.each([
-    ["--label-rm z", "there is a, ab, b,c"],
-    ["--label-rm a=1", "there is a, ab, b,c"],
-    ["--container-label-rm z", "there is c"],
-    ["--env-rm Z", "there is A, AB"],
-    ["--constraint-rm node.role==x", "there is node.role==worker"],
-    ["--placement-pref-rm spread=x", "there is spread=node.labels.zone"],
-    ["--secret-rm ke", "there is key, keys"],
-    ["--secret-rm secret2", "there is key, keys"],
-    ["--config-rm app.conf", "there is key"],
-    ["--mount-rm data", "there is /data, /data/more"],
-    ["--mount-rm type=volume", "there is /data, /data/more"],
-    ["--mount-rm source=other,target=/data", "there is /data, /data/more"],
-    ["--publish-rm 8080", "there is 8080:80/tcp, 8081:80/tcp, 81/tcp, target=90,published=90,protocol=tcp,mode=host"],
-    ["--publish-rm 9999:80", "there is 8080:80/tcp"],
-    ["--publish-rm 80/udp", "there is 8080:80/tcp"],
-    ["--host-rm db:1.1.1.1", "there is db:10.0.0.9, db:10.0.0.8"],
-    ["--dns-rm 1.1.1", "there is 1.1.1.1"],
-    ["--dns-search-rm example", "there is a.example"],
-    ["--dns-option-rm ndots", "there is ndots:2"],
-    ["--group-rm 555", "there is 5, 55"],
-    ["--sysctl-rm a", "there is a.b"],
-    ["--ulimit-rm no", "there is nofile"],
-  ])("%s", async (line, there) => {
+    ["--label-rm z", "a, ab, b,c"],
+    ["--label-rm a=1", "a, ab, b,c"],
+    ["--container-label-rm z", "c"],
+    ["--env-rm Z", "A, AB"],
+    ["--constraint-rm node.role==x", "node.role==worker"],
+    ["--placement-pref-rm spread=x", "spread=node.labels.zone"],
+    ["--secret-rm ke", "key, keys"],
+    ["--secret-rm secret2", "key, keys"],
+    ["--config-rm app.conf", "key"],
+    ["--mount-rm data", "/data, /data/more"],
+    ["--mount-rm type=volume", "/data, /data/more"],
+    ["--mount-rm source=other,target=/data", "/data, /data/more"],
+    ["--publish-rm 8080", "8080:80/tcp, 8081:80/tcp, 81/tcp, target=90,published=90,protocol=tcp,mode=host"],
+    ["--publish-rm 9999:80", "8080:80/tcp"],
+    ["--publish-rm 80/udp", "8080:80/tcp"],
+    ["--host-rm db:1.1.1.1", "db:10.0.0.9, db:10.0.0.8"],
+    ["--dns-rm 1.1.1", "1.1.1.1"],
+    ["--dns-search-rm example", "a.example"],
+    ["--dns-option-rm ndots", "ndots:2"],
+    ["--group-rm 555", "5, 55"],
+    ["--sysctl-rm a", "a.b"],
+    ["--ulimit-rm no", "nofile"],
+  ])("%s", async (line, current) => {
     const { stderr, ...rest } = await change(...line.split(" "));
-    expect(stderr).toContain(`warning: ${line} matches nothing: ${there}`);
+    expect(stderr).toContain(`warning: ${line} matches nothing (current values: ${current}`);
     expect(rest).toEqual({ exitCode: 0, gone: [], come: [] });
   });
 
   test.each([
-    ["--network-rm zz", "--network-rm zz matches nothing: there is back, front\n"],
-    ["--generic-resource-rm fpga", "--generic-resource-rm fpga matches nothing: there is gpu\n"],
-  ])("%s fails, and changes nothing", async (line, stderr) => {
+    ["--network-rm zz", "--network-rm zz matches nothing (current values: back, front)\n"],
+    ["--generic-resource-rm fpga", "--generic-resource-rm fpga matches nothing (current values: gpu)\n"],
+  ])("%s fails without changing the service", async (line, stderr) => {
     expect(await change(...line.split(" "), "--label-add", "n=1")).toEqual({ exitCode: 1, stderr, gone: [], come: [] });
   });
 
-  test("a network that the service is not on, and a credential spec that it has not", async () => {
+  test("warns about a network or credential spec that the service does not have", async () => {
     await run("update", "--network-rm", "back", "web");
     expect(await change("--network-rm", "back")).toMatchObject({
       exitCode: 0,
-      stderr: "warning: --network-rm back matches nothing: there is front\n",
+      stderr: "warning: --network-rm back matches nothing (current values: front)\n",
     });
     expect(await change("--credential-spec", "")).toMatchObject({
       exitCode: 0,
-      stderr: 'warning: --credential-spec "" matches nothing: there is none\n',
+      stderr: 'warning: --credential-spec "" matches nothing (current values: none)\n',
     });
   });
 
-  test("of many only the first are listed", async () => {
+  test("truncates a long list of current values", async () => {
     const more = Array.from({ length: 30 }, (_, index) => ["--label-add", `l${index + 10}=1`]).flat();
     await run("update", ...more, "web");
-    expect((await change("--label-rm", "z")).stderr).toMatch(/: there is a, ab, b,c, l10, .*, l26 and 13 more\n$/);
+    expect((await change("--label-rm", "z")).stderr).toMatch(
+      /\(current values: a, ab, b,c, l10, .*, l26 and 13 more\)\n$/,
+    );
   });
 });
 
-describe("one command takes away and adds the same", () => {
+describe("removing and adding the same item in one command", () => {
   test.each<[string, readonly string[], readonly string[]]>([
     ["--label-rm a --label-add a=2", ["a 1"], ["a 2"]],
     ["--env-rm A --env-add A=2", ["A=1"], ["A=2"]],
@@ -200,7 +200,7 @@ describe("one command takes away and adds the same", () => {
     expect(await change(...line.split(" "))).toEqual({ exitCode: 0, stderr: "", gone, come });
   });
 
-  test("a mount is another one then", async () => {
+  test("replaces a mount", async () => {
     await run("update", "--mount-rm", "/data", "--mount-add", "type=volume,source=new,target=/data", "web");
     expect(specNow()).toMatchObject({
       TaskTemplate: {
@@ -214,7 +214,7 @@ describe("one command takes away and adds the same", () => {
     });
   });
 
-  test("of a resource that was not there before", async () => {
+  test("accepts a resource that did not exist before", async () => {
     await run("update", "--generic-resource-rm", "gpu", "web");
     expect(await change("--generic-resource-rm", "gpu", "--generic-resource-add", "gpu=3")).toMatchObject({
       exitCode: 0,
@@ -223,7 +223,7 @@ describe("one command takes away and adds the same", () => {
   });
 });
 
-test("another limit leaves resources of one kind that have names of their own", async () => {
+test("keeps named resources of one kind when another limit changes", async () => {
   const [id, row = {}] = [...stub.state.services][0] ?? [""];
   const GenericResources = ["one", "two"].map((Value) => ({ NamedResourceSpec: { Kind: "gpu", Value } }));
   const spec = specNow();
@@ -237,10 +237,10 @@ describe("node update --label-rm", () => {
   const update = async (...words: readonly string[]) => {
     const outcome = await skein(["node", "update", ...words, "w1"], { host: stub.host });
     const [sent] = stub.writes().slice(-1);
-    return { ...outcome, labels: (sent?.body as Row | undefined)?.["Labels"] }; // Bodies are specs.
+    return { ...outcome, labels: (sent?.body as Row | undefined)?.["Labels"] }; // The request bodies are specs.
   };
 
-  test("takes one away, and in the same command the new one stays", async () => {
+  test("removes a label, but keeps a label that the same command adds", async () => {
     expect(await update("--label-rm", "disk")).toMatchObject({ exitCode: 0, labels: {} });
     expect(await update("--label-rm", "disk", "--label-add", "disk=hdd")).toMatchObject({ labels: { disk: "hdd" } });
     expect(await update("--label-rm", "zone", "--label-add", "zone=a")).toMatchObject({
@@ -248,8 +248,8 @@ describe("node update --label-rm", () => {
     });
   });
 
-  test("fails for one that is not there, as docker's does", async () => {
-    const stderr = "--label-rm dis matches nothing: there is disk\n";
+  test("fails when the label does not exist, as docker does", async () => {
+    const stderr = "--label-rm dis matches nothing (current values: disk)\n";
     expect(await update("--label-rm", "dis")).toMatchObject({ exitCode: 1, stderr });
     expect(stub.writes()).toHaveLength(1);
   });

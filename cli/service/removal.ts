@@ -4,24 +4,24 @@ import type { UpdateValues } from "./flags.ts";
 
 type RemovalFlag = Extract<keyof UpdateValues, `${string}-rm`>;
 
-/** The --X-rm flags of a command, and where to warn that one of them matched nothing. */
+/** A command's --X-rm flags, and a callback to warn when a value matches nothing. */
 export interface Removals {
   readonly values: Pick<UpdateValues, RemovalFlag>;
   readonly warn: (text: string) => void;
 }
 
 interface Naming<Item> {
-  /** Tests whether a value means an item. The first test that matches any item counts. */
+  /** Predicates that test whether a flag value refers to an item. The first predicate that matches any item is used. */
   readonly ways: readonly ((item: Item, value: string) => boolean)[];
-  /** The name that messages show for an item. */
+  /** Formats an item for messages. */
   readonly text: (item: Item) => string;
 }
 
 const shownMax = 20;
 
 /**
- * The items of `had` that `flag` does not remove. A value that matches none is only a warning: docker's command exits
- * with 0 there, and scripts rely on it.
+ * Returns the items that `flag` does not remove. An unmatched value is only a warning, because the docker CLI exits
+ * with 0 and scripts rely on that.
  */
 export function without<Item>(
   had: readonly Item[],
@@ -42,7 +42,9 @@ export function without<Item>(
   return had.filter((item) => !gone.has(item));
 }
 
-/** The keys that `flag` removes. Docker's command fails here if a key is not there, unless the same command adds it. */
+/**
+ * Returns the keys that `flag` removes. Like the docker CLI, fails on a missing key unless the same command adds it.
+ */
 export function keysGone(
   flag: string,
   given: readonly string[],
@@ -55,7 +57,7 @@ export function keysGone(
   return keys;
 }
 
-/** "a,b" as "a" and "b". A value with a "=" is a single item with its settings. */
+/** Splits "a,b" into "a" and "b". A value that contains "=" is a single item with options. */
 export function singles(value: string): readonly string[] {
   return value.includes("=") ? [value] : value.split(",");
 }
@@ -64,8 +66,8 @@ const sources = ["source", "src"];
 const targets = ["target", "dst", "destination"];
 
 /**
- * Whether a value such as "source=data,target=/data", as the adding flag takes it, means this item. Other settings in
- * the value do not count.
+ * Whether a value in --X-add syntax, such as "source=data,target=/data", refers to this item. Other options in the
+ * value are ignored.
  */
 export function isWritten(
   value: string,
@@ -77,10 +79,10 @@ export function isWritten(
   return said.length > 0 && said.every((field) => field.value === (sources.includes(field.key) ? source : target));
 }
 
-/** A warning that shows which values would match. */
+/** Formats the warning for an unmatched value, listing the current values. */
 export function unmatched(flag: string, value: string, there: readonly string[]): string {
   const known = [...new Set(there)];
   const more = known.length > shownMax ? ` and ${known.length - shownMax} more` : "";
-  const rest = known.length === 0 ? "there is none" : `there is ${known.slice(0, shownMax).join(", ")}${more}`;
-  return `--${flag} ${value} matches nothing: ${rest}`;
+  const rest = known.length === 0 ? "none" : `${known.slice(0, shownMax).join(", ")}${more}`;
+  return `--${flag} ${value} matches nothing (current values: ${rest})`;
 }

@@ -3,11 +3,11 @@ import { removeEach } from "../for-each-name.ts";
 
 export const remove = command({
   usage: "service rm SERVICE [SERVICE...]",
-  summary: "Remove services",
-  about: "Removes services and stops their tasks. Volumes stay.",
+  summary: "Remove one or more services",
+  about: "Remove one or more services and stop their tasks. Volumes are not removed.",
   examples: [
-    ["skein service rm web", "one service"],
-    ["skein service rm $(skein service ls -q)", "all services"],
+    ["skein service rm web", "Remove a service"],
+    ["skein service rm $(skein service ls -q)", "Remove all services"],
   ],
   next: "skein service ls",
   flags: {},

@@ -8,16 +8,16 @@ import { waitForServices } from "./wait.ts";
 
 export const rollback = command({
   usage: "service rollback [OPTIONS] SERVICE",
-  summary: "Go back to the previous spec, or to any of the last ten",
+  summary: "Roll back a service to an earlier revision",
   about:
-    "Takes the last update of a service back: its previous spec becomes the current one, rolled out task by task. With --to, " +
-    "the spec of that revision. Tasks that already run that spec are left alone.",
+    "Roll back a service to its previous spec with a rolling update. Use --to to roll back to any of " +
+    "the last ten revisions. Tasks that already run the target spec are not restarted.",
   examples: [
-    ["skein service rollback web", "back to what ran before, and wait"],
-    ["skein service rollback --to 3 web", "back to revision 3"],
+    ["skein service rollback web", "Roll back the last update"],
+    ["skein service rollback --to 3 web", "Roll back to revision 3"],
   ],
-  next: "skein service history NAME shows the revisions and which one runs",
-  flags: { ...waitFlags, to: whole("Revision to go back to (default: the previous spec)") },
+  next: "run 'skein service history NAME' to list the revisions",
+  flags: { ...waitFlags, to: whole("Revision to roll back to (default: the previous spec)") },
   arguments: { min: 1, max: 1 },
   run: async (context, values, [name = ""]) => {
     const service = await context.api.get<Service>(`/services/${encodeURIComponent(name)}`);
@@ -28,7 +28,7 @@ export const rollback = command({
   },
 });
 
-/** Asks for the rollback. Returns the service as it was just before. */
+/** Requests the rollback. Returns the service as it was before the request. */
 async function askFor(api: Api, service: Service, revision: number | undefined): Promise<Service> {
   if (revision !== undefined) {
     await api.post(`/skein/v1/services/${service.ID}/rollback`, { query: { to: String(revision) } });

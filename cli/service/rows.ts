@@ -5,7 +5,7 @@ import { withoutDigest } from "../text/image.ts";
 import { shortId } from "../text/table.ts";
 import { byText, naturalOrder } from "../text/words.ts";
 
-/** Services as `service ls` and `stack services` list them. */
+/** Builds the table for `service ls` and `stack services`. */
 export function serviceListing(services: readonly Service[]): Listing {
   return {
     titles: {
@@ -22,7 +22,9 @@ export function serviceListing(services: readonly Service[]): Listing {
   };
 }
 
-/** "*:8080->80/tcp", neighbouring ports joined to ranges, host-mode ports left to the tasks. */
+/**
+ * Formats ports as "*:8080->80/tcp", merging consecutive ports into ranges. Host-mode ports are shown per task instead.
+ */
 export function portsText(ports: readonly PortConfig[]): string {
   const ingress = ports
     .filter((port) => port.PublishMode === "ingress" && (port.PublishedPort ?? 0) > 0)

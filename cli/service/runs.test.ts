@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { formatList } from "../template/list.ts";
 import { runListing } from "./runs.ts";
 
-test("runs are listed with what each of them has", () => {
+test("lists job runs and leaves missing fields empty", () => {
   const listing = runListing([
     { Due: "2026-01-01T01:00:00Z", Outcome: "missed" },
     {

@@ -7,13 +7,13 @@ export const runs = command({
   usage: "service runs [OPTIONS] SERVICE",
   summary: "List the runs of a scheduled job",
   about:
-    "Lists the last ten runs of a job with the label skein.schedule: when each was due, when it ran, how it ended.",
+    "List the last ten runs of a job that has the skein.schedule label, with the scheduled time, actual times and outcome.",
   examples: [
-    ["skein service runs backup", "the last ten, oldest first"],
-    ["skein service runs --format '{{.Due}} {{.Outcome}}' backup", "two fields of each"],
+    ["skein service runs backup", "List the last ten runs, oldest first"],
+    ["skein service runs --format '{{.Due}} {{.Outcome}}' backup", "Show the scheduled time and outcome of each run"],
   ],
-  next: "skein service update --force NAME makes a run now",
-  flags: { format: text("table, json, or a Go template such as '{{.Due}} {{.Outcome}}'") },
+  next: "run 'skein service update --force NAME' to start a run now",
+  flags: { format: text("Format output: 'table', 'json' or a Go template such as '{{.Due}} {{.Outcome}}'") },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [name = ""]) => {
     const answer = await api.get<readonly JobRun[]>(`/skein/v1/services/${encodeURIComponent(name)}/runs`);
@@ -22,7 +22,7 @@ export const runs = command({
   },
 });
 
-/** Runs as a table; what a run does not have is left out. */
+/** Builds the table of job runs. Missing fields are left empty. */
 export function runListing(answer: readonly JobRun[]): Listing {
   return {
     titles: { Run: "RUN", Due: "DUE", Started: "STARTED", Ended: "ENDED", Outcome: "OUTCOME", Error: "ERROR" },

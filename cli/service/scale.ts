@@ -9,13 +9,14 @@ import { waitForServices } from "./wait.ts";
 
 export const scale = command({
   usage: "service scale SERVICE=REPLICAS [SERVICE=REPLICAS...]",
-  summary: "Change the number of tasks",
-  about: "Changes how many tasks services have and waits until they run. Running tasks are not touched.",
+  summary: "Scale one or more replicated services",
+  about:
+    "Set the number of replicas of one or more services and wait for them to converge. Existing tasks are not restarted.",
   examples: [
-    ["skein service scale web=5", "five tasks"],
-    ["skein service scale web=0 worker=2", "two services at once; 0 stops a service and keeps it"],
+    ["skein service scale web=5", "Scale a service to five replicas"],
+    ["skein service scale web=0 worker=2", "Scale two services (0 stops all tasks but keeps the service)"],
   ],
-  next: "skein service ps NAME shows where the tasks went",
+  next: "run 'skein service ps NAME' to see where the tasks are running",
   flags: waitFlags,
   arguments: { min: 1 },
   run: async (context, values, rest) => {
@@ -32,7 +33,7 @@ export const scale = command({
   },
 });
 
-/** The spec with another number of tasks. Fails for global services, which have none to change. */
+/** Returns the spec with a new replica count. Throws for global services. */
 export function scaled(spec: ServiceSpec, replicas: number): ServiceSpec {
   const { Mode } = spec;
   if (Mode.Replicated !== undefined)
@@ -45,6 +46,7 @@ export function scaled(spec: ServiceSpec, replicas: number): ServiceSpec {
 
 function wish(text: string): { readonly name: string; readonly replicas: number } {
   const [, name, replicas] = /^([^=]+)=(\d+)$/.exec(text) ?? [];
-  if (name === undefined) throw new CliFailure(`invalid scale specifier '${text}': write SERVICE=REPLICAS, as web=3`);
+  if (name === undefined)
+    throw new CliFailure(`invalid scale specifier '${text}': expected SERVICE=REPLICAS, such as web=3`);
   return { name, replicas: Number(replicas) };
 }

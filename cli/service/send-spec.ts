@@ -11,7 +11,7 @@ interface SendOptions {
 }
 
 interface Sent {
-  /** The service as it was just before. */
+  /** The service as it was before the update. */
   readonly before: Service;
   readonly warnings: readonly string[];
   /** The pinned image that the service keeps, because the tag could not be resolved. */
@@ -19,8 +19,8 @@ interface Sent {
 }
 
 /**
- * Sends a new spec for a service that was read before. Sends it again if managers have written the row since, as when
- * an update ends; fails if somebody has changed the spec.
+ * Updates the spec of a service that was read earlier. Retries if only the version changed, for example because a
+ * rolling update finished. Fails if another client changed the spec.
  */
 export async function sendSpec(api: Api, read: Service, spec: ServiceSpec, options: SendOptions = {}): Promise<Sent> {
   const { query, auth } = options;
@@ -36,13 +36,13 @@ export async function sendSpec(api: Api, read: Service, spec: ServiceSpec, optio
     const now = await api.get<Service>(`/services/${read.ID}`);
     if (now.Version.Index === read.Version.Index) throw error;
     if (!isAsRead(now.Spec, read.Spec)) throw changedMeanwhile(now);
-    // Keeps the replicas that managers have chosen, unless this update changes them.
+    // Keep the autoscaler's replica count, unless this update changes it.
     const isScaled = !isDeepStrictEqual(spec.Mode, read.Spec.Mode);
     return await sendSpec(api, now, isScaled ? spec : { ...spec, Mode: now.Spec.Mode }, options);
   }
 }
 
-/** Whether the spec is still the one that was read. Managers may have changed the replicas of an autoscaled service. */
+/** Whether the spec is unchanged since it was read. Ignores the replica count of an autoscaled service. */
 function isAsRead(now: ServiceSpec, read: ServiceSpec): boolean {
   const isAutoscaled = read.Labels?.["skein.autoscale"] !== undefined;
   return isDeepStrictEqual(isAutoscaled ? { ...now, Mode: read.Mode } : now, read);
@@ -50,7 +50,7 @@ function isAsRead(now: ServiceSpec, read: ServiceSpec): boolean {
 
 function changedMeanwhile({ Spec: { Name } }: Service): CliFailure {
   return new CliFailure(
-    `service ${Name} was changed meanwhile, by somebody else or by a rollback: it stays as it is now. ` +
-      `Look with: skein service history ${Name}`,
+    `service ${Name} was modified concurrently by another client or a rollback, so this update was not applied. ` +
+      `For details, run: skein service history ${Name}`,
   );
 }

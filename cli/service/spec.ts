@@ -31,17 +31,17 @@ import {
 import type { CommonValues, CreateValues } from "./flags.ts";
 import { parseMount } from "./mount.ts";
 
-/** What had to be looked up before the spec can be written. */
+/** Values that must be resolved before a spec can be built. */
 export interface Looked {
   readonly networks: readonly NetworkAttachment[];
   readonly secrets: readonly SecretReference[];
   readonly configs: readonly ConfigReference[];
-  /** Lines of --env-file and --env, in this order, values filled in. */
+  /** The --env-file lines followed by the --env values, with bare names expanded. */
   readonly environment: readonly string[];
   readonly resolvePath: (path: string) => string;
 }
 
-/** The spec that `service create` sends: exactly what docker's own command sends for the same flags. */
+/** Builds the spec for `service create`. It is identical to the spec that the docker CLI sends for the same flags. */
 export function specFrom(
   values: CreateValues,
   [image = "", ...args]: readonly string[],
@@ -79,13 +79,13 @@ export function specFrom(
   };
 }
 
-/** The log driver that the flags ask for, if any. */
+/** Returns the log driver set by the flags, if any. */
 export function logDriverFrom(
   values: CommonValues,
 ): { Name: string; Options?: Readonly<Record<string, string>> } | undefined {
   const name = values["log-driver"];
   if (name === undefined || name === "") {
-    if (values["log-opt"].length > 0) throw new CliFailure("--log-opt needs --log-driver", 125);
+    if (values["log-opt"].length > 0) throw new CliFailure("--log-opt requires --log-driver", 125);
     return undefined;
   }
   return { Name: name, ...withKey("Options", someLabels(pairs(values["log-opt"]))) };
@@ -99,7 +99,7 @@ const updateDefaults: UpdateConfig = {
   Order: "stop-first",
 };
 
-/** The update or rollback settings after the flags, or undefined if nothing asks for any. */
+/** Applies the flags to the update or rollback config. Returns `before` if no flag is set. */
 export function updateConfigFrom(
   values: CommonValues,
   which: "update" | "rollback",
@@ -114,14 +114,14 @@ export function updateConfigFrom(
   };
 }
 
-/** The restart policy after the flags, or undefined if nothing asks for one. */
+/** Applies the flags to the restart policy. Returns `before` if no flag is set. */
 export function restartPolicyFrom(values: CommonValues, before: RestartPolicy | undefined): RestartPolicy | undefined {
   const given = restartFields(values);
   if (Object.keys(given).length === 0) return before;
   return { ...(before ?? { Condition: "any", Delay: 5e9, MaxAttempts: 0 }), ...given };
 }
 
-/** The health check that the flags ask for, if any. */
+/** Returns the health check set by the flags, if any. */
 export function healthcheckFrom(values: CommonValues): Healthcheck | undefined {
   const check = omitEmpty<Healthcheck>({
     Test: values["health-cmd"] === undefined || values["health-cmd"] === "" ? [] : ["CMD-SHELL", values["health-cmd"]],
@@ -133,7 +133,7 @@ export function healthcheckFrom(values: CommonValues): Healthcheck | undefined {
   return { Test: ["NONE"] };
 }
 
-/** The list, or nothing if it is empty. */
+/** Returns undefined for an empty list. */
 function nonEmpty<Item>(items: readonly Item[]): readonly Item[] | undefined {
   return items.length === 0 ? undefined : items;
 }
@@ -171,7 +171,7 @@ function containerFrom(values: CreateValues, image: string, args: readonly strin
   };
 }
 
-/** The credential spec with its config's id, which the API wants instead of the name. */
+/** Replaces the credential spec's config name with the ID that the API requires. */
 function withConfigId(credential: CredentialSpec, configs: readonly ConfigReference[]): CredentialSpec {
   const found = configs.find((config) => config.ConfigName === credential.Config && config.Runtime !== undefined);
   return wholeCredentialSpec({ ...credential, ...withKey("Config", found?.ConfigID) });
@@ -202,7 +202,7 @@ function modeFrom(values: CreateValues): ServiceMode {
   if (mode === "global-job") return { GlobalJob: {} };
   if (mode === "replicated") return { Replicated: withKey("Replicas", replicas) };
   if (mode !== "replicated-job") {
-    throw new CliFailure(`unknown mode: ${mode}; there are replicated, global, replicated-job and global-job`);
+    throw new CliFailure(`unknown mode: ${mode}; must be replicated, global, replicated-job or global-job`);
   }
   return {
     ReplicatedJob: { ...withKey("MaxConcurrent", concurrent ?? replicas), ...withKey("TotalCompletions", replicas) },

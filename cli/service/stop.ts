@@ -7,15 +7,15 @@ import { type WaitOptions, waitForServices } from "./wait.ts";
 
 export const stop = command({
   usage: "service stop [OPTIONS] SERVICE [SERVICE...]",
-  summary: "Stop all tasks and keep the service",
+  summary: "Stop one or more services without removing them",
   about:
-    "Stops every task of services and waits until they have ended. The spec and the number of replicas stay; 'service ls' " +
-    "shows 0/3, and the label skein.stopped=true says why. Logs of the stopped tasks can be read until the start.",
+    "Stop all tasks of one or more services and wait for them to exit. The spec and replica count are kept: 'service ls' " +
+    "shows 0/3, and the service gets the label skein.stopped=true. Logs remain available until the service is started again.",
   examples: [
-    ["skein service stop web", "stop, and wait until nothing runs"],
-    ["docker service update --label-add skein.stopped=true web", "the same with docker's command"],
+    ["skein service stop web", "Stop a service and wait for its tasks to exit"],
+    ["docker service update --label-add skein.stopped=true web", "Do the same with the docker CLI"],
   ],
-  next: "skein service start NAME brings the tasks back",
+  next: "run 'skein service start NAME' to start the service again",
   flags: waitFlags,
   arguments: { min: 1 },
   run: (context, values, names) => actOnEach(context, values, { verb: "stop", names }),
@@ -23,13 +23,13 @@ export const stop = command({
 
 export const start = command({
   usage: "service start [OPTIONS] SERVICE [SERVICE...]",
-  summary: "Start stopped services again",
-  about: "Brings the tasks of stopped services back, as many as they had, and waits until they run.",
+  summary: "Start one or more stopped services",
+  about: "Start one or more stopped services with their previous replica count, and wait until the tasks are running.",
   examples: [
-    ["skein service start web", "start, and wait until all run"],
-    ["docker service update --label-rm skein.stopped web", "the same with docker's command"],
+    ["skein service start web", "Start a service and wait for its tasks"],
+    ["docker service update --label-rm skein.stopped web", "Do the same with the docker CLI"],
   ],
-  next: "skein service ps NAME shows where the tasks are",
+  next: "run 'skein service ps NAME' to see where the tasks are running",
   flags: waitFlags,
   arguments: { min: 1 },
   run: (context, values, names) => actOnEach(context, values, { verb: "start", names }),
@@ -37,15 +37,18 @@ export const start = command({
 
 export const restart = command({
   usage: "service restart [OPTIONS] SERVICE [SERVICE...]",
-  summary: "Replace all tasks, rolling",
+  summary: "Perform a rolling restart of one or more services",
   about:
-    "Replaces every task by a new one of the same spec, in the order and at the pace of the service's update settings, as " +
-    "'service update --force' does. Waits until the new tasks run and stay up.",
+    "Replace every task without changing the spec, following the service's update settings. This is equivalent to " +
+    "'service update --force'. The command waits until the new tasks are running and stable.",
   examples: [
-    ["skein service restart web", "task by task"],
-    ["skein service update --update-order start-first web", "how restarts go from now on"],
+    ["skein service restart web", "Perform a rolling restart"],
+    [
+      "skein service update --update-order start-first web",
+      "Start new tasks before stopping old tasks in future restarts",
+    ],
   ],
-  next: "skein service ps NAME shows old and new tasks",
+  next: "run 'skein service ps NAME' to list the old and new tasks",
   flags: waitFlags,
   arguments: { min: 1 },
   run: (context, values, names) => actOnEach(context, values, { verb: "restart", names }),

@@ -8,14 +8,17 @@ import { taskListFlags } from "../task-rows.ts";
 
 export const tasks = command({
   usage: "service ps [OPTIONS] SERVICE [SERVICE...]",
-  summary: "List the tasks of services",
+  summary: "List the tasks of one or more services",
   about:
-    "Lists where a service's tasks are, how they do and why past ones ended. Past tasks of a slot follow the present one.",
+    "List the tasks of one or more services with their node, state and error. Past tasks are listed below the current task of each slot.",
   examples: [
-    ["skein service ps web", "present and past tasks"],
-    ["skein service ps --filter desired-state=running --no-trunc web", "only those that should run, with whole errors"],
+    ["skein service ps web", "List current and past tasks"],
+    [
+      "skein service ps --filter desired-state=running --no-trunc web",
+      "List the tasks that should be running, with full error messages",
+    ],
   ],
-  next: "skein service logs NAME shows what they print",
+  next: "run 'skein service logs NAME' to view the logs",
   flags: taskListFlags,
   arguments: { min: 1 },
   run: async (context, values, names) => {
@@ -28,7 +31,7 @@ export const tasks = command({
   },
 });
 
-/** `node=self` as this node's id: only the client knows which node it talks to. */
+/** Replaces the `node=self` filter with the current node's ID, because only the client can resolve `self`. */
 export async function withSelf(api: Api, filters: readonly string[]): Promise<readonly string[]> {
   if (!filters.includes("node=self")) return filters;
   const info = await api.get<Info>("/info");

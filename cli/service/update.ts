@@ -13,21 +13,21 @@ import { fileReferences, networkIds, networksGone } from "./look-up.ts";
 import { sendSpec } from "./send-spec.ts";
 import { waitForServices } from "./wait.ts";
 
-/** Reads the spec, applies the flags to it (change.ts), and sends the whole spec back. */
+/** Reads the spec, applies the flags and sends the whole spec back. */
 export const update = command({
   usage: "service update [OPTIONS] SERVICE",
-  summary: "Change a service, rolling",
+  summary: "Update a service with a rolling update",
   about:
-    "Changes a service. Tasks are replaced one after the other (--update-parallelism, --update-delay); what no flag names " +
-    "stays. Waits until the new tasks run and stay up; exits 1 if the update is paused or rolled back.",
+    "Update a service with a rolling update (see --update-parallelism and --update-delay). Settings that you do not specify are " +
+    "unchanged. The command waits until the new tasks are running and stable, and exits with code 1 if the update is paused or rolled back.",
   examples: [
-    ["skein service update --image nginx:1.27 web", "a new image, task by task"],
+    ["skein service update --image nginx:1.27 web", "Roll out a new image"],
     [
       "skein service update --update-order start-first --update-failure-action rollback web",
-      "how updates go from now on",
+      "Configure zero-downtime updates with automatic rollback",
     ],
   ],
-  next: "skein service rollback NAME takes the last update back",
+  next: "run 'skein service rollback NAME' to revert the last update",
   flags: updateFlags,
   arguments: { min: 1, max: 1 },
   run: async (context, values, [name = ""]) => {

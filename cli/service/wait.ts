@@ -13,22 +13,21 @@ import { complaint, news, picture } from "./progress.ts";
 const pollMs = 200;
 const lostForMs = 2_000;
 const lastAnswerMs = 1_000;
-/** Longest delay of a timer. */
+/** The maximum delay that Node.js timers support. */
 const timerMsMax = 2 ** 31 - 1;
 const defaultTimeoutNanos = 600e9;
 
 export interface WaitOptions {
   readonly quiet?: boolean | undefined;
-  /** Nanoseconds; 0 waits for ever. */
+  /** In nanoseconds. 0 disables the timeout. */
   readonly timeout?: number | undefined;
-  /**
-   * Ends as soon as the services run, and does not watch them any longer: a deploy watches all its services at the end.
-   */
+  /** Skips the monitor period. Used for dependencies, because a deploy monitors all of its services at the end. */
   readonly isFirst?: boolean;
 }
 
 /**
- * Waits until the services run and have stayed up for their monitor time. Returns 0, or 1 with the reason on stderr.
+ * Waits until the services have been running for their monitor period. Returns 0, or prints the reason to stderr and
+ * returns 1.
  */
 export async function waitForServices(
   context: Context,
@@ -41,7 +40,9 @@ export async function waitForServices(
     return await watch(context, targets, options);
   } catch (error) {
     if (context.signal.aborted)
-      context.terminal.warn("\nInterrupted. The services go on converging; look with: skein service ls\n");
+      context.terminal.warn(
+        "\nInterrupted. The operation continues in the background. To check its progress, run: skein service ls\n",
+      );
     throw error;
   }
 }
@@ -59,7 +60,7 @@ async function watch(context: Context, targets: readonly Awaited[], options: Wai
     const views = await ask();
     const now = context.now();
     if (views instanceof AwayFailure) {
-      // The services' state is unknown meanwhile. The next picture comes below this message.
+      // The services' state is unknown during the outage. Restart the progress display below the outage warning.
       show = display(context, isQuiet);
       for (const clock of clocks.values()) Object.assign(clock, { settledAt: 0, failedAt: 0 });
       last = { ...last, away: views };
@@ -82,11 +83,11 @@ async function watch(context: Context, targets: readonly Awaited[], options: Wai
   }
 }
 
-/** The newest answers about the services. */
+/** The most recent poll result. */
 interface Seen {
   readonly views: readonly Convergence[];
   readonly states: readonly string[];
-  /** The managers do not answer any more. */
+  /** Set if the managers have stopped responding. */
   readonly away?: AwayFailure;
 }
 
@@ -95,7 +96,10 @@ interface Clocks {
   failedAt: number;
 }
 
-/** A service counts as converged once it has been settled for its watch time, and as failed once that is sure. */
+/**
+ * A service has converged once it has been settled for its monitor period. A failure must persist briefly before it is
+ * reported.
+ */
 function judged(view: Convergence, clocks: Clocks | undefined, now: number): "converged" | "failed" | "working" {
   if (clocks === undefined) return "working";
   const { kind } = view.verdict;
@@ -106,8 +110,8 @@ function judged(view: Convergence, clocks: Clocks | undefined, now: number): "co
 }
 
 /**
- * Asks for all services at once: two calls a round, and the nodes' names only when a new node shows up. Returns the
- * failure if the managers cannot be asked now.
+ * Returns a function that polls all services with two requests, and fetches nodes only when a new node appears. If the
+ * managers are unavailable, it returns the error instead of throwing.
  */
 function asker(
   { api, signal }: Context,
@@ -116,7 +120,7 @@ function asker(
 ): () => Promise<readonly Convergence[] | AwayFailure> {
   const ids = targets.map(({ id }) => id);
   const known = new Map<string, Node>();
-  // Managers without a leader hold a call for a while, so the last answer may come a little late.
+  // Managers without a leader hold requests for a while, so allow the last response to arrive slightly late.
   const overMs = Math.ceil(limitMs) + lastAnswerMs;
   const over = limitMs > 0 && overMs < timerMsMax ? AbortSignal.timeout(overMs) : undefined;
   const until = over === undefined ? signal : AbortSignal.any([signal, over]);
@@ -129,7 +133,7 @@ function asker(
     }
     return targets.map((awaited) => {
       const service = services.find(({ ID }) => ID === awaited.id);
-      if (service === undefined) throw new CliFailure(`service ${awaited.id} was removed while it was waited for`);
+      if (service === undefined) throw new CliFailure(`service ${awaited.id} was removed before it converged`);
       const own = tasks.filter((task) => task.ServiceID === awaited.id);
       return viewOf({ awaited, service, tasks: own, nodes: [...known.values()] });
     });
@@ -137,12 +141,12 @@ function asker(
   return () =>
     look().catch((error: unknown) => {
       if (error instanceof AwayFailure) return error;
-      if (over?.aborted === true && !signal.aborted) return new AwayFailure("they do not answer", { isUndone: true });
+      if (over?.aborted === true && !signal.aborted) return new AwayFailure("request timed out", { isUndone: true });
       throw error;
     });
 }
 
-/** A terminal is redrawn in place; anything else gets a line when something changed. */
+/** Redraws progress in place on a terminal. Otherwise prints a line for each change. */
 function display({ terminal }: Context, isQuiet: boolean): (views: readonly Convergence[]) => void {
   let before: readonly Convergence[] = [];
   const redraw = redrawing(terminal);
@@ -163,13 +167,15 @@ function converged({ terminal }: Context, views: readonly Convergence[], isQuiet
 function ended({ terminal }: Context, view: Convergence): number {
   const why = view.verdict.kind === "failed" ? visibleLine(view.verdict.why) : "";
   const name = visibleLine(view.name);
-  terminal.warn(`service ${name} did not converge: ${why}\nLook with: skein service ps --no-trunc ${name}\n`);
+  terminal.warn(`service ${name} did not converge: ${why}\nFor details, run: skein service ps --no-trunc ${name}\n`);
   return 1;
 }
 
 function timedOut({ terminal }: Context, { views, states, away }: Seen, limitMs: number): number {
   const late = views.filter((_, index) => states[index] !== "converged").map(complaint);
-  const reasons = away === undefined ? late : [`the managers cannot be asked: ${away.message}`, ...late];
-  terminal.warn(`not converged after ${limitMs / 1_000}s; the swarm goes on trying:\n${reasons.join("\n")}\n`);
+  const reasons = away === undefined ? late : [`the managers are unavailable: ${away.message}`, ...late];
+  terminal.warn(
+    `not converged after ${limitMs / 1_000}s; the operation continues in the background:\n${reasons.join("\n")}\n`,
+  );
   return 1;
 }

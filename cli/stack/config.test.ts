@@ -13,7 +13,7 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 type Files = Readonly<Record<string, string>>;
 
-/** Runs `stack config` in the folder of these files, without a daemon. */
+/** Runs `stack config` without a daemon, in a directory that contains these files. */
 async function config(files: Files, environment: Readonly<Record<string, string>> = {}) {
   for (const [name, text] of Object.entries(files)) {
     mkdirSync(dirname(join(directory, name)), { recursive: true });
@@ -22,17 +22,17 @@ async function config(files: Files, environment: Readonly<Record<string, string>
   return skein(["stack", "config"], { host: "unix:///nowhere/skein.sock", directory, environment });
 }
 
-/** The services that `stack config` prints for these lines. */
+/** Returns the services that `stack config` prints for these lines. */
 async function servicesOf(lines: string, files: Files = {}, environment = {}) {
   const { exitCode, stdout, stderr } = await config(
     { "compose.yml": `services:\n  ${lines}\n`, ...files },
     environment,
   );
   expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: "" });
-  return (parse(stdout) as { services: Readonly<Record<string, unknown>> }).services; // As it is printed.
+  return (parse(stdout) as { services: Readonly<Record<string, unknown>> }).services; // The output format of `stack config`.
 }
 
-describe("values of variables", () => {
+describe("environment variable values", () => {
   const read = async (dotenv: string, value: string) => {
     const text = `web: { image: a, environment: { VALUE: ${value} } }`;
     const { web } = await servicesOf(text, { ".env": dotenv }, { SHELL_ONLY: "shell" });
@@ -54,15 +54,15 @@ describe("values of variables", () => {
     expect(await read(dotenv, value)).toBe(expected);
   });
 
-  test("an env_file's values may have several lines, too", async () => {
+  test("supports multi-line values in an env_file", async () => {
     const env = 'A=1\nKEY="line = 1\nline 2=="\nB=2';
     const { web } = await servicesOf("web: { image: a, env_file: app.env }", { "app.env": env });
     expect(web).toMatchObject({ environment: { A: "1", KEY: "line = 1\nline 2==", B: "2" } });
   });
 });
 
-describe("what is printed", () => {
-  test("has no anchors, however often something is used", async () => {
+describe("output", () => {
+  test("contains no YAML anchors when a value is reused", async () => {
     const used = "&all [seccomp:unconfined, 'no-new-privileges:false']";
     const text = `services:
       one: { image: a, command: &run [x], security_opt: ${used}, ulimits: &limits { nofile: 9 } }
@@ -76,7 +76,7 @@ describe("what is printed", () => {
     });
   });
 
-  test("means the same when it is read again", async () => {
+  test("parses back to the same configuration", async () => {
     const text = `services:
       web:
         image: a
@@ -93,7 +93,7 @@ describe("what is printed", () => {
   });
 });
 
-test("thousands of merge keys are read", async () => {
+test("handles thousands of merge keys", async () => {
   const names = Array.from({ length: 400 }, (_, index) => `part${index}`);
   const parts = names.map((name) => `  ${name}: { <<: *base, labels: { <<: *labels, name: ${name} } }\n`);
   const text = `x-labels: &labels { team: a }\nx-base: &base { image: b, labels: *labels, environment: { <<: [*labels, *labels] } }\nservices:\n${parts.join("")}`;
@@ -102,14 +102,17 @@ test("thousands of merge keys are read", async () => {
   expect(stdout.match(/team: a/g)).toHaveLength(800);
 });
 
-describe("one warning says what becomes of", () => {
+describe("prints a single warning for", () => {
   test.each([
     ["networks: { back: { driver: bridge } }", "compose.yml:1:21 networks.back.driver: bridge is ignored"],
     [
       "networks: { back: { driver_opts: { com.docker.network.bridge.name: br0 } } }",
-      "ignored: it is for bridge networks",
+      "ignored: this option applies to bridge networks",
     ],
-    ["networks: { back: { external: true, driver: macvlan } }", "back.driver: ignored: the network is there already"],
+    [
+      "networks: { back: { external: true, driver: macvlan } }",
+      "back.driver: ignored: an external network keeps its existing settings",
+    ],
     [
       "networks: { back: { enable_ipv6: false, ipam: { config: [{ subnet: 10.9.0.0/24 }, { subnet: 'fd00::/64' }] } } }",
       "the IPv6 subnet is ignored",
@@ -123,7 +126,7 @@ describe("one warning says what becomes of", () => {
   });
 });
 
-describe("ports are never answered on more addresses than the file says", () => {
+describe("never publishes ports on more addresses than the file specifies", () => {
   const port = (address: string, number: number) => ({
     mode: "ingress",
     protocol: "tcp",
@@ -133,8 +136,8 @@ describe("ports are never answered on more addresses than the file says", () => 
   });
 
   test.each([
-    ['"80:80", "127.0.0.1:5005:5005"', [port("", 80)], "not published: it is for 127.0.0.1 alone"],
-    ['"10.0.0.1:80:80", "127.0.0.1:5005:5005"', [port("10.0.0.1", 80)], "here on 10.0.0.1"],
+    ['"80:80", "127.0.0.1:5005:5005"', [port("", 80)], "not published: this port is restricted to 127.0.0.1"],
+    ['"10.0.0.1:80:80", "127.0.0.1:5005:5005"', [port("10.0.0.1", 80)], "(here, 10.0.0.1)"],
     ['"10.0.0.1:80:80", "80:80", "[::]:80:80"', [port("", 80), port("", 80)], ""],
     ['"127.0.0.1:80:80", "10.0.0.1:80:80"', [port("127.0.0.1", 80), port("10.0.0.1", 80)], ""],
     ['"127.0.0.1:80:80", "[::1]:80:80"', [port("127.0.0.1", 80), port("::1", 80)], ""],
@@ -155,7 +158,7 @@ describe("ports are never answered on more addresses than the file says", () => 
 });
 
 describe("links", () => {
-  test("another name becomes an alias where both can hear it", async () => {
+  test("turns a link alias into a network alias on shared networks", async () => {
     const services = `
   app: { image: a, links: [db, "db:postgres", "cache:redis"], networks: [back, front] }
   db: { image: a, networks: { back: , own: } }
@@ -169,23 +172,35 @@ networks: { back: , front: , own: }`;
   });
 });
 
-describe("is refused with its place, before anything is asked of anybody:", () => {
+describe("rejects with a source location, before any API request:", () => {
   const web = (lines: string) => `services:\n  web:\n    image: a\n    ${lines}\n`;
   const other = "\n  b:\n    image: a";
 
   test.each([
-    [web("volumes: [/a, data:/b]"), '4:19 services.web.volumes[1]: undefined volume "data": name it under volumes'],
-    [web("networks: [back]"), '4:5 services.web.networks.back: undefined network "back": name it under networks'],
-    [web("secrets: [{ source: key }]"), '4:15 services.web.secrets[0]: undefined secret "key": name it under secrets'],
-    [web("configs: [a]"), '4:15 services.web.configs[0]: undefined config "a": name it under configs'],
-    ["services:\n  web:\n    command: a", "2:3 services.web.image: no image"],
+    [
+      web("volumes: [/a, data:/b]"),
+      '4:19 services.web.volumes[1]: undefined volume "data": declare it in the top-level volumes section',
+    ],
+    [
+      web("networks: [back]"),
+      '4:5 services.web.networks.back: undefined network "back": declare it in the top-level networks section',
+    ],
+    [
+      web("secrets: [{ source: key }]"),
+      '4:15 services.web.secrets[0]: undefined secret "key": declare it in the top-level secrets section',
+    ],
+    [
+      web("configs: [a]"),
+      '4:15 services.web.configs[0]: undefined config "a": declare it in the top-level configs section',
+    ],
+    ["services:\n  web:\n    command: a", "2:3 services.web.image: an image is required"],
     [
       web("restart: Always"),
       '4:5 services.web.restart: must be no, always, on-failure, on-failure:5 or unless-stopped, not "Always"',
     ],
     [
       web("network_mode: host\n    networks: [default]"),
-      "4:5 services.web.network_mode: network_mode and networks: keep one",
+      "4:5 services.web.network_mode: network_mode cannot be combined with networks",
     ],
     [
       web(`network_mode: "service:b"${other}`),
@@ -196,8 +211,11 @@ describe("is refused with its place, before anything is asked of anybody:", () =
       '4:5 services.web.network_mode: "container:vpn" is not supported by services',
     ],
     [web(`pid: "service:b"${other}`), '4:5 services.web.pid: "service:b" is not supported by services'],
-    [web("environment: { <<: [1], A: b }"), "4:20 services.web.environment: << needs a mapping, not 1"],
-    [`x-a: &a text\n${web("labels: { <<: *a }")}`, "5:15 services.web.labels: << needs a mapping, and a is the text"],
+    [web("environment: { <<: [1], A: b }"), "4:20 services.web.environment: << requires a mapping, not 1"],
+    [
+      `x-a: &a text\n${web("labels: { <<: *a }")}`,
+      "5:15 services.web.labels: << requires a mapping, but a is the string",
+    ],
     [
       web('ports: ["127.0.0.1:1:1", "10.0.0.1:2:2", "10.0.0.2:3:3"]'),
       "4:46 services.web.ports[2]: all ports of a service",
@@ -205,28 +223,28 @@ describe("is refused with its place, before anything is asked of anybody:", () =
     [web('ports: ["80:80", "80:81"]'), "4:22 services.web.ports[1]: port 80/tcp is published twice"],
     [
       web("ports: [80]\n    deploy: { endpoint_mode: dnsrr }"),
-      "4:13 services.web.ports[0]: endpoint_mode: dnsrr has no address",
+      "4:13 services.web.ports[0]: ingress ports cannot be used with endpoint_mode: dnsrr",
     ],
     [
       web("deploy: { mode: global, replicas: 2 }"),
-      "4:29 services.web.deploy.replicas: mode: global has one task on every node",
+      "4:29 services.web.deploy.replicas: replicas cannot be used with mode: global",
     ],
     [
       web("deploy: { mode: global-job, update_config: { delay: 1s } }"),
-      "4:33 services.web.deploy.update_config: a job is not updated",
+      "4:33 services.web.deploy.update_config: not supported for jobs",
     ],
-    [web("volumes: [/a, /a]"), "4:19 services.web.volumes[1]: another volume is mounted at /a, too"],
-    [web("secrets: [a]\nsecrets: { a: { file: no.txt } }"), "5:12 secrets.a: no.txt: there is no such file"],
-    [web("links: [db]"), '4:5 services.web.links: there is no service "db"'],
+    [web("volumes: [/a, /a]"), "4:19 services.web.volumes[1]: duplicate mount target /a"],
+    [web("secrets: [a]\nsecrets: { a: { file: no.txt } }"), "5:12 secrets.a: no.txt: no such file"],
+    [web("links: [db]"), '4:5 services.web.links: undefined service "db"'],
     [
       web(`links: ["b:c"]${other}\n  c:\n    image: a`),
-      '4:5 services.web.links: "c" cannot be b: on their network it is c already',
+      '4:5 services.web.links: cannot use "c" as an alias for b: it already refers to c',
     ],
     [
       web("gpus: all\n    deploy: { resources: { reservations: { devices: [{ count: 2, capabilities: [gpu] }] } } }"),
-      "4:5 services.web.gpus: gpus and deploy",
+      "4:5 services.web.gpus: conflicts with deploy",
     ],
-    [web("memswap_limit: 1g"), "4:5 services.web.memswap_limit: needs mem_limit beside it"],
+    [web("memswap_limit: 1g"), "4:5 services.web.memswap_limit: requires mem_limit"],
     [
       web("networks: [a]\nnetworks: { a: { driver: weave } }"),
       '5:18 networks.a.driver: "weave" is not supported by services',
@@ -241,14 +259,14 @@ describe("is refused with its place, before anything is asked of anybody:", () =
       web("deploy: { placement: { constraints: [node.role == a;b] } }"),
       "4:28 services.web.deploy.placement.constraints: value 'a;b'",
     ],
-    ["services: { a.b: { image: a } }", '1:13 services.a.b: "x_a.b" cannot be a name'],
+    ["services: { a.b: { image: a } }", '1:13 services.a.b: invalid name "x_a.b"'],
   ])("%j", async (text, message) => {
     const { exitCode, stdout, stderr } = await config({ "compose.yml": text });
     expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: "" });
     expect(stderr.trim().split("\n")).toEqual([expect.stringContaining(`compose.yml:${message}`)]);
   });
 
-  test("in several files the place is where it was written", async () => {
+  test("reports the originating file when several files are merged", async () => {
     const files = {
       "compose.yml": "services: { web: { image: a } }",
       "compose.override.yml":
@@ -257,8 +275,8 @@ describe("is refused with its place, before anything is asked of anybody:", () =
     };
     expect((await config(files)).stderr.split("\n").toSorted()).toEqual([
       "",
-      'base.yml:4:7 services.base.volumes[0]: undefined volume "logs": name it under volumes',
-      'compose.override.yml:3:15 services.web.volumes[0]: undefined volume "data": name it under volumes',
+      'base.yml:4:7 services.base.volumes[0]: undefined volume "logs": declare it in the top-level volumes section',
+      'compose.override.yml:3:15 services.web.volumes[0]: undefined volume "data": declare it in the top-level volumes section',
     ]);
   });
 });

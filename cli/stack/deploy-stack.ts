@@ -10,14 +10,14 @@ import { putStack, type Request } from "./put-stack.ts";
 import { removeIfThere } from "./remove.ts";
 
 export type StackRequest = Request & {
-  /** Services that the files have, but whose profiles are not asked for. */
+  /** Services that are defined in the files but belong to inactive profiles. */
   readonly disabled: readonly string[];
   readonly options: { readonly prune?: boolean | undefined };
 };
 
 /**
- * Deploys files that were read and checked, and returns the exit code. The dashboard runs this in browsers, so nothing
- * below it may touch files or processes.
+ * Deploys validated compose files and returns the exit code. The dashboard runs this in the browser, so it must not
+ * depend on the file system or processes.
  */
 export async function deployStack(context: Context, request: StackRequest): Promise<number> {
   const { api, terminal } = context;
@@ -36,12 +36,15 @@ export async function deployStack(context: Context, request: StackRequest): Prom
   return exitCode;
 }
 
-/** Services that are no longer in the file. Those of other profiles still are, as for docker compose's --remove-orphans. */
+/**
+ * Returns the services that are no longer in the file. As with `docker compose --remove-orphans`, services in inactive
+ * profiles are not orphans.
+ */
 export function orphansOf(
   services: readonly Service[],
   { stack, compose, disabled }: StackRequest,
 ): readonly Service[] {
   const kept = new Set([...Object.keys(compose.services ?? {}), ...disabled].map((key) => `${stack}_${key}`));
-  // The label is checked again: if a daemon overlooks the filter, that must not cost somebody else's services.
+  // Check the label again, so that a daemon that ignores the filter cannot cause other stacks' services to be removed.
   return services.filter(({ Spec }) => !kept.has(Spec.Name) && Spec.Labels[namespaceLabel] === stack);
 }

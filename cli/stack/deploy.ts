@@ -15,30 +15,32 @@ import { isViewer } from "./viewer.ts";
 const flags = {
   ...waitFlags,
   ...composeFlags,
-  "dry-run": present("Print what would be created, changed, restarted and removed, and do none of it"),
-  prune: present("Remove the stack's services, networks, secrets and configs that the file no longer needs"),
-  "resolve-image": text('When to ask the registry for digests: "always", "changed", "never" (default "always")'),
-  "with-registry-auth": present("Hand your registry login to the nodes that pull the images"),
+  "dry-run": present("Show what would be created, updated, restarted or removed without making changes"),
+  prune: present("Remove services, networks, secrets and configs that are no longer referenced"),
+  "resolve-image": text(
+    'Query the registry to resolve image digests ("always", "changed", "never") (default "always")',
+  ),
+  "with-registry-auth": present("Send registry credentials to the nodes that pull the images"),
 };
 
 export const deploy = command({
   usage: "stack deploy [OPTIONS] [STACK]",
-  summary: "Deploy a compose file and wait",
+  summary: "Deploy a new stack or update an existing stack",
   about:
-    "Creates or updates everything in a compose file as a stack, in the order of depends_on, then waits until all its services " +
-    "run and stay up; the exit code says whether they do. Unlike docker's, which returns before anything runs; -d does that. " +
-    "Without -c it takes compose.yaml (or compose.yml, docker-compose.yaml, docker-compose.yml) and its .override file from " +
-    "this folder, without STACK the file's own name. Variables come from the shell and from a .env file beside the compose " +
-    "file. Deploying an unchanged file restarts nothing but failed jobs; where the file of a secret or config has changed, the services that " +
+    "Create or update a stack from a Compose file, starting services in depends_on order. Unlike docker, the command waits until all services " +
+    "are running and stable, and exits with code 1 if they do not converge. Use -d to exit immediately. " +
+    "By default, it reads compose.yaml (or compose.yml, docker-compose.yaml, docker-compose.yml) and its .override file from " +
+    "the current directory. STACK defaults to the file's top-level name. Environment variables come from the shell and from the .env file next to the Compose " +
+    "file. Deploying an unchanged file restarts only failed jobs. If the content of a secret or config has changed, the services that " +
     "use it are updated.",
   examples: [
-    ["skein stack deploy -c compose.yml shop", "deploy, and wait until it runs"],
+    ["skein stack deploy -c compose.yml shop", "Deploy a stack and wait for it to converge"],
     [
       "skein stack deploy -c compose.yml -c production.yml --prune --timeout 5m shop",
-      "two files merged; services gone from them are removed",
+      "Merge two files and remove services that are no longer defined",
     ],
   ],
-  next: "skein stack ps STACK shows its tasks; skein stack config -c FILE what was understood",
+  next: "run 'skein stack ps STACK' to list the tasks, or 'skein stack config -c FILE' to view the resolved file",
   flags,
   arguments: { min: 0, max: 1 },
   run: async (context, values, [given]) => {
@@ -52,7 +54,7 @@ export const deploy = command({
     for (const warning of warnings) context.terminal.warn(`warning: ${warning}\n`);
     const plan = checkStack(loaded, stack, dataReader(context.directory));
     if (Object.keys(compose.services ?? {}).length === 0 && disabled.length > 0) {
-      throw new CliFailure(`nothing to deploy without a --profile: ${disabled.join(", ")} have profiles`);
+      throw new CliFailure(`no services to deploy: use --profile to enable the profiles of ${disabled.join(", ")}`);
     }
     await mustBeManager(context.api, stack);
     const loginFor = (image: string): Promise<string> => registryAuth(image, context.environment);
@@ -73,13 +75,13 @@ function checkName(stack: string): void {
 }
 
 /**
- * The stack's name in the file. It is never the folder's name, as with docker compose: a checkout in another folder
- * would be a second stack, or the wrong one.
+ * Returns the stack name from the file. Unlike docker compose, never falls back to the directory name, because a
+ * checkout in another directory would then deploy to a different stack.
  */
 function nameIn({ name }: Compose): string {
   if (name === undefined) {
     throw new CliFailure(
-      'the stack has no name: write it behind the command, "skein stack deploy NAME", or as name: NAME at the top of the file',
+      'a stack name is required: run "skein stack deploy NAME", or add a top-level name: NAME to the Compose file',
     );
   }
   checkName(name);
@@ -88,21 +90,21 @@ function nameIn({ name }: Compose): string {
 
 async function mustBeManager(api: Api, stack: string): Promise<void> {
   const { Swarm: swarm } = await api.get<Info>("/info");
-  // The swarm reports an error, perhaps only for a moment, as when there is no leader. By now this request works again,
-  // or its failure says what is wrong.
+  // The swarm error may be transient, as during an election. This request either succeeds by now or fails with the
+  // actual cause.
   if ((swarm.Error ?? "") !== "") await stackServices(api, stack);
   else if (!swarm.ControlAvailable) {
     throw new CliFailure(
       swarm.LocalNodeState === "inactive"
         ? 'this node is not a swarm manager. Use "skein swarm init" or "skein swarm join" to connect this node to swarm and try again'
-        : "this node is not a swarm manager: run this on one, or promote this node first, with skein node promote on a manager",
+        : 'this node is not a swarm manager: run this command on a manager, or promote this node with "skein node promote"',
     );
   }
 }
 
 async function printPreview(context: Context, request: StackRequest): Promise<number> {
   if (await isViewer(context.api))
-    throw new CliFailure("--dry-run needs the role deploy: the role view does not see the values to compare");
+    throw new CliFailure("--dry-run requires the deploy role, because the view role cannot read the values to compare");
   const { previewStack } = await import("./preview.ts");
   for (const { effect, kind, name, details } of await previewStack(context, request)) {
     context.terminal.printLine(

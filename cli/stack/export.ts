@@ -7,13 +7,13 @@ import { isViewer } from "./viewer.ts";
 
 export const exportStack = command({
   usage: "stack export STACK",
-  summary: "Print what runs as a compose file",
+  summary: "Export a running stack as a Compose file",
   about:
-    "Prints the stack's services as they are now, with all changes since the last deploy. Secrets and configs are external in " +
-    "it, so it has none of their content. The order of depends_on and the subnets of overlays are not in it.",
+    "Print the current state of a stack as a Compose file, including changes made since the last deploy. Secrets and configs are declared " +
+    "external, so their contents are not exported. depends_on and overlay subnets are also not exported.",
   examples: [
-    ["skein stack export shop", "see what runs"],
-    ["skein stack export shop > compose.yml", "replace a file that was lost"],
+    ["skein stack export shop", "Show the running configuration"],
+    ["skein stack export shop > compose.yml", "Recover a lost Compose file"],
   ],
   next: "skein stack deploy --dry-run -c FILE STACK",
   flags: {},
@@ -23,7 +23,9 @@ export const exportStack = command({
     if (specs.length === 0) throw new CliFailure(`nothing found in stack: ${stack}`);
     const { print } = terminal.isInteractive ? terminal : terminal.exact;
     if (await isViewer(api))
-      print("# The role view sees no values of variables and drivers' options: fill them in before a deploy.\n");
+      print(
+        "# The view role cannot read environment variable values or driver options. Fill them in before deploying.\n",
+      );
     print(exportCompose(specs, await networksOf(api, specs)));
     return 0;
   },

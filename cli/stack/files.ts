@@ -10,16 +10,16 @@ import { list, type Values } from "../flag.ts";
 import { readStdin, readWhole } from "../read-whole.ts";
 import { decodeText } from "../text/decode.ts";
 
-/** Flags that say which compose files to read, and how. */
+/** Flags that select the compose files and control how they are read. */
 export const composeFlags = {
   "compose-file": list(
-    'Compose file, or "-" for standard input; later ones win (default: $COMPOSE_FILE or compose.yaml)',
+    'Path to a Compose file, or "-" for stdin; later files override earlier files (default $COMPOSE_FILE or compose.yaml)',
     {
       short: "c",
     },
   ),
-  "env-file": list("File with variables, instead of .env; later ones win"),
-  profile: list('Take services of this profile too; "*" is all (default: $COMPOSE_PROFILES)', {
+  "env-file": list("Read environment variables from this file instead of .env; later files override earlier files"),
+  profile: list('Enable a profile, or "*" for all profiles (default $COMPOSE_PROFILES)', {
     placeholder: "string",
   }),
 };
@@ -27,12 +27,12 @@ export const composeFlags = {
 type Surroundings = Pick<Context, "directory" | "environment">;
 
 interface Options {
-  /** The stack's name from the command line; without it the files may have one. */
+  /** The stack name from the command line. It overrides the name in the files. */
   readonly stack?: string | undefined;
   readonly skipInterpolation?: boolean;
 }
 
-/** Reads compose files and everything they name. The shell's own variables win over those of .env or --env-file. */
+/** Loads compose files and the files that they reference. The shell's environment overrides .env and --env-file. */
 export async function loadFiles(
   context: Surroundings,
   values: Values<typeof composeFlags>,
@@ -47,7 +47,7 @@ export async function loadFiles(
   for (const name of names) {
     const path = resolve(directory, name);
     const text = name === "-" ? decodeText(await readStdin()) : readText(path);
-    if (text === undefined) throw new CliFailure(`${name}: there is no such file`);
+    if (text === undefined) throw new CliFailure(`${name}: no such file`);
     files.push({ name: name === "-" ? "stdin" : name, path, text });
   }
   const { variables, warnings } = variablesIn(folder, context, values);
@@ -64,14 +64,16 @@ export async function loadFiles(
   return { ...loaded, warnings: [...warnings, ...loaded.warnings] };
 }
 
-/** The caller's variables. They win over those of --env-file or, without that, of the folder's .env. */
+/**
+ * Returns the variables from --env-file (or the directory's .env by default), overridden by the caller's environment.
+ */
 function variablesIn(folder: string, { directory, environment }: Surroundings, values: Values<typeof composeFlags>) {
   const given = values["env-file"];
   const paths = given.length === 0 ? [join(folder, ".env")] : given.map((name) => resolve(directory, name));
   const files = paths.map((path) => {
     const name = relative(directory, path);
     const text = readText(path);
-    if (text === undefined && given.length > 0) throw new CliFailure(`${name}: there is no such file`);
+    if (text === undefined && given.length > 0) throw new CliFailure(`${name}: no such file`);
     return { name, text: text ?? "" };
   });
   const warnings: string[] = [];
@@ -85,8 +87,7 @@ function variablesIn(folder: string, { directory, environment }: Surroundings, v
 const usualNames = ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"];
 
 /**
- * The files that docker compose reads if none is named. Here they must be in this folder, so that no other stack is
- * meant.
+ * Finds the default files of docker compose. Parent directories are not searched, to avoid deploying the wrong stack.
  */
 function usualFiles(directory: string, variables: Variables): readonly string[] {
   const listed = variables["COMPOSE_FILE"] ?? "";
@@ -94,19 +95,22 @@ function usualFiles(directory: string, variables: Variables): readonly string[] 
   const isHere = (name: string): boolean => existsSync(join(directory, name));
   const base = usualNames.find(isHere);
   if (base === undefined) {
-    const all = `${usualNames.slice(0, -1).join(", ")} nor ${usualNames.at(-1)}`;
-    throw new CliFailure(`no compose file: this folder has neither ${all}; name one with -c, or - for stdin`, 125);
+    const all = `${usualNames.slice(0, -1).join(", ")} or ${usualNames.at(-1)}`;
+    throw new CliFailure(
+      `no compose file found in the current directory (expected ${all}): specify a file with -c, or use "-c -" for stdin`,
+      125,
+    );
   }
   const override = usualNames.map((name) => name.replace(".", ".override.")).find(isHere);
   return override === undefined ? [base] : [base, override];
 }
 
-/** The content of a secret's or config's file, as base64. */
+/** Returns a function that reads a secret or config file as base64. */
 export function dataReader(directory: string): (path: string) => string {
   return (path) => {
     const name = relative(directory, path);
     const data = contentOf(path, name);
-    if (data === undefined) throw new CliFailure(`${name}: there is no such file`);
+    if (data === undefined) throw new CliFailure(`${name}: no such file`);
     return data.toString("base64");
   };
 }
@@ -116,9 +120,7 @@ function readText(path: string): string | undefined {
   return content && decodeText(content);
 }
 
-/**
- * Undefined if there is no such file. A folder does not count: some people have a folder .env for their Python tools.
- */
+/** Returns undefined if the path is missing or is a directory, such as a Python virtual environment named .env. */
 function contentOf(path: string, name: string): Buffer | undefined {
   try {
     return readWhole(path, name);
@@ -126,6 +128,6 @@ function contentOf(path: string, name: string): Buffer | undefined {
     const code = error instanceof Error && "code" in error ? error.code : undefined;
     if (code === "ENOENT" || code === "EISDIR") return undefined;
     if (error instanceof CliFailure) throw error;
-    throw new CliFailure(`${name}: cannot be read: ${String(error)}`);
+    throw new CliFailure(`failed to read ${name}: ${String(error)}`);
   }
 }

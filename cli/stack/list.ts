@@ -9,13 +9,13 @@ import { naturalOrder } from "../text/words.ts";
 export const list = command({
   usage: "stack ls [OPTIONS]",
   summary: "List stacks",
-  about: "Lists stacks: what was deployed together from compose files.",
+  about: "List stacks and the number of services in each stack.",
   examples: [
-    ["skein stack ls", "all stacks"],
-    ["skein stack ls --format '{{.Name}} {{.Services}}'", "two fields"],
+    ["skein stack ls", "List all stacks"],
+    ["skein stack ls --format '{{.Name}} {{.Services}}'", "Show the name and service count without headers"],
   ],
-  next: "skein stack services STACK, skein stack ps STACK",
-  flags: { format: text("table, json, or a Go template such as '{{.Name}}'") },
+  next: "run 'skein stack services STACK' or 'skein stack ps STACK' for details",
+  flags: { format: text("Format output: 'table', 'json' or a Go template such as '{{.Name}}'") },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
     const services = await api.get<readonly Service[]>("/services", {

@@ -29,7 +29,7 @@ export async function findNetwork(api: Api, name: string, scope?: "swarm"): Prom
   }
 }
 
-/** The networks that the specs name, as far as they still exist and the caller may see them. */
+/** Fetches the networks that the specs reference, skipping any that were removed or are hidden from the caller. */
 export async function networksOf(api: Api, specs: readonly ServiceSpec[]): Promise<readonly Network[]> {
   const attachments = specs.flatMap(({ TaskTemplate, Networks }) => TaskTemplate.Networks ?? Networks ?? []);
   const targets = [...new Set(attachments.map(({ Target }) => Target))];
@@ -37,7 +37,7 @@ export async function networksOf(api: Api, specs: readonly ServiceSpec[]): Promi
   return found.filter((network) => network !== undefined);
 }
 
-/** The keys of a compose file's network whose values the existing network does not have. */
+/** Returns the compose keys whose values differ from the existing network. */
 export function differingKeys(found: Network, wanted: NetworkRequest): readonly string[] {
   const differs = {
     driver: found.Driver !== wanted.Driver,

@@ -7,7 +7,7 @@ import { parse } from "yaml";
 import { Cluster } from "../test/cluster.ts";
 import { skein } from "../test/session.ts";
 
-/* `stack deploy --dry-run` and `stack export`, held against what the real planner then does. */
+/* Compares `stack deploy --dry-run` and `stack export` with the behaviour of the real planner. */
 
 let cluster: Cluster;
 let directory: string;
@@ -48,7 +48,7 @@ test.each([
   ["change service shop_web: replicas 1 → 3", shop({ deploy: { replicas: 3 } })],
   ["change service shop_web: labels", shop({ deploy: { labels: { a: "b" } } })],
   [
-    "change service shop_web: placement (tasks leave nodes that no longer suit)",
+    "change service shop_web: placement (tasks move off nodes that no longer match)",
     shop({ deploy: { placement: { constraints: ["node.role==manager"] } } }),
   ],
 ])("%s", async (line, file) => {
@@ -63,7 +63,7 @@ test.each([
   expect(state.task(task.id).desiredState).toBe(line.startsWith("restart") ? "shutdown" : "running");
 });
 
-test("a dry run names what is created and removed, and fails where the deploy would", async () => {
+test("a dry run lists created and removed objects, and fails when the deploy would fail", async () => {
   expect(await deploy(shop(), "--dry-run")).toEqual([
     "create service shop_web: web:1",
     "create network shop_default",
@@ -77,12 +77,12 @@ test("a dry run names what is created and removed, and fails where the deploy wo
     "remove service shop_web: not in the file",
     "keep network shop_default",
     "create config shop_site.3: new content",
-    "remove config shop_site: has newer versions",
+    "remove config shop_site: superseded by newer versions",
   ]);
   expect(await deploy({ ...other, networks: { default: { internal: true } } }, "--dry-run")).toContain(
     "keep network shop_default: differs from the file, but networks cannot be changed",
   );
-  await expect(deploy(shop({ deploy: { mode: "global" } }), "--dry-run")).rejects.toThrow("cannot become global");
+  await expect(deploy(shop({ deploy: { mode: "global" } }), "--dry-run")).rejects.toThrow("from replicated to global");
 });
 
 test("deploying an exported stack changes nothing", async () => {
@@ -110,12 +110,12 @@ test("deploying an exported stack changes nothing", async () => {
   expect(specs()).toEqual(before);
 });
 
-test("an export has later changes, and names what it cannot say", async () => {
+test("an export includes later changes and lists the settings that it cannot express", async () => {
   const job = ["--name=shop_job", "--mode=replicated-job", "--replicas=4", "--max-concurrent=2"];
   const labels = ["--label=com.docker.stack.namespace=shop", "--label=com.docker.stack.image=job:1"];
   await run("service", "create", "-d", "--no-resolve-image", ...job, ...labels, "job:1");
   await run("service", "update", "-d", "--no-resolve-image", "--image", "job:2", "shop_job");
-  expect(await run("stack", "export", "shop")).toMatch(/^# job also has MaxConcurrent, .*image: job:2\n/s);
+  expect(await run("stack", "export", "shop")).toMatch(/^# These settings of job .*: MaxConcurrent\..*image: job:2\n/s);
 });
 
 const lan = {
@@ -150,22 +150,22 @@ test.each([
   [{}, { driver: "macvlan" }],
   [{}, { enable_ipv6: true }],
   [{ driver_opts: { encrypted: "false" } }, { driver_opts: { encrypted: "true" } }],
-])("a dry run tells that a network %j does not become %j", async (before, after) => {
+])("a dry run reports that network %j cannot be changed to %j", async (before, after) => {
   const file = (network) => ({ ...shop(), networks: { default: network } });
   await deploy(file(before));
   expect(await deploy(file(before), "--dry-run")).toContain("keep network shop_default");
   expect((await deploy(file(after), "--dry-run"))[1]).toContain("differs from the file");
 });
 
-test("a viewer's export says that it lacks the values, and no plan is made from them", async () => {
+test("the view role gets an export with a missing-values notice and cannot use --dry-run", async () => {
   const file = shop({ environment: { TOKEN: "secret" } });
   await deploy(file);
   cluster.callAs({ name: "ann", role: "view" });
-  expect(await run("stack", "export", "shop")).toMatch(/^# The role view .*TOKEN: ""/s);
-  await expect(deploy(file, "--dry-run")).rejects.toThrow("--dry-run needs the role deploy");
+  expect(await run("stack", "export", "shop")).toMatch(/^# The view role .*TOKEN: ""/s);
+  await expect(deploy(file, "--dry-run")).rejects.toThrow("--dry-run requires the deploy role");
 });
 
-test("a deploy warns that a network which exists does not become encrypted", async () => {
+test("a deploy warns that an existing network will not be encrypted", async () => {
   const warnings = async (network) => {
     writeFileSync(join(directory, "compose.yml"), JSON.stringify({ ...shop(), networks: { default: network } }));
     return (await skein(["stack", "deploy", "-d", "--resolve-image=never", "shop"], { host: cluster.host, directory }))

@@ -15,17 +15,17 @@ import { findUnusedObjects } from "./prune.ts";
 import { specToSend, stackServices } from "./put-services.ts";
 import { type FilePreview, previewFile } from "./store-file.ts";
 
-/** What a deploy would do to one object. */
+/** The change that a deploy would make to one object. */
 export interface StackChange extends Omit<ServiceChange, "effect"> {
   readonly kind: "network" | "secret" | "config" | "service";
   readonly name: string;
   readonly effect: ServiceChange["effect"] | "remove";
 }
 
-/** Secrets or configs by their names in the file. */
+/** Secrets or configs, keyed by their name in the compose file. */
 type Files = Map<string, FilePreview>;
 
-/** What `deployStack` would do now. Nothing is changed. */
+/** Computes the changes that `deployStack` would make, without applying them. */
 export async function previewStack(context: Context, request: StackRequest): Promise<readonly StackChange[]> {
   const { api } = context;
   const { stack, compose, plan, options } = request;
@@ -84,7 +84,7 @@ async function networkChange(api: Api, wanted: NetworkRequest): Promise<StackCha
   if (found?.Name !== Name) return plain("network", Name, "create");
   if (found.Labels?.[namespaceLabel] !== Labels[namespaceLabel]) {
     throw new CliFailure(
-      `network ${Name} exists and is not this stack's: declare it as external, or give it another name`,
+      `network ${Name} already exists and does not belong to this stack: declare it as external or rename it`,
     );
   }
   const isAsWanted = differingKeys(found, wanted).length === 0;
@@ -96,10 +96,10 @@ async function networkChange(api: Api, wanted: NetworkRequest): Promise<StackCha
   );
 }
 
-/** Sending the same spec again lets a paused update go on. */
+/** Sending the same spec again resumes a paused update. */
 function resumed(before: Service | undefined, { effect, details }: ServiceChange): Partial<StackChange> {
   const isResumed = effect !== "restart" && before?.UpdateStatus?.State.endsWith("paused") === true;
-  return isResumed ? { effect: "restart", details: [...details, "its paused update goes on"] } : {};
+  return isResumed ? { effect: "restart", details: [...details, "resumes the paused update"] } : {};
 }
 
 function plain(
@@ -119,7 +119,7 @@ function fileChanges(kind: "secret" | "config", files: Files): readonly StackCha
       effect,
       ...{ create: name === first ? [] : ["new content"], change: ["labels"], keep: [] }[effect],
     ),
-    ...older.map(({ Spec }) => plain(kind, Spec.Name, "remove", "has newer versions")),
+    ...older.map(({ Spec }) => plain(kind, Spec.Name, "remove", "superseded by newer versions")),
   ]);
 }
 
@@ -148,7 +148,7 @@ async function referencesOf(
   };
 }
 
-/** Stored specs name networks by id. Those that the deploy would create have none yet. */
+/** Stored specs reference networks by ID. Networks that the deploy would create have no ID yet. */
 async function withNetworkIds(api: Api, spec: ServiceSpec): Promise<ServiceSpec> {
   const attachments = (spec.TaskTemplate.Networks ?? []).map(async (attachment) => {
     const found = await findNetwork(api, attachment.Target, "swarm");

@@ -19,14 +19,11 @@ import { quoted } from "../text/visible.ts";
 import { hasFailedRun } from "./failed-job.ts";
 import { newestOf, type Stock } from "./store-file.ts";
 
-/** How far a deploy has come. */
+/** The progress of a deploy. */
 export interface Progress {
   /** API paths of the objects that this deploy has created or updated. */
   readonly made: string[];
-  /**
-   * Whether the deploy has waited for a service: changes that others have made to the stack meanwhile are newer than
-   * this deploy.
-   */
+  /** Whether the deploy has waited for a service. If so, concurrent changes to the stack are newer than this deploy. */
   hasWaited: boolean;
 }
 
@@ -40,13 +37,13 @@ export interface Deployment {
     readonly detach?: boolean | undefined;
     readonly "resolve-image"?: string | undefined;
   };
-  /** The X-Registry-Auth header for an image, if nodes are to get a login. */
+  /** Returns the X-Registry-Auth header for an image. Set only with --with-registry-auth. */
   readonly loginFor?: (image: string) => Promise<string | undefined>;
 }
 
 /**
- * Creates or updates the services, those that others depend on first. Undefined if one of those does not run: then all
- * services that would have come later are left as they were.
+ * Creates or updates the services in dependency order. If a dependency fails to start, returns undefined and leaves the
+ * remaining services unchanged.
  */
 export async function putServices(context: Context, deployment: Deployment): Promise<readonly Awaited[] | undefined> {
   const { stack, compose, options, progress } = deployment;
@@ -64,7 +61,7 @@ export async function putServices(context: Context, deployment: Deployment): Pro
         .slice(at)
         .flat()
         .map((key) => `${stack}_${key}`);
-      context.terminal.warn(`left as they were: ${left.join(", ")}\n`);
+      context.terminal.warn(`services not deployed: ${left.join(", ")}\n`);
       return undefined;
     }
     for (const key of group) {
@@ -108,7 +105,7 @@ async function putService(
     if (!(error instanceof ApiFailure)) throw error;
     if (hasWaited && error.reason.includes("update out of sequence")) throw madeMeanwhile(spec);
     if (hasWaited || error.status !== 409) throw error;
-    // Another deploy of the stack has created the service first.
+    // A concurrent deploy created the service first.
     const now = (await stackServices(context.api, stack)).find(({ Spec }) => Spec.Name === spec.Name);
     if (now === undefined) throw error;
     return updateService(context, now, update);
@@ -116,7 +113,7 @@ async function putService(
 }
 
 function madeMeanwhile({ Name }: ServiceSpec): CliFailure {
-  return new CliFailure(`service ${Name} was made by another deploy meanwhile: it stays as that has it`);
+  return new CliFailure(`service ${Name} was created by a concurrent deploy and was left unchanged`);
 }
 
 /** After a wait, a later deploy's changes must not be overwritten. */
@@ -159,14 +156,14 @@ async function updateService(context: Context, before: Service, update: Update):
     return { id: before.ID, olderUpdate: sent.before.UpdateStatus?.StartedAt, keptImage: sent.keptImage };
   } catch (error) {
     if (!(error instanceof CliFailure) || update.hasWaited) throw error;
-    // The file defines the whole service, so it overwrites what another deploy of the stack has changed meanwhile.
+    // The file defines the whole service, so overwrite any change from a concurrent deploy.
     const now = (await stackServices(api, update.stack)).find(({ ID }) => ID === before.ID);
     if (now === undefined || isDeepStrictEqual(now.Spec, before.Spec)) throw error;
     return updateService(context, now, update);
   }
 }
 
-/** The file's spec with the image's digest, and with what it keeps of the service that is there. */
+/** Returns the file's spec with the image digest and the fields carried over from the existing service. */
 export async function specToSend(
   context: Context,
   before: Service | undefined,
@@ -180,7 +177,7 @@ export async function specToSend(
     ...spec,
     TaskTemplate: {
       ...spec.TaskTemplate,
-      // Keeps the counter of forced updates: another number would restart all tasks.
+      // Keep the force-update counter, because changing it would restart all tasks.
       ForceUpdate: before.Spec.TaskTemplate.ForceUpdate ?? 0,
       ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, ...(isSameImage && !asks ? { Image: image } : {}) },
     },
@@ -196,19 +193,19 @@ async function pinnedSpec(
   const { task, warning } = await pinImage(api, spec.TaskTemplate, auth);
   if (warning !== undefined) terminal.warn(`${warning}\n`);
   const wanted = spec.TaskTemplate.Placement?.Platforms ?? [];
-  // A platform that the file asks for wins over all those that the image has.
+  // A platform in the compose file overrides the image's platforms.
   const placement = wanted.length === 0 ? {} : { Placement: { ...task.Placement, Platforms: wanted } };
   return { ...spec, TaskTemplate: { ...task, ...placement } };
 }
 
-/** The services that the stack has now. */
+/** Fetches the stack's current services. */
 export function stackServices(api: Api, stack: string): Promise<readonly Service[]> {
   return api.get<readonly Service[]>("/services", {
     filters: filtersOf([], { label: [`${namespaceLabel}=${stack}`] }),
   });
 }
 
-/** The spec with the image's tag: the stored spec has one, whether or not the registry was asked. */
+/** Adds the default image tag. Stored specs always have a tag, whether or not the registry was queried. */
 function tagged(spec: ServiceSpec): ServiceSpec {
   const container = spec.TaskTemplate.ContainerSpec;
   return {

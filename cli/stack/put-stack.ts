@@ -14,14 +14,14 @@ export type Request = Omit<Deployment, "secrets" | "configs" | "progress"> & { r
 const triesMax = 5;
 
 /**
- * Creates or updates all that a stack consists of. Undefined if a service that others depend on does not run. Others
- * may deploy or remove the stack at the same time: what they have made is taken over, and what they have removed is
- * made again, so that the stack is there as a whole or not at all.
+ * Creates or updates all objects of a stack. Returns undefined if a dependency fails to start. Other clients may deploy
+ * or remove the stack concurrently, so this adopts objects that they create and recreates objects that they remove. The
+ * stack ends up either complete or absent.
  */
 export async function putStack(context: Context, request: Request): Promise<readonly Awaited[] | undefined> {
   for (let tries = 1; ; tries += 1) {
     const progress: Progress = { made: [], hasWaited: false };
-    // If the stack is removed while its deploy waits for a service, that is meant, and nothing is made again.
+    // A removal while the deploy is waiting for a service is intentional, so do not recreate the stack.
     const isLast = (): boolean => progress.hasWaited || tries === triesMax;
     try {
       const awaited = await putOnce(context, request, progress);
@@ -29,7 +29,7 @@ export async function putStack(context: Context, request: Request): Promise<read
     } catch (error) {
       if (!(error instanceof CliFailure) || isLast() || !(await isAnyGone(context.api, progress.made))) throw error;
     }
-    context.terminal.printLine(`Stack ${request.stack} was removed meanwhile: deploying it again`);
+    context.terminal.printLine(`Stack ${request.stack} was removed during the deploy; deploying it again`);
   }
 }
 
@@ -53,7 +53,7 @@ async function createNetworks(context: Context, stack: string, wanted: readonly 
     const keys = found === undefined ? "" : differingKeys(found, network).join(", ");
     if (keys === "") continue;
     context.terminal.warn(
-      `network ${network.Name} differs from the file in ${keys}, and stays as it is: give it another name to get a new one\n`,
+      `network ${network.Name} differs from the file in ${keys}, but networks cannot be updated: rename it to create a new network\n`,
     );
   }
   for (const network of wanted.filter(({ Name }) => !existing.has(Name))) {
@@ -61,7 +61,7 @@ async function createNetworks(context: Context, stack: string, wanted: readonly 
     try {
       await context.api.post("/networks/create", { body: network });
     } catch (error) {
-      // Another deploy of the stack has made the network first. It stays as it is, like one from an earlier deploy.
+      // A concurrent deploy created the network first. Reuse it unchanged, like any existing network.
       const isTaken = error instanceof ApiFailure && error.status === 409;
       if (!isTaken || !(await networksByName(context.api, stack)).has(network.Name)) throw error;
     }
@@ -73,7 +73,7 @@ async function networksByName(api: Api, stack: string): Promise<ReadonlyMap<stri
   return new Map((await api.get<readonly Network[]>("/networks", { filters })).map((one) => [one.Name, one]));
 }
 
-/** Whether only some of the services are gone. If all are, the stack was removed after it was deployed. */
+/** Whether some but not all services were removed. If all were removed, the removal came after the deploy. */
 async function isTorn(api: Api, stack: string, awaited: readonly Awaited[]): Promise<boolean> {
   const there = new Set((await stackServices(api, stack)).map(({ ID }) => ID));
   const left = awaited.filter(({ id }) => there.has(id));

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { Cluster, docker } from "../test/cluster.ts";
 import { skein } from "../test/session.ts";
 
-/* Deploying a stack again, against the real API and planner. */
+/* Tests redeploying a stack against the real API and planner. */
 
 let cluster: Cluster;
 let directory: string;

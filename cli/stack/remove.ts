@@ -10,20 +10,20 @@ import { present } from "../flag.ts";
 import { byText } from "../text/words.ts";
 
 const pollMs = 200;
-/** Fewer rounds than a deploy tries: if both run at the same time, the stack is there in the end. */
+/** Lower than the number of deploy attempts, so that a concurrent deploy wins. */
 const roundsMax = 3;
 
 export const remove = command({
   usage: "stack rm [OPTIONS] STACK [STACK...]",
-  summary: "Remove stacks",
+  summary: "Remove one or more stacks",
   about:
-    "Removes a stack's services, secrets, configs and networks. Volumes stay. --detach=false waits until its tasks are gone.",
+    "Remove the services, secrets, configs and networks of one or more stacks. Volumes are not removed. Use --detach=false to wait until the tasks have stopped.",
   examples: [
-    ["skein stack rm shop", "one stack"],
-    ["skein stack rm --detach=false shop", "and wait until nothing of it runs"],
+    ["skein stack rm shop", "Remove a stack"],
+    ["skein stack rm --detach=false shop", "Remove a stack and wait for its tasks to stop"],
   ],
   next: "skein stack ls",
-  flags: { detach: present("Return without waiting for the tasks to stop (default true)", "d") },
+  flags: { detach: present("Do not wait for the tasks to stop (default true)", "d") },
   arguments: { min: 1 },
   run: async (context, values, stacks) => {
     let exitCode = 0;
@@ -37,8 +37,8 @@ export const remove = command({
 });
 
 /**
- * Removes everything that has the stack's label, even what somebody deploys meanwhile. But it gives up after some
- * rounds: whoever goes on deploying the stack wants it there.
+ * Removes all objects with the stack's label, including objects from a concurrent deploy. Stops after a few rounds, so
+ * that a client that keeps deploying the stack wins.
  */
 export async function removeStack(context: Context, stack: string): Promise<"removed" | "deployed" | "failed"> {
   const { api, terminal } = context;
@@ -50,7 +50,7 @@ export async function removeStack(context: Context, stack: string): Promise<"rem
     if (objects.length === 0) return "removed";
     const isNew = objects.some(({ id }) => !seen.has(id));
     if (isNew && rounds === roundsMax) {
-      terminal.warn(`Stack ${stack} is being deployed: it is there again\n`);
+      terminal.warn(`Stack ${stack} was recreated by a concurrent deploy\n`);
       return "deployed";
     }
     if (!isNew) break;
@@ -70,10 +70,11 @@ export interface StackObject {
   readonly labels: Labels;
 }
 
-/** The stack's objects, services first: managers do not remove what is in use. */
+/** Lists the stack's objects. Services come first, because managers do not remove objects that are in use. */
 export async function objectsOf(api: Api, stack: string): Promise<readonly StackObject[]> {
   const filters = filtersOf([], { label: [`${namespaceLabel}=${stack}`] });
-  // Checked again here: a daemon or proxy that overlooks the filter must not cost somebody else's objects.
+  // Check the label again, so that a daemon or proxy that ignores the filter cannot cause other stacks' objects to be
+  // removed.
   const isOwn = (labels: Labels | null | undefined): boolean => labels?.[namespaceLabel] === stack;
   const services = (await api.get<readonly Service[]>("/services", { filters })).filter(({ Spec }) =>
     isOwn(Spec.Labels),
@@ -100,7 +101,7 @@ export async function objectsOf(api: Api, stack: string): Promise<readonly Stack
   ];
 }
 
-/** Returns what could not be removed, and why. */
+/** Returns an error message for each object that could not be removed. */
 async function removeAll({ api, terminal }: Context, objects: readonly StackObject[]): Promise<readonly string[]> {
   const failures: string[] = [];
   for (const { kind, id, name } of objects) {
@@ -115,7 +116,7 @@ async function removeAll({ api, terminal }: Context, objects: readonly StackObje
   return failures;
 }
 
-/** It is no error if somebody else has removed the object meanwhile. */
+/** Ignores an object that has already been removed. */
 export async function removeIfThere(api: Api, path: string): Promise<void> {
   try {
     await api.delete(path);

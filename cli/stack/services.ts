@@ -8,11 +8,11 @@ import { printList } from "../template/list.ts";
 
 export const services = command({
   usage: "stack services [OPTIONS] STACK",
-  summary: "List the services of a stack",
-  about: "Lists a stack's services with how many of their tasks run.",
+  summary: "List the services in a stack",
+  about: "List the services in a stack with their running and desired task counts.",
   examples: [
-    ["skein stack services shop", "all of them"],
-    ["skein stack services --format '{{.Name}} {{.Replicas}}' shop", "two fields"],
+    ["skein stack services shop", "List all services in the stack"],
+    ["skein stack services --format '{{.Name}} {{.Replicas}}' shop", "Show the name and replicas of each service"],
   ],
   next: "skein service ps NAME",
   flags: serviceListFlags,

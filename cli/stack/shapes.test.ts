@@ -12,13 +12,13 @@ import { skein } from "../test/session.ts";
 import { type Stub, startStub } from "../test/stub.ts";
 
 /*
- * Ordinary compose files and what they mean, from cli/compose/test/shapes. `means` is the part that matters of what
- * `stack config` prints. `problem` and `warnings` are the beginnings of its messages.
+ * A typical compose file from the example fixtures. `means` is the relevant subset of the `stack config` output.
+ * `problem` and `warnings` are prefixes of the expected messages.
  */
 
 interface Shape {
   readonly compose: string;
-  /** Other files in the compose file's folder, by name. */
+  /** Other files in the compose file's directory, by name. */
   readonly files?: Readonly<Record<string, string>>;
   readonly environment?: Readonly<Record<string, string>>;
   readonly means?: object;
@@ -45,7 +45,7 @@ async function makeExternal(compose: Compose): Promise<void> {
 
 const folder = new URL("../compose/test/shapes/", import.meta.url);
 const shapes = readdirSync(folder).flatMap((name) => {
-  const entries = Object.entries(parse(readFileSync(new URL(name, folder), "utf8")) as Readonly<Record<string, Shape>>); // As above.
+  const entries = Object.entries(parse(readFileSync(new URL(name, folder), "utf8")) as Readonly<Record<string, Shape>>); // The fixture format described above.
   return entries.map(([title, shape]) => [`${name}: ${title}`, shape] as const);
 });
 
@@ -60,7 +60,7 @@ afterAll(async () => {
   await stub.stop();
 });
 
-test("there are a hundred", () => {
+test("covers a hundred example files", () => {
   expect(shapes.length).toBeGreaterThanOrEqual(100);
 });
 
@@ -72,7 +72,7 @@ describe.each(shapes)("%s", (title, { compose, files = {}, environment = {}, mea
     return { exitCode, stdout, said: stderr.split("\n").filter((line) => line !== "") };
   };
 
-  test("is understood", async () => {
+  test("produces the expected output", async () => {
     for (const [name, text] of Object.entries({ "compose.yml": compose, ...files })) {
       mkdirSync(dirname(join(directory(), name)), { recursive: true });
       writeFileSync(join(directory(), name), text);
@@ -87,17 +87,17 @@ describe.each(shapes)("%s", (title, { compose, files = {}, environment = {}, mea
 
   if (problem !== undefined) return; // An invalid file is neither printed nor deployed.
 
-  test("means the same when what is printed is read again", async () => {
+  test("produces output that parses back to the same configuration", async () => {
     const { stdout } = await run("config");
     writeFileSync(join(directory(), "printed.yml"), stdout);
     expect(await run("config", "-c", "printed.yml")).toEqual({ exitCode: 0, stdout, said: [] });
   });
 
-  test("is what managers take", async () => {
-    await makeExternal(parse((await run("config")).stdout) as Compose); // As it is printed.
+  test("passes the managers' validation", async () => {
+    await makeExternal(parse((await run("config")).stdout) as Compose); // The output format of `stack config`.
     stub.requests.length = 0;
     const { exitCode, said } = await run("deploy", "-d", "--resolve-image", "never", "test");
-    // The stub has this network already, whatever the file says about it.
+    // The stub already has this network, regardless of the file's settings.
     const ofFile = said.filter((line) => !line.startsWith("network test_default differs"));
     expect({ exitCode, said: ofFile }).toEqual({
       exitCode: 0,

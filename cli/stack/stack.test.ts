@@ -30,7 +30,7 @@ const deploy = (...words: readonly string[]) => run("deploy", "-d", "--resolve-i
 
 const specs = () => [...stub.state.services.values()].map((service) => service["Spec"]);
 
-/** What `stack config` prints, parsed. The command must succeed. */
+/** Runs `stack config`, which must succeed, and parses its output. */
 async function understood(...words: readonly string[]): Promise<unknown> {
   const { exitCode, stdout, stderr } = await run("config", ...words);
   expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: "" });
@@ -40,7 +40,7 @@ async function understood(...words: readonly string[]): Promise<unknown> {
 const web = "services: { web: { image: nginx } }\n";
 
 describe("without -c", () => {
-  test("the folder's compose.yaml is taken, with the override beside it", async () => {
+  test("reads compose.yaml and its override file from the current directory", async () => {
     write({
       "compose.yaml": web,
       "docker-compose.yml": "services: { old: { image: old } }",
@@ -49,27 +49,27 @@ describe("without -c", () => {
     expect(await understood()).toMatchObject({ services: { web: { image: "nginx", hostname: "over" } } });
   });
 
-  test("a named file comes without the override", async () => {
+  test("ignores the override file when a file is specified", async () => {
     write({ "compose.yaml": web, "compose.override.yaml": "services: { web: { hostname: over } }" });
     expect(await understood("-c", "compose.yaml")).toHaveProperty("services", { web: { image: "nginx" } });
   });
 
-  test("the files of COMPOSE_FILE count more", async () => {
+  test("prefers the files in COMPOSE_FILE", async () => {
     write({ "compose.yaml": web, "a.yaml": web, "b.yaml": "services: { web: { hostname: b } }" });
     write({ ".env": "COMPOSE_FILE=a.yaml:b.yaml" });
     expect(await understood()).toHaveProperty("services", { web: { image: "nginx", hostname: "b" } });
     expect(await understood("-c", "a.yaml")).toHaveProperty("services", { web: { image: "nginx" } });
   });
 
-  test("where there is none, the names are said", async () => {
+  test("lists the default file names when no file exists", async () => {
     const { exitCode, stderr } = await run("config");
     expect(exitCode).toBe(125);
-    expect(stderr).toContain("neither compose.yaml, compose.yml, docker-compose.yaml nor docker-compose.yml");
+    expect(stderr).toContain("expected compose.yaml, compose.yml, docker-compose.yaml or docker-compose.yml");
   });
 });
 
-describe("the stack's name", () => {
-  test("is the file's, unless the command line has one", async () => {
+describe("stack name", () => {
+  test("comes from the file unless it is given on the command line", async () => {
     write({ "compose.yaml": `name: shop\n${web}` });
     expect(await deploy()).toMatchObject({ exitCode: 0, stderr: "" });
     expect(specs()).toMatchObject([{ Name: "shop_web" }]);
@@ -77,11 +77,11 @@ describe("the stack's name", () => {
     expect(specs()).toMatchObject([{ Name: "shop_web" }, { Name: "other_web" }]);
   });
 
-  test("is never guessed", async () => {
+  test("is never derived from the directory", async () => {
     write({ "compose.yaml": web });
     const { exitCode, stderr } = await deploy();
     expect(exitCode).toBe(1);
-    expect(stderr).toContain('"skein stack deploy NAME", or as name: NAME at the top of the file');
+    expect(stderr).toContain('"skein stack deploy NAME", or add a top-level name: NAME to the Compose file');
     expect(stub.requests).toEqual([]);
   });
 });
@@ -95,7 +95,7 @@ describe("profiles", () => {
     expect(await understood("--profile", "test")).toHaveProperty("services", { web: { image: "nginx" } });
   });
 
-  test("that are not asked for are no reason to remove services; a service that left the file is", async () => {
+  test("prunes services removed from the file but keeps services in inactive profiles", async () => {
     write({ "compose.yaml": withShell, "old.yaml": "services: { old: { image: nginx } }" });
     await deploy("-c", "old.yaml", "shop");
     await deploy("--profile", "debug", "shop");
@@ -104,7 +104,7 @@ describe("profiles", () => {
     expect(specs()).toMatchObject([{ Name: "shop_web" }, { Name: "shop_shell" }]);
   });
 
-  test("of every service, and none asked for, are nothing to deploy", async () => {
+  test("fails when every service is in an inactive profile", async () => {
     write({ "compose.yaml": "services: { shell: { image: busybox, profiles: [debug] } }" });
     expect(await deploy("shop")).toMatchObject({ exitCode: 1, stdout: "" });
   });
@@ -116,7 +116,7 @@ describe("secrets and configs", () => {
     secrets: { token: { environment: TOKEN } }
     configs: { inline: { content: "user=$USER_NAME" }, variable: { environment: USER_NAME } }`;
 
-  test("may come from variables and from the compose file itself", async () => {
+  test("can come from environment variables or inline content", async () => {
     write({ "compose.yaml": text, "my.env": "TOKEN=hush\nUSER_NAME=me", ".env": "USER_NAME=nobody" });
     expect(await deploy("--env-file", "my.env", "shop")).toMatchObject({ exitCode: 0, stderr: "" });
     const sent = stub.writes().map(({ call, body }) => ({ call, body }));
@@ -133,7 +133,7 @@ describe("secrets and configs", () => {
     ]);
   });
 
-  test("that have changed are stored as another version, and services get that; two are kept", async () => {
+  test("get a new version when their content changes, and the last two versions are kept", async () => {
     write({ "compose.yaml": "services: { web: { image: a, configs: [app] } }\nconfigs: { app: { file: app.conf } }" });
     const deployed = async (content: string) => {
       write({ "app.conf": content });
@@ -150,7 +150,7 @@ describe("secrets and configs", () => {
     expect(await deployed("four")).toEqual(["shop_app.4", ["shop_app.3", "shop_app.4"]]);
   });
 
-  test("are shown by the variable's name, not by its value", async () => {
+  test("are printed with the variable name instead of its value", async () => {
     write({ "compose.yaml": text, ".env": "TOKEN=hush\nUSER_NAME=me" });
     expect(await understood()).toMatchObject({
       secrets: { token: { environment: "TOKEN" } },
@@ -159,31 +159,31 @@ describe("secrets and configs", () => {
     expect((await run("config")).stdout).not.toContain("hush");
   });
 
-  test("whose variable is missing stop the deploy before anything is made", async () => {
+  test("fail the deploy before any change when their variable is unset", async () => {
     write({ "compose.yaml": text, ".env": "USER_NAME=me" });
     const { exitCode, stderr } = await deploy("shop");
     expect(exitCode).toBe(1);
-    expect(stderr).toContain("compose.yaml:3:16 secrets.token: the variable TOKEN is not set");
+    expect(stderr).toContain("compose.yaml:3:16 secrets.token: environment variable TOKEN is not set");
     expect(stub.requests).toEqual([]);
   });
 });
 
-test("a folder called .env is no file of variables", async () => {
+test("ignores a directory named .env", async () => {
   write({ "compose.yaml": web, ".env/bin/python": "" });
   expect(await understood()).toMatchObject({ services: { web: { image: "nginx" } } });
 });
 
-describe("a service whose row changes while the deploy is under way", () => {
+describe("a service that changes during the deploy", () => {
   const running = (image: string) =>
     `services: { web: { image: "${image}", deploy: { labels: { skein.autoscale: 2..10 } } } }`;
 
-  /** Deploys nginx:2 over nginx:1. Just before the update arrives, `part` of the spec changes. */
+  /** Deploys nginx:2 over nginx:1, and changes `part` of the spec just before the update arrives. */
   const deployedWhile = async (part: Row) => {
     write({ "compose.yaml": running("nginx:1") });
     await deploy("shop");
     write({ "compose.yaml": running("nginx:2") });
     const [row] = stub.state.services.values();
-    const Spec = { ...(row?.["Spec"] as Row), ...part }; // A service row has a spec.
+    const Spec = { ...(row?.["Spec"] as Row), ...part }; // A stored service always has a spec.
     stub.state.beforeUpdate = () =>
       stub.state.services.set(String(row?.["ID"]), { ...row, Version: { Index: 8 }, Spec });
     return deploy("shop");
@@ -192,15 +192,15 @@ describe("a service whose row changes while the deploy is under way", () => {
   test.each([
     ["an update has ended, or a run is due", {}],
     ["it was scaled by its load", { Mode: { Replicated: { Replicas: 5 } } }],
-  ])("is updated all the same where %s", async (_, part) => {
+  ])("is still updated when %s", async (_, part) => {
     expect(await deployedWhile(part)).toMatchObject({ exitCode: 0, stderr: "" });
     expect(specs()).toMatchObject([{ TaskTemplate: { ContainerSpec: { Image: "nginx:2" } }, ...part }]);
   });
 
-  test("is left as it is where somebody else has changed it", async () => {
+  test("is left unchanged when another client has modified it", async () => {
     const { exitCode, stderr } = await deployedWhile({ Labels: {} });
     expect(exitCode).toBe(1);
-    expect(stderr).toContain("service shop_web was changed meanwhile, by somebody else or by a rollback");
+    expect(stderr).toContain("service shop_web was modified concurrently by another client or a rollback");
     expect(specs()).toMatchObject([{ TaskTemplate: { ContainerSpec: { Image: "nginx:1" } } }]);
   });
 });
@@ -212,7 +212,7 @@ describe("depends_on", () => {
   db: { image: postgres }`;
   const created = () => specs().map((spec) => (spec as { Name: string }).Name);
 
-  test("services are made one after the other, each when what it needs runs", async () => {
+  test("creates each service after its dependencies are running", async () => {
     write({ "compose.yaml": text });
     const { exitCode, stdout } = await run("deploy", "--resolve-image", "never", "shop");
     expect(exitCode).toBe(0);
@@ -227,7 +227,7 @@ describe("depends_on", () => {
     ]);
   });
 
-  test("with --detach all are made at once", async () => {
+  test("creates all services at once with --detach", async () => {
     write({ "compose.yaml": text });
     expect(await deploy("shop")).toMatchObject({ exitCode: 0 });
     expect(created()).toEqual(["shop_web", "shop_api", "shop_db"]);

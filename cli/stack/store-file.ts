@@ -10,21 +10,21 @@ import { removeIfThere } from "./remove.ts";
 
 type Kind = "secret" | "config";
 
-/** The label of all later versions of a secret or config. Its value is the first version's name. */
+/** The label on later versions of a secret or config. Its value is the name of the first version. */
 export const versionLabel = "skein.version-of";
 
-/** The secrets or configs of a stack as they are stored now. */
+/** The stored secrets or configs of a stack. */
 export interface Stock {
   readonly kind: Kind;
-  /** From the name in the file to the name of the newest version. */
+  /** Maps the name in the compose file to the name of the newest version. */
   readonly renamed: ReadonlyMap<string, string>;
-  /** All versions but the newest two: a rollback needs the second newest. */
+  /** All versions except the newest two, because a rollback needs the second newest. */
   readonly outdated: readonly SecretOrConfig[];
 }
 
 /**
- * Stores the secrets or configs. Their content can never change, so a changed file becomes another version, with a
- * number after its name. The services that use it are updated when they are deployed with the new name.
+ * Stores the secrets or configs. Their content is immutable, so a changed file becomes a new version with a numeric
+ * suffix. Deploying a service with the new name then triggers an update.
  */
 export async function storeFiles(context: Context, kind: Kind, specs: readonly SecretOrConfigSpec[]): Promise<Stock> {
   const renamed = new Map<string, string>();
@@ -39,7 +39,7 @@ export async function storeFiles(context: Context, kind: Kind, specs: readonly S
 
 interface StoredFile {
   readonly name: string;
-  /** Versions older than the one before the newest. */
+  /** All versions except the newest two. */
   readonly older: readonly SecretOrConfig[];
 }
 
@@ -57,7 +57,7 @@ async function storeFile(context: Context, kind: Kind, spec: SecretOrConfigSpec)
     return { name: next, older: versions.slice(0, -1) };
   } catch (error) {
     if (!(error instanceof ApiFailure)) throw error;
-    // Another deploy of the stack may have stored a version of its own meanwhile, which is the newest then.
+    // A concurrent deploy may have stored a newer version.
     const now = (await versionsOf(api, kind, spec.Name)).at(-1);
     if (now?.ID === newest?.ID && now?.Version.Index === newest?.Version.Index) throw error;
     return await storeFile(context, kind, spec);
@@ -70,13 +70,13 @@ function nextName({ Name }: SecretOrConfigSpec, newest: SecretOrConfig | undefin
 
 export interface FilePreview extends StoredFile {
   readonly effect: "create" | "change" | "keep";
-  /** Absent if it is still to be created. */
+  /** Absent if the object does not exist yet. */
   readonly id?: string;
 }
 
 /**
- * What `storeFile` would do. Managers never show a secret's content, so they are asked to store it with the labels that it
- * has: that changes nothing, and they refuse it if the content differs.
+ * Predicts the result of `storeFile`. Managers never return a secret's content, so this sends an update with the
+ * existing labels. The update changes nothing, and is rejected if the content differs.
  */
 export async function previewFile(api: Api, kind: Kind, spec: SecretOrConfigSpec): Promise<FilePreview> {
   const versions = await versionsOf(api, kind, spec.Name);
@@ -89,27 +89,27 @@ export async function previewFile(api: Api, kind: Kind, spec: SecretOrConfigSpec
   return { effect, name, id: newest.ID, older: versions.slice(0, -2) };
 }
 
-/** The files that a service asks for, under the names of their newest versions. */
+/** Points a service's references at the newest versions. */
 export function newestOf(wanted: readonly WantedFile[], { renamed }: Stock): readonly WantedFile[] {
   return wanted.map((file) => ({ ...file, source: renamed.get(file.source) ?? file.source }));
 }
 
-/** Removes outdated versions, once all services use the newest. Versions that another stack still uses are kept. */
+/** Removes outdated versions after all services have been updated. Versions that another stack still uses are kept. */
 export async function removeOutdated({ api, terminal }: Context, { kind, outdated }: Stock): Promise<void> {
   for (const { ID, Spec } of outdated) {
     try {
       await removeIfThere(api, `/${kind}s/${ID}`);
-      terminal.printLine(`Removing ${kind} ${Spec.Name}, which has newer versions`);
+      terminal.printLine(`Removing outdated ${kind} ${Spec.Name}`);
     } catch (error) {
       if (!(error instanceof ApiFailure)) throw error;
-      // The services are deployed all the same; the next deploy tries again.
+      // This does not fail the deploy. The next deploy retries the removal.
       if (!error.reason.includes("is in use"))
-        terminal.warn(`warning: could not remove ${kind} ${Spec.Name}: ${quoted(error.reason)}\n`);
+        terminal.warn(`warning: failed to remove ${kind} ${Spec.Name}: ${quoted(error.reason)}\n`);
     }
   }
 }
 
-/** Oldest first. */
+/** Lists all versions, oldest first. */
 async function versionsOf(api: Api, kind: Kind, name: string): Promise<readonly SecretOrConfig[]> {
   const first = await existing(api, kind, name);
   const filters = filtersOf([], { label: [`${versionLabel}=${name}`] });
@@ -127,7 +127,7 @@ function versionOf(spec: SecretOrConfigSpec, name: string): SecretOrConfigSpec {
   return name === spec.Name ? spec : { ...spec, Name: name, Labels: { ...spec.Labels, [versionLabel]: spec.Name } };
 }
 
-/** Changes a version's labels. False if the content differs: that cannot be changed. */
+/** Updates a version's labels. Returns false if the immutable content differs. */
 async function takesLabels(
   api: Api,
   kind: Kind,

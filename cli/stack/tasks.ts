@@ -9,11 +9,11 @@ import { taskListFlags } from "../task-rows.ts";
 
 export const tasks = command({
   usage: "stack ps [OPTIONS] STACK",
-  summary: "List the tasks of a stack",
-  about: "Lists where all tasks of a stack are and how they do.",
+  summary: "List the tasks in a stack",
+  about: "List the tasks in a stack with their node and state.",
   examples: [
-    ["skein stack ps shop", "present and past tasks"],
-    ["skein stack ps --filter desired-state=running shop", "only those that should run"],
+    ["skein stack ps shop", "List current and past tasks"],
+    ["skein stack ps --filter desired-state=running shop", "List the tasks that should be running"],
   ],
   next: "skein service logs SERVICE",
   flags: taskListFlags,

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { Cluster, docker } from "../test/cluster.ts";
 import { type Outcome, skein } from "../test/session.ts";
 
-/* Several command lines about one stack at the same time, as two jobs of a pipeline run them. */
+/* Runs concurrent commands on one stack, as two CI jobs would. */
 
 let cluster: Cluster;
 let directory: string;
@@ -18,7 +18,10 @@ afterEach(async () => {
   await cluster.stop();
 });
 
-/** Makes a folder with the stack's files. Its images have the tag `tag`, its secret and its config have `content`. */
+/**
+ * Creates a directory with the stack's files. `tag` is the image tag, and `content` is the content of the secret and
+ * the config.
+ */
 function checkout(name: string, tag = name, content = tag): string {
   const folder = join(directory, name);
   mkdirSync(folder);
@@ -47,7 +50,7 @@ const byDocker =
     cluster.docker(words, folder);
 
 const well = { exitCode: 0, stderr: "" };
-/** The image's tag and the content of the config that a service uses. */
+/** Returns a service's image tag and config content. */
 function contentOf(name: string): string {
   const { state } = cluster.world;
   const { Image = "", Configs = [] } = state.serviceByName(name)?.spec.TaskTemplate.ContainerSpec ?? {};
@@ -63,8 +66,8 @@ const names = () => {
 };
 const whole = ["shop_front", "shop_back", "shop_key", "shop_app", "shop_web", "shop_api"];
 
-describe("two deploys of the same files", () => {
-  test("of a new stack, and then of one that is there", async () => {
+describe("concurrent deploys of the same files", () => {
+  test("succeed for a new stack and for an existing stack", async () => {
     const folders = [checkout("a", "1"), checkout("b", "1")];
     for (let round = 0; round < 2; round += 1) {
       expect(await cluster.together(folders.map((folder) => bySkein(folder)))).toMatchObject([well, well]);
@@ -72,7 +75,7 @@ describe("two deploys of the same files", () => {
     }
   });
 
-  test.runIf(existsSync(docker))("one of them with docker's command, or both", async () => {
+  test.runIf(existsSync(docker))("succeed when one or both use the docker CLI", async () => {
     const folders = [checkout("a", "1"), checkout("b", "1")] as const;
     expect(await cluster.together([bySkein(folders[0]), byDocker(folders[1])])).toMatchObject([well, well]);
     await bySkein(directory, ["stack", "rm", "shop"])();
@@ -83,8 +86,8 @@ describe("two deploys of the same files", () => {
   });
 });
 
-describe("two deploys of different files", () => {
-  test("end well, and each service is as one of them has it", async () => {
+describe("concurrent deploys of different files", () => {
+  test("succeed and leave each service matching one of the files", async () => {
     const folders = [checkout("1"), checkout("2")];
     for (let round = 0; round < 2; round += 1) {
       const outcomes = await cluster.together(folders.map((folder) => bySkein(folder)));
@@ -93,7 +96,7 @@ describe("two deploys of different files", () => {
     }
   });
 
-  test("say so where one of them changes what the other has just made", async () => {
+  test("warn when one deploy overwrites the other deploy's change", async () => {
     const folders = [checkout("1", "1", "same"), checkout("2", "2", "same")];
     for (let round = 0; round < 2; round += 1) {
       const outcomes = await cluster.together(folders.map((folder) => bySkein(folder)));
@@ -104,7 +107,7 @@ describe("two deploys of different files", () => {
   });
 });
 
-describe("a deploy that waits for a service before it goes on", () => {
+describe("a deploy that waits for a dependency", () => {
   const attached = deploy.filter((word) => word !== "--detach");
   const ordered = (name: string, tag: string): string => {
     const folder = checkout(name, tag);
@@ -113,23 +116,23 @@ describe("a deploy that waits for a service before it goes on", () => {
     return folder;
   };
 
-  test("beside another one of the same file", async () => {
+  test("succeeds alongside another deploy of the same file", async () => {
     const folders = [ordered("a", "1"), ordered("b", "1")];
     const outcomes = await cluster.together(folders.map((folder) => bySkein(folder, attached)));
     expect(outcomes).toMatchObject([well, well]);
   });
 
-  test("leaves what a later one has made meanwhile", async () => {
+  test("preserves the changes of a later deploy", async () => {
     const early = bySkein(ordered("a", "1"), attached)();
     await cluster.restingWith("shop_db");
     expect(await bySkein(ordered("b", "2"))()).toMatchObject(well);
     cluster.work();
-    const stderr = "service shop_web was made by another deploy meanwhile: it stays as that has it\n";
+    const stderr = "service shop_web was created by a concurrent deploy and was left unchanged\n";
     expect(await early).toMatchObject({ exitCode: 1, stderr });
     expect(contentOf("shop_web")).toBe(":2 ");
   });
 
-  test("does not bring back what somebody removes meanwhile", async () => {
+  test("does not recreate objects that were removed during the wait", async () => {
     const early = bySkein(ordered("a", "1"), attached)();
     await cluster.restingWith("shop_db");
     expect(await bySkein(directory, ["stack", "rm", "shop"])()).toMatchObject(well);
@@ -138,8 +141,8 @@ describe("a deploy that waits for a service before it goes on", () => {
   });
 });
 
-describe("a stack that is removed while it is deployed", () => {
-  test("is there as a whole or not at all", async () => {
+describe("a stack that is removed during its deploy", () => {
+  test("ends up either complete or absent", async () => {
     const folder = checkout("1");
     for (let round = 0; round < 3; round += 1) {
       const remove = bySkein(folder, ["stack", "rm", "shop"]);

@@ -32,7 +32,7 @@ const base = "services:\n  web:\n    image: nginx\n";
 const web = (line: string): string => `${base}    ${line}\n`;
 
 test.each(["$(date)", "$?", "/v2/$1", "^/api$", "5 $ each", "$é"])(
-  "keeps the dollar in %s, which starts no variable",
+  "keeps the dollar sign in %s, which is not a variable",
   async (value) => {
     const { stdout } = await config(web(`labels: { a: "${value}" }`));
     expect(parse(stdout).services.web.labels.a.replaceAll("$$", "$")).toBe(value);

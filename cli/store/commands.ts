@@ -6,7 +6,7 @@ import { storeRemove } from "./remove.ts";
 
 export type StoreKind = "secret" | "config";
 
-/** Secrets and configs have the same commands, which only differ in the kind. */
+/** Secrets and configs share the same command implementations. */
 export const storeCommands: Readonly<
   Record<StoreKind, Readonly<Record<"create" | "list" | "inspect" | "remove", Command>>>
 > = {

@@ -11,26 +11,27 @@ export function storeCreate(kind: "secret" | "config") {
     usage: `${kind} create [OPTIONS] ${kind.toUpperCase()} [file|-]`,
     summary: `Create a ${kind} from a file or stdin`,
     about:
-      `Stores a file's content, or standard input with -, in the swarm under a name. Only nodes with a task that uses it get it. ` +
-      "Its content never changes: make a new one and update the services.",
+      `Create a ${kind} from a file, or from stdin if the file is "-". It is sent only to nodes that run a task that uses it. ` +
+      "The content is immutable: to change it, create a new ${kind} and update the services.",
     examples: [
-      [`skein ${kind} create app-${kind} ./file`, "from a file"],
-      [`printf s3cret | skein ${kind} create app-${kind} -`, "from standard input"],
+      [`skein ${kind} create app-${kind} ./file`, "Read the content from a file"],
+      [`printf s3cret | skein ${kind} create app-${kind} -`, "Read the content from stdin"],
     ],
     next: `skein service create --${kind} NAME …`,
     flags: {
-      label: list("Label, KEY=VALUE", { short: "l" }),
-      driver: text("Driver that provides the value (secrets only)", "d"),
-      "template-driver": text("Driver that fills the content in as a template"),
+      label: list("Set labels (KEY=VALUE)", { short: "l" }),
+      driver: text("Secret driver (secrets only)", "d"),
+      "template-driver": text("Template driver"),
     },
     arguments: { min: 1, max: 2 },
     run: async ({ api, terminal, directory }, values, [name = "", file]) => {
-      if (values.driver !== undefined && kind === "config") throw new CliFailure("configs have no driver", 125);
+      if (values.driver !== undefined && kind === "config")
+        throw new CliFailure("--driver is not supported for configs", 125);
       if (values.driver !== undefined && file !== undefined) {
         throw new CliFailure("when using secret driver secret data must be empty");
       }
       if (values.driver === undefined && file === undefined)
-        throw new CliFailure(`name a file, or - for standard input`);
+        throw new CliFailure(`a file is required: specify a path, or "-" to read from stdin`);
       const data = file === undefined ? undefined : await contentOf(file, directory);
       const { ID } = await api.post<CreateResponse>(`/${kind}s/create`, {
         body: {
@@ -53,6 +54,6 @@ async function contentOf(file: string, directory: string): Promise<Buffer> {
     return readWhole(resolve(directory, file), file);
   } catch (error) {
     if (error instanceof CliFailure) throw error;
-    throw new CliFailure(`cannot read ${file}: ${error instanceof Error ? error.message : String(error)}`);
+    throw new CliFailure(`failed to read ${file}: ${error instanceof Error ? error.message : String(error)}`);
   }
 }

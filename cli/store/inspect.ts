@@ -6,12 +6,14 @@ import { visibleLine } from "../text/visible.ts";
 export function storeInspect(kind: "secret" | "config") {
   return command({
     usage: `${kind} inspect [OPTIONS] ${kind.toUpperCase()} [${kind.toUpperCase()}...]`,
-    summary: `Show everything about ${kind}s`,
+    summary: `Display detailed information on one or more ${kind}s`,
     about:
-      kind === "secret" ? "Shows secrets as JSON, without their content." : "Shows configs as JSON; Data is base64.",
+      kind === "secret"
+        ? "Display one or more secrets as JSON. The secret data is never shown."
+        : "Display one or more configs as JSON. The Data field is base64-encoded.",
     examples: [
-      [`skein ${kind} inspect --pretty app-${kind}`, "for people"],
-      [`skein ${kind} inspect -f '{{.Spec.Name}}' app-${kind}`, "one field"],
+      [`skein ${kind} inspect --pretty app-${kind}`, "Show a summary"],
+      [`skein ${kind} inspect -f '{{.Spec.Name}}' app-${kind}`, "Show only the name"],
     ],
     flags: prettyFlags,
     arguments: { min: 1 },
@@ -20,7 +22,7 @@ export function storeInspect(kind: "secret" | "config") {
         names,
         fetch: (name) => context.api.get(`/${kind}s/${encodeURIComponent(name)}`),
         format: values.format,
-        pretty: values.pretty === true ? (found) => pretty(found as SecretOrConfig) : undefined, // GET /secrets/X's answer.
+        pretty: values.pretty === true ? (found) => pretty(found as SecretOrConfig) : undefined, // The response of GET /secrets/{id} or GET /configs/{id}.
       }),
   });
 }

@@ -10,16 +10,16 @@ export function storeList(kind: "secret" | "config") {
   return command({
     usage: `${kind} ls [OPTIONS]`,
     summary: `List ${kind}s`,
-    about: `Lists ${kind}s; their content is not shown.`,
+    about: `List ${kind}s. Their contents are not shown.`,
     examples: [
-      [`skein ${kind} ls`, `all ${kind}s`],
-      [`skein ${kind} ls --filter label=app=shop -q`, "ids of some"],
+      [`skein ${kind} ls`, `List all ${kind}s`],
+      [`skein ${kind} ls --filter label=app=shop -q`, "List the IDs of ${kind}s with a label"],
     ],
     next: `skein ${kind} inspect NAME`,
     flags: {
-      filter: list("Show only those with id=, label= or name=", { short: "f", placeholder: "filter" }),
-      format: text("table, json, or a Go template such as '{{.Name}}'"),
-      quiet: present("Show only ids", "q"),
+      filter: list("Filter output by id, label or name (KEY=VALUE)", { short: "f", placeholder: "filter" }),
+      format: text("Format output: 'table', 'json' or a Go template such as '{{.Name}}'"),
+      quiet: present("Only display IDs", "q"),
     },
     arguments: { min: 0, max: 0 },
     run: async ({ api, terminal, now }, values) => {
@@ -30,7 +30,7 @@ export function storeList(kind: "secret" | "config") {
   });
 }
 
-/** Secrets or configs as docker lists them. */
+/** Builds the same table as `docker secret ls` or `docker config ls`. */
 function storedListing(kind: "secret" | "config", stored: readonly SecretOrConfig[], now: number): Listing {
   const ago = (time: string): string => `${humanDuration(now - Date.parse(time))} ago`;
   const isSecret = kind === "secret";

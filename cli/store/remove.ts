@@ -4,11 +4,11 @@ import { removeEach } from "../for-each-name.ts";
 export function storeRemove(kind: "secret" | "config") {
   return command({
     usage: `${kind} rm ${kind.toUpperCase()} [${kind.toUpperCase()}...]`,
-    summary: `Remove ${kind}s`,
-    about: `Removes ${kind}s that no service uses.`,
+    summary: `Remove one or more ${kind}s`,
+    about: `Remove one or more ${kind}s. A ${kind} cannot be removed while a service uses it.`,
     examples: [
-      [`skein ${kind} rm app-${kind}`, `one ${kind}`],
-      [`skein ${kind} rm $(skein ${kind} ls -q --filter label=app=old)`, "several"],
+      [`skein ${kind} rm app-${kind}`, `Remove a ${kind}`],
+      [`skein ${kind} rm $(skein ${kind} ls -q --filter label=app=old)`, `Remove all ${kind}s with a label`],
     ],
     next: `skein ${kind} ls`,
     flags: {},

@@ -3,7 +3,7 @@ import { getErrorMessage } from "../../base/error.ts";
 import { CliFailure } from "../failure.ts";
 import { readWhole } from "../read-whole.ts";
 
-/** The age secret keys in a key file or a pasted line. `source` names the input in the error. */
+/** Extracts the age secret keys from a key file or a pasted line. `source` names the input in the error. */
 export function secretKeysIn(text: string, source: string): readonly string[] {
   const keys = text.match(/AGE-SECRET-KEY-(?:PQ-)?1[0-9A-Z]+/g);
   if (keys === null) throw new CliFailure(`${source} contains no backup key: a key starts with AGE-SECRET-KEY-`);

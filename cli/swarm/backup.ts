@@ -13,20 +13,23 @@ export const backup = command({
   usage: "swarm backup [OPTIONS] FILE",
   summary: "Create an encrypted backup of the cluster state",
   about:
-    "Writes a consistent backup of the running cluster to FILE, or to standard output if FILE is -. It contains services, networks, " +
+    'Write a consistent backup of the running cluster to FILE, or to stdout if FILE is "-". The backup contains services, networks, ' +
     "secrets, configs, nodes, access grants and the root CA, but no images and no volume data. The file is encrypted with age. " +
     "Without --recipient, a new key is generated and printed once.",
   examples: [
-    ["skein swarm backup swarm.age", "with a new key"],
-    ["skein swarm backup --recipient age1… swarm.age", "with an existing public key, for example from cron"],
+    ["skein swarm backup swarm.age", "Encrypt the backup with a new key"],
+    [
+      "skein swarm backup --recipient age1… swarm.age",
+      "Encrypt the backup to an existing public key, for example in a cron job",
+    ],
   ],
-  next: "copy the file off the cluster; skein swarm restore restores it on any host",
+  next: "copy the file off the cluster; 'skein swarm restore' can restore it on any host",
   flags: { recipient: list("Encrypt to this age public key (age1…)", { short: "r" }) },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal, directory, signal }, values, [file = ""]) => {
     const isStdout = file === "-";
     if (isStdout && terminal.isInteractive) {
-      throw new CliFailure("a backup is binary data: redirect standard output, or specify a file");
+      throw new CliFailure("cannot write a backup to a terminal: redirect standard output or specify a file");
     }
     const key = values.recipient.length === 0 ? await generateX25519Identity() : undefined;
     const recipients = key === undefined ? values.recipient : [await identityToRecipient(key)];
@@ -45,7 +48,10 @@ export const backup = command({
   },
 });
 
-/** A previous backup at `path` is replaced only by a complete, durable one. Only the owner can read the file. */
+/**
+ * Replaces an existing backup only after the new backup is complete and synced to disk. Only the owner can read the
+ * file.
+ */
 async function writeAtomically(path: string, content: AsyncIterable<Buffer>): Promise<void> {
   const temporary = `${path}.${process.pid}.tmp`;
   try {
@@ -57,7 +63,7 @@ async function writeAtomically(path: string, content: AsyncIterable<Buffer>): Pr
     const parent = await open(dirname(path));
     await parent.sync().finally(() => parent.close());
   } catch (error) {
-    await rm(temporary, { force: true }).catch(() => undefined); // The first error is the one to report.
+    await rm(temporary, { force: true }).catch(() => undefined); // Report the original error, not a cleanup error.
     throw error instanceof CliFailure ? error : new CliFailure(`failed to write ${path}: ${getErrorMessage(error)}`);
   }
 }

@@ -10,28 +10,28 @@ import { specFlags } from "./spec-flags.ts";
 const caFlags = {
   "cert-expiry": specFlags["cert-expiry"],
   "external-ca": specFlags["external-ca"],
-  "ca-cert": pemFile("Root certificate to change to, instead of a new one"),
-  "ca-key": pemFile("Its key"),
+  "ca-cert": pemFile("Path to the PEM-formatted root CA certificate to rotate to (default: generate a new CA)"),
+  "ca-key": pemFile("Path to the PEM-formatted root CA key to rotate to"),
 };
 
 export const ca = command({
   usage: "swarm ca [OPTIONS]",
-  summary: "Show or replace the swarm's root certificate",
+  summary: "Display or rotate the root CA",
   about:
-    "Prints the root certificate that all nodes trust, in PEM form. With --rotate, all nodes move to another one, while " +
-    "everything runs. Join tokens change then. Nodes that are off move when they return.",
+    "Print the swarm's root CA certificate in PEM format. With --rotate, replace the root CA on all nodes without " +
+    "downtime. Rotation also changes the join tokens. Offline nodes are updated when they reconnect.",
   examples: [
-    ["skein swarm ca > swarm-root.pem", "keep it in a file"],
+    ["skein swarm ca > swarm-root.pem", "Save the root CA certificate to a file"],
     [
       "skein swarm ca --rotate --ca-cert root.pem --ca-key root.key",
-      "change to a root of your own; without files, to a new one",
+      "Rotate to your own root CA (omit the files to generate a new CA)",
     ],
   ],
   flags: {
     ...caFlags,
-    rotate: present("Replace the root certificate"),
-    detach: present("Return at once instead of waiting for the nodes", "d"),
-    quiet: present("Show no progress", "q"),
+    rotate: present("Rotate the root CA"),
+    detach: present("Exit immediately instead of waiting for the rotation to converge", "d"),
+    quiet: present("Suppress progress output", "q"),
   },
   arguments: { min: 0, max: 0 },
   run: async (context, values) => {
@@ -70,19 +70,19 @@ function requireRotate(values: Values<typeof caFlags>): void {
   for (const name of Object.keys(caFlags) as (keyof typeof caFlags)[]) {
     const value = values[name];
     if (value === undefined || (Array.isArray(value) && value.length === 0)) continue;
-    throw new CliFailure(`--${name} needs --rotate as well`);
+    throw new CliFailure(`--${name} requires --rotate`);
   }
 }
 
-/** The CA's settings with which the managers change the root certificate. */
+/** Builds the CA config that triggers a root CA rotation. */
 function changedConfig(before: CaConfig, values: Values<typeof caFlags>): CaConfig {
   const { "ca-cert": certificate, "ca-key": key, "cert-expiry": expiry, "external-ca": external } = values;
   if (external.length > 0 && certificate === undefined) {
-    const other = "to have the current root's certificates signed elsewhere, use: skein swarm update --external-ca";
-    throw new CliFailure(`--external-ca needs --ca-cert, the external CA's root certificate; ${other}`);
+    const other = "to use an external signer for the current root CA, run: skein swarm update --external-ca";
+    throw new CliFailure(`--external-ca requires --ca-cert with the external CA's root certificate; ${other}`);
   }
   if (certificate !== undefined && key === undefined && external.length === 0) {
-    throw new CliFailure("--ca-cert needs --ca-key, or an --external-ca that has the key");
+    throw new CliFailure("--ca-cert requires either --ca-key or --external-ca");
   }
   return {
     ...before,

@@ -3,10 +3,10 @@ import type { encryptionLabels } from "../../model/network/encryption.ts";
 import { present, type Values, whole } from "../flag.ts";
 import { withKey } from "../text/words.ts";
 
-/** Settings of encryption between nodes, for init and update. */
+/** Traffic encryption flags shared by `swarm init` and `swarm update`. */
 export const encryptionFlags = {
-  encrypt: present("Encrypt the mesh and all new overlays, or with =false stop it"),
-  "encryption-port": whole("UDP port for encrypted traffic (default: the data path's port + 1)"),
+  encrypt: present("Encrypt the routing mesh and all new overlay networks (true|false)"),
+  "encryption-port": whole("UDP port for encrypted traffic (default: data path port + 1)"),
 };
 
 type Asked = Values<typeof encryptionFlags> & { readonly "rotate-encryption-keys"?: boolean | undefined };
@@ -17,7 +17,7 @@ const names: typeof encryptionLabels = {
   generation: "skein.encryption-generation",
 };
 
-/** The swarm's labels with the changes that the flags ask for; the same object if they ask for none. */
+/** Applies the flags to the swarm's labels. Returns the same object if no flag is set. */
 export function changedLabels(before: Labels | null, asked: Asked): Labels | null {
   const next = Number(before?.[names.generation] ?? 0) + 1;
   const changes = {

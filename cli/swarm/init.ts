@@ -7,31 +7,33 @@ import { unlockLine } from "./unlock-line.ts";
 
 export const init = command({
   usage: "swarm init [OPTIONS]",
-  summary: "Make this node the first manager of a new swarm",
+  summary: "Initialize a swarm",
   about:
-    "Makes a new swarm with this node as its first manager, and prints the line that lets other machines join. Give " +
-    "--advertise-addr if the machine has several addresses: it is how other nodes reach this one. When most managers " +
-    "of a swarm are lost for good, --force-new-cluster on one that is left goes on with the same swarm.",
+    "Initialize a swarm with this node as its first manager, and print the command for joining other nodes. If the host has several " +
+    "addresses, use --advertise-addr to choose the address that other nodes connect to. To recover from a permanent " +
+    "loss of quorum, run this command with --force-new-cluster on a surviving manager.",
   examples: [
-    ["skein swarm init", "on a machine with one address"],
+    ["skein swarm init", "Initialize a swarm on a host with a single address"],
     [
       "skein swarm init --advertise-addr 10.0.0.11 --default-addr-pool 10.64.0.0/12",
-      "a chosen address and network pool",
+      "Specify the advertised address and the address pool for networks",
     ],
   ],
-  next: "run the printed line on the other machines; skein node ls shows them",
+  next: "run the printed command on the other hosts, then 'skein node ls' to list the nodes",
   flags: {
     ...specFlags,
     ...encryptionFlags,
-    "advertise-addr": text("Address that other nodes use: IP or interface, with :PORT if wanted"),
-    "listen-addr": text("Address to listen on (default 0.0.0.0:2377)"),
-    "data-path-addr": text("Address or interface for traffic between containers"),
-    "data-path-port": whole("UDP port for traffic between containers, 1024-49151 (default 4789)"),
-    "default-addr-pool": list("Pool that networks take their subnets from, in CIDR form (default 10.0.0.0/8)"),
-    "default-addr-pool-mask-length": whole("Prefix length of those subnets (default 24)"),
-    availability: text('"active", "pause" or "drain" (default "active")'),
-    autolock: present("Encrypt the managers' keys; a restarted manager then waits for swarm unlock"),
-    "force-new-cluster": present("Go on alone with what this manager knows, when most managers are lost for good"),
+    "advertise-addr": text("Advertised address (format: <ip|interface>[:port])"),
+    "listen-addr": text("Listen address (default 0.0.0.0:2377)"),
+    "data-path-addr": text("Address or interface to use for data path traffic"),
+    "data-path-port": whole("UDP port to use for data path traffic (1024-49151) (default 4789)"),
+    "default-addr-pool": list("Default address pool for networks, in CIDR format (default 10.0.0.0/8)"),
+    "default-addr-pool-mask-length": whole("Subnet mask length for the default address pool (default 24)"),
+    availability: text('Availability of the node ("active", "pause", "drain") (default "active")'),
+    autolock: present("Enable manager autolocking (requires an unlock key to start a stopped manager)"),
+    "force-new-cluster": present(
+      "Force create a new cluster from this manager's current state, to recover from loss of quorum",
+    ),
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
@@ -66,7 +68,7 @@ export const init = command({
   },
 });
 
-/** The fields whose value the user has named, although it is the value that the docker CLI sends by default. */
+/** Lists the fields that the user explicitly set to the value that the docker CLI sends by default. */
 function explicitDefaults(
   autolock: boolean | undefined,
   maskLength: number | undefined,

@@ -2,7 +2,7 @@ import type { Node, Swarm } from "../../model/api/responses.ts";
 import type { Api } from "../api/client.ts";
 import { visibleLine } from "../text/visible.ts";
 
-/** The words that tell how a worker or manager joins, through the manager `nodeId`. */
+/** Formats the instructions for joining as a worker or manager through the manager `nodeId`. */
 export async function joinLine(api: Api, nodeId: string, role: "worker" | "manager"): Promise<string> {
   const node = await api.get<Node>(`/nodes/${encodeURIComponent(nodeId)}`);
   const swarm = await api.get<Swarm>("/swarm");

@@ -6,18 +6,19 @@ import { joinLine } from "./join-line.ts";
 
 export const joinToken = command({
   usage: "swarm join-token [OPTIONS] (worker|manager)",
-  summary: "Show or rotate the token that lets nodes join",
+  summary: "Display or rotate join tokens",
   about:
-    "Shows the command that lets a node join as a worker or manager. --rotate makes the old token worthless; nodes that joined stay.",
+    "Print the command for joining the swarm as a worker or manager. --rotate invalidates the old token, but does not affect nodes that have already joined.",
   examples: [
-    ["skein swarm join-token worker", "the line to run on a new machine"],
-    ["skein swarm join-token --rotate -q manager", "a new token, nothing else"],
+    ["skein swarm join-token worker", "Print the join command for a worker"],
+    ["skein swarm join-token --rotate -q manager", "Rotate the manager token and print only the new token"],
   ],
-  next: "run the printed line on the new machine",
-  flags: { quiet: present("Only the token", "q"), rotate: present("Make a new token") },
+  next: "run the printed command on the new host",
+  flags: { quiet: present("Only display the token", "q"), rotate: present("Rotate the join token") },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [role = ""]) => {
-    if (role !== "worker" && role !== "manager") throw new CliFailure(`unknown role ${role}: say worker or manager`);
+    if (role !== "worker" && role !== "manager")
+      throw new CliFailure(`unknown role ${role}: must be worker or manager`);
     if (values.rotate === true) {
       const before = await api.get<Swarm>("/swarm");
       const query = {

@@ -7,22 +7,22 @@ export const join = command({
   usage: "swarm join [OPTIONS] HOST:PORT",
   summary: "Join a swarm as a worker or manager",
   about:
-    "Joins the swarm of the manager at HOST:PORT. The token decides whether this node becomes a worker or a manager, and " +
-    "carries the fingerprint of the swarm's root certificate: a false manager is refused before anything is sent to it.",
+    "Join a swarm through the manager at HOST:PORT. The token determines whether this node becomes a worker or a manager. It also " +
+    "contains the root CA fingerprint, so the node verifies the manager before sending any data.",
   examples: [
-    ["skein swarm join --token SWMTKN-1-… 10.0.0.11:2377", "the line that swarm init printed"],
+    ["skein swarm join --token SWMTKN-1-… 10.0.0.11:2377", "Join with the command printed by 'swarm init'"],
     [
       "skein swarm join --token SWMTKN-1-… --advertise-addr eth1 10.0.0.11:2377",
-      "with a chosen address of this machine",
+      "Join and advertise the address of a specific interface",
     ],
   ],
-  next: "skein node ls on a manager shows the node",
+  next: "run 'skein node ls' on a manager to check that the node has joined",
   flags: {
-    token: text("Token from swarm init or swarm join-token"),
-    "advertise-addr": text("Address that other nodes use: IP or interface, with :PORT if wanted"),
-    "listen-addr": text("Address to listen on (default 0.0.0.0:2377)"),
-    "data-path-addr": text("Address or interface for traffic between containers"),
-    availability: text('"active", "pause" or "drain" (default "active")'),
+    token: text("Join token from 'swarm init' or 'swarm join-token'"),
+    "advertise-addr": text("Advertised address (format: <ip|interface>[:port])"),
+    "listen-addr": text("Listen address (default 0.0.0.0:2377)"),
+    "data-path-addr": text("Address or interface to use for data path traffic"),
+    availability: text('Availability of the node ("active", "pause", "drain") (default "active")'),
   },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [remote = ""]) => {

@@ -5,13 +5,13 @@ export const leave = command({
   usage: "swarm leave [OPTIONS]",
   summary: "Leave the swarm",
   about:
-    "Takes this node out of its swarm and stops its tasks. Demote a manager first, so that the others keep a majority. Volumes stay on this host, and tasks that need their data wait until it joins again.",
+    "Leave the swarm and stop this node's tasks. Demote a manager first, so that the remaining managers keep quorum. Volumes remain on this host, and tasks that need their data stay pending until the host rejoins.",
   examples: [
-    ["skein swarm leave", "on a worker"],
-    ["skein swarm leave --force", "on a manager, knowing what that means for the majority"],
+    ["skein swarm leave", "Leave as a worker"],
+    ["skein swarm leave --force", "Leave as a manager, even if the swarm loses quorum"],
   ],
-  next: "skein node rm NAME on a manager takes the node off the list",
-  flags: { force: present("Leave although this is a manager", "f") },
+  next: "run 'skein node rm NAME' on a manager to remove the node from the node list",
+  flags: { force: present("Force this node to leave the swarm even if it is a manager", "f") },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
     await api.post("/swarm/leave", { query: { force: values.force === true ? "1" : undefined } });

@@ -3,7 +3,7 @@ import { getErrorMessage } from "../../base/error.ts";
 import { CliFailure } from "../failure.ts";
 import type { Flag } from "../flag.ts";
 
-/** A flag that names a PEM file; its value is the file's content. */
+/** A flag that takes the path of a PEM file and yields the file's content. */
 export function pemFile(help: string): Flag<string | undefined> {
   return { help, placeholder: "pem-file", initial: undefined, read: readPem };
 }

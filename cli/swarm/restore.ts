@@ -16,20 +16,23 @@ export const restore = command({
   usage: "swarm restore [OPTIONS] FILE",
   summary: "Restore a swarm from a backup, with this node as its only manager",
   about:
-    "Restores the backup in FILE, or from standard input if FILE is -, on a node that is not part of a swarm. Stop the previous " +
+    'Restore a swarm from FILE, or from stdin if FILE is "-", on a node that is not part of a swarm. Stop the previous ' +
     "managers first. The key is read from --key-file, from standard input, or from a prompt. Scheduled jobs stay suspended until " +
-    "skein swarm resume.",
+    "you run 'skein swarm resume'.",
   examples: [
-    ["skein swarm restore --advertise-addr 10.0.0.11 swarm.age", "and enter the key"],
-    ["skein swarm restore --key-file backup.key --availability drain swarm.age", "a drill that starts no tasks"],
+    ["skein swarm restore --advertise-addr 10.0.0.11 swarm.age", "Restore a backup and enter the key at the prompt"],
+    [
+      "skein swarm restore --key-file backup.key --availability drain swarm.age",
+      "Test a restore without starting any tasks",
+    ],
   ],
-  next: "follow the printed steps; skein node ls shows which nodes have reconnected",
+  next: "follow the printed steps, then run 'skein node ls' to see which nodes have reconnected",
   flags: {
     "key-file": text("File with the backup's secret key (AGE-SECRET-KEY-…)"),
-    "advertise-addr": text("Advertised address: IP or interface, with an optional :PORT"),
+    "advertise-addr": text("Advertised address (format: <ip|interface>[:port])"),
     "listen-addr": text("Listen address (default 0.0.0.0:2377)"),
-    "data-path-addr": text("Address or interface for traffic between containers"),
-    availability: text('Availability of this node: "active", "pause" or "drain" (default "active")'),
+    "data-path-addr": text("Address or interface to use for data path traffic"),
+    availability: text('Availability of the node ("active", "pause", "drain") (default "active")'),
   },
   arguments: { min: 1, max: 1 },
   run: async (context, values, [file = ""]) => {
@@ -69,7 +72,7 @@ async function keysOf(
 ): Promise<readonly string[]> {
   if (keyFile !== undefined) return readKeyFile(keyFile, directory);
   if (file === "-") throw new CliFailure("--key-file is required when the backup is read from standard input");
-  // A key file that is piped in starts with comments, so its first line is not enough.
+  // Read all input, because a piped key file starts with comment lines.
   if (!process.stdin.isTTY) return secretKeysIn((await readStdin()).toString("latin1"), "standard input");
   return secretKeysIn(await readPassword("Enter backup key: ", terminal, signal), "the input");
 }
@@ -84,8 +87,8 @@ function reportOf(result: RestoreResult): string {
     `Restored the backup of ${BackupCreatedAt} (services: ${Services}). This node (${NodeID}) is now the only manager.`,
     others.length > 0 &&
       (result.IsKnownAddress
-        ? `The other nodes (${namesOf(others)}) know this address and reconnect automatically. If a node stays down, run on that node:\n\n${reconnect}`
-        : `The other nodes do not know this address. Run this command on each of them (${namesOf(others)}); their containers keep running:\n\n${reconnect}`),
+        ? `The other nodes (${namesOf(others)}) already have this address and will reconnect automatically. If a node stays down, run this command on it:\n\n${reconnect}`
+        : `The manager address has changed. Run this command on each of the other nodes (${namesOf(others)}); their containers keep running:\n\n${reconnect}`),
     managers.length > 0 &&
       `The previous managers (${namesOf(managers)}) are now workers. Do not start a quorum of them together: they would continue as a separate ` +
         'cluster. Use "skein node promote" to have three managers again.',

@@ -4,13 +4,13 @@ export const resume = command({
   usage: "swarm resume",
   summary: "Resume scheduled jobs after a restore",
   about:
-    "A restore suspends all scheduled jobs, so that a drill cannot send mail or overwrite backups. This command confirms the restore. " +
-    "Runs that were missed are handled as the label skein.schedule.misfire specifies.",
+    "Confirm a restore and resume scheduled jobs. A restore suspends all scheduled jobs, so that a test restore cannot send email or overwrite backups. " +
+    "Missed runs are handled according to the skein.schedule.misfire label.",
   examples: [
-    ["skein swarm resume", "on the restored manager"],
-    ["skein -H tcp://10.0.0.11:2376 swarm resume", "through the remote API"],
+    ["skein swarm resume", "Resume jobs on the restored manager"],
+    ["skein -H tcp://10.0.0.11:2376 swarm resume", "Resume jobs through the remote API"],
   ],
-  next: "skein service ls shows the next run of each job",
+  next: "run 'skein service ls' to see the next run of each job",
   flags: {},
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }) => {

@@ -9,7 +9,10 @@ interface Seen {
   readonly nodes: readonly Node[];
 }
 
-/** Waits until all nodes trust the new root certificate alone. Progress goes to stderr, so that the output is the certificate. */
+/**
+ * Waits until all nodes trust only the new root CA. Progress goes to stderr, so that stdout contains only the
+ * certificate.
+ */
 export async function waitForRoot(
   { terminal, signal }: Pick<Context, "terminal" | "signal">,
   look: () => Promise<Seen>,
@@ -19,14 +22,16 @@ export async function waitForRoot(
     const { swarm, nodes } = await look();
     const { certified, moved } = countsOf(swarm, nodes);
     const isDone = swarm.RootRotationInProgress !== true && moved === nodes.length;
-    const text = `${certified} of ${nodes.length} nodes have a new certificate, ${moved} trust the new root alone\n`;
+    const text = `${certified} of ${nodes.length} nodes have a new certificate, ${moved} trust only the new root CA\n`;
     if (!isQuiet && text !== said) terminal.warn(text);
     said = text;
     if (isDone) return swarm;
     try {
       await pause(pollMs, undefined, { signal });
     } catch (error) {
-      terminal.warn("\nInterrupted. The nodes go on changing; look with: skein swarm ca\n");
+      terminal.warn(
+        "\nInterrupted. The CA rotation continues in the background. To check the current root CA, run: skein swarm ca\n",
+      );
       throw error;
     }
   }

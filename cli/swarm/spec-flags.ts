@@ -5,27 +5,27 @@ import { duration, integer, parsedList, type Values, whole } from "../flag.ts";
 import { commaFields, cut, withKey } from "../text/words.ts";
 import { readPem } from "./pem-file.ts";
 
-/** Settings of the whole swarm, for init and update. */
+/** Swarm spec flags shared by `swarm init` and `swarm update`. */
 export const specFlags = {
-  "task-history-limit": integer("Ended tasks kept per slot (default 5)"),
-  "dispatcher-heartbeat": duration("Time between a node's signs of life (default 1s)"),
-  "cert-expiry": duration("How long a node's certificate is valid (default 2160h)"),
-  "external-ca": parsedList(parseExternalCa, "Signing service: protocol=cfssl,url=https://…", {
+  "task-history-limit": integer("Task history retention limit per slot (default 5)"),
+  "dispatcher-heartbeat": duration("Dispatcher heartbeat period (default 1s)"),
+  "cert-expiry": duration("Validity period for node certificates (default 2160h)"),
+  "external-ca": parsedList(parseExternalCa, "External certificate signing endpoint (protocol=cfssl,url=https://…)", {
     placeholder: "external-ca",
   }),
   "max-snapshots": whole("Number of additional Raft snapshots to retain (default 0)"),
-  "snapshot-interval": whole("Raft entries between snapshots (default 10000)"),
+  "snapshot-interval": whole("Number of log entries between Raft snapshots (default 10000)"),
 };
 
 type Sections = Omit<SwarmSpec, "Name" | "Labels">;
 
-/** A swarm's spec as requests have it: the managers fill in what a section lacks. */
+/** The request form of a swarm spec. Managers fill in missing fields. */
 interface SentSwarmSpec extends Readonly<{ [Section in keyof Sections]: Partial<Sections[Section]> }> {
   readonly Name?: string;
   readonly Labels: Labels | null;
 }
 
-/** The spec with the changes that the flags ask for. */
+/** Applies the flags to a swarm spec. */
 export function changedSwarmSpec(before: SentSwarmSpec, values: Values<typeof specFlags>): SentSwarmSpec {
   return {
     ...before,
@@ -44,7 +44,7 @@ export function changedSwarmSpec(before: SentSwarmSpec, values: Values<typeof sp
   };
 }
 
-/** What init sends when no flag is given: zero values, which the daemon fills with its defaults. */
+/** The spec that `swarm init` sends without flags. The daemon replaces zero values with defaults. */
 export const emptySwarmSpec: SentSwarmSpec = {
   Labels: null,
   Orchestration: {},
@@ -55,14 +55,14 @@ export const emptySwarmSpec: SentSwarmSpec = {
   EncryptionConfig: { AutoLockManagers: false },
 };
 
-/** active, pause or drain. */
+/** Validates an --availability value. */
 export function availabilityOf(given: string | undefined): string {
   const availability = given?.toLowerCase() ?? "";
   if (["", "active", "pause", "drain"].includes(availability)) return availability;
   throw new CliFailure(`invalid availability "${given}", only active, pause and drain are supported`);
 }
 
-/** An address to listen on, the port added if it is missing. */
+/** Adds the default port to a listen address if it has none. */
 export function listenAddress(given: string | undefined): string {
   const address = given ?? "0.0.0.0:2377";
   if (/^[^[]*:[^[]*:/.test(address)) return `[${address}]:2377`;
@@ -77,7 +77,7 @@ function parseExternalCa(text: string): ExternalCa {
     options[key.toLowerCase()] = value;
   }
   const { protocol, url, cacert, ...others } = options;
-  if (protocol?.toLowerCase() !== "cfssl") throw new CliFailure("the external-ca option needs protocol=cfssl");
+  if (protocol?.toLowerCase() !== "cfssl") throw new CliFailure("the external-ca option requires protocol=cfssl");
   if (url === undefined) throw new CliFailure("the external-ca option needs a url= parameter");
   return {
     Protocol: "cfssl",

@@ -6,16 +6,16 @@ import { unlockLine } from "./unlock-line.ts";
 
 export const unlockKey = command({
   usage: "swarm unlock-key [OPTIONS]",
-  summary: "Show or rotate the key that unlocks restarted managers",
+  summary: "Display or rotate the unlock key",
   about:
-    "Shows the key that a restarted manager needs while autolock is on. --rotate makes a new one: managers that are off " +
-    "meanwhile can be unlocked with the old key or with the new one.",
+    "Print the key that unlocks a restarted manager when autolock is enabled. --rotate generates a new key. A manager that is offline " +
+    "during the rotation can be unlocked with either the old or the new key.",
   examples: [
-    ["skein swarm unlock-key", "the key, and what to do with it"],
-    ["skein swarm unlock-key --rotate -q", "a new key, nothing else"],
+    ["skein swarm unlock-key", "Print the unlock key with instructions"],
+    ["skein swarm unlock-key --rotate -q", "Rotate the key and print only the new key"],
   ],
-  next: "keep it where it is found without the swarm",
-  flags: { quiet: present("Only the key", "q"), rotate: present("Make a new key") },
+  next: "store the key outside the swarm, for example in a password manager",
+  flags: { quiet: present("Only display the key", "q"), rotate: present("Rotate the unlock key") },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
     if (values.rotate === true) {

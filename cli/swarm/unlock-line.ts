@@ -1,7 +1,7 @@
 import type { UnlockKey } from "../../model/api/responses.ts";
 import type { Api } from "../api/client.ts";
 
-/** The swarm's unlock key, and how a restarted manager is unlocked with it; undefined while autolock is off. */
+/** Returns the unlock key with usage instructions, or undefined if autolock is disabled. */
 export async function unlockLine(api: Api): Promise<{ readonly key: string; readonly text: string } | undefined> {
   const { UnlockKey: key } = await api.get<UnlockKey>("/swarm/unlockkey");
   if (key === "") return undefined;

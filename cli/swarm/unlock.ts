@@ -5,15 +5,15 @@ import { readPassword } from "../read-password.ts";
 
 export const unlock = command({
   usage: "swarm unlock",
-  summary: "Unlock this manager after a restart",
+  summary: "Unlock a manager after a restart",
   about:
-    "Gives a locked manager its key, which is typed or comes from standard input. Its containers have been going on meanwhile; now it takes " +
-    "part in the swarm again.",
+    "Unlock a manager with the unlock key, read from a prompt or stdin. A locked manager keeps its containers running, but does not " +
+    "participate in the swarm until it is unlocked.",
   examples: [
-    ["skein swarm unlock", "and type the key"],
-    ["pass show swarm | skein swarm unlock", "from a password manager"],
+    ["skein swarm unlock", "Enter the key at the prompt"],
+    ["pass show swarm | skein swarm unlock", "Read the key from a password manager"],
   ],
-  next: "skein node ls shows the manager as reachable",
+  next: "run 'skein node ls' to check that the manager is Reachable",
   flags: {},
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal, signal }) => {

@@ -7,18 +7,21 @@ import { unlockLine } from "./unlock-line.ts";
 
 export const update = command({
   usage: "swarm update [OPTIONS]",
-  summary: "Change settings of the swarm",
-  about: "Changes settings that hold for the whole swarm. What no flag names stays.",
+  summary: "Update the swarm settings",
+  about: "Update swarm-wide settings. Settings that you do not specify are unchanged.",
   examples: [
-    ["skein swarm update --dispatcher-heartbeat 5s", "as Docker Swarm: fewer messages, slower to see a dead node"],
-    ["skein swarm update --autolock", "encrypt what managers keep on their disks, and show the key"],
+    [
+      "skein swarm update --dispatcher-heartbeat 5s",
+      "Use Docker Swarm's heartbeat period (less traffic, but slower failure detection)",
+    ],
+    ["skein swarm update --autolock", "Enable autolock to encrypt manager data at rest, and print the unlock key"],
   ],
-  next: "skein info shows the swarm's state",
+  next: "run 'skein info' to view the swarm's status",
   flags: {
     ...specFlags,
     ...encryptionFlags,
-    "rotate-encryption-keys": present("Replace the keys of encrypted traffic, node by node"),
-    autolock: present("Encrypt the managers' keys, or with =false stop it"),
+    "rotate-encryption-keys": present("Rotate the traffic encryption keys, one node at a time"),
+    autolock: present("Change the manager autolocking setting (true|false)"),
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {

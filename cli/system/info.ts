@@ -7,14 +7,17 @@ import { quoted, visibleLine } from "../text/visible.ts";
 
 export const info = command({
   usage: "info [OPTIONS]",
-  summary: "Show this node's state",
-  about: "Shows the node that answers: its engine, and its place in the swarm.",
+  summary: "Display information about this node",
+  about: "Display the current node's Docker Engine information and swarm status.",
   examples: [
-    ["skein info", "for people"],
-    ["skein info --format '{{.Swarm.LocalNodeState}}'", "one field: active, inactive, pending, locked or error"],
+    ["skein info", "Show a summary"],
+    [
+      "skein info --format '{{.Swarm.LocalNodeState}}'",
+      "Show only the node state (active, inactive, pending, locked or error)",
+    ],
   ],
-  next: "skein node ls on a manager shows all nodes",
-  flags: { format: text("json, or a Go template such as '{{.Swarm.NodeID}}'", "f") },
+  next: "run 'skein node ls' on a manager to list all nodes",
+  flags: { format: text("Format output: 'json' or a Go template such as '{{.Swarm.NodeID}}'", "f") },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
     const found = await api.get<Info>("/info");
@@ -28,7 +31,7 @@ export const info = command({
   },
 });
 
-/** The node's state as lines for people. */
+/** Formats the output of `skein info`. */
 export function infoText(info: Info): string {
   const { Swarm: swarm } = info;
   const isMember = swarm.LocalNodeState !== "inactive";

@@ -22,7 +22,7 @@ test.each([
     shown: "0.9.0",
     more: " Engine version:    28.0.1\n",
   },
-])("the version of what answers: $name", async ({ components, name, shown, more }) => {
+])("prints the server version of $name", async ({ components, name, shown, more }) => {
   const answer = stub.state.answer;
   stub.state.answer = (request) =>
     request.path === "/version" ? { status: 200, json: { ...engine, Components: components } } : answer(request);

@@ -17,16 +17,15 @@ interface ServerVersion {
   readonly Components?: readonly { readonly Name?: string; readonly Version?: string }[];
 }
 
-/** skein version: the versions of this program and of the daemon. */
 export const version = command({
   usage: "version [OPTIONS]",
-  summary: "Show versions of client and daemon",
-  about: "Shows the version of this program, and of the daemon it talks to if that answers.",
+  summary: "Show the client and daemon versions",
+  about: "Show the version of the client and, if it is reachable, of the daemon.",
   examples: [
-    ["skein version", "both versions"],
-    ["skein version --format '{{.Server.Version}}'", "one field"],
+    ["skein version", "Show both versions"],
+    ["skein version --format '{{.Server.Version}}'", "Show only the server version"],
   ],
-  flags: { format: text("Format with a Go template, or json", "f") },
+  flags: { format: text("Format output: 'json' or a Go template", "f") },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
     const client = { Version: clientVersion, ApiVersion: "1.50", Os: process.platform, Arch: process.arch };
@@ -52,8 +51,8 @@ async function ask(question: () => Promise<ServerVersion>) {
 function pretty(client: { readonly Version: string; readonly ApiVersion: string }, server: ServerVersion | undefined) {
   const own = `Client: Skein\n Version:           ${client.Version}\n API version:       ${client.ApiVersion}\n`;
   if (server === undefined) return own;
-  // The answer is Skein's, although docker's own fields in it describe the engine beside it, or it is that of an engine
-  // alone.
+  // A Skein daemon lists itself as a component, and its top-level fields describe the local engine. A plain Docker
+  // Engine has no such component.
   const skein = server.Components?.find(({ Name: name }) => name === "Skein");
   const name = skein === undefined ? visibleLine(server.Platform?.Name ?? "Engine") : "Skein";
   const range = server.MinAPIVersion === undefined ? "" : ` (minimum version ${server.MinAPIVersion})`;

@@ -11,7 +11,7 @@ import type { Outcome } from "./session.ts";
 
 export const docker = "/usr/local/bin/docker";
 
-/** The real API over a leader without a network: what one command line makes, the next one sees. */
+/** The real API on top of an in-memory leader, so that state persists between commands. */
 export class Cluster {
   readonly #script = new Script();
   readonly world: World = this.#script.world;
@@ -50,7 +50,7 @@ export class Cluster {
     return this.#endpoint.stop();
   }
 
-  /** Lets all tasks start and all updates end. */
+  /** Starts all tasks and finishes all updates. */
   work(): void {
     this.#isWorking = true;
     for (const line of ["work", "wait 60000", "work"]) this.#script.run(line);
@@ -61,7 +61,7 @@ export class Cluster {
     this.#script.run(command);
   }
 
-  /** From now on nothing starts until `work`. Resolves when there is a service of that name. */
+  /** Stops tasks from starting until `work` is called. Resolves when the named service exists. */
   async restingWith(service: string): Promise<void> {
     this.#isWorking = false;
     while (this.world.state.serviceByName(service) === undefined) {
@@ -72,8 +72,8 @@ export class Cluster {
   }
 
   /**
-   * Runs all commands at the same time: none of them changes anything before all others have read the state, too, and
-   * want to change something.
+   * Runs the commands concurrently. Each write is held until every other command has also read the state and is about
+   * to write.
    */
   async together(runs: readonly (() => Promise<Outcome>)[]): Promise<readonly Outcome[]> {
     this.#running = runs.length;
@@ -86,7 +86,7 @@ export class Cluster {
     return Promise.all(runs.map(one));
   }
 
-  /** The stock docker command. */
+  /** Runs the stock docker CLI. */
   docker(words: readonly string[], directory: string): Promise<Outcome> {
     const env = { DOCKER_HOST: this.host, DOCKER_CONFIG: "/nonexistent", HOME: "/nonexistent" };
     return new Promise((resolve) => {

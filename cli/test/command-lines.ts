@@ -1,6 +1,7 @@
 /**
- * Command lines for which docker and skein must make the same requests. `before` prepares; only the requests of `words`
- * are compared. No line has two secrets, or a range of ports in one flag, because docker sends those in random order.
+ * Command lines for which docker and skein must send the same requests. `before` is setup, and only the requests of
+ * `words` are compared. No line has two secrets or a port range in one flag, because docker sends those in random
+ * order.
  */
 export interface CommandLine {
   readonly name: string;
@@ -464,7 +465,7 @@ export const commandLines: readonly CommandLine[] = [
   ...others,
 ];
 
-/** Flags with their values as words. */
+/** Flattens flags and their values into arguments. */
 function wordsOf(flags: Readonly<Record<string, string>>): readonly string[] {
   return Object.entries(flags).flat();
 }

@@ -21,23 +21,23 @@ const updateSwarm =
   "POST /swarm/update?rotateManagerToken=false&rotateManagerUnlockKey=false&rotateWorkerToken=false&version=3";
 const create = ["service", "create", "--no-resolve-image", "--name", "web", "--replicas", "2"];
 
-describe("waiting", () => {
-  test("create waits until the tasks run, and says so", async () => {
+describe("waiting for convergence", () => {
+  test("create waits for the tasks and reports convergence", async () => {
     const { exitCode, stdout, stderr } = await run(...create, "nginx");
     expect(stdout).toBe("servicewebaaaaaaaaaaaaaaa\nweb: 2/2 running\nService converged\n");
     expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: "" });
   });
 
-  test("a terminal is redrawn with one line per task", async () => {
+  test("redraws one line per task on a terminal", async () => {
     const { stdout } = await skein([...create, "nginx"], { host: stub.host, isInteractive: true });
     expect(stdout).toContain("\u001b[2Kweb: 2/2 running\n\u001b[2K  web.1 running\n\u001b[2K  web.2 running\n");
   });
 
-  test("--quiet prints only the id", async () => {
+  test("--quiet prints only the ID", async () => {
     expect((await run(...create, "-q", "nginx")).stdout).toBe("servicewebaaaaaaaaaaaaaaa\n");
   });
 
-  test("an unchanged state prints no second line", async () => {
+  test("prints nothing new while the state is unchanged", async () => {
     let rounds = 0;
     stub.state.tasks = (services) => {
       rounds += 1;
@@ -47,7 +47,7 @@ describe("waiting", () => {
     expect(stdout.split("\n").slice(1, -1)).toEqual(["web: 1/2 running", "web: 2/2 running", "Service converged"]);
   });
 
-  test("--timeout gives up with exit code 1 and says what is missing", async () => {
+  test("--timeout exits with code 1 and lists the tasks that are not running", async () => {
     stub.state.tasks = (services) => tasksOf(services, ["running", "pending"], "no suitable node (…)");
     const { exitCode, stderr } = await run(...create, "--timeout", "2s", "nginx");
     expect(exitCode).toBe(1);
@@ -55,11 +55,11 @@ describe("waiting", () => {
     expect(stderr).toContain("web.2 pending: no suitable node (…)");
   });
 
-  test("a task that failed for good is exit code 1", async () => {
+  test("exits with code 1 when a task fails permanently", async () => {
     stub.state.tasks = (services) => tasksOf(services, ["running", "failed"], "task: non-zero exit (3)");
     const { exitCode, stderr } = await run(...create, "--restart-condition", "none", "nginx");
     expect(exitCode).toBe(1);
-    expect(stderr).toContain("web.2 ended: task: non-zero exit (3)");
+    expect(stderr).toContain("task web.2 failed: task: non-zero exit (3)");
   });
 
   test.each([
@@ -67,7 +67,7 @@ describe("waiting", () => {
     ["rollback_paused", 1, "rollback paused: because"],
     ["rollback_completed", 1, "the update failed and was rolled back: because"],
     ["completed", 0, ""],
-  ])("an update that is %s is exit code %i", async (State, exitCode, words) => {
+  ])("an update that is %s exits with code %i", async (State, exitCode, words) => {
     await run(...create, "-d", "nginx");
     stub.state.statusAfterUpdate = { State, Message: "because", StartedAt: "2026-01-01T00:00:00Z" };
     const outcome = await run("service", "update", "--image", "nginx:2", "--no-resolve-image", "web");
@@ -75,14 +75,14 @@ describe("waiting", () => {
     expect(outcome.stderr).toContain(words);
   });
 
-  test("a rollback that was asked for is a success", async () => {
+  test("treats a requested rollback as a success", async () => {
     await run(...create, "-d", "nginx");
     stub.state.statusAfterUpdate = { State: "rollback_completed", Message: "rollback completed", StartedAt: "2026" };
     expect(await run("service", "rollback", "web")).toMatchObject({ exitCode: 0 });
     expect(await run("service", "update", "--rollback", "web")).toMatchObject({ exitCode: 0 });
   });
 
-  test("how an older update ended says nothing about this one", async () => {
+  test("ignores the result of an earlier update", async () => {
     await run(...create, "-d", "nginx");
     stub.state.updateStatus = { State: "paused", Message: "old", StartedAt: "2026-01-01T00:00:00Z" };
     expect(await run("service", "scale", "web=2")).toMatchObject({ exitCode: 0 });
@@ -97,7 +97,7 @@ describe("waiting", () => {
   });
 });
 
-describe("calls in order", () => {
+describe("request order", () => {
   test.each([
     [
       "service create --network front --secret key registry.example/a",
@@ -128,14 +128,14 @@ describe("calls in order", () => {
     expect(stub.requests.map(({ call }) => call)).toEqual(calls);
   });
 
-  test("swarm unlock-key --rotate asks for a new key, and nothing else new", async () => {
+  test("swarm unlock-key --rotate rotates only the unlock key", async () => {
     stub.state.autolock = true;
     expect((await run("swarm", "unlock-key", "--rotate", "-q")).stdout).toMatch(/^SWMKEY-1-k+\n$/);
     const [, , update = ""] = stub.requests.map(({ call }) => call);
     expect(update).toBe(updateSwarm.replace("UnlockKey=false", "UnlockKey=true"));
   });
 
-  test("stack deploy looks before it creates, and creates networks, secrets and configs before services", async () => {
+  test("stack deploy reads before it writes, and creates networks, secrets and configs before services", async () => {
     const environment = { FROM_SHELL: "x", HOME: "/home/user" };
     await skein(["stack", "deploy", "-d", "-c", "full.yml", "full"], { host: stub.host, directory, environment });
     const calls = stub.requests.map(({ call }) => call.replace(/\?.*/, ""));
@@ -156,7 +156,7 @@ describe("calls in order", () => {
   });
 });
 
-describe("what goes wrong", () => {
+describe("errors", () => {
   test.each([
     ["service create --foo nginx", 125, "unknown flag: --foo"],
     ["service create --replica 2 nginx", 125, "unknown flag: --replica (did you mean --replicas?)"],
@@ -169,14 +169,14 @@ describe("what goes wrong", () => {
     ["service foo", 1, "unknown command: skein service foo"],
     ["servce ls", 1, "unknown command: skein servce (did you mean service?)"],
     ["-H nonsense node ls", 125, 'invalid host "nonsense"'],
-    ["service scale web", 1, "write SERVICE=REPLICAS"],
+    ["service scale web", 1, "expected SERVICE=REPLICAS"],
     ["service ps nothing", 1, "no such service: nothing"],
     ["service logs nothing", 1, "no such task or service: nothing"],
     ["service inspect nothing", 1, "Error response from daemon: service nothing not found"],
     ["service create -d --secret absent nginx", 1, "secret not found: absent"],
     ["service create -d --network absent nginx", 1, "Error response from daemon: network absent not found"],
     ["service create -d Not/An:Image:", 1, "is not a valid image reference"],
-    ["stack deploy -c missing.yml s", 1, "missing.yml: there is no such file"],
+    ["stack deploy -c missing.yml s", 1, "missing.yml: no such file"],
     ["stack deploy s", 125, "no compose file"],
     ["stack ps nothing-there", 1, "nothing found in stack: nothing-there"],
     ["network create --subnet 10.0.0.0/24 --gateway 10.1.0.1 x", 1, "no matching subnet for gateway 10.1.0.1"],
@@ -192,7 +192,7 @@ describe("what goes wrong", () => {
     expect(outcome.stderr).toContain(words);
   });
 
-  test("the daemon's words reach the user as they are", async () => {
+  test("prints the daemon's error message unchanged", async () => {
     stub.state.refusal = {
       pattern: /POST \/services\/create/,
       status: 409,
@@ -205,15 +205,15 @@ describe("what goes wrong", () => {
     });
   });
 
-  test("a daemon that is not there is named, with what to do", async () => {
+  test("names an unreachable daemon and suggests a fix", async () => {
     const outcome = await skein(["node", "ls"], { host: "unix:///nowhere/skein.sock" });
     expect(outcome.exitCode).toBe(1);
     expect(outcome.stderr).toContain(
-      "Cannot connect to the daemon at unix:///nowhere/skein.sock: there is no such socket",
+      "Cannot connect to the daemon at unix:///nowhere/skein.sock: the socket does not exist",
     );
   });
 
-  test("stack rm and --prune touch only what carries the stack's label, even if the daemon overlooks the filter", async () => {
+  test("stack rm and --prune remove only objects with the stack's label, even if the daemon ignores the filter", async () => {
     await run("stack", "deploy", "-d", "--resolve-image", "never", "-c", "counter.yml", "counter");
     await run(...create, "-d", "nginx");
     const answer = stub.state.answer;
@@ -234,7 +234,7 @@ describe("what goes wrong", () => {
     ]);
   });
 
-  test("removing several goes on after a failure and still exits 1", async () => {
+  test("continues removing objects after a failure and exits with code 1", async () => {
     await run(...create, "-d", "nginx");
     const outcome = await run("service", "rm", "nothing", "web");
     expect(outcome).toMatchObject({ exitCode: 1, stdout: "web\n" });
@@ -242,7 +242,7 @@ describe("what goes wrong", () => {
   });
 });
 
-test("service explain says of each node whether it fits, or all that speaks against it", async () => {
+test("service explain shows whether each node is eligible, and every reason why not", async () => {
   const { exitCode, stdout } = await run("service", "explain", "web");
   expect({ exitCode, lines: stdout.split("\n").map((line) => line.split(/ {2,}/)) }).toEqual({
     exitCode: 0,
@@ -256,18 +256,18 @@ test("service explain says of each node whether it fits, or all that speaks agai
   expect(stub.requests.map(({ call }) => call)).toContain("GET /skein/v1/services/web/explain");
 });
 
-test("node outage says where tasks would go, what would be missing, and that managers would be too few", async () => {
+test("node outage shows where tasks would move, which would be missing, and the loss of quorum", async () => {
   const { exitCode, stdout, stderr } = await run("node", "outage", "m1");
   expect({ exitCode, lines: stdout.split("\n").map((line) => line.split(/ {2,}/)) }).toEqual({
     exitCode: 0,
     lines: [
-      ["SERVICE", "TASKS", "START ON", "MISSING", "WHY"],
+      ["SERVICE", "TASKS", "MOVED TO", "MISSING", "REASONS"],
       ["api", "1", "w1", "0", ""],
       ["web", "3", "w1 (2)", "1", "no room"],
       [""],
     ],
   });
-  expect(stderr).toContain("Too few managers would be left");
+  expect(stderr).toContain("The managers would lose quorum");
 });
 
 describe("help", () => {
@@ -276,7 +276,7 @@ describe("help", () => {
   );
 
   test.each(words.map((line) => [line.join(" "), line] as const))(
-    "%s --help teaches with two examples",
+    "%s --help shows two examples",
     async (name, line) => {
       const { exitCode, stdout } = await run(...line, "--help");
       expect(exitCode).toBe(0);
@@ -286,7 +286,7 @@ describe("help", () => {
     },
   );
 
-  test("skein alone, and groups alone, list what there is", async () => {
+  test("lists the available commands for skein and for a command group", async () => {
     expect((await run()).stdout).toContain("skein swarm init");
     expect((await run("service")).stdout).toContain("Run 'skein service COMMAND --help'");
     for (const line of [[], ["service"], ["service", "create"]]) {
@@ -295,7 +295,7 @@ describe("help", () => {
   });
 });
 
-describe("the process", () => {
+describe("CLI process", () => {
   const main = fileURLToPath(new URL("../main.ts", import.meta.url));
   let folder: string;
   beforeEach(() => {
@@ -315,7 +315,7 @@ describe("the process", () => {
     });
   });
 
-  test("Ctrl-C while waiting is exit code 130, with a word about what goes on", async () => {
+  test("exits with code 130 on Ctrl-C and says that the operation continues", async () => {
     stub.state.tasks = () => [];
     const options = { cwd: folder, env: { SKEIN_HOST: stub.host } };
     const outcome = await new Promise<Outcome>((resolve) => {
@@ -327,24 +327,24 @@ describe("the process", () => {
       });
     });
     expect(outcome.exitCode).toBe(130);
-    expect(outcome.stderr).toContain("Interrupted. The services go on converging");
+    expect(outcome.stderr).toContain("Interrupted. The operation continues in the background");
   });
 
-  test("a connection that breaks is a failure, not a crash", async () => {
+  test("reports a broken connection as an error instead of crashing", async () => {
     stub.state.refusal = { pattern: /GET \/nodes/, status: 0, message: "" };
     const outcome = await run("node", "ls");
     expect(outcome.exitCode).toBe(1);
-    expect(outcome.stderr).toMatch(/Cannot connect|connection to the daemon broke/);
+    expect(outcome.stderr).toMatch(/Cannot connect|lost the connection to the daemon/);
   });
 
-  test("a locked manager gets the first line of standard input as its key", async () => {
+  test("swarm unlock reads the key from the first line of standard input", async () => {
     stub.state.localNodeState = "locked";
     const outcome = await processRun(["swarm", "unlock"], "SWMKEY-1-k\nmore\n", { SKEIN_HOST: stub.host });
     expect(outcome).toEqual({ exitCode: 0, stdout: "", stderr: "" });
     expect(stub.requests.at(-1)).toMatchObject({ call: "POST /swarm/unlock", body: { UnlockKey: "SWMKEY-1-k" } });
   });
 
-  test("a failure is its exit code", async () => {
+  test("exits with the error's exit code", async () => {
     expect(await processRun(["service", "rm", "x"], "", { SKEIN_HOST: stub.host })).toMatchObject({ exitCode: 1 });
     expect(await processRun(["service", "rm", "--x"], "", { SKEIN_HOST: stub.host })).toMatchObject({ exitCode: 125 });
   });

@@ -5,8 +5,8 @@ import { type Stub, startStub } from "./stub.ts";
 import type { Row } from "./stub-state.ts";
 
 /*
- * Texts from nodes, containers and other people may contain anything. Here every text of every answer gets characters
- * that would set a terminal's title, move its cursor, turn its text around and begin a line of their own.
+ * Text from nodes, containers and other users is untrusted. These tests add characters to every response string that
+ * would set the terminal title, move the cursor, reverse the text direction and start a new line.
  */
 
 const hostile = `\u001b]0;owned\u0007\u001b[2J\u009b1A\u007f\u202e\u2066\r\nfalse\tline`;
@@ -24,7 +24,7 @@ beforeEach(async () => {
 });
 afterEach(() => stub.stop());
 
-describe("no command obeys or prints lines of what others wrote", () => {
+describe("escapes control characters and newlines from responses in every command", () => {
   test.each([
     "node ls",
     "node ps self",
@@ -77,7 +77,7 @@ describe("no command obeys or prints lines of what others wrote", () => {
   });
 });
 
-test("a picture that is redrawn moves the cursor by itself alone", async () => {
+test("moves the cursor only with its own sequences when redrawing progress", async () => {
   stub.disguise = (text) => text + hostile;
   const words = ["service", "scale", "--timeout", "1s", "web=2"];
   const { stdout } = await skein(words, { host: stub.host, isInteractive: true });
@@ -86,10 +86,10 @@ test("a picture that is redrawn moves the cursor by itself alone", async () => {
   expect(stdout).not.toMatch(/^false/m);
 });
 
-describe("a template of the user's", () => {
+describe("user-supplied template", () => {
   const words = (format: string): readonly string[] => ["service", "ls", "--format", format];
 
-  test("gets what others wrote as it is for another program, and harmless for a terminal", async () => {
+  test("passes data unchanged to a pipe and escapes it on a terminal", async () => {
     stub.disguise = (text) => text + hostile;
     const piped = await skein(words("{{.Name}}"), { host: stub.host });
     expect(piped.stdout).toContain(`web${hostile}\n`);
@@ -98,22 +98,25 @@ describe("a template of the user's", () => {
     expect(seen.stdout).not.toMatch(/^false/m);
   });
 
-  test("keeps its own colours, lines and tabs", async () => {
+  test("keeps the template's own colors, newlines and tabs", async () => {
     const red = "\u001b[31m";
     const options = { host: stub.host, isInteractive: true };
     expect((await skein(words(`${red}{{println .Name}}`), options)).stdout).toContain(`${red}web\n\n`);
     expect((await skein(words(`table ${red}{{.Name}}\\t{{.Mode}}`), options)).stdout).toMatch(/web +replicated/);
   });
 
-  test.each(["{{json .}}", "{{json .Spec.Name}}", "json"])("%s is the same JSON everywhere", async (format) => {
-    stub.disguise = (text) => text + hostile;
-    const inspect = ["service", "inspect", "--format", format, "web"];
-    const piped = await skein(inspect, { host: stub.host });
-    const seen = await skein(inspect, { host: stub.host, isInteractive: true });
-    expect(seen.stdout).toBe(piped.stdout);
-    expect(seen.stdout).not.toMatch(obeyed);
-    expect(JSON.stringify(JSON.parse(seen.stdout))).toContain(JSON.stringify(`web${hostile}`));
-  });
+  test.each(["{{json .}}", "{{json .Spec.Name}}", "json"])(
+    "%s prints equivalent JSON to terminals and pipes",
+    async (format) => {
+      stub.disguise = (text) => text + hostile;
+      const inspect = ["service", "inspect", "--format", format, "web"];
+      const piped = await skein(inspect, { host: stub.host });
+      const seen = await skein(inspect, { host: stub.host, isInteractive: true });
+      expect(seen.stdout).toBe(piped.stdout);
+      expect(seen.stdout).not.toMatch(obeyed);
+      expect(JSON.stringify(JSON.parse(seen.stdout))).toContain(JSON.stringify(`web${hostile}`));
+    },
+  );
 });
 
 describe("service logs", () => {
@@ -123,7 +126,7 @@ describe("service logs", () => {
     stub.state.logLine = line;
   });
 
-  test("on a terminal keep their colours, and nothing else that it would obey", async () => {
+  test("keep colors on a terminal but escape other control sequences", async () => {
     const { stdout } = await skein(["service", "logs", "web"], { host: stub.host, isInteractive: true });
     expect(stdout).toContain("| \u001b[1;31mred\u001b[0m \\u001b]52;c;b3duZWQ=\\u0007\\rweb.9@m9 | x\n");
   });
@@ -131,7 +134,7 @@ describe("service logs", () => {
   test.each([
     { words: ["--raw"], isInteractive: true },
     { words: [], isInteractive: false },
-  ])("$words, read by a person: $isInteractive, are as they are", async ({ words, isInteractive }) => {
+  ])("are printed unchanged for $words (interactive: $isInteractive)", async ({ words, isInteractive }) => {
     const { stdout } = await skein(["service", "logs", ...words, "web"], { host: stub.host, isInteractive });
     expect(stdout).toContain(`${line}\n`);
   });
@@ -141,7 +144,7 @@ function failedTask(service: Row): Row {
   return {
     ID: `task${String(service["ID"])}`,
     CreatedAt: "2026-01-01T00:00:00Z",
-    Spec: (service["Spec"] as Row)["TaskTemplate"] ?? {}, // A service row has a spec.
+    Spec: (service["Spec"] as Row)["TaskTemplate"] ?? {}, // A stored service always has a spec.
     ServiceID: service["ID"] ?? "",
     Slot: 1,
     NodeID: "node1aaaaaaaaaaaaaaaaaaaa",

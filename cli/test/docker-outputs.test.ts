@@ -7,14 +7,14 @@ import { type Stub, startStub } from "./stub.ts";
 import { type Row, talkingTask } from "./stub-state.ts";
 
 /*
- * docker-outputs.json has what docker 28.2.2 prints for each command line. Skein must print the same, with its own name
- * in it. If the docker command is on the machine, the file is checked against it; REWRITE=1 writes the file anew.
+ * docker-outputs.json records the output of docker 28.2.2 for each command line. Skein must print the same, apart from
+ * its name. If the docker CLI is installed, the file is verified against it. Set REWRITE=1 to regenerate the file.
  */
 
 const file = new URL("./docker-outputs.json", import.meta.url);
 const directory = fileURLToPath(new URL("./compose-files", import.meta.url));
 const docker = "/usr/local/bin/docker";
-const golden = JSON.parse(readFileSync(file, "utf8")) as Record<string, string>; // Written below.
+const golden = JSON.parse(readFileSync(file, "utf8")) as Record<string, string>; // This test writes the file.
 
 const lines: readonly string[] = [
   "node ls",
@@ -82,18 +82,18 @@ beforeEach(async () => {
 });
 afterEach(() => stub.stop());
 
-test("every command line has its recorded output", () => {
+test("has a recorded output for every command line", () => {
   expect(Object.keys(golden).sort()).toEqual([...lines].sort());
 });
 
-describe("skein prints what docker was seen to print", () => {
+describe("skein matches docker's recorded output", () => {
   test.each(lines)("%s", async (line) => {
     const { stdout, exitCode } = await skein(wordsOf(line), { host: stub.host, directory, now: Date.now });
     expect({ stdout, exitCode }).toEqual({ stdout: golden[line], exitCode: 0 });
   });
 });
 
-describe.runIf(existsSync(docker))("docker still prints what is recorded", () => {
+describe.runIf(existsSync(docker))("docker still matches the recorded output", () => {
   test.each(lines)("%s", async (line) => {
     const stdout = (await spawned(wordsOf(line))).replaceAll("docker swarm", "skein swarm");
     if (process.env["REWRITE"] === "1") {
@@ -104,12 +104,12 @@ describe.runIf(existsSync(docker))("docker still prints what is recorded", () =>
   });
 });
 
-/** Gives one slot of web a failed task that is older than its running one. */
+/** Adds an older failed task to one slot of web. */
 function withHistory({ state }: Stub): void {
   const time = (hours: number): string => new Date(Date.now() - hours * 3_600_000).toISOString();
   const task = (id: string, service: Row, rest: Row): Row => ({
     ID: id.padEnd(25, "x"),
-    Spec: (service["Spec"] as Row)["TaskTemplate"] ?? {}, // A service row has a spec.
+    Spec: (service["Spec"] as Row)["TaskTemplate"] ?? {}, // A stored service always has a spec.
     ServiceID: service["ID"] ?? "",
     NodeID: "node1aaaaaaaaaaaaaaaaaaaa",
     ...rest,
@@ -142,7 +142,7 @@ function withHistory({ state }: Stub): void {
     ]);
 }
 
-/** Words are split at spaces; templates here are written without them, except after `json`. */
+/** Splits a command line at spaces. The templates here contain no spaces, except after `json`. */
 function wordsOf(line: string): readonly string[] {
   return line.split(" ").map((word) => word.replaceAll("{{json.", "{{json ."));
 }

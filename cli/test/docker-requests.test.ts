@@ -9,15 +9,15 @@ import { skein } from "./session.ts";
 import { type Recorded, type Stub, startStub } from "./stub.ts";
 
 /*
- * docker-requests.json has what docker 28.2.2 sends for each command line. Skein must send the same. If the docker
- * command is on the machine, the file is checked against it; REWRITE=1 writes the file anew.
+ * docker-requests.json records the requests of docker 28.2.2 for each command line. Skein must send the same requests.
+ * If the docker CLI is installed, the file is verified against it. Set REWRITE=1 to regenerate the file.
  */
 
 const file = new URL("./docker-requests.json", import.meta.url);
 const directory = fileURLToPath(new URL("./compose-files", import.meta.url));
 const docker = "/usr/local/bin/docker";
 const isDockerHere = existsSync(docker);
-const golden = JSON.parse(readFileSync(file, "utf8")) as Record<string, readonly Recorded[]>; // Written below.
+const golden = JSON.parse(readFileSync(file, "utf8")) as Record<string, readonly Recorded[]>; // This test writes the file.
 const environment = { FROM_SHELL: "shell", HOME: "/home/user" };
 
 let stub: Stub;
@@ -26,24 +26,24 @@ beforeEach(async () => {
 });
 afterEach(() => stub.stop());
 
-test("every command line has its recorded requests", () => {
+test("has recorded requests for every command line", () => {
   expect(Object.keys(golden).sort()).toEqual(commandLines.map(({ name }) => name).sort());
 });
 
 /**
- * Flags that only say how to wait, and flags for which docker's command makes another request: it forgets the start
- * interval.
+ * Flags that only control waiting, and flags for which the docker CLI sends a different request (it drops the start
+ * interval).
  */
 const unrecorded = {
   create: ["quiet", "timeout"],
   update: ["quiet", "timeout", "credential-spec", "health-start-interval"],
 };
 
-/** Finds flags that no code reads: for these, docker's recorded request has a field that ours lacks. */
+/** Detects unimplemented flags, because docker's recorded request would have a field that Skein's request lacks. */
 test.each([
   ["create", createFlags],
   ["update", updateFlags],
-] as const)("every flag of service %s is in a recorded command line", (verb, flags: Flags) => {
+] as const)("covers every flag of service %s in a recorded command line", (verb, flags: Flags) => {
   const lines = commandLines.filter(({ words }) => words[0] === "service" && words[1] === verb);
   const given = lines.flatMap(({ words }) => {
     const { values } = parseFlags(flags, words.slice(2), verb === "create");
@@ -52,7 +52,7 @@ test.each([
   expect(Object.keys(flags).filter((name) => !given.includes(name))).toEqual(unrecorded[verb]);
 });
 
-test("service update sends a credential spec and the start interval of the health check", async () => {
+test("service update sends the credential spec and the health check start interval", async () => {
   const run = (...words: readonly string[]) => skein(words, { host: stub.host });
   await run("service", "create", "--detach", "--no-resolve-image", "--name", "web", "nginx");
   const flags = ["--credential-spec", "config://key", "--health-start-interval", "6s"];
@@ -61,7 +61,7 @@ test("service update sends a credential spec and the start interval of the healt
   expect(stub.writes().at(-1)?.body).toMatchObject({ TaskTemplate: { ContainerSpec: container } });
 });
 
-describe("skein sends what docker was seen to send", () => {
+describe("skein matches docker's recorded requests", () => {
   test.each(commandLines.map((line) => [line.name, line] as const))("%s", async (name, line) => {
     const sent = await writesOf(line, async (words) => {
       const outcome = await skein(words, { host: stub.host, directory, environment });
@@ -74,7 +74,7 @@ describe("skein sends what docker was seen to send", () => {
   });
 });
 
-describe.runIf(isDockerHere)("docker still sends what is recorded", () => {
+describe.runIf(isDockerHere)("docker still matches the recorded requests", () => {
   test.each(commandLines.map((line) => [line.name, line] as const))("%s", async (name, line) => {
     const sent = await writesOf(line, async (words) => {
       const result = await spawned(words);
@@ -109,9 +109,9 @@ function nameIn(write: Recorded): unknown {
   return typeof write.body === "object" && write.body !== null && "Name" in write.body ? write.body["Name"] : "";
 }
 
-/** The request without the path of this checkout, so that it is the same on every machine. */
+/** Removes this checkout's path from the request, so that it is the same on every host. */
 function portable(write: Recorded): Recorded {
-  return JSON.parse(JSON.stringify(write).replaceAll(directory, "/compose-files")) as Recorded; // Unchanged in shape.
+  return JSON.parse(JSON.stringify(write).replaceAll(directory, "/compose-files")) as Recorded; // The type is unchanged.
 }
 
 function spawned(words: readonly string[]): Promise<{ status: number | null; stderr: string }> {

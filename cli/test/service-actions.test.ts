@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { type Outcome, skein } from "./session.ts";
 import { type Stub, startStub } from "./stub.ts";
 
-/** What skein can do with services beyond docker's commands. */
+/** Tests the service commands that docker does not have. */
 let stub: Stub;
 beforeEach(async () => {
   stub = await startStub();
@@ -12,7 +12,7 @@ afterEach(() => stub.stop());
 const run = (...words: readonly string[]): Promise<Outcome> => skein(words, { host: stub.host });
 const create = ["service", "create", "--no-resolve-image", "--name", "web", "--replicas", "2"];
 
-test("stop waits until no task is there, start and restart until all run", async () => {
+test("stop waits until all tasks have exited, and start and restart wait until all are running", async () => {
   await run(...create, "-d", "nginx");
   expect(await run("service", "start", "web")).toMatchObject({
     exitCode: 0,
@@ -32,7 +32,7 @@ test("stop waits until no task is there, start and restart until all run", async
 });
 
 describe("history", () => {
-  test("service history marks what runs; rollback --to names a revision", async () => {
+  test("service history marks the current revision, and rollback --to selects a revision", async () => {
     await run(...create, "-d", "nginx");
     const { stdout } = await skein(["service", "history", "web"], { host: stub.host, now: Date.now });
     expect(stdout.split("\n").map((line) => line.trimEnd())).toEqual([
@@ -48,7 +48,7 @@ describe("history", () => {
 });
 
 describe("rebalance", () => {
-  test("shows the moves, makes them and says how it went", async () => {
+  test("previews the moves, makes them and reports the result", async () => {
     await run(...create, "-d", "nginx");
     expect((await run("service", "rebalance", "--dry-run", "--all")).stdout.replace(/ +/g, " ")).toBe(
       "TASK FROM TO\nweb.2 m1 w1\n",
@@ -63,15 +63,18 @@ describe("rebalance", () => {
       { State: "stopped", Message: "stopped: the service is being updated" },
       "web: stopped: the service is being updated",
     ],
-    [{ State: "running", Message: "moving tasks" }, "web: not done after 2s; the swarm goes on"],
-  ])("%j is exit code 1", async (status, words) => {
+    [
+      { State: "running", Message: "moving tasks" },
+      "web: timed out after 2s; the rebalance continues in the background",
+    ],
+  ])("exits with code 1 for %j", async (status, words) => {
     await run(...create, "-d", "nginx");
     stub.state.rebalance = status;
     const outcome = await run("service", "rebalance", "--timeout", "2s", "--all");
     expect(outcome).toMatchObject({ exitCode: 1, stderr: `${words}\n` });
   });
 
-  test("needs names or --all, not both", async () => {
+  test("requires either service names or --all", async () => {
     expect(await run("service", "rebalance")).toMatchObject({ exitCode: 1 });
     expect(await run("service", "rebalance", "--all", "web")).toMatchObject({ exitCode: 1 });
   });

@@ -13,7 +13,8 @@ export interface SessionOptions {
   readonly directory?: string;
   readonly environment?: Readonly<Record<string, string>>;
   /**
-   * Milliseconds since 1970 for every question; by default time runs twenty times as fast, so that watch times pass.
+   * Returns the Unix time in milliseconds. By default the clock runs twenty times faster, so that monitor periods pass
+   * quickly.
    */
   readonly now?: () => number;
   readonly isInteractive?: boolean;

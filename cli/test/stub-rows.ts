@@ -1,6 +1,6 @@
 import type { Row } from "./stub-state.ts";
 
-/* The part of the stub's cluster that no command changes. */
+/* Read-only fixtures for the stub's cluster. */
 
 export const created = new Date(Date.now() - 3 * 3_600_000).toISOString();
 

@@ -18,31 +18,31 @@ interface Answer {
 
 export interface StubState {
   answer(asked: Asked): Answer;
-  /** Replaces what GET /tasks answers; by default every wanted task runs. */
+  /** Overrides the GET /tasks response. By default, every desired task is running. */
   tasks: ((services: readonly Row[]) => readonly Row[]) | undefined;
-  /** UpdateStatus of every service. */
+  /** The UpdateStatus of every service. */
   updateStatus: Json | undefined;
-  /** What `updateStatus` becomes with the next update. */
+  /** The value of `updateStatus` after the next update. */
   statusAfterUpdate: Json | undefined;
-  /** What the tasks of every service print to their output. */
+  /** The line that every service's tasks write to stdout. */
   logLine: string;
-  /** How the last rebalancing of every service went. */
+  /** The status of every service's last rebalance. */
   rebalance: Json;
-  /** Requests whose call matches the pattern get this answer; status 0 breaks the connection. */
+  /** The error response for requests that match the pattern. Status 0 closes the connection. */
   refusal: { readonly pattern: RegExp; readonly status: number; readonly message: string } | undefined;
-  /** The state of the node that answers. */
+  /** The swarm state of the local node. */
   localNodeState: string;
   autolock: boolean;
-  /** Called between a command's last look at a service and its update. */
+  /** Called between a command's last read of a service and its update. */
   beforeUpdate: (() => void) | undefined;
   readonly services: Map<string, Row>;
   /** Secrets and configs by name. */
   readonly stored: Readonly<Record<"secret" | "config", Map<string, Row>>>;
-  /** By name. */
+  /** Networks by name. */
   readonly networks: Map<string, Row>;
 }
 
-/** Rows as a manager would keep them, in the simplest way. */
+/** Creates a minimal in-memory model of a manager's state. */
 export function createStubState(): StubState {
   const services = new Map<string, Row>();
   const stored = { secret: new Map<string, Row>(), config: new Map<string, Row>() };
@@ -82,7 +82,7 @@ interface Rows {
 }
 
 function swarmRow({ autolock }: StubState): Row {
-  return { ...swarm, Spec: { ...(swarm["Spec"] as Row), EncryptionConfig: { AutoLockManagers: autolock } } }; // A row.
+  return { ...swarm, Spec: { ...(swarm["Spec"] as Row), EncryptionConfig: { AutoLockManagers: autolock } } }; // The fixture is an object.
 }
 
 function answerTo(asked: Asked, rows: Rows): Answer {
@@ -97,7 +97,7 @@ function answerTo(asked: Asked, rows: Rows): Answer {
     case "version":
       return ok({ Version: "0.1.0", ApiVersion: "1.50", MinAPIVersion: "1.24", Os: "linux", Arch: "amd64" });
     case "info":
-      return ok({ ...info, Swarm: { ...(info["Swarm"] as Row), LocalNodeState: rows.state.localNodeState } }); // A row.
+      return ok({ ...info, Swarm: { ...(info["Swarm"] as Row), LocalNodeState: rows.state.localNodeState } }); // The fixture is an object.
     case "swarm":
       if (name === "unlockkey") return ok({ UnlockKey: `SWMKEY-1-${"k".repeat(43)}` });
       return name === "init" ? ok("node1aaaaaaaaaaaaaaaaaaaa") : ok(name === undefined ? swarmRow(rows.state) : null);
@@ -137,7 +137,7 @@ const measured = {
   sent: 2,
 };
 
-/** What an engine says of a container that has used so many cores for a second. */
+/** Returns engine stats for a container that used `cores` CPUs for one second. */
 function statsOf(cores: number): Row {
   const used = (total_usage: number): Row => ({ cpu_usage: { total_usage } });
   return {
@@ -174,8 +174,8 @@ function serviceAnswer(
     return ok(found.map(dressed));
   }
   if (name === "create") {
-    const spec = asked.body as Row; // The command sent a spec.
-    // The id is made from the name, because docker creates the services of a stack in random order.
+    const spec = asked.body as Row; // The request body is a spec.
+    // Derive the ID from the name, because docker creates a stack's services in random order.
     const id = `service${String(spec["Name"] ?? "unnamed")}`.padEnd(25, "a");
     const status = { RunningTasks: 2, DesiredTasks: 3, CompletedTasks: 0 };
     services.set(id, {
@@ -204,13 +204,13 @@ function serviceAnswer(
   return ok(asked.method === "DELETE" ? null : dressed(row));
 }
 
-/** `/skein/v1/services/{id}/{verb}`. */
+/** Handles `/skein/v1/services/{id}/{verb}`. */
 function actionAnswer(path: string, { services, state }: Rows): Answer {
   const [, , , , id = "", verb = ""] = path.split("/");
   if (verb === "explain") return ok({ Nodes: explained });
   const row = services.get(id) ?? [...services.values()].find((service) => nameOf(service) === id);
   if (row === undefined) return notFound(`service ${id}`);
-  const spec = row["Spec"] as Row; // A service row has a spec.
+  const spec = row["Spec"] as Row; // A stored service always has a spec.
   if (verb === "rebalance")
     return ok({
       Status: state.rebalance,
@@ -264,15 +264,15 @@ function taskAnswer({ services, state }: Rows, name: string | undefined): Answer
   return task === undefined ? notFound(`task ${name}`) : ok(task);
 }
 
-/** Every wanted task of a replicated service, running on the first node. */
+/** Returns all desired tasks of a replicated service, running on the first node. */
 function runningTasks(service: Row): readonly Row[] {
-  const spec = service["Spec"] as Row; // A service row has a spec.
+  const spec = service["Spec"] as Row; // A stored service always has a spec.
   const mode = spec["Mode"] as { readonly Replicated?: { readonly Replicas?: number } };
   const count = mode.Replicated?.Replicas ?? 1;
   return Array.from({ length: count }, (_, index) => ({
     ID: index === 0 ? talkingTask(String(service["ID"])) : `task${index + 1}of${String(service["ID"])}`,
     CreatedAt: created,
-    Spec: spec["TaskTemplate"] as Row, // So does a spec a template.
+    Spec: spec["TaskTemplate"] as Row, // A spec always has a task template.
     ServiceID: service["ID"] ?? "",
     Slot: index + 1,
     NodeID: "node1aaaaaaaaaaaaaaaaaaaa",
@@ -288,7 +288,7 @@ function networkAnswer(asked: Asked, { networks }: Rows, name: string | undefine
     );
   }
   if (name === "create") {
-    const body = asked.body as Row; // The command sent a network.
+    const body = asked.body as Row; // The request body is a network.
     const id = `net${String(body["Name"])}`;
     networks.set(String(body["Name"]), { ...body, Id: id, Scope: "swarm" });
     return { status: 201, json: { Id: id, Warning: "" } };
@@ -312,7 +312,7 @@ function storedAnswer(
     return ok(found.filter((row) => labels.every((label) => hasLabel(row, label))));
   }
   if (name === "create") {
-    const spec = asked.body as Row; // The command sent a spec.
+    const spec = asked.body as Row; // The request body is a spec.
     const id = `stored${rows.size + 1}`;
     rows.set(String(spec["Name"]), storedRow(id, spec));
     return { status: 201, json: { ID: id } };
@@ -324,7 +324,7 @@ function storedAnswer(
     return { status: 204 };
   }
   if (verb !== "update") return ok(row);
-  const [before, after] = [row["Spec"], asked.body] as readonly Row[]; // The command sent a spec.
+  const [before, after] = [row["Spec"], asked.body] as readonly Row[]; // The request body is a spec.
   const isSame = before?.["Data"] === undefined || before["Data"] === after?.["Data"];
   return isSame ? ok(null) : { status: 400, json: { message: "only updates to Labels are allowed" } };
 }
@@ -341,7 +341,7 @@ function distributionAnswer(path: string): Answer {
   });
 }
 
-/** The id of the task that the log lines of a service are from. */
+/** Returns the ID of the task that produces a service's log lines. */
 export function talkingTask(serviceId: string): string {
   return `task1of${serviceId}`.padEnd(25, "a").slice(0, 25);
 }
@@ -361,22 +361,22 @@ function logBytes(serviceId: string, line: string): Buffer {
 function filterOf(asked: Asked, key: string): readonly string[] {
   const text = asked.query.get("filters");
   if (text === null) return [];
-  const filters = JSON.parse(text) as Readonly<Record<string, Readonly<Record<string, boolean>>>>; // Docker's form.
+  const filters = JSON.parse(text) as Readonly<Record<string, Readonly<Record<string, boolean>>>>; // Docker's filter format.
   return Object.keys(filters[key] ?? {});
 }
 
 function hasLabel(row: Row, label: string): boolean {
-  return hasOwnLabel(row["Spec"] as Row, label); // Every row but a network has a spec.
+  return hasOwnLabel(row["Spec"] as Row, label); // Every object except a network has a spec.
 }
 
 function hasOwnLabel(object: Row, label: string): boolean {
   const [key = "", value] = label.split("=");
-  const labels = (object["Labels"] ?? {}) as Readonly<Record<string, string>>; // A map of texts, by the API.
+  const labels = (object["Labels"] ?? {}) as Readonly<Record<string, string>>; // The API defines labels as a string map.
   return Object.hasOwn(labels, key) && (value === undefined || labels[key] === value);
 }
 
 function nameOf(row: Row): string {
-  return String((row["Spec"] as Row)["Name"]); // Every row but a network has a spec.
+  return String((row["Spec"] as Row)["Name"]); // Every object except a network has a spec.
 }
 
 function hostnameOf(row: Row): string {

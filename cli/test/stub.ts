@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createStubState, type Json, type StubState } from "./stub-state.ts";
 
-/** One request: the path without its version, the query sorted, the body without members that are null or absent. */
+/** A recorded request, with the API version removed, the query sorted and null fields dropped. */
 export interface Recorded {
   readonly call: string;
   readonly body?: Json;
@@ -14,15 +14,15 @@ export interface Stub {
   readonly host: string;
   readonly requests: Recorded[];
   readonly state: StubState;
-  /** Changes the texts of every answer, except those that the command itself interprets, such as ids and states. */
+  /** Transforms every response string, except values that the CLI interprets, such as IDs and states. */
   disguise: ((text: string) => string) | undefined;
-  /** The requests that change something, in order. */
+  /** Returns the write requests, in order. */
   writes(): readonly Recorded[];
   stop(): Promise<void>;
 }
 
 /**
- * A manager that answers enough of Docker's API for both commands, skein and docker, and remembers what it was asked.
+ * Starts a fake manager that records requests and implements enough of Docker's API for both the skein and docker CLIs.
  */
 export async function startStub(): Promise<Stub> {
   const folder = mkdtempSync(join(tmpdir(), "skein-cli-"));
@@ -53,7 +53,7 @@ async function handle(request: IncomingMessage, response: ServerResponse, stub: 
   const path = decodeURIComponent(url.pathname.replace(/^\/v\d+\.\d+/, ""));
   url.searchParams.sort();
   const text = await textOf(request);
-  const body: Json | undefined = text === "" ? undefined : (JSON.parse(text) as Json); // Both commands send JSON only.
+  const body: Json | undefined = text === "" ? undefined : (JSON.parse(text) as Json); // Both CLIs send only JSON.
   const query = url.searchParams.size === 0 ? "" : `?${decodeURIComponent(url.searchParams.toString())}`;
   const call = `${request.method} ${path}${query}`;
   stub.requests.push(body === undefined ? { call } : { call, body: withoutNulls(body) });
@@ -83,8 +83,8 @@ function disguised(value: Json, disguise: (text: string) => string): Json {
   if (Array.isArray(value)) return value.map((item) => disguised(item, disguise));
   if (typeof value !== "object" || value === null) return value;
   const entries = Object.entries(value).map(([key, item]) => {
-    // Other people choose the keys and values of labels, so one such label is added. The others stay, because a stack
-    // is known by one of them.
+    // Label keys and values are untrusted, so add one transformed label. Keep the existing labels, because one of them
+    // identifies the stack.
     if (key === "Labels") return [key, { ...(item as object), [disguise("label")]: disguise("value") }];
     return [key, understood.test(key) ? item : disguised(item, disguise)];
   });
@@ -100,6 +100,6 @@ function withoutNulls(value: Json): Json {
 
 async function textOf(request: IncomingMessage): Promise<string> {
   const chunks: Buffer[] = [];
-  for await (const chunk of request) chunks.push(chunk as Buffer); // No encoding is set: chunks are buffers.
+  for await (const chunk of request) chunks.push(chunk as Buffer); // Chunks are buffers because no encoding is set.
   return Buffer.concat(chunks).toString("utf8");
 }

@@ -1,14 +1,15 @@
 import { nanosPerUnit, parseDurationNanos } from "../../base/duration.ts";
 import { CliFailure } from "../failure.ts";
 
-/** Nanoseconds of a duration as Go writes them: "1m30s", "1.5h", "-2s", "0". */
+/** Parses a Go duration ("1m30s", "1.5h", "-2s", "0") to nanoseconds. */
 export function parseDuration(text: string): number {
   const nanos = parseDurationNanos(text);
-  if (nanos === undefined) throw new CliFailure(`invalid duration "${text}": write it as 10s, 1m30s or 2h`);
+  if (nanos === undefined)
+    throw new CliFailure(`invalid duration "${text}": expected a value such as 10s, 1m30s or 2h`);
   return nanos;
 }
 
-/** The shortest way to write nanoseconds that `parseDuration` reads back, as Go does: "1m30s", "500ms". */
+/** Formats nanoseconds as a Go duration: "1m30s", "500ms". */
 export function formatDuration(nanos: number): string {
   if (nanos === 0) return "0s";
   if (nanos < 0) return `-${formatDuration(-nanos)}`;
@@ -21,7 +22,7 @@ export function formatDuration(nanos: number): string {
   return minutes > 0 ? `${minutes}m${seconds}s` : `${seconds}s`;
 }
 
-/** A span of milliseconds as a person says it: "Less than a second", "3 minutes", "2 weeks". */
+/** Formats milliseconds as an approximate duration: "Less than a second", "3 minutes", "2 weeks". */
 export function humanDuration(ms: number): string {
   const seconds = Math.floor(ms / 1_000);
   const minutes = Math.floor(seconds / 60);

@@ -1,19 +1,19 @@
 /**
- * An image in the short form that people write. `:latest` is added if it has neither tag nor digest, and docker.io
- * prefixes are dropped.
+ * Normalizes an image reference to its short form. Drops docker.io prefixes, and adds `:latest` if there is no tag or
+ * digest.
  */
 export function withTag(image: string): string {
   const short = familiar(image);
   return short.includes("@") || hasTag(short) ? short : `${short}:latest`;
 }
 
-/** An image as lists show it: name and tag without the digest. An image that has only a digest is shown with it. */
+/** Formats an image for tables. The digest is dropped unless the image has no tag. */
 export function withoutDigest(image: string): string {
   const [name = "", digest] = image.split("@");
   return digest !== undefined && hasTag(name) ? familiar(name) : familiar(image);
 }
 
-/** The registry's host name that holds credentials for the image. */
+/** Returns the registry key under which the image's credentials are stored. */
 export function registryOf(image: string): string {
   const [first = "", ...rest] = image.split("/");
   const isHost = rest.length > 0 && (/[.:]/.test(first) || first === "localhost");
@@ -28,7 +28,7 @@ export function isImage(image: string): boolean {
   return new RegExp(pattern).test(image);
 }
 
-/** A colon before the last slash is that of a registry's port. */
+/** A colon before the last slash separates the registry's port, not a tag. */
 function hasTag(name: string): boolean {
   return /:./s.test(name.slice(name.lastIndexOf("/") + 1));
 }

@@ -7,7 +7,7 @@ import { commaFields, shellWords } from "./words.ts";
 
 const anyText = fc.string({ unit: "binary" });
 
-test("JSON that is made visible is the same JSON, without a character that a terminal obeys", () => {
+test("escaping JSON preserves its value and removes all control characters", () => {
   fc.assert(
     fc.property(fc.jsonValue({ stringUnit: "binary" }), (value) => {
       const text = visible(JSON.stringify(value, undefined, 2));
@@ -17,7 +17,7 @@ test("JSON that is made visible is the same JSON, without a character that a ter
   );
 });
 
-test("a text is made visible once", () => {
+test("escaping is idempotent", () => {
   fc.assert(
     fc.property(anyText, (text) => {
       expect(visibleLine(visibleLine(text))).toBe(visibleLine(text));
@@ -26,7 +26,7 @@ test("a text is made visible once", () => {
   );
 });
 
-test("words and fields in quotes come back as they were", () => {
+test("quoted arguments and fields round-trip", () => {
   fc.assert(
     fc.property(fc.array(anyText, { minLength: 1 }), (words) => {
       expect(shellWords(words.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(" "))).toEqual(words);
@@ -35,7 +35,7 @@ test("words and fields in quotes come back as they were", () => {
   );
 });
 
-test("frames are the same in whatever pieces they come", () => {
+test("decodes the same frames regardless of chunk boundaries", () => {
   fc.assert(
     fc.property(fc.array(fc.string()), fc.integer({ min: 1, max: 20 }), (texts, size) => {
       const bytes = Buffer.concat(texts.map(frameOf));
@@ -49,7 +49,7 @@ test("frames are the same in whatever pieces they come", () => {
   );
 });
 
-test("of two values of a variable the last counts, at its place", () => {
+test("keeps the last value of a duplicate variable in its position", () => {
   const line = fc
     .tuple(fc.constantFrom("A", "B", "C"), fc.constantFrom("", "=", "=1", "=2"))
     .map((parts) => parts.join(""));

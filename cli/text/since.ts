@@ -1,7 +1,7 @@
 import { CliFailure } from "../failure.ts";
 import { parseDuration } from "./duration.ts";
 
-/** The value of `--since` as the API takes it, in Unix seconds: a time, or how long ago it was. */
+/** Converts a `--since` timestamp or relative duration to Unix seconds for the API. */
 export function sinceText(given: string, now: number): string {
   if (/^\d+(\.\d+)?$/.test(given)) return given;
   const time = /^\d{4}-/.test(given) ? Date.parse(given) : now - parseDuration(given) / 1e6;

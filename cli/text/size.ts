@@ -1,25 +1,27 @@
 import { parseSize } from "../../base/size.ts";
 import { CliFailure } from "../failure.ts";
 
-/** Bytes of a binary size such as "64m". */
+/** Parses a binary size such as "64m" to bytes. */
 export function parseBytes(text: string): number {
   const bytes = parseSize(text);
   if (bytes === undefined) {
-    throw new CliFailure(`invalid size "${text}": write it as 64m, 1.5g or a number of bytes`);
+    throw new CliFailure(`invalid size "${text}": expected a value such as 64m, 1.5g or a number of bytes`);
   }
   return bytes;
 }
 
-/** Billionths of a core of a decimal number of cores: "0.5" is 500000000. */
+/** Parses a decimal CPU count to nano-CPUs: "0.5" becomes 500000000. */
 export function parseCpus(text: string): number {
   const [, whole, fraction = ""] = /^(\d*)(?:\.(\d*))?$/.exec(text) ?? [];
   if (whole === undefined || whole + fraction === "" || /[1-9]/.test(fraction.slice(9))) {
-    throw new CliFailure(`invalid number of CPUs "${text}": write it as 0.5 or 2, with at most nine decimals`);
+    throw new CliFailure(
+      `invalid number of CPUs "${text}": expected a value such as 0.5 or 2, with at most nine decimal places`,
+    );
   }
   return Number(whole + fraction.slice(0, 9).padEnd(9, "0"));
 }
 
-/** Bytes for people: "3.832GiB". */
+/** Formats bytes with binary units: "3.832GiB". */
 export function humanBytes(bytes: number): string {
   const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
   const power = bytes < 1 ? 0 : Math.min(Math.floor(Math.log2(bytes) / 10), units.length - 1);

@@ -3,7 +3,7 @@ import { visibleLine } from "./visible.ts";
 const gap = 3;
 const columnMin = 10;
 
-/** Lines of tab-separated cells as aligned columns, as the docker command lays them out. */
+/** Aligns tab-separated cells in columns, as the docker CLI does. */
 export function alignColumns(lines: readonly string[]): string {
   const rows = lines.map((line) => line.split("\t"));
   const widths: number[] = [];
@@ -17,7 +17,7 @@ export function alignColumns(lines: readonly string[]): string {
   return rows.map((row) => row.map((cell, column) => pad(cell, column, column === row.length - 1)).join("")).join("\n");
 }
 
-/** One line for each title and its value. Titles without a value are left out. */
+/** Formats one line per title and value, omitting empty values. */
 export function titledLines(lines: readonly (readonly [title: string, value: string | undefined])[]): string {
   return lines
     .filter(([, value]) => value !== undefined && value !== "")
@@ -25,18 +25,17 @@ export function titledLines(lines: readonly (readonly [title: string, value: str
     .join("\n");
 }
 
-/** The text cut to `width` characters, the last of them an ellipsis. */
+/** Truncates text to `width` characters, ending with an ellipsis. */
 export function ellipsis(text: string, width: number): string {
   const characters = [...text];
   return characters.length <= width ? text : `${characters.slice(0, width - 1).join("")}…`;
 }
 
-/** The first twelve characters of an id, as lists show it. */
+/** Truncates an ID to twelve characters for tables. */
 export function shortId(id: string): string {
   return id.replace(/^sha256:/, "").slice(0, 12);
 }
 
-/** "ready" as lists show it: "Ready". */
 export function capitalized(text: string): string {
   return text.slice(0, 1).toUpperCase() + text.slice(1);
 }

@@ -6,9 +6,12 @@ import { commaFields, naturalOrder, nearest, shellWords } from "./words.ts";
 
 const digest = `@sha256:${"a".repeat(64)}`;
 
-test.each(["1ns", "1.5µs", "100ms", "1s", "1m30s", "2h0m0s", "1h0m0.5s"])("%s is read and written the same", (text) => {
-  expect(formatDuration(parseDuration(text))).toBe(text);
-});
+test.each(["1ns", "1.5µs", "100ms", "1s", "1m30s", "2h0m0s", "1h0m0.5s"])(
+  "parses and formats %s without change",
+  (text) => {
+    expect(formatDuration(parseDuration(text))).toBe(text);
+  },
+);
 
 test.each([
   [0, "Less than a second"],
@@ -21,7 +24,7 @@ test.each([
   [20 * 86_400_000, "2 weeks"],
   [100 * 86_400_000, "3 months"],
   [800 * 86_400_000, "2 years"],
-])("%i ms is %s", (ms, text) => {
+])("formats %i ms as %s", (ms, text) => {
   expect(humanDuration(ms)).toBe(text);
 });
 
@@ -43,7 +46,7 @@ test.each([
   expect(withoutDigest(image)).toBe(shown);
 });
 
-test("credentials are looked up by the registry's host", () => {
+test("looks up credentials by registry host", () => {
   expect(["nginx", "team/app", "host:5000/app", "registry.example/a/b", "localhost/x"].map(registryOf)).toEqual([
     "https://index.docker.io/v1/",
     "https://index.docker.io/v1/",
@@ -53,12 +56,12 @@ test("credentials are looked up by the registry's host", () => {
   ]);
 });
 
-test("what is an image", () => {
+test("validates image references", () => {
   expect(["nginx", "a/b/c:1.2", "host:5000/app", `x${digest}`].every(isImage)).toBe(true);
   expect(["", "UPPER", "a b", "a:", "a:b:c", "/a"].some(isImage)).toBe(false);
 });
 
-test("shell words", () => {
+test("splits shell arguments", () => {
   expect(shellWords(`run 'a b' "c \\"d\\" \\n" e\\ f g'h'i "" # note`)).toEqual([
     "run",
     "a b",
@@ -68,14 +71,14 @@ test("shell words", () => {
     "",
   ]);
   expect(shellWords("echo a#b")).toEqual(["echo", "a#b"]);
-  expect(() => shellWords("echo 'open")).toThrow("unfinished quote");
+  expect(() => shellWords("echo 'open")).toThrow("unterminated quote");
 });
 
-test("comma fields", () => {
+test("splits comma-separated fields", () => {
   expect(commaFields('a=1,"b=2,3","c=""x""",')).toEqual(["a=1", "b=2,3", 'c="x"', ""]);
 });
 
-test("natural order and near words", () => {
+test("sorts in natural order and suggests similar words", () => {
   expect(["web.10", "web.9", "db.1"].toSorted(naturalOrder)).toEqual(["db.1", "web.9", "web.10"]);
   const ordered = [
     "node",
@@ -101,6 +104,6 @@ test("natural order and near words", () => {
   expect(nearest("zzz", ["ports"])).toBeUndefined();
 });
 
-test("bytes for people", () => {
+test("formats bytes with binary units", () => {
   expect([0, 1_023, 1_024, 4_113_702_912].map(humanBytes)).toEqual(["0B", "1023B", "1KiB", "3.831GiB"]);
 });

@@ -1,29 +1,24 @@
-/**
- * Characters that move a terminal's cursor, set its title or clipboard, or turn the direction of the text around them.
- */
+/** Characters that can move a terminal's cursor, set its title or clipboard, or change the text direction. */
 const unseen = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
 const unseenButLayout = /[\u2028\u2029\u202a-\u202e\u2066-\u2069]|(?![\n\t])\p{Cc}/gu;
 const unseenOrColour = /\p{Cc}\[[0-9;:]*m|\r?\n|\t|[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
 
-/** The text with its control characters escaped as in JSON, so that JSON keeps its meaning. Line ends and tabs stay. */
+/** Escapes control characters except newlines and tabs. Uses JSON escapes, so that JSON output keeps its meaning. */
 export function visible(text: string): string {
   return text.replace(unseenButLayout, escaped);
 }
 
-/** As `visible`, but on one line: for table cells and whatever else has a line of its own. */
+/** Like `escapeControls`, but also escapes newlines and tabs. For table cells and other single-line output. */
 export function visibleLine(text: string): string {
   return text.replace(unseen, escaped);
 }
 
-/**
- * Somebody else's text, which may have several lines. All but the first are indented, so that none looks like one of
- * ours.
- */
+/** Indents all but the first line of untrusted text, so that no line can be mistaken for the CLI's own output. */
 export function quoted(text: string): string {
   return text.trimEnd().replaceAll("\n", "\n  ");
 }
 
-/** As `visible`, but keeps the colours in what programs log. */
+/** Like `escapeControls`, but preserves color codes in container logs. */
 export function visibleLog(text: string): string {
   return text.replace(unseenOrColour, (found) => {
     const isKept = found.startsWith("\u001b[") || found.endsWith("\n") || found === "\t";

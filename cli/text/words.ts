@@ -1,13 +1,13 @@
 import { CliFailure } from "../failure.ts";
 
-/** The words a POSIX shell would see: quotes and backslashes are resolved, nothing is expanded. */
+/** Splits text into arguments like a POSIX shell. Handles quotes and backslashes, but performs no expansion. */
 export function shellWords(text: string): readonly string[] {
   const words: string[] = [];
   let word: string | undefined;
   let rest = text;
   while (rest !== "") {
     const token = /^(?:(\s+)|(#.*)|'([^']*)'|"((?:[^"\\]|\\[\s\S])*)"|\\([\s\S])|([^\s'"\\]+))/.exec(rest);
-    if (token === null) throw new CliFailure(`unfinished quote or escape in: ${text}`);
+    if (token === null) throw new CliFailure(`unterminated quote or escape in: ${text}`);
     const [all, space, comment, single, double, escaped, plain] = token;
     rest = rest.slice(all.length);
     if (comment !== undefined && word === undefined) rest = rest.replace(/^.*\n?/, "");
@@ -19,7 +19,7 @@ export function shellWords(text: string): readonly string[] {
   return word === undefined ? words : [...words, word];
 }
 
-/** The fields of one line of comma-separated values; a field in double quotes may contain commas. */
+/** Splits a CSV line into fields. A double-quoted field may contain commas. */
 export function commaFields(text: string): readonly string[] {
   const fields: string[] = [];
   let rest = text;
@@ -28,37 +28,37 @@ export function commaFields(text: string): readonly string[] {
     fields.push(quoted?.replaceAll('""', '"') ?? plain);
     rest = rest.slice(all.length);
     if (rest === "") return fields;
-    if (!rest.startsWith(",")) throw new CliFailure(`stray characters after a quoted field in: ${text}`);
+    if (!rest.startsWith(",")) throw new CliFailure(`unexpected characters after a quoted field in: ${text}`);
     rest = rest.slice(1);
   }
 }
 
-/** "key=value" cut at the first separator; `value` is undefined without one. */
+/** Splits "key=value" at the first separator. `value` is undefined if there is no separator. */
 export function cut(text: string, separator: string): { readonly key: string; readonly value: string | undefined } {
   const at = text.indexOf(separator);
   if (at < 0) return { key: text, value: undefined };
   return { key: text.slice(0, at), value: text.slice(at + separator.length) };
 }
 
-/** "key=value" lines as a map; a missing value is empty, the last of two equal keys wins. */
+/** Parses "key=value" strings into a map. A missing value is empty, and the last duplicate key wins. */
 export function pairs(lines: readonly string[]): Readonly<Record<string, string>> {
   return Object.fromEntries(lines.map((line) => cut(line, "=")).map(({ key, value }) => [key, value ?? ""]));
 }
 
-/** `{ [key]: value }`, or nothing at all if the value is undefined: for optional keys of requests. */
+/** Returns `{ [key]: value }`, or `{}` if the value is undefined. For optional request fields. */
 export function withKey<Key extends string, Value>(
   key: Key,
   value: Value | undefined,
 ): { readonly [Name in Key]?: Value } {
-  return value === undefined ? {} : ({ [key]: value } as { readonly [Name in Key]?: Value }); // A computed key widens.
+  return value === undefined ? {} : ({ [key]: value } as { readonly [Name in Key]?: Value }); // TypeScript widens a computed key to string.
 }
 
 /**
- * Negative, zero or positive: numbers inside the texts count as numbers, so web.2 is before web.10. Without a collator,
- * which takes longer to load than all the rest of a list.
+ * Compares strings in natural order, so that web.2 sorts before web.10. Avoids Intl.Collator, which takes longer to
+ * load than the rest of a list command.
  */
 export function naturalOrder(left: string, right: string): number {
-  // Every second part is a number.
+  // The parts at odd indexes are numbers.
   const [ofLeft, ofRight] = [left.split(/(\d+)/), right.split(/(\d+)/)];
   for (const [place, part] of ofLeft.entries()) {
     const other = ofRight[place];
@@ -69,18 +69,18 @@ export function naturalOrder(left: string, right: string): number {
   return ofLeft.length - ofRight.length || byText(left, right);
 }
 
-/** Compares whole numbers of any length. */
+/** Compares digit strings of any length numerically. */
 function byNumber(left: string, right: string): number {
   const [ofLeft, ofRight] = [left.replace(/^0+/, ""), right.replace(/^0+/, "")];
   return ofLeft.length - ofRight.length || byText(ofLeft, ofRight);
 }
 
-/** Negative, zero or positive in code-unit order, as Go's sort.Strings. */
+/** Compares strings by code unit, like Go's sort.Strings. */
 export function byText(left: string, right: string): number {
   return left < right ? -1 : left > right ? 1 : 0;
 }
 
-/** The known word that `word` was most likely meant to be, if any is near. */
+/** Returns the known word closest to a misspelled `word`, if any is close enough. */
 export function nearest(word: string, known: Iterable<string>): string | undefined {
   const reach = Math.max(1, Math.floor(word.length / 3));
   const ranked = [...known]
@@ -91,7 +91,7 @@ export function nearest(word: string, known: Iterable<string>): string | undefin
   return ranked[0]?.candidate;
 }
 
-/** Insertions, deletions, replacements and swaps of neighbours between two words. */
+/** Computes the edit distance, counting insertions, deletions, substitutions and adjacent transpositions. */
 function distance(left: string, right: string): number {
   const rows: number[][] = [[...Array(right.length + 1).keys()]];
   for (let row = 1; row <= left.length; row += 1) {

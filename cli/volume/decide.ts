@@ -8,15 +8,18 @@ const forgetUsage = "volume forget [OPTIONS] VOLUME [VOLUME...]";
 
 export const use = command({
   usage: useUsage,
-  summary: "Choose the valid copy of volumes",
+  summary: "Select which node's copy of a volume to use",
   about:
-    "Makes tasks use the copy on one node. The copies on all other nodes are abandoned: tasks no longer follow them. No files are deleted.",
+    "Make tasks use the copy of a volume on the specified node. The copies on all other nodes are abandoned and no longer affect scheduling. No files are deleted.",
   examples: [
-    ["skein volume use shop_data --node w2", "w2 has the right data"],
-    ["skein volume use shop_data --node w2 --empty", "start on w2 without the data"],
+    ["skein volume use shop_data --node w2", "Use the data on w2"],
+    ["skein volume use shop_data --node w2 --empty", "Start on w2 with an empty volume"],
   ],
   next: "skein service ps SERVICE",
-  flags: { node: text("The node with the valid copy (required)"), empty: present("Accept a node that has no data") },
+  flags: {
+    node: text("Node that has the copy to use (required)"),
+    empty: present("Allow a node that has no data for the volume"),
+  },
   arguments: { min: 1 },
   run: (context, { node, empty }, names) => {
     const query = { node: requireNode(node, useUsage), empty: empty === true ? "true" : undefined };
@@ -26,15 +29,15 @@ export const use = command({
 
 export const forget = command({
   usage: forgetUsage,
-  summary: "Abandon one node's copy of volumes",
+  summary: "Abandon a node's copy of a volume",
   about:
-    "Abandons the data on one node, which may be down or removed. Tasks that wait for it start elsewhere, with an empty volume if there is no other copy. No files are deleted.",
+    "Abandon the copy of a volume on the specified node, which may be down or removed. Tasks waiting for that copy start on other nodes, with an empty volume if there is no other copy. No files are deleted.",
   examples: [
-    ["skein volume forget shop_data --node w1", "w1 will not return"],
-    ["skein volume forget $(skein volume ls -q --node w1) --node w1", "all volumes of w1"],
+    ["skein volume forget shop_data --node w1", "Abandon a volume on a permanently failed node"],
+    ["skein volume forget $(skein volume ls -q --node w1) --node w1", "Abandon all volumes on w1"],
   ],
   next: "skein service ps SERVICE",
-  flags: { node: text("The node with the copy to abandon (required)") },
+  flags: { node: text("Node that has the copy to abandon (required)") },
   arguments: { min: 1 },
   run: (context, { node }, names) =>
     decideEach(context, names, { action: "forget", query: { node: requireNode(node, forgetUsage) } }),

@@ -3,14 +3,14 @@ import { inspectEach, inspectFlags } from "../inspect-each.ts";
 
 export const inspect = command({
   usage: "volume inspect [OPTIONS] VOLUME [VOLUME...]",
-  summary: "Inspect the copies of volumes",
+  summary: "Display detailed information on one or more volumes",
   about:
-    "Shows each copy of a volume as JSON: its node, its size, and the services, tasks and containers that mount it.",
+    "Display each copy of a volume as JSON, with its node, its size, and the services, tasks and containers that mount it.",
   examples: [
-    ["skein volume inspect shop_data", "all copies"],
-    ["skein volume inspect -f '{{range .Copies}}{{.Hostname}} {{end}}' shop_data", "the nodes that have a copy"],
+    ["skein volume inspect shop_data", "Show all copies of a volume"],
+    ["skein volume inspect -f '{{range .Copies}}{{.Hostname}} {{end}}' shop_data", "List the nodes that have a copy"],
   ],
-  next: "skein volume use NAME --node NODE, if several nodes have a copy",
+  next: "run 'skein volume use NAME --node NODE' to select a copy if several nodes have one",
   flags: inspectFlags,
   arguments: { min: 1 },
   run: (context, values, names) =>

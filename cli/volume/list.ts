@@ -7,19 +7,19 @@ import { naturalOrder } from "../text/words.ts";
 
 export const list = command({
   usage: "volume ls [OPTIONS]",
-  summary: "List the volumes of all nodes",
+  summary: "List volumes on all nodes",
   about:
-    "Lists each copy of each named volume with its node, its size and the services that mount it. Anonymous volumes are not listed.",
+    "List each copy of every named volume with its node, its size and the services that mount it. Anonymous volumes are not listed.",
   examples: [
-    ["skein volume ls", "all volumes"],
-    ["skein volume ls --node w1", "the data that only w1 may have"],
+    ["skein volume ls", "List all volumes"],
+    ["skein volume ls --node w1", "List the volumes on w1"],
   ],
   next: "skein volume inspect NAME",
   flags: {
-    format: text("table, json, or a Go template such as '{{.Name}} {{.Node}}'"),
-    node: text("Show only the volumes of this node"),
-    "no-size": present("Do not measure the volumes"),
-    quiet: present("Show only names", "q"),
+    format: text("Format output: 'table', 'json' or a Go template such as '{{.Name}} {{.Node}}'"),
+    node: text("Only show volumes on this node"),
+    "no-size": present("Do not calculate volume sizes"),
+    quiet: present("Only display volume names", "q"),
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {

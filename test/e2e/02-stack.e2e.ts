@@ -330,7 +330,7 @@ test("a stack starts in the order of depends_on, and what depends on a failed mi
     const failed = await deploy(3);
     expect(failed.code).toBe(1);
     expect(failed.stderr).toContain("order_migrate did not converge");
-    expect(failed.stderr).toContain("left as they were: order_app");
+    expect(failed.stderr).toContain("services not deployed: order_app");
     expect(await converged("order_app", 1)).toEqual([app]);
   } finally {
     await docker("m1", "stack", "rm", "order");

@@ -21,7 +21,7 @@ test("a change by docker's command carries the Unix user's name, on every manage
   const [, user = ""] = /^(.+?): service rm/.exec(listed[0] ?? "") ?? [];
   expect(listed).toEqual([
     `${user}: service rm web: done`,
-    expect.stringMatching(/: service create web: refused: .* already exists/),
+    expect.stringMatching(/: service create web: rejected: .* already exists/),
     `${user}: service update web: done`,
     `${user}: service create web: done`,
   ]);

@@ -62,13 +62,13 @@ afterAll(async () => {
 const script = `while sleep 1; do echo "<img src=x onerror=document.title='taken'> tick"; done`;
 
 test("the overview has nodes and services, and follows them", async () => {
-  await page.getByText("All is well.").waitFor();
+  await page.getByText("No problems detected.").waitFor();
   await page.getByRole("link", { name: "w2" }).waitFor();
   await docker("m1", "service", "create", "-d", "--name", "late", "--constraint", "node.labels.none==1", "busybox");
   await page.getByRole("link", { name: "late is not running" }).waitFor();
   await page.getByText("scheduling constraints not satisfied").first().waitFor();
   await docker("m1", "service", "rm", "late");
-  await page.getByText("All is well.").waitFor();
+  await page.getByText("No problems detected.").waitFor();
 });
 
 test("a service that fails is a problem, also if it is global and nothing starts it again", async () => {
@@ -77,13 +77,13 @@ test("a service that fails is a problem, also if it is global and nothing starts
   await user.sees("broken is not running");
   await user.sees(/non-zero exit.*the restart policy does not allow another restart/);
   await docker("m1", "service", "rm", "broken");
-  await user.sees("All is well.");
+  await user.sees("No problems detected.");
 });
 
 test("a service is scaled, and the page shows the command that does the same", async () => {
   await user.open("Services", "web");
   await page.getByRole("button", { name: "Scale" }).click();
-  await page.getByRole("spinbutton", { name: "Tasks" }).fill("3");
+  await page.getByRole("spinbutton", { name: "Replicas" }).fill("3");
   await page.getByText("skein service scale web=3").waitFor();
   await page.getByRole("dialog").getByRole("button", { name: "Scale", exact: true }).click();
   await page.getByRole("link", { name: "web.3" }).waitFor();
@@ -147,8 +147,8 @@ async function versions() {
 test("a pasted file is planned and deployed, while the leader dies", async () => {
   await user.open("Deploy");
   await user.paste(stackFile(1));
-  await page.getByLabel("Variables").fill("KEY=sesame");
-  await page.getByLabel("Take newer images").uncheck();
+  await page.getByLabel("Environment variables").fill("KEY=sesame");
+  await page.getByLabel("Pull newer images").uncheck();
   expect(await user.plan()).toContain("create service pasted_page");
   await user.press("Deploy");
   await user.sees("pasted_store: 0/1");
@@ -156,14 +156,14 @@ test("a pasted file is planned and deployed, while the leader dies", async () =>
   await user.open("Overview");
   await user.sees(`Node ${lost} is down`);
   await user.open("w1");
-  await user.act("Label", "--label-add pasted=yes w1", { Key: "pasted", Value: "yes" });
+  await user.act("Edit labels", "--label-add pasted=yes w1", { Key: "pasted", Value: "yes" });
   await user.open("Deploy");
   await user.sees("pasted is deployed");
   await lab.start(lost);
   const [store] = await converged("pasted_store", 1);
   expect(await engine("w1", "exec", store.id, "cat", "/run/secrets/key")).toBe("sesame");
   await user.open("Overview");
-  await user.sees("All is well.");
+  await user.sees("No problems detected.");
 });
 
 test("an update is watched step by step, and rolled back", async () => {
@@ -174,23 +174,23 @@ test("an update is watched step by step, and rolled back", async () => {
   await user.sees("1 of 2 tasks replaced");
   expect(await versions()).toEqual(["1", "2"]);
   await user.act("Roll back", "skein service rollback pasted_page");
-  await user.sees("The deploy of pasted did not finish");
+  await user.sees("Deploy of pasted did not finish");
   await user.open("page", "History");
-  await user.sees("Its last update was rolled back.");
+  await user.sees("The last update was rolled back.");
   await page.getByRole("insertion").getByText('VERSION: "2"').waitFor();
   expect(await versions()).toEqual(["1", "1"]);
   await user.open("pasted", "Compose");
   await user.press("Edit and deploy");
   await user.plan();
-  await user.sees("Nothing changes");
+  await user.sees("No changes");
 });
 
 test("a node is drained, with what finds no place, and taken back", async () => {
   await user.open("Nodes", "w1");
-  await user.act("Drain", "pasted_store: 1 task would find no place");
-  await user.sees("finds no place");
+  await user.act("Drain", "pasted_store: 1 task could not be scheduled");
+  await user.sees("cannot be scheduled");
   await docker("m1", "node", "update", "--label-add", "pasted=yes", "w2");
-  await user.sees("No task runs on w1 any more.");
+  await user.sees("No tasks are running on w1.");
   expect((await runningContainers()).filter(({ host }) => host === "w1")).toEqual([]);
   await user.act("Activate", "--availability active w1");
   await page.getByRole("button", { name: "Drain" }).waitFor();
@@ -227,7 +227,7 @@ test("networks, secrets, configs and the map name their users, and axe finds not
 test("a service is restarted, taken back, stopped, started and removed, and so is the stack", async () => {
   await user.open("Services", "web", "History");
   await user.act("Restart", "skein service restart web");
-  await user.act("Go back to this", "skein service rollback --to");
+  await user.act("Roll back to this revision", "skein service rollback --to");
   await user.act("Stop", "skein service stop web");
   await converged("web", 0);
   await user.act("Start", "skein service start web");

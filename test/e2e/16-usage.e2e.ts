@@ -79,7 +79,7 @@ test.each(["with", "without"])(
     for (const [name, text] of [
       [odd, "<i>hello</i>"],
       ["link", "<i>hello</i>"],
-      ["empty/", "This folder is empty."],
+      ["empty/", "This directory is empty."],
     ] as const) {
       await click(name);
       await page.getByText(text).waitFor();

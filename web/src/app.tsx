@@ -31,7 +31,7 @@ export function App(): ReactNode {
   const main = useRef<HTMLElement>(null);
   const page = path.split("/", 3).join("/");
   const shown = useRef(page);
-  // Another page begins at its top, for the eye, the keyboard and screen readers. Its tabs do not count.
+  // Reset scroll position and focus when the page changes, but not when only its tab changes.
   useLayoutEffect(() => {
     if (shown.current === page) return;
     shown.current = page;
@@ -42,13 +42,13 @@ export function App(): ReactNode {
   return (
     <>
       <a className="skip" href="#main">
-        To the content
+        Skip to content
       </a>
       <header>
         <Link href="/" className="brand">
           <img src="/icon.svg" alt="" width="22" height="22" /> Skein
         </Link>
-        <nav aria-label="Pages">
+        <nav aria-label="Main navigation">
           {places.map(([href, name]) => (
             <Link key={href} href={href} aria-current={isAt(path, href) ? "page" : undefined}>
               {name}
@@ -103,13 +103,13 @@ function Pages(): ReactNode {
       <Route path="/activity/:tab?">{({ tab }) => <ActivityPage tab={tab ?? "changes"} />}</Route>
       <Route path="/access" component={AccessPage} />
       <Route>
-        <p className="empty">There is no such page.</p>
+        <p className="empty">Page not found.</p>
       </Route>
     </Switch>
   );
 }
 
-/** A stack's name may be any text, of which the router decodes only a part. */
+/** Decodes the stack name here, because it may contain any character and the router decodes only some. */
 function stackInAddress(): string {
   return decodeURIComponent(location.pathname.split("/")[2] ?? "");
 }
@@ -118,7 +118,7 @@ function isAt(path: string, href: string): boolean {
   return href === "/" ? path === "/" : path.replace(/^\/(?:stacks|tasks)\//, "/services/").startsWith(href);
 }
 
-/** Says how old the data is, when it is not current, or when nothing can be changed. */
+/** Shows a banner when the data is stale or the cluster has no leader. */
 function Freshness(): ReactNode {
   const lostSince = usePart((cluster) => cluster.lostSince);
   const leaderless = usePart((cluster) => cluster.leaderless?.reason);
@@ -131,8 +131,7 @@ function Freshness(): ReactNode {
   if (lostSince !== undefined) {
     return (
       <p className="notice" role="status">
-        The connection is lost. This is how things were {span(Math.max(0, now - lostSince))} ago. The page goes on by
-        itself.
+        Connection lost. Last updated {span(Math.max(0, now - lostSince))} ago. Reconnecting…
       </p>
     );
   }
@@ -154,7 +153,7 @@ function Theme(): ReactNode {
   }, [theme]);
   const next = themes[(themes.indexOf(theme) + 1) % themes.length] ?? "light dark";
   return (
-    <button type="button" className="quiet" aria-label={`Colours: ${themeNames[theme]}`} onClick={() => setTheme(next)}>
+    <button type="button" className="quiet" aria-label={`Theme: ${themeNames[theme]}`} onClick={() => setTheme(next)}>
       {themeNames[theme]}
     </button>
   );

@@ -10,6 +10,6 @@ test.each([
   ["a:\n  ports:\n  - target: 80\n  ima", "key", ["a"]],
   ["a:\n  - bind:\n      pro", "key", ["a", 0, "bind"]],
   ["a:\n  # comm", undefined, undefined],
-])("after %j comes a %s of %j", (text, kind, path) => {
+])("places the cursor after %j at a %s of %j", (text, kind, path) => {
   expect([cursorAfter(text)?.kind, cursorAfter(text)?.path]).toEqual([kind, path]);
 });

@@ -23,7 +23,9 @@ function service(id: string, stack: string, name: string, more: Partial<ServiceS
   return sample.service(id, { ...spec, TaskTemplate });
 }
 
-/** What is hard to show: long names, errors of several lines, many stacks, nodes and services in every state. */
+/**
+ * A cluster that is hard to display: long names, multi-line errors, many stacks, and nodes and services in every state.
+ */
 export function hardCluster(): Change[] {
   const nodes = [
     sample.node("n1", "m1", { manager: { raftId: 1 } as never }),

@@ -3,7 +3,7 @@ import { sample } from "../../manager/api/test/fake-manager.ts";
 import type { Change } from "../../model/cluster/view.ts";
 import { put } from "./memory-cluster.ts";
 
-/** 20 nodes and 1,000 services in 100 stacks, with 5,000 tasks that run. */
+/** 20 nodes and 1,000 services in 100 stacks, with 5,000 running tasks. */
 export function largeCluster(): Change[] {
   const nodes = Array.from({ length: 20 }, (_, at) => sample.node(`n${at}`, `worker-${at}`));
   const services = Array.from({ length: 1_000 }, (_, at) => {

@@ -9,11 +9,11 @@ import { FakeEndpoint } from "../../manager/api/test/fake-endpoint.ts";
 import { apply, createState } from "../../manager/store/state.ts";
 import type { Change, Rows, TableName } from "../../model/cluster/view.ts";
 
-/** Builds the pages into a new folder, which is the caller's to remove. */
+/** Builds the UI into a new directory, which the caller must remove. */
 export async function buildPages(): Promise<string> {
   const pages = mkdtempSync(join(tmpdir(), "skein-pages-"));
   const configFile = fileURLToPath(new URL("../vite.config.ts", import.meta.url));
-  // Under vitest it would be React's build for development, which is larger and slower than what is shipped.
+  // Force production mode, because vitest would select React's larger and slower development build.
   await build({
     configFile,
     mode: "production",
@@ -25,7 +25,7 @@ export async function buildPages(): Promise<string> {
   return pages;
 }
 
-/** The pages as they are built, the real API and the real tables of rows, in this process. No node and no engine is there. */
+/** Runs the built UI, the real API and the real state tables in this process, without nodes or engines. */
 export class MemoryCluster {
   readonly endpoint: FakeEndpoint;
   readonly rows = createState();
@@ -33,7 +33,7 @@ export class MemoryCluster {
   readonly #dashboards: Dashboard[] = [];
   #index = 0;
 
-  /** `pages` is the folder that `buildPages` has made. */
+  /** `pages` is the directory returned by `buildUi`. */
   static async start(pages: string): Promise<MemoryCluster> {
     return new MemoryCluster(await FakeEndpoint.start(), pages);
   }
@@ -46,13 +46,13 @@ export class MemoryCluster {
     this.write([...endpoint.manager.tables.cluster.values()].map((row) => put("cluster", row)));
   }
 
-  /** Commits these rows at once, as a turn of the leader does. */
+  /** Commits the changes atomically, as a planning cycle does. */
   write(changes: readonly Change[], nowMs = this.endpoint.manager.now()): void {
     const applied = apply(this.rows, { index: ++this.#index, nowMs, changes });
     for (const listener of this.endpoint.node.commitListeners) listener(applied);
   }
 
-  /** A link to the pages for one more browser. */
+  /** Starts a dashboard with a link for one more browser. */
   async open(): Promise<Dashboard> {
     let secrets = 0;
     const dashboard = await openDashboard({
@@ -71,5 +71,5 @@ export class MemoryCluster {
 }
 
 export function put<Table extends TableName>(table: Table, row: Rows[Table]): Change {
-  return { table, id: row.id, row } as Change; // The parameters say that the row is the table's.
+  return { table, id: row.id, row } as Change; // The signature guarantees that the row belongs to the table.
 }

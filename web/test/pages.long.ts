@@ -13,7 +13,7 @@ import { buildPages, MemoryCluster, put } from "./memory-cluster.ts";
 import { PlannedCluster, shopFile } from "./planned-cluster.ts";
 import { User } from "./user.ts";
 
-/* The pages in a real browser, with clusters that no lab has: large ones, and some that look as bad as they can. */
+/* Tests the dashboard in a real browser, with clusters that are larger or harder to display than any lab. */
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
@@ -47,13 +47,13 @@ afterAll(async () => {
 async function open(path = "/") {
   const { link } = await cluster.open();
   await page.goto(link);
-  await page.waitForFunction(() => localStorage.getItem("session") !== null); // The link has been taken.
+  await page.waitForFunction(() => localStorage.getItem("session") !== null); // The link has been redeemed.
   if (path !== "/") await page.goto(new URL(path, link).href);
 }
 
 const link = (name: string) => page.getByRole("link", { name, exact: true }).first();
 
-test("of a thousand services only those in sight are drawn, and a change draws its own row", async () => {
+test("renders only the visible rows of a thousand services, and re-renders only a changed row", async () => {
   cluster.write(largeCluster());
   await open("/services");
   await link("service-0").waitFor();
@@ -61,11 +61,11 @@ test("of a thousand services only those in sight are drawn, and a change draws i
   await page.evaluate(() => {
     const changed = new Set<string>();
     Object.assign(globalThis, { changed });
-    const coming = new Set<Node>(document.querySelectorAll("tbody.unseen")); // Those near the window are drawn soon.
+    const coming = new Set<Node>(document.querySelectorAll("tbody.unseen")); // Rows near the viewport are rendered shortly afterwards.
     new MutationObserver((records) => {
       for (const { target } of records.filter((record) => !coming.has(record.target))) {
         const element = target instanceof Element ? target : target.parentElement;
-        if (element?.matches("tbody.unseen")) continue; // Those that were drawn above it have pushed it out of sight.
+        if (element?.matches("tbody.unseen")) continue; // Rows rendered above it have pushed it out of view.
         changed.add(element?.closest("tr")?.querySelector("a")?.textContent ?? element?.tagName ?? "");
       }
     }).observe(document.querySelector("table") ?? document, {
@@ -84,7 +84,7 @@ test("of a thousand services only those in sight are drawn, and a change draws i
   await link("service-0").waitFor({ state: "detached" });
 });
 
-test("nothing is wider than a phone, whatever its name, and axe finds nothing serious in either theme", async () => {
+test("fits a phone screen with long names and has no serious axe violations in either theme", async () => {
   cluster.write(hardCluster());
   await open();
   await page.setViewportSize({ width: 390, height: 844 });
@@ -115,7 +115,7 @@ test("nothing is wider than a phone, whatever its name, and axe finds nothing se
   }
 });
 
-test("who only looks is offered no action", async () => {
+test("offers no actions to a read-only user", async () => {
   cluster.write(hardCluster());
   await open("/services/paused");
   await page.getByRole("button", { name: "Restart" }).waitFor();
@@ -125,7 +125,7 @@ test("who only looks is offered no action", async () => {
   expect(await page.locator("main button").count()).toBe(0);
 });
 
-test("a lost connection is told without moving the page, and a browser that is known no longer says so", async () => {
+test("reports a lost connection without a layout shift, and asks a signed-out browser for a new link", async () => {
   cluster.write(hardCluster());
   const { link: address, close } = await cluster.open();
   await page.goto(address);
@@ -133,12 +133,12 @@ test("a lost connection is told without moving the page, and a browser that is k
   const before = await link("w4").boundingBox();
   await page.route("**/api/**", (route) => route.fulfill({ status: 401, body: "" }));
   await close();
-  await page.getByText("The connection is lost").waitFor();
+  await page.getByText("Connection lost").waitFor();
   expect(await link("w4").boundingBox()).toEqual(before);
-  await page.getByText("opened with their link").waitFor();
+  await page.getByText("works only in the first browser").waitFor();
 });
 
-test("the first page is under 250 KB as it is sent, and all of it comes from its own server", async () => {
+test("loads the first page in under 250 KB, entirely from its own server", async () => {
   cluster.write(hardCluster());
   const responses = [];
   page.on("response", (response) => responses.push(response));
@@ -150,7 +150,7 @@ test("the first page is under 250 KB as it is sent, and all of it comes from its
   expect(bytes).toBeLessThan(250_000);
 });
 
-test("of a service's 5,000 tasks only those in sight are drawn", async () => {
+test("renders only the visible rows of a service's 5,000 tasks", async () => {
   const rows = largeCluster().map((change, at) =>
     change.table === "task" ? put("task", { ...change.row, serviceId: "s0", slot: at }) : change,
   );
@@ -162,7 +162,7 @@ test("of a service's 5,000 tasks only those in sight are drawn", async () => {
   expect(await page.locator("tbody tr").count()).toBeLessThan(300);
 });
 
-test("logs go on after their stream has ended, without a line twice", async () => {
+test("resumes logs without duplicates after the stream ends", async () => {
   cluster.write(hardCluster());
   const record = (second) => ({
     kind: "line",
@@ -174,7 +174,7 @@ test("logs go on after their stream has ended, without a line twice", async () =
     text: Buffer.from(`line ${second}\n`),
   });
   const records = [record(1)];
-  // Only the stream of a task ends: managers resume the stream of a service.
+  // Only a task's stream ends, because managers resume a service's stream.
   cluster.endpoint.manager.logs = async function* () {
     yield* records;
     yield { kind: "finished", taskId: "longt1" };
@@ -186,7 +186,7 @@ test("logs go on after their stream has ended, without a line twice", async () =
   expect(await page.getByRole("log").locator("span").allTextContents()).toEqual(["line 1", "line 2"]);
 });
 
-test("of many problems the first are shown, so that nodes and services stay in reach", async () => {
+test("truncates a long problem list so that nodes and services stay visible", async () => {
   cluster.write(
     largeCluster().map((change) =>
       change.table === "task" && /^s\d\d?t1$/.test(change.id)
@@ -201,10 +201,10 @@ test("of many problems the first are shown, so that nodes and services stay in r
   await page.locator(".problems li").nth(99).waitFor();
 });
 
-test("without a leader the overview does not say that all is well, or who leads", async () => {
+test("shows neither a healthy status nor a leader when the cluster has no leader", async () => {
   cluster.write(hardCluster().filter(({ id }) => id === "n1"));
   await open();
-  await user.sees("All is well.");
+  await user.sees("No problems detected.");
   const headers = { authorization: `Bearer ${await page.evaluate("localStorage.session")}` };
   let sent = "";
   for await (const part of (await fetch(`${page.url()}api/skein/v1/live`, { headers })).body) {
@@ -217,8 +217,10 @@ test("without a leader the overview does not say that all is well, or who leads"
   await page.route("**/live", (route) => route.fulfill({ body: lines.join("\n") }));
   await page.reload();
   await link("m1").waitFor();
-  expect(await page.getByRole("main").textContent()).toMatch(/No manager leads.*Too few managers.*m1readymanager ·/);
-  expect(await page.getByText("All is well.").count()).toBe(0);
+  expect(await page.getByRole("main").textContent()).toMatch(
+    /The cluster has no leader.*Too few managers.*m1readymanager ·/,
+  );
+  expect(await page.getByText("No problems detected.").count()).toBe(0);
 });
 
 describe("logs", () => {
@@ -242,7 +244,7 @@ describe("logs", () => {
     cluster.endpoint.manager.logs = (_, signal) => addAbortSignal(signal, records);
   });
 
-  test("stay where the reader has scrolled to, and are followed again from their end", async () => {
+  test("keep the scroll position when the user scrolls up, and resume following at the end", async () => {
     send(0, 100);
     await open("/services/long/logs");
     const log = page.getByRole("log");
@@ -255,13 +257,13 @@ describe("logs", () => {
     send(100, 1);
     await user.sees("101 lines");
     expect(await log.evaluate((box) => box.scrollTop)).toBe(0);
-    await page.getByLabel("follow", { exact: true }).check();
+    await page.getByLabel("Follow", { exact: true }).check();
     send(101, 50);
     await user.sees("151 lines");
     await expect.poll(isAtEnd).toBe(true);
   });
 
-  test("have another colour for each task, whatever its id", async () => {
+  test("use a different color for each task regardless of its ID", async () => {
     for (const taskId of ["aa", "nt"]) records.write(record(0, { taskId }));
     await open("/services/long/logs");
     await user.sees("2 lines");
@@ -269,7 +271,7 @@ describe("logs", () => {
     expect(new Set(colours).size).toBe(2);
   });
 
-  test("have the reader's time, as all other pages", async () => {
+  test("show times in the user's time zone", async () => {
     await (await page.context().newCDPSession(page)).send("Emulation.setTimezoneOverride", {
       timezoneId: "Asia/Tokyo",
     });
@@ -278,7 +280,7 @@ describe("logs", () => {
     expect(await page.getByRole("log").locator("time").textContent()).toBe("12:04:05");
   });
 
-  test("say above the lines that a node's are missing", async () => {
+  test("show a warning above the lines when a node's logs are missing", async () => {
     records.write({ kind: "error", message: "node w3 is not available" });
     send(0, 100);
     await open("/services/long/logs");
@@ -298,7 +300,7 @@ describe("logs", () => {
     await expect.poll(() => page.getByRole("alert").count()).toBe(0);
   });
 
-  test("of a global service keep to one row, however long the node's name is", async () => {
+  test("keep each line of a global service on one row when the node name is long", async () => {
     cluster.write([put("task", { ...cluster.rows.task(asId("longt1")), slot: 0 })]);
     send(0, 1);
     await open("/services/long/logs");
@@ -307,7 +309,7 @@ describe("logs", () => {
   });
 });
 
-test("a node that is down is not said to lead", async () => {
+test("does not show a down node as the leader", async () => {
   const status = { state: "down", message: "", address: "" };
   const [m1] = hardCluster();
   cluster.write([m1]);
@@ -319,7 +321,7 @@ test("a node that is down is not said to lead", async () => {
   expect(await page.locator(".cards").textContent()).not.toContain("lead");
 });
 
-test("a node's long name takes two lines of a card, and one of a list", async () => {
+test("wraps a long node name to two lines on a card and keeps it on one line in a list", async () => {
   cluster.write(hardCluster());
   for (const [path, lines] of Object.entries({ "/nodes": 2, "/services/paused": 1 })) {
     await open(path);
@@ -331,7 +333,7 @@ test("a node's long name takes two lines of a card, and one of a list", async ()
   }
 });
 
-test("times are right at once after a long stay on a page that has none", async () => {
+test("shows current relative times immediately after a long stay on a page without any", async () => {
   cluster.write(hardCluster());
   await page.clock.install();
   const { link: address, close } = await cluster.open();
@@ -339,13 +341,13 @@ test("times are right at once after a long stay on a page that has none", async 
   await user.open("Nodes");
   await page.getByRole("heading", { name: "Nodes", level: 1 }).waitFor();
   await close();
-  await user.sees("The connection is lost");
+  await user.sees("Connection lost");
   await page.clock.pauseAt(Date.now() + 5_400_000);
   await user.open("Services");
   await expect.poll(() => page.locator("td time").first().textContent(), { timeout: 5_000 }).toBe("1 h");
 });
 
-test("a node that cannot show the cluster says why", async () => {
+test("shows the reason when a node cannot serve the cluster state", async () => {
   await page.route("**/live", (route) =>
     route.fulfill({ status: 503, json: { message: "This node is not a swarm manager." } }),
   );
@@ -353,9 +355,9 @@ test("a node that cannot show the cluster says why", async () => {
   await user.sees("This node is not a swarm manager.");
 });
 
-test("a hidden tab gives its connection back, and catches up when it is shown", async () => {
+test("closes the connection in a hidden tab and catches up when the tab is shown", async () => {
   await open();
-  await user.sees("All is well.");
+  await user.sees("No problems detected.");
   const hide = (value) =>
     page.evaluate(
       `Object.defineProperty(document, "hidden", { value: ${value}, configurable: true }).dispatchEvent(new Event("visibilitychange"))`,
@@ -366,7 +368,7 @@ test("a hidden tab gives its connection back, and catches up when it is shown", 
   await link("w4").waitFor();
 });
 
-test("on the API's own address people sign in with a token, and plan a deploy", async () => {
+test("supports token sign-in and deploy planning on the remote API port", async () => {
   const remote = await RemoteEndpoint.start();
   const other = await browser.newPage({ ignoreHTTPSErrors: true });
   onTestFinished(() => other.close().then(() => remote.stop()));
@@ -392,7 +394,7 @@ describe("with the real planner", () => {
   const spec = (name) => planned.rows.serviceByName(name)?.spec;
   const updateWeb = (...flags) => planned.skein("service", "update", "--detach", ...flags, "shop_web");
 
-  test("dropped files are planned, and then deployed with the caller's name", async () => {
+  test("plans dropped files and deploys them under the caller's name", async () => {
     cluster.endpoint.caller = { name: "alice", role: "deploy", stacks: ["blog"] };
     await user.visit("/deploy");
     const files = {
@@ -407,9 +409,9 @@ describe("with the real planner", () => {
       return transfer;
     }, files);
     await page.getByLabel("Stack", { exact: true }).fill("blog");
-    await page.getByText("Registry login").click();
+    await page.getByText("Registry credentials").click();
     await page.getByLabel("Registry", { exact: true }).fill("r.example");
-    await page.getByLabel("User").fill("alice");
+    await page.getByLabel("Username").fill("alice");
     await page.getByRole("textbox", { name: "Compose file" }).dispatchEvent("drop", { dataTransfer });
     expect(await user.plan()).toEqual([
       "create service blog_web",
@@ -432,12 +434,12 @@ describe("with the real planner", () => {
     expect([...planned.rows.secrets()].at(-1).spec.Data).toBe(Buffer.from("sésame").toString("base64"));
   });
 
-  test("a plan has the differences, and is not carried out once it is stale", async () => {
+  test("shows the diff in a plan and does not apply a stale plan", async () => {
     await user.open("Deploy");
     await user.paste(
       shopFile.replace("WORKERS: 4", "WORKERS: 8").replace("443:443", "444:443").replace("  backup:", "  dump:"),
     );
-    await page.getByLabel("Variables").fill("PASSWORD=hunter2");
+    await page.getByLabel("Environment variables").fill("PASSWORD=hunter2");
     await page.getByLabel("Remove services that are not in the file").check();
     expect((await user.plan()).filter((line) => !line.startsWith("keep"))).toEqual([
       "remove service shop_backup",
@@ -449,16 +451,16 @@ describe("with the real planner", () => {
     expect(await user.barriers()).toEqual([]);
     await updateWeb("--replicas=5");
     await user.press("Deploy");
-    await user.sees("This is the new plan.");
+    await user.sees("Review the updated plan.");
     expect(spec("shop_backup")).toBeDefined();
     await user.press("Deploy");
     await user.sees("Creating service shop_dump");
     expect(spec("shop_backup")).toBeUndefined();
-    await user.press("Stop here");
-    await user.sees("What was changed so far stays.");
+    await user.press("Stop deploy");
+    await user.sees("Changes already applied were not rolled back.");
   });
 
-  test("a pasted file gets no file and no variable of the server, and no more rights than its author", async () => {
+  test("gives a pasted file no access to server files or variables, and only its author's permissions", async () => {
     const path = `${cluster.endpoint.folder}/private.env`;
     writeFileSync(path, "A=1");
     cluster.endpoint.caller = { name: "alice", role: "deploy", stacks: ["blog"] };
@@ -467,12 +469,12 @@ describe("with the real planner", () => {
     for (const [text, error] of [
       [file(`env_file: ${path}`), /env_file.*no such file/],
       [file("", `include: [${path}]`), /include.*no such file/],
-      [file("", `configs: {a: {file: ${path}}}`), /is not here: drop it/],
-      [file("", "configs: {a: {environment: PATH}}"), /the variable PATH is not set/],
-      [file("volumes: ['../etc:/etc']"), /as an absolute path/],
+      [file("", `configs: {a: {file: ${path}}}`), /is missing: drop the file/],
+      [file("", "configs: {a: {environment: PATH}}"), /environment variable PATH is not set/],
+      [file("volumes: ['../etc:/etc']"), /with an absolute path/],
     ]) {
       await user.paste(text);
-      await user.press("Show the plan");
+      await user.press("Preview changes");
       await page.getByRole("alert").getByText(error).waitFor();
     }
     await user.paste(file("privileged: true"));
@@ -485,7 +487,7 @@ describe("with the real planner", () => {
     expect(spec("blog_web")).toBeUndefined();
   });
 
-  test("the editor completes from the schema, marks errors, and lets the keyboard out", async () => {
+  test("completes from the schema, marks errors and does not trap keyboard focus in the editor", async () => {
     await user.open("Deploy");
     await user.paste("services:\n  web:\n    imaeg: a\n    deploy:\n      ");
     for (const [typed, offered] of [
@@ -503,24 +505,24 @@ describe("with the real planner", () => {
     await page.locator("textarea:focus").waitFor();
   });
 
-  test("a stack has its map, and its compose text plans no change", async () => {
+  test("shows a stack's map and exports a compose file that plans no changes", async () => {
     await user.open("shop");
     const map = page.getByRole("region", { name: "Map" });
     await map.getByRole("link", { name: "back", exact: true }).focus();
-    await map.getByText("for shop_web, shop_backup, shop_db").waitFor();
+    await map.getByText("used by shop_web, shop_backup, shop_db").waitFor();
     expect([await map.locator("path").count(), await map.locator("path.lit").count()]).toEqual([10, 3]);
     await user.open("Compose");
     await user.press("Edit and deploy");
     await user.plan();
-    await user.sees("Nothing changes");
+    await user.sees("No changes");
   });
 
-  test("an update is shown step by step, and rolled back", async () => {
+  test("shows update progress and rolls the update back", async () => {
     await user.open("web");
     await updateWeb("--image=shop/web:1.5");
     await user.sees("0 of 3 tasks replaced");
     planned.play("report shop_web.1b=ready");
-    await user.sees("old task stops");
+    await user.sees("stopping old task");
     planned.play("report shop_web.1a=shutdown", "report shop_web.1b=running");
     await user.sees("1 of 3 tasks replaced");
     await user.open("History");
@@ -530,38 +532,38 @@ describe("with the real planner", () => {
     expect(spec("shop_web").TaskTemplate.ContainerSpec.Image).toContain("1.4");
   });
 
-  test("a drain says first what would find no place, and then how far it is", async () => {
+  test("lists unschedulable tasks before a drain and then shows its progress", async () => {
     await user.open("w2");
-    await user.act("Drain", /shop_db: 1 task would find no place/);
-    await user.sees(/\d tasks still to leave/);
+    await user.act("Drain", /shop_db: 1 task could not be scheduled/);
+    await user.sees(/\d tasks remaining/);
     planned.play("work");
-    await page.getByRole("listitem").filter({ hasText: "shop_db.1" }).getByText("finds no place").waitFor();
+    await page.getByRole("listitem").filter({ hasText: "shop_db.1" }).getByText("cannot be scheduled").waitFor();
     planned.play("rm shop_db", "work");
-    await user.sees("No task runs on w2 any more.");
+    await user.sees("No tasks are running on w2.");
   });
 
-  test("a change whose answer was lost is made once", async () => {
+  test("applies a change only once when its response is lost", async () => {
     await user.open("web");
     await page.route("**/restart", (route) => route.fetch().then(() => route.abort()), { times: 1 });
     await user.act("Restart", "skein service restart shop_web");
     expect(spec("shop_web").TaskTemplate.ForceUpdate).toBe(1);
   });
 
-  test("a token is granted and revoked, and managers get its digest alone", async () => {
+  test("grants and revokes a token, sending only its digest to managers", async () => {
     await user.open("Access");
     await user.act("Grant access", "grant ci --role view --stack shop --expires 90d --token", {
       Name: "ci",
-      "Only in these stacks": "shop",
+      "Restrict to stacks": "shop",
     });
     const digest = createHash("sha256")
       .update(await page.getByText(/^skein_/).textContent())
       .digest("hex");
     expect([...planned.rows.grants()]).toMatchObject([{ stacks: ["shop"], credential: { digest } }]);
     await user.act("Revoke", "skein access revoke ci");
-    await user.sees("Nobody has been granted");
+    await user.sees("No remote access has been granted");
   });
 
-  test("a config can be removed once no service uses it", async () => {
+  test("allows removing a config once no service uses it", async () => {
     await user.open("Configs", "shop_site");
     await link("proxy").waitFor();
     expect(await page.getByRole("button", { name: "Remove" }).count()).toBe(0);
@@ -570,7 +572,7 @@ describe("with the real planner", () => {
     await user.sees("No configs yet");
   });
 
-  test("a service that runs no task is not called running, and one that has done its work is not red", async () => {
+  test("does not show a service without tasks as running or a completed service as failed", async () => {
     planned.play("scale shop_web 0", "create once restart=none", "create agent global restart=none", "work");
     planned.play("report once.1a=complete", ...["m1", "w1", "w2"].map((node) => `report agent.${node}a=failed:1`));
     planned.play("wait 1000");
@@ -588,10 +590,10 @@ describe("with the real planner", () => {
     await expect.poll(states, { timeout: 10_000 }).toEqual(["no tasks", "no tasks", "not running"]);
   });
 
-  test("a number of tasks can be typed anew, and an empty field scales nothing", async () => {
+  test("allows retyping the replica count and does not scale when the field is empty", async () => {
     await user.open("web");
     await user.press("Scale");
-    const field = page.getByRole("spinbutton", { name: "Tasks" });
+    const field = page.getByRole("spinbutton", { name: "Replicas" });
     await field.press("End");
     await field.press("Backspace");
     expect(await field.inputValue()).toBe("");
@@ -604,7 +606,7 @@ describe("with the real planner", () => {
     ).toBe("running");
   });
 
-  test("a task that is told to stop, or whose node is lost, is not shown as running", async () => {
+  test("does not show a task as running when it is stopping or its node is down", async () => {
     planned.play("create kept constraint=node.hostname==w1 skein.on-lost=keep", "work");
     await user.open("kept");
     const state = (name) => page.getByRole("row", { name }).first().locator(".badge").textContent();
@@ -618,8 +620,8 @@ describe("with the real planner", () => {
     expect(await state("shop_db.1")).toBe("stopping");
   });
 
-  test("the keyboard finds everything", async () => {
-    await user.sees("All is well.");
+  test("finds every kind of object with keyboard search", async () => {
+    await user.sees("No problems detected.");
     const found = {
       passw: "shop_password",
       "site config": "shop_site",
@@ -638,7 +640,7 @@ describe("with the real planner", () => {
     }
   });
 
-  test("every page has an address, fits a phone, passes axe, and shows text as text and no content", async () => {
+  test("every page has a URL, fits a phone, passes axe, escapes text and hides secret contents", async () => {
     const markup = "<img src=x>";
     await updateWeb(`--env-add=${markup}=${markup}`, `--mount-add=src=uploads,dst=/${markup}`);
     await planned.skein("node", "update", `--label-add=a=${markup}`, "--availability=drain", "w2");
@@ -660,12 +662,12 @@ describe("with the real planner", () => {
       barriers.push(...(await user.barriers()));
       expect(await page.evaluate("document.documentElement.scrollWidth"), path).toBe(390);
       expect([await page.locator("h1").count(), await page.locator("img[src=x]").count()], path).toEqual([1, 0]);
-      expect(await page.content(), path).not.toMatch(/hunter2|listen 443|cannot be shown/);
+      expect(await page.content(), path).not.toMatch(/hunter2|listen 443|Failed to display/);
     }
     expect(barriers).toEqual([]);
   }, 300_000);
 
-  test("no page offers a viewer an action or asks for what is refused, and the API refuses their session", async () => {
+  test("offers a viewer no actions and sends no forbidden requests, and the API denies their writes", async () => {
     await updateWeb("--env-add=TOKEN=hunter2");
     cluster.endpoint.caller = { name: "visitor", role: "view" };
     const refused = [];

@@ -8,9 +8,9 @@ import { PlannedCluster, shopFile } from "./planned-cluster.ts";
 import { User } from "./user.ts";
 
 /*
- * Takes pictures of all pages, at two sizes and in both themes: node web/test/pictures.ts LINK FOLDER, with the link that
- * `skein dashboard --no-open` prints. Without a link they show a cluster in memory that has all that is hard to show, and
- * what is seen without services, rights or connection.
+ * Takes screenshots of all pages, at two sizes and in both themes: node web/test/pictures.ts LINK DIRECTORY, where LINK
+ * comes from `skein dashboard --no-open`. Without a link, it uses an in-memory cluster that is hard to display, and
+ * also captures the empty, read-only and disconnected states.
  */
 
 const [link = "", folder = "dist/pictures"] = process.argv.slice(2);
@@ -98,10 +98,10 @@ async function takeFromMemory(): Promise<void> {
     await page.goto(new URL("/", viewers.link).href);
     await page.getByRole("heading", { name: "Services" }).waitFor();
     await viewers.close();
-    await page.getByText("The connection is lost").waitFor();
+    await page.getByText("Connection lost").waitFor();
     await takeThis("lost");
     await page.route("**/api/**", (route) => route.fulfill({ status: 401, body: "" }));
-    await page.getByText("opened with their link").waitFor();
+    await page.getByText("works only in the first browser").waitFor();
     await takeThis("sign-in");
   } finally {
     await cluster.stop();
@@ -109,7 +109,7 @@ async function takeFromMemory(): Promise<void> {
   }
 }
 
-/** All pages while an update and a drain are under way, the dialogs, and the steps of a deploy. */
+/** Captures all pages during an update and a drain, the dialogs, and the steps of a deploy. */
 async function takeShop(built: string): Promise<void> {
   const cluster = await MemoryCluster.start(built);
   const user = new User(page);
@@ -123,7 +123,7 @@ async function takeShop(built: string): Promise<void> {
     await page.goto(address);
     await user.open("w2");
     await user.press("Drain");
-    await user.sees("would find no place");
+    await user.sees("could not be scheduled");
     await takeThis("shop-drain");
     await user.press("Drain", page.getByRole("dialog"));
     await user.open("Access");
@@ -142,7 +142,7 @@ async function takeShop(built: string): Promise<void> {
     await user.paste(
       shopFile.replace("web:1.4", "web:1.5").replace("443:443", "8443:443").replace("  backup:", "  dump:"),
     );
-    await page.getByLabel("Variables").fill("PASSWORD=hunter2");
+    await page.getByLabel("Environment variables").fill("PASSWORD=hunter2");
     await page.getByLabel("Remove services").check();
     await user.plan();
     await user.sees("8443:443");
@@ -150,7 +150,7 @@ async function takeShop(built: string): Promise<void> {
     await user.press("Deploy");
     await user.sees("tasks replaced");
     await takeThis("shop-progress");
-    await user.press("Stop here");
+    await user.press("Stop deploy");
     await user.sees("did not finish");
   } finally {
     await cluster.stop();
@@ -158,12 +158,12 @@ async function takeShop(built: string): Promise<void> {
 }
 
 async function take(from: string, pages: Readonly<Record<string, string>>): Promise<void> {
-  await page.locator(".who").waitFor({ state: "attached" }); // The link has been taken.
+  await page.locator(".who").waitFor({ state: "attached" }); // The link has been redeemed.
   for (const [name, path] of Object.entries(pages)) {
     await page.goto(new URL(path, from).href);
     await page.locator("main h1, main .empty").first().waitFor({ state: "attached" });
     await page.waitForLoadState("load");
-    await page.waitForTimeout(700); // Pictures only: the lists fill.
+    await page.waitForTimeout(700); // A fixed delay for the lists to load is good enough for screenshots.
     await takeThis(name);
   }
 }

@@ -9,7 +9,7 @@ import { Script } from "../../manager/plan/scenario/script.ts";
 import type { OutageCause } from "../../model/node/outage.ts";
 import type { MemoryCluster } from "./memory-cluster.ts";
 
-/** Gives a cluster in memory the real planner, and the nodes m1, w1 and w2. Tasks move on when `play` says so. */
+/** Adds the real planner and the nodes m1, w1 and w2 to an in-memory cluster. Tasks advance only through `play`. */
 export class PlannedCluster {
   readonly #script = new Script();
   readonly rows = this.#script.world.state;
@@ -42,7 +42,7 @@ export class PlannedCluster {
     this.play("nodes w1 w2");
   }
 
-  /** Takes the commands of the planner's scenarios. */
+  /** Runs commands of the planner's scenario language. */
   play(...lines: readonly string[]): void {
     for (const line of lines) this.#script.run(line);
   }
@@ -58,7 +58,7 @@ export class PlannedCluster {
     return stdout;
   }
 
-  /** Deploys the stack shop, and lets its tasks start. */
+  /** Deploys the shop stack and starts its tasks. */
   async deployShop(): Promise<void> {
     writeFileSync(`${this.#cluster.endpoint.folder}/compose.yml`, shopFile);
     await this.skein("stack", "deploy", "--detach");
@@ -69,7 +69,7 @@ export class PlannedCluster {
     return `/services/${this.rows.serviceByName(service)?.id}`;
   }
 
-  /** The addresses of all pages with the shop, by name. */
+  /** Returns the paths of all pages for the shop stack, by name. */
   pages(): Readonly<Record<string, string>> {
     const web = this.pathOf("shop_web");
     const lists = ["services", "jobs", "nodes", "networks", "secrets", "configs", "activity", "access", "deploy"];

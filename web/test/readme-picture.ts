@@ -2,8 +2,8 @@ import { fileURLToPath } from "node:url";
 import { startBrowser } from "./browser.ts";
 
 /*
- * Renews docs/dashboard.png: node web/test/readme-picture.ts LINK, with the link that `skein dashboard --no-open` prints for
- * the lab of `npm start`, which runs the example stack.
+ * Regenerates docs/dashboard.png: node web/test/readme-picture.ts LINK, where LINK comes from `skein dashboard
+ * --no-open` for the `npm start` lab, which runs the example stack.
  */
 
 const browser = await startBrowser();
@@ -11,7 +11,7 @@ try {
   const page = await browser.newPage({ viewport: { width: 1400, height: 600 } });
   await page.goto(process.argv[2] ?? "");
   await page.getByRole("link", { name: "counter", exact: true }).waitFor();
-  await page.waitForTimeout(3_000); // Pictures only: the nodes' figures come.
+  await page.waitForTimeout(3_000); // A fixed delay for the node metrics to load is good enough for a screenshot.
   await page.screenshot({ path: fileURLToPath(new URL("../../docs/dashboard.png", import.meta.url)), fullPage: true });
 } finally {
   await browser.close();

@@ -7,7 +7,10 @@ import { sample } from "../../manager/api/test/fake-manager.ts";
 import { startBrowser } from "./browser.ts";
 import { buildPages, MemoryCluster, put } from "./memory-cluster.ts";
 
-/* Charts, gauges and a task's events in a real browser. Files need an engine: test/e2e/16-usage.e2e.ts has them. */
+/*
+ * Tests charts, gauges and task events in a real browser. The file browser needs an engine, so test/e2e/16-usage.e2e.ts
+ * covers it.
+ */
 
 let cluster: MemoryCluster;
 let page: Page;
@@ -48,9 +51,9 @@ async function expectUsable(): Promise<void> {
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(360);
 }
 
-test("a node's card has its processor, memory and disk, and loads no charts", async () => {
+test("shows CPU, memory and disk on a node card without loading the chart code", async () => {
   await page.getByText("75 %").waitFor();
-  expect(await page.locator(".gauges > div").allTextContents()).toEqual(["Processor50 %", "Memory27 %", "Disk75 %"]);
+  expect(await page.locator(".gauges > div").allTextContents()).toEqual(["CPU50 %", "Memory27 %", "Disk75 %"]);
   expect(loaded.filter((url) => url.includes("/chart-"))).toEqual([]);
 });
 
@@ -58,29 +61,29 @@ test.each([
   ["/tasks/t1/use", "25 %"],
   ["/services/s1/use", "50 %"],
   ["/nodes/n1", "100 %"],
-])("%s has charts of the hour and the day", async (path, cores) => {
+])("shows hourly and daily charts for %s", async (path, cores) => {
   await open(path);
-  const chart = page.getByRole("figure", { name: "Processor" });
+  const chart = page.getByRole("figure", { name: "CPU" });
   await chart.getByText(`${cores} of a core`).waitFor();
   expect(loaded.filter((url) => url.includes("/chart-"))).not.toEqual([]);
   await chart.locator(".u-over").hover({ position: { x: 5, y: 20 } });
   await chart.getByText("– of a core").waitFor();
   await Promise.all([page.waitForResponse(/usage\?span=day/), page.getByRole("link", { name: "Last day" }).click()]);
-  await chart.getByRole("img", { name: `at most ${cores}` }).waitFor();
+  await chart.getByRole("img", { name: `peak ${cores}` }).waitFor();
   await expectUsable();
 });
 
-test("a chart follows the theme that the user chooses", async () => {
+test("redraws a chart in the theme that the user selects", async () => {
   await page.emulateMedia({ colorScheme: "dark" });
   await open("/tasks/t1/use");
   const drawn = await page.locator("canvas").first().elementHandle();
-  await page.getByRole("button", { name: "Colours" }).click();
+  await page.getByRole("button", { name: "Theme" }).click();
   expect(await page.evaluate(() => getComputedStyle(document.body).color)).toMatch(/^rgb\(\d\d,/);
   await page.waitForFunction((canvas) => !canvas?.isConnected, drawn, { timeout: 15_000 });
   await page.evaluate(() => localStorage.removeItem("theme"));
 });
 
-test("the events of a task that has ended tell why, as text", async () => {
+test("shows why a task exited in its events, as escaped text", async () => {
   const after = (seconds: number): string => new Date(sample.at + seconds * 1_000).toISOString();
   const Health = { Log: [{ End: after(3), ExitCode: 1, Output: "<b>refused</b>" }] };
   const State = { StartedAt: after(2), FinishedAt: after(4), ExitCode: 137, OOMKilled: true, Health };
@@ -89,7 +92,7 @@ test("the events of a task that has ended tell why, as text", async () => {
   for (const text of ["exit code 137, out of memory", "<b>refused</b>"]) await page.getByText(text).waitFor();
   expect(await page.locator(".timeline .badge").allTextContents()).toEqual([
     "Task failed",
-    "Container ended",
+    "Container exited",
     "Health check failed",
     "Container started",
     "Container created",
@@ -98,14 +101,14 @@ test("the events of a task that has ended tell why, as text", async () => {
   await expectUsable();
 });
 
-test("a viewer is offered neither files nor a terminal", async () => {
+test("hides the files and terminal tabs from a viewer", async () => {
   cluster.endpoint.caller = { name: "ann", role: "view" };
   await open("/tasks/t1/files");
-  await page.getByRole("link", { name: "Use", exact: true }).waitFor();
-  expect(await page.locator(".tabs a").allTextContents()).toEqual(["Logs", "Use", "Events"]);
+  await page.getByRole("link", { name: "Usage", exact: true }).waitFor();
+  expect(await page.locator(".tabs a").allTextContents()).toEqual(["Logs", "Usage", "Events"]);
 });
 
-test("the keyboard gets out of a terminal, which can be opened again and shows its command", async () => {
+test("lets keyboard focus leave a terminal, reconnects it and shows its command", async () => {
   cluster.endpoint.caller = { name: "root", role: "admin" };
   let sessions = 0;
   await page.route("**/exec", (route) => route.fulfill({ status: 201, json: { Id: `session${++sessions}` } }));
@@ -117,7 +120,7 @@ test("the keyboard gets out of a terminal, which can be opened again and shows i
   expect(await page.locator(".shell :focus").count()).toBe(0);
   await page.getByText("docker exec -it dead sh").waitFor();
   await sockets[0]?.close();
-  await page.getByRole("button", { name: "Open again" }).click();
+  await page.getByRole("button", { name: "Reconnect" }).click();
   await expect.poll(() => sockets[1]?.url(), { timeout: 15_000 }).toContain("session2");
   expect(await page.title()).toBe("web.1 · Skein");
   await expectUsable();

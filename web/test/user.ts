@@ -1,7 +1,7 @@
 import axe from "axe-core";
 import type { Locator, Page } from "playwright-core";
 
-/** What people do with the pages, for the tests in memory and in the lab. */
+/** A page object for dashboard tests, both in memory and in the lab. */
 export class User {
   readonly #page: Page;
 
@@ -9,12 +9,12 @@ export class User {
     this.#page = page;
   }
 
-  /** Follows these links, one after the other. */
+  /** Clicks these links in order. */
   async open(...names: readonly string[]): Promise<void> {
     for (const name of names) await this.#page.getByRole("link", { name, exact: true }).first().click();
   }
 
-  /** Loads an address, as somebody does who was sent it. */
+  /** Navigates directly to a path, as when following a shared link. */
   async visit(path: string): Promise<void> {
     await this.#page.goto(new URL(path, this.#page.url()).href);
     await this.#page.getByRole("main").filter({ hasNotText: "Loading…" }).waitFor();
@@ -28,7 +28,7 @@ export class User {
     return this.#page.getByText(text).filter({ visible: true }).first().waitFor();
   }
 
-  /** Opens an action's dialog, fills in fields by their labels, waits for a text in it, and confirms. */
+  /** Opens an action's dialog, fills in fields by label, waits for the given text, and confirms. */
   async act(name: string, shown: string | RegExp, fields: Readonly<Record<string, string>> = {}): Promise<void> {
     await this.press(name);
     const dialog = this.#page.getByRole("dialog", { name });
@@ -49,9 +49,9 @@ export class User {
     }, text);
   }
 
-  /** Asks for the plan, and returns its lines: "restart service shop_web". */
+  /** Requests the plan and returns its lines, such as "restart service shop_web". */
   async plan(): Promise<readonly string[]> {
-    await this.press("Show the plan");
+    await this.press("Preview changes");
     await this.sees(/^Plan for /);
     const items = this.#page.getByRole("list", { name: "Plan" }).getByRole("listitem");
     return await items.evaluateAll((all) =>
@@ -59,7 +59,7 @@ export class User {
     );
   }
 
-  /** What axe finds serious on the page as it is. */
+  /** Returns the serious axe violations on the current page. */
   async barriers(): Promise<readonly string[]> {
     const { violations } = await this.#page.evaluate<axe.AxeResults>(
       `if (!window.axe) { ${axe.source} }; axe.run({ resultTypes: ["violations"] })`,

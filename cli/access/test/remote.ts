@@ -14,12 +14,12 @@ import type { Command } from "../../../model/cluster/command.ts";
 const now = Date.now();
 const root = createRoot(now, realRandom);
 
-/** The API on a local socket and, with TLS, for clients that grants let in. */
+/** Serves the API on a local socket, and over TLS for clients with a grant. */
 export class Remote {
   readonly endpoint: FakeEndpoint;
-  /** Where clients on other machines would connect. */
+  /** The address for remote clients. */
   readonly host: string;
-  /** How many have been made there. */
+  /** The number of TLS connections accepted so far. */
   connections = 0;
 
   static async start(): Promise<Remote> {
@@ -44,7 +44,7 @@ export class Remote {
       { host: "localhost", port: 0, certificate: async () => ({ key, cert }) },
       (request) => callerOf(endpoint, request),
     );
-    const { port } = server.address() as { readonly port: number }; // It listens on TCP.
+    const { port } = server.address() as { readonly port: number }; // The server listens on TCP.
     const made = new Remote(endpoint, `tcp://localhost:${port}`);
     server.on("secureConnection", () => {
       made.connections += 1;

@@ -10,8 +10,8 @@ import { serviceSpec, wantedFiles } from "../service-spec.ts";
 import { valueAt, withValueAt } from "../tree.ts";
 
 /*
- * For every key of the Compose Specification, compose files that have this key in addition to a plain file. The keys
- * and their values are in keys.yml.
+ * Builds compose files that add one Compose Specification key to a minimal base file. keys.yml lists the keys and their
+ * sample values.
  */
 
 type Samples = Readonly<Record<string, readonly unknown[]>>;
@@ -20,9 +20,9 @@ const text = readFileSync(new URL("keys.yml", import.meta.url), "utf8");
 const { within, beside, ...sections } = parse(text) as Readonly<Record<string, Samples>> & {
   readonly within: Objects;
   readonly beside: Objects;
-}; // As the file says.
+}; // The structure of keys.yml.
 
-/** Section, key and values. */
+/** Tuples of section, key and sample values. */
 export const everyKey = Object.entries(sections).flatMap(([section, samples]) =>
   Object.entries(samples).map(([key, values]) => [section, key, values] as const),
 );
@@ -47,13 +47,13 @@ const base = {
 interface Sent {
   readonly problems: string;
   readonly warnings: readonly string[];
-  /** What managers get, in this order. */
+  /** The requests sent to managers, in this order. */
   readonly plan?: StackPlan;
   readonly services: readonly ServiceSpec[];
   readonly order: readonly (readonly string[])[];
 }
 
-/** Everything that managers are sent for the file, or the problems because of which they are sent nothing. */
+/** Returns all requests that the file would send to managers, or the errors that prevent the deploy. */
 export function sentFor(document: object): Sent {
   try {
     const loaded = loadCompose({
@@ -78,7 +78,8 @@ export function sentFor(document: object): Sent {
 }
 
 /**
- * A copy with `value` at the path, where lists have one item. Without a value, only the objects around it are added.
+ * Returns a copy with `value` at the path, using single-item lists. Without a value, only the enclosing objects are
+ * added.
  */
 function withKey(whole: object, [first = "", ...rest]: readonly string[], value: unknown, above = ""): object {
   const name = `${above}${first}`;
@@ -89,7 +90,7 @@ function withKey(whole: object, [first = "", ...rest]: readonly string[], value:
   return { ...around, [key]: first.endsWith("[]") ? [inner] : inner };
 }
 
-/** The file with one more key in the section, such as "networks.back". */
+/** Returns the base file with one extra key in a section such as "networks.back". */
 export function documentWith(section: string, key: string, value: unknown): object {
   const path = { top: [], services: ["services", "web"] }[section] ?? section.split(".");
   const used: object | undefined = {
@@ -100,11 +101,11 @@ export function documentWith(section: string, key: string, value: unknown): obje
     top: key === "volumes" ? { volumes: ["data:/d"] } : undefined,
   }[section];
   const whole = used === undefined ? base : withValueAt(base, ["services", "web"], { image: "a", ...used });
-  // A secret has one origin.
+  // A secret or config can have only one source.
   const own =
     /^(?:external|environment|content|file)/.test(key) && /^(?:secrets|configs)/.test(section)
       ? {}
       : valueAt(whole, path);
-  const changed = withKey(own as object, key.split("."), value); // All of them are mappings.
+  const changed = withKey(own as object, key.split("."), value); // Every section is a mapping.
   return path.length === 0 ? changed : withValueAt(whole, path, changed);
 }

@@ -1,5 +1,5 @@
-# Every key of the Compose Specification's schema, with a value for each form that it may have.
-# What docs/reference/compose.md says of a key is tried with these. A key of something that has no effect as a whole stands inside its value.
+# Every key in the Compose Specification's schema, with a sample value for each form. Tests use these values to verify
+# docs/reference/compose.md. The children of an ignored key appear only inside its sample value.
 
 top:
   version: ["3.8", "2.4", 3]
@@ -316,7 +316,7 @@ configs.app:
   name: [a]
   template_driver: [golang]
 
-# What a list's item or a mapping needs, so that one more key in it means something.
+# The fields that a list item or mapping requires before an extra key in it has any effect.
 within:
   depends_on.gone: {}
   include[]: { path: more.yml }
@@ -332,7 +332,7 @@ within:
   ulimits.nofile: { soft: 1, hard: 20 }
   volumes[]: { type: volume, target: /a }
 
-# The same beside a key.
+# The sibling keys that a key requires.
 beside:
   deploy.resources.reservations.devices[].count: &gpu { capabilities: [gpu] }
   deploy.resources.reservations.devices[].device_ids: *gpu

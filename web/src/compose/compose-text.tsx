@@ -12,14 +12,14 @@ import { emptyDraft } from "./draft.ts";
 import { useNetworks } from "./networks.ts";
 
 interface ComposeTextProps {
-  /** "" for a service of no stack. */
+  /** Empty for a service that is not part of a stack. */
   readonly stack: string;
-  /** The id of the only service to show. */
+  /** If set, shows only the service with this ID. */
   readonly service?: string;
   readonly version: unknown;
 }
 
-/** What runs, as a compose file. */
+/** Shows running services as a compose file. */
 export function ComposeText({ stack, service, version }: ComposeTextProps): ReactNode {
   const filters = service === undefined ? { label: `com.docker.stack.namespace=${stack}` } : { id: service };
   const { answer, error } = useAnswer<readonly Service[]>(filtered("/services", filters), version);
@@ -45,9 +45,9 @@ function Exported({ stack, services }: { readonly stack: string; readonly servic
             Edit and deploy
           </button>
         )}
-        <Copy text={text} label="Copy the text" />
+        <Copy text={text} label="Copy file" />
         {stack !== "" && <CommandLine text={`skein stack export ${shellWord(stack)}`} />}
-        {!mayDeploy && <span className="soft">Your role does not see the values of variables.</span>}
+        {!mayDeploy && <span className="soft">Your role cannot view environment variable values.</span>}
       </div>
       <pre className="spec">{text}</pre>
     </>

@@ -5,8 +5,8 @@ import { createTerminal } from "../../../cli/terminal.ts";
 import { type AskOptions, ask, Refusal, Unreachable } from "../data/api.ts";
 
 /**
- * What the command's code gets in a browser: the API with the rights of whoever sits there, and neither files nor an
- * environment. `print` gets all that it would print.
+ * Creates the CLI context for the browser: the API with the signed-in user's permissions, and no files or environment.
+ * `print` receives all output.
  */
 export function browserContext(
   print: (text: string) => void = () => undefined,
@@ -43,5 +43,5 @@ async function call<Answer>(path: string, query: Parameters<Api["get"]>[1], opti
 }
 
 function refuseSocket(): never {
-  throw new Error("browsers have no sockets");
+  throw new Error("sockets are not available in the browser");
 }

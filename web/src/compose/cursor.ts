@@ -3,11 +3,13 @@ import type { Path } from "../../../cli/compose/place.ts";
 interface Cursor {
   readonly path: Path;
   readonly kind: "key" | "value";
-  /** What is there of the word so far. */
+  /** The part of the word that has been typed so far. */
   readonly typed: string;
 }
 
-/** Where the end of a YAML text is in its document. It goes by indentation, because a text that is being typed rarely parses. */
+/**
+ * Finds the document path at the end of a YAML string. Uses indentation, because partially typed YAML rarely parses.
+ */
 export function cursorAfter(text: string): Cursor | undefined {
   const lines = text.split("\n");
   const [, lead, key, typed = ""] = /^( *(?:- +)?)(?:([\w.-]+): +)?([\w-]*)$/.exec(lines.pop() ?? "") ?? [];
@@ -20,7 +22,7 @@ export function cursorAfter(text: string): Cursor | undefined {
       path.unshift(name);
       column = indent.length + dash.length;
     }
-    // A dash counts as one column further in, since it may stand right below its list's key.
+    // Count a dash as one column deeper, because it may be aligned with its parent key.
     if (dash !== "" && indent.length + 1 < column) {
       path.unshift(0);
       column = indent.length + 1;

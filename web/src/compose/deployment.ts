@@ -11,7 +11,7 @@ export interface DeployState {
   readonly stack: string;
   readonly changes: readonly StackChange[];
   readonly warnings: readonly string[];
-  /** What the command would have printed. */
+  /** The output that the CLI would have printed. */
   readonly output: string;
   readonly error: string;
   readonly isBusy: boolean;
@@ -28,7 +28,10 @@ const fresh: DeployState = {
   isBusy: false,
 };
 
-/** This tab's deploy. It goes on while other pages are shown, and is stored nowhere: files may have passwords. */
+/**
+ * The deploy in this browser tab. It continues during navigation, and is never persisted because files may contain
+ * passwords.
+ */
 class Deployment {
   #state = fresh;
   #stop = new AbortController();
@@ -41,7 +44,7 @@ class Deployment {
     return () => this.#listeners.delete(listener);
   };
 
-  /** Goes back to the file, and gives up a plan that is being made. A deploy that runs is left alone. */
+  /** Returns to the editor and cancels planning. Does nothing while a deploy is running. */
   edit(part: Partial<Draft> = {}): void {
     if (this.#state.step === "running") return;
     this.stop();
@@ -56,20 +59,20 @@ class Deployment {
     this.#attempt((signal) => this.#plan(signal));
   }
 
-  /** Deploys what was shown, and nothing else: if the plan is another by now, that is shown first. */
+  /** Deploys only the plan that was shown. If the plan has changed, shows the new plan instead. */
   deploy(): void {
     this.#attempt(async (signal) => {
       const shown = JSON.stringify(this.#state.changes);
       await this.#plan(signal);
       if (JSON.stringify(this.#state.changes) !== shown)
-        throw new Error("The stack has changed meanwhile. This is the new plan.");
+        throw new Error("The stack has changed since this plan was created. Review the updated plan.");
       await this.#run(signal);
     });
   }
 
-  /** As Ctrl-C does: what was sent stays. */
+  /** Like Ctrl-C, this does not undo requests that were already sent. */
   stop(): void {
-    this.#stop.abort(new Error("Stopped. What was changed so far stays."));
+    this.#stop.abort(new Error("Deploy stopped. Changes already applied were not rolled back."));
   }
 
   async #plan(signal: AbortSignal): Promise<void> {

@@ -7,7 +7,7 @@ import { useNetworks } from "./networks.ts";
 
 const tags: Readonly<Record<string, "ins" | "del">> = { "+": "ins", "-": "del" };
 
-/** The lines in which the compose texts of two specs differ. */
+/** Shows a diff of two specs in compose format. */
 export function Difference({
   before,
   after,
@@ -20,7 +20,7 @@ export function Difference({
   if (networks === undefined) return <Waiting error={error} />;
   const [old = "", now = ""] = specs.map((spec) => exportCompose([spec], networks));
   const { hunks } = structuredPatch("", "", old, now, "", "", { context: 2 });
-  if (hunks.length === 0) return <p className="soft">The compose text is the same.</p>;
+  if (hunks.length === 0) return <p className="soft">No differences in the compose file.</p>;
   return hunks.map(({ oldStart, lines }) => (
     <pre key={oldStart} className="difference">
       {[...lines.entries()].map(([number, line]) => {

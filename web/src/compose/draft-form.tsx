@@ -10,7 +10,7 @@ import { Editor, type Finding } from "./editor.tsx";
 const checkAfterMs = 600;
 const findingsShownMax = 10;
 
-/** The compose file, and all that the command line would take from its folder and flags. */
+/** The compose file editor, with inputs for the files and flags that the CLI would use. */
 export function DraftForm({ draft, hasError }: { readonly draft: Draft; readonly hasError: boolean }): ReactNode {
   const [findings, setFindings] = useState<readonly Finding[]>([]);
   useEffect(() => {
@@ -24,7 +24,7 @@ export function DraftForm({ draft, hasError }: { readonly draft: Draft; readonly
         <Field
           label="Stack"
           list="stacks"
-          placeholder="Its name, unless the file has one"
+          placeholder="Stack name (default: name in the file)"
           value={draft.stack}
           set={(stack) => deployment.edit({ stack: stack.trim() })}
         />
@@ -40,7 +40,7 @@ export function DraftForm({ draft, hasError }: { readonly draft: Draft; readonly
       </div>
       <div className="fields">
         <label className="field">
-          <span>Variables</span>
+          <span>Environment variables</span>
           <textarea
             rows={4}
             spellCheck={false}
@@ -56,12 +56,12 @@ export function DraftForm({ draft, hasError }: { readonly draft: Draft; readonly
           set={(prunes) => deployment.edit({ prunes })}
         />
         <Check
-          label="Take newer images of the same tags"
+          label="Pull newer images for unchanged tags"
           value={draft.pulls}
           set={(pulls) => deployment.edit({ pulls })}
         />
         <details>
-          <summary>Registry login</summary>
+          <summary>Registry credentials</summary>
           <div className="fields">
             <Field
               label="Registry"
@@ -69,8 +69,8 @@ export function DraftForm({ draft, hasError }: { readonly draft: Draft; readonly
               value={draft.registry}
               set={(registry) => deployment.edit({ registry: registry.replace(/^https?:\/\//, "").trim() })}
             />
-            <Field label="User" value={draft.username} set={(username) => deployment.edit({ username })} />
-            {/* Otherwise browsers fill in the access token that they have saved for this address. */}
+            <Field label="Username" value={draft.username} set={(username) => deployment.edit({ username })} />
+            {/* Prevents browsers from autofilling the access token saved for this origin. */}
             <Field
               label="Password"
               type="password"
@@ -125,12 +125,12 @@ function Files({ files }: Pick<Draft, "files">): ReactNode {
           }}
         />
       </label>
-      {files.size === 0 && <p className="soft">The compose file, its .env, and the files of secrets and configs.</p>}
+      {files.size === 0 && <p className="soft">Add the compose file, its .env file, and any secret or config files.</p>}
       {[...files.keys()].map((name) => (
         <p key={name}>
           <code>{name}</code>
           <button type="button" className="quiet" aria-label={`Remove ${name}`} onClick={() => remove(name)}>
-            remove
+            Remove
           </button>
         </p>
       ))}
@@ -138,7 +138,7 @@ function Files({ files }: Pick<Draft, "files">): ReactNode {
   );
 }
 
-/** Files may be dropped anywhere: beside a target the browser would leave the page to show them. */
+/** Accepts drops anywhere on the page, because the browser would otherwise navigate to the dropped file. */
 function useDroppedFiles(): void {
   useEffect(() => {
     const gone = new AbortController();

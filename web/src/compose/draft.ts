@@ -9,14 +9,14 @@ import { decodeText } from "../../../cli/text/decode.ts";
 import { registryOf } from "../../../cli/text/image.ts";
 import { shellWord } from "../parts/text.ts";
 
-/** All that somebody has entered for a deploy. */
+/** The user's input for a deploy. */
 export interface Draft {
-  /** Without one the file's own name counts. */
+  /** If empty, the name in the file is used. */
   readonly stack: string;
   readonly text: string;
-  /** As a .env file has them. */
+  /** Environment variables in .env format. */
   readonly variables: string;
-  /** Other files that the compose file names. Browsers do not tell their folders. */
+  /** Other files that the compose file references, by base name, because browsers do not expose directories. */
   readonly files: ReadonlyMap<string, Uint8Array>;
   readonly prunes: boolean;
   readonly pulls: boolean;
@@ -40,7 +40,7 @@ export const emptyDraft: Draft = {
 export const fileName = "compose.yml";
 const fileBytesMax = 2 ** 20;
 
-/** Reads and checks the draft as `skein stack deploy` does with files. Throws all its errors, one on each line. */
+/** Loads and validates the draft like `skein stack deploy`. Throws all errors together, one per line. */
 export function readDraft(draft: Draft): { readonly request: StackRequest; readonly warnings: readonly string[] } {
   const warnings: string[] = [];
   const variables = parseDotenv([{ name: "variables", text: draft.variables }], {
@@ -64,12 +64,12 @@ export function readDraft(draft: Draft): { readonly request: StackRequest; reado
   const { compose, disabled } = loaded;
   const stack = draft.stack || compose.name;
   const plan = checkStack(loaded, stack || "stack", (path) => base64Of(read(path) ?? missing(path)));
-  if (!stack) throw new CliFailure("The stack has no name: give it one above the file.");
+  if (!stack) throw new CliFailure("A stack name is required. Enter it in the Stack field.");
   if (Object.keys(compose.services ?? {}).length === 0) {
     throw new CliFailure(
       disabled.length === 0
         ? "The file has no services."
-        : "All services have profiles: set COMPOSE_PROFILES under Variables.",
+        : "All services belong to profiles. Set COMPOSE_PROFILES under Environment variables.",
     );
   }
   const options = { prune: draft.prunes, "resolve-image": draft.pulls ? "always" : "changed" };
@@ -84,43 +84,43 @@ function fileReader(files: Draft["files"]): (path: string) => Uint8Array | undef
   const paths = new Map<string, string>();
   return (path) => {
     const name = path.slice(path.lastIndexOf("/") + 1);
-    if ((paths.get(name) ?? path) !== path) throw new CliFailure(`two files are called ${name}: rename one of them`);
+    if ((paths.get(name) ?? path) !== path) throw new CliFailure(`two files are named ${name}: rename one of them`);
     if (files.has(name)) paths.set(name, path);
     return files.get(name);
   };
 }
 
 function missing(path: string): never {
-  throw new CliFailure(`${path.slice(1)} is not here: drop it on this page`);
+  throw new CliFailure(`${path.slice(1)} is missing: drop the file on this page`);
 }
 
-/** The login goes with images of its own registry alone. */
+/** Credentials are sent only for images in the matching registry. */
 function loginOf({ registry, username, password }: Draft, image: string): string | undefined {
   const serveraddress = registryOf(image);
   if (username === "" || serveraddress !== registryOf(`${registry || "docker.io"}/image`)) return undefined;
   return base64Of(JSON.stringify({ username, password, serveraddress })).replaceAll("+", "-").replaceAll("/", "_");
 }
 
-/** What dropped files add to a draft: the compose file, its variables, and files that it names. */
+/** Sorts dropped files into the compose file, its .env file and referenced files. */
 export async function withFiles(draft: Draft, dropped: readonly File[]): Promise<Partial<Draft>> {
   const large = dropped.find(({ size }) => size > fileBytesMax);
-  if (large !== undefined) throw new Error(`${large.name} is larger than 1 MiB, which no file of a stack may be.`);
+  if (large !== undefined) throw new Error(`${large.name} exceeds the 1 MiB limit for stack files.`);
   const texts = await Promise.all(
     dropped.map(async (file) => ({ file, text: decodeText(new Uint8Array(await file.arrayBuffer())) })),
   );
-  // A file with services may also be one that another includes or extends.
+  // A file with services is not the main file if another file includes or extends it.
   const isNamed = ({ name }: File): boolean =>
     [draft, ...texts].some(({ text }) => text.replace(/#.*/g, "").includes(name));
   const [main, second] = texts.filter(({ file, text }) => /^(?:services|include):/m.test(text) && !isNamed(file));
   if (second !== undefined)
-    throw new Error("These are several compose files: merge them first, with skein stack config.");
+    throw new Error("Only one compose file is supported. Merge the files first with skein stack config.");
   const files = new Map(draft.files);
   for (const file of dropped) if (file !== main?.file) files.set(file.name, new Uint8Array(await file.arrayBuffer()));
   const variables = texts.find(({ file }) => file.name === ".env")?.text ?? draft.variables;
   return { files, variables, text: main?.text ?? draft.text };
 }
 
-/** The command that does the same. */
+/** Returns the equivalent CLI command. */
 export function commandOf({ stack, prunes, pulls, username }: Draft, isDryRun: boolean): string {
   const flags = {
     "--dry-run": isDryRun,

@@ -13,7 +13,7 @@ import { fileName } from "./draft.ts";
 
 export interface Finding {
   readonly severity: "error" | "warning";
-  /** It may begin with a place: "compose.yml:9:5". */
+  /** May start with a location, such as "compose.yml:9:5". */
   readonly message: string;
 }
 
@@ -23,7 +23,7 @@ interface EditorProps {
   readonly onChange: (text: string) => void;
 }
 
-/** Tab is not taken for indenting: it leads on to the next control, as everywhere. */
+/** Tab is not bound to indentation, so that it still moves focus to the next control. */
 const extensions = [
   lineNumbers(),
   history(),
@@ -31,9 +31,9 @@ const extensions = [
   syntaxHighlighting(classHighlighter),
   autocompletion({ override: [complete], icons: false, interactionDelay: 0 }),
   keymap.of([...defaultKeymap, ...historyKeymap]),
-  placeholder("Paste a compose file, or drop it here.\nCtrl-Space offers keys."),
+  placeholder("Paste a compose file, or drop it here.\nPress Ctrl-Space for suggestions."),
   EditorView.contentAttributes.of({ "aria-label": "Compose file", tabindex: "0" }),
-  // Dropped files are the page's: the editor would insert a secret's file into the text.
+  // Let the page handle dropped files. The editor would otherwise insert a secret file's content into the text.
   EditorView.domEventHandlers({ drop: ({ dataTransfer }) => (dataTransfer?.files.length ?? 0) > 0 }),
 ];
 

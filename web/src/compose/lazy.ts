@@ -1,6 +1,6 @@
 import { lazy } from "react";
 
-/* All that reads or writes compose files is loaded when it is first shown. */
+/* Components that depend on the compose code are loaded lazily. */
 
 export const ComposeText = lazy(async () => ({ default: (await import("./compose-text.tsx")).ComposeText }));
 export const Difference = lazy(async () => ({ default: (await import("./difference.tsx")).Difference }));

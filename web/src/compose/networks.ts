@@ -6,7 +6,7 @@ import { messageOf } from "../data/api.ts";
 import type { Asked } from "../data/asked.ts";
 import { browserContext } from "./context.ts";
 
-/** The networks of these specs, which compose files call by name. */
+/** Fetches the specs' networks, because compose files refer to them by name. */
 export function useNetworks(specs: readonly ServiceSpec[]): Asked<readonly Network[]> {
   const [asked, setAsked] = useState<Asked<readonly Network[]>>({ answer: undefined, error: "" });
   useEffect(() => {

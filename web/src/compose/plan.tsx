@@ -4,7 +4,7 @@ import { Badge, type Tone } from "../parts/common.tsx";
 import { shortDigests } from "../parts/text.ts";
 import { Difference } from "./difference.tsx";
 
-/** The gravest first. */
+/** Ordered by severity, most disruptive first. */
 const effects: readonly (readonly [effect: StackChange["effect"], tone: Tone])[] = [
   ["remove", "bad"],
   ["restart", "busy"],
@@ -13,7 +13,7 @@ const effects: readonly (readonly [effect: StackChange["effect"], tone: Tone])[]
   ["keep", "off"],
 ];
 
-/** What a deploy will do. */
+/** Lists the changes that a deploy will make. */
 export function Plan({ changes }: { readonly changes: readonly StackChange[] }): ReactNode {
   const groups = effects.map(([effect, tone]) => ({
     effect,
@@ -25,7 +25,7 @@ export function Plan({ changes }: { readonly changes: readonly StackChange[] }):
     .map(({ effect, of }) => `${of.length} to ${effect}`);
   return (
     <>
-      <p>{counts.length === 0 ? "Nothing changes: all is as the file says." : `${counts.join(", ")}.`}</p>
+      <p>{counts.length === 0 ? "No changes. The stack already matches the file." : `${counts.join(", ")}.`}</p>
       <ul className="plan" aria-label="Plan">
         {groups.flatMap(({ effect, tone, of }) =>
           of.map(({ kind, name, details, before, after }) => (

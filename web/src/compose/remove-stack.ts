@@ -1,7 +1,7 @@
 import { removeStack } from "../../../cli/stack/remove.ts";
 import { browserContext } from "./context.ts";
 
-/** Throws what `skein stack rm` would have printed, if something stays. */
+/** Removes a stack. On failure, throws the output that `skein stack rm` would have printed. */
 export async function remove(stack: string): Promise<void> {
   const printed: string[] = [];
   const outcome = await removeStack(

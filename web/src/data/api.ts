@@ -1,6 +1,6 @@
 import { authorization } from "./session.ts";
 
-/** The API's refusal, in its own words. */
+/** An error response from the API. */
 export class Refusal extends Error {
   readonly status: number;
   constructor(status: number, message: string) {
@@ -9,7 +9,7 @@ export class Refusal extends Error {
   }
 }
 
-/** No manager could answer, as during an election. */
+/** No manager is available, for example during an election. */
 export class Unreachable extends Error {}
 
 export interface AskOptions {
@@ -17,19 +17,19 @@ export interface AskOptions {
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
-  /** How long to go on trying while no manager answers. */
+  /** How long to keep retrying while no manager is available. */
   readonly patienceMs?: number;
 }
 
 const retryMs = 1_000;
 
 /**
- * Sends a request to the API and returns its JSON. The shape is the documented one, so it is trusted. A change is sent
- * again under the same key while managers are away, so that they make it once.
+ * Sends an API request and returns its JSON, which is assumed to match the documented type. While managers are
+ * unavailable, writes are retried with the same idempotency key so that they are applied only once.
  */
 export async function ask<Answer>(path: string, options: AskOptions = {}): Promise<Answer> {
   const { method = "GET", patienceMs = 30_000 } = options;
-  // Engines know no such keys.
+  // Docker Engines do not support idempotency keys.
   const isKeyed = method !== "GET" && !/^\/(?:containers|exec)\//.test(path);
   const headers = { ...options.headers, ...(isKeyed && { "idempotency-key": crypto.randomUUID() }) };
   const until = performance.now() + (isKeyed || method === "GET" ? patienceMs : 0);
@@ -47,7 +47,7 @@ export async function ask<Answer>(path: string, options: AskOptions = {}): Promi
 async function send(path: string, { method = "GET", body, headers, signal }: AskOptions): Promise<string> {
   const broken = (): never => {
     signal?.throwIfAborted();
-    throw new Unreachable("the connection is lost");
+    throw new Unreachable("connection lost");
   };
   const response = await fetch(`/api${path}`, {
     method,
@@ -78,13 +78,13 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** Docker's form of filters. */
+/** Appends filters in Docker's query format. */
 export function filtered(path: string, filters: Readonly<Record<string, string>>): string {
   const lists = Object.fromEntries(Object.entries(filters).map(([key, value]) => [key, [value]]));
   return `${path}?filters=${encodeURIComponent(JSON.stringify(lists))}`;
 }
 
-/** The values of an answer with one JSON text on each line, as they come. They have our own API's shape. */
+/** Streams the values of a newline-delimited JSON response, which are assumed to match the API's types. */
 export async function* jsonLines<Line>(response: Response): AsyncGenerator<readonly Line[]> {
   if (!response.ok || response.body === null) throw await failureOf(response);
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();

@@ -13,20 +13,20 @@ interface Done<Answer> extends Asked<Answer> {
 }
 
 /**
- * What the API answers at this path. The former answer stays until there is another: it is asked again when `version`
- * changes, though not before the former answer has come.
+ * Fetches a path, and refetches when `version` changes. The previous response is kept until the next one arrives, and
+ * only one request is in flight at a time.
  */
 export function useAnswer<Answer>(path: string, version: unknown = ""): Asked<Answer> {
   const [done, setDone] = useState<Done<Answer>>({ path: "", version, answer: undefined, error: "" });
   const awaited = useRef<string>(undefined);
   const isConnected = usePart(({ lostSince, leaderless }) => lostSince === undefined && leaderless === undefined);
-  // What has failed is asked again when the managers are back.
+  // Retry a failed request when the managers are available again.
   useEffect(() => {
     if (isConnected) setDone((before) => (before.error === "" ? before : { ...before, version: {} }));
   }, [isConnected]);
   useEffect(() => {
     const isCurrent = done.path === path && Object.is(done.version, version);
-    if (isCurrent || awaited.current === path) return; // Once the awaited answer has come, this looks again.
+    if (isCurrent || awaited.current === path) return; // This effect runs again when the pending response arrives.
     awaited.current = path;
     const finish = (result: Partial<Asked<Answer>>): void => {
       if (awaited.current !== path) return;

@@ -1,7 +1,7 @@
 import type { LiveNode, LiveService, LiveTask } from "../../../model/api/live.ts";
 import type { Cluster } from "./live.ts";
 
-/** A service with its tasks, as lists show it. */
+/** A service with its tasks, for tables. */
 export interface ServiceRow {
   readonly service: LiveService;
   readonly tasks: readonly LiveTask[];
@@ -12,7 +12,7 @@ export interface ServiceRow {
 type Groups = ReadonlyMap<string, readonly LiveTask[]>;
 const latest: Record<"service" | "node", Groups> = { service: new Map(), node: new Map() };
 
-/** Tasks by the service or node that has them. A list in which nothing has changed stays the same object. */
+/** Groups tasks by service or node. Unchanged groups keep their object identity. */
 export function tasksBy(cluster: Cluster, key: "service" | "node"): Groups {
   const groups = Map.groupBy<string, LiveTask>(cluster.tables.task.values(), (task) => task[key] ?? "");
   const former = latest[key];
@@ -35,7 +35,7 @@ export function serviceRows(cluster: Cluster): readonly ServiceRow[] {
   return rows.sort((left, right) => compare(left.service.name, right.service.name));
 }
 
-/** The same object as before if neither the service nor its tasks have changed: it is not drawn again then. */
+/** Returns the same object if the service and its tasks are unchanged, to avoid a re-render. */
 export function serviceRow(service: LiveService, of = noTasks): ServiceRow {
   const known = knownRows.get(service);
   if (known?.of === of) return known.row;
@@ -57,20 +57,20 @@ export function sortedNodes(cluster: Cluster): readonly LiveNode[] {
   );
 }
 
-/** By name, and numbers in names by their value. */
+/** Compares names in natural order. */
 export const { compare } = new Intl.Collator("en", { numeric: true });
 
 export function isJob({ mode }: LiveService): boolean {
   return mode.endsWith("job");
 }
 
-/** The stacks of which anything is there. */
+/** Returns the names of all stacks that have at least one object. */
 export function stackNames({ tables: { service, network, secret, config } }: Cluster): readonly string[] {
   const names = [service, network, secret, config].flatMap((table) => [...table.values()].map(({ stack }) => stack));
   return [...new Set(names)].filter((name) => name !== "").sort(compare);
 }
 
-/** A text that changes whenever one of the tasks does. */
+/** Returns a string that changes whenever any of the tasks changes. */
 export function versionOf(tasks: readonly LiveTask[]): string {
   return tasks.map(({ id, state, desired, error, isAway }) => id + state + desired + error + isAway).join();
 }

@@ -12,7 +12,7 @@ export interface SwarmEvent {
 
 const eventsMax = 500;
 
-/** The events that the leader remembers and all later ones, the newest first. */
+/** Returns the leader's buffered events and all later events, newest first. */
 export function useEvents(): readonly SwarmEvent[] {
   const [events, setEvents] = useState<readonly SwarmEvent[]>([]);
   useEffect(() => {
@@ -26,7 +26,7 @@ export function useEvents(): readonly SwarmEvent[] {
         });
       }
     };
-    void follow(read, () => undefined, gone.signal); // The frame of all pages tells of a lost connection.
+    void follow(read, () => undefined, gone.signal); // The app shell already reports a lost connection.
     return () => gone.abort();
   }, []);
   return events;

@@ -2,7 +2,7 @@ import { createTarDecoder, type ParsedTarEntry } from "modern-tar";
 import { ask } from "./api.ts";
 import { authorization } from "./session.ts";
 
-/* A container's files, through the calls of `docker cp` and `docker exec`. */
+/* A path in a container, accessed through the `docker cp` and `docker exec` APIs. */
 
 export interface Place {
   readonly container: string;
@@ -22,25 +22,25 @@ interface Listing {
   readonly isWhole: boolean;
 }
 
-/** `path` is where links have led. */
+/** `path` has symlinks resolved. */
 export type Found = { readonly path: string } & (
   | ({ readonly kind: "folder" } & Listing)
   | { readonly kind: "file"; readonly size: number; readonly text: string | undefined }
 );
 
 export const shownBytesMax = 256 * 1_024;
-/** A download is in the browser's memory before it is saved. */
+/** Downloads are buffered in browser memory before they are saved. */
 const downloadBytesMax = 512 * 2 ** 20;
 const listedBytesMax = 64 * 2 ** 20;
 const entriesMax = 2_000;
 
-/** The folder's entries, or the beginning of the file if it is text. */
+/** Returns a directory's entries, or the beginning of a text file. */
 export async function look(asked: Place): Promise<Found> {
   const first = await statOf(asked);
   const path = first.linkTarget || asked.path;
   const place = { ...asked, path };
   const { mode, size } = first.linkTarget ? await statOf(place) : first;
-  // The highest bit of Go's file modes means a folder.
+  // The highest bit of a Go file mode marks a directory.
   if (mode < 2 ** 31) return { kind: "file", path, size, text: await textOf(place) };
   const { entries, isWhole } = await listByProgram(place).catch(() => listByArchive(place));
   return {
@@ -51,10 +51,11 @@ export async function look(asked: Place): Promise<Found> {
   };
 }
 
-/** A file as it is, a folder as a tar archive. */
+/** Downloads a file unchanged, or a directory as a tar archive. */
 export async function contentOf(place: Place, kind: Found["kind"]): Promise<Blob> {
   const content = await upTo(kind === "file" ? fileOf(place) : itemsOf(await archiveOf(place)), downloadBytesMax + 1);
-  if (content.size > downloadBytesMax) throw new Error("More than 512 MiB are too much for a browser: use docker cp.");
+  if (content.size > downloadBytesMax)
+    throw new Error("The download exceeds the 512 MiB browser limit. Use docker cp instead.");
   return content;
 }
 
@@ -71,9 +72,12 @@ async function textOf(place: Place): Promise<string | undefined> {
   return text.includes("\0") ? undefined : text;
 }
 
-/** The engine has no call that lists a folder, so programs of the container do. Throws if it has none, or has ended. */
+/**
+ * The engine has no API to list a directory, so this runs find and stat in the container. Throws if they are missing or
+ * the container has exited.
+ */
 async function listByProgram(place: Place): Promise<Listing> {
-  // Each record ends with two slashes, which no name has. A name may have line breaks.
+  // Names may contain newlines but never slashes, so each record ends with two slashes.
   const Cmd = [
     "find",
     place.path,
@@ -101,14 +105,14 @@ async function listByProgram(place: Place): Promise<Listing> {
     size: Number(size),
     changedAt: Number(seconds) * 1_000,
   }));
-  if (entries.length === 0) throw new Error("the folder is empty, or cannot be listed from inside");
+  if (entries.length === 0) throw new Error("the directory is empty or cannot be listed from inside the container");
   return { entries, isWhole: output.size < 2 ** 20 };
 }
 
-/** By the first hexadecimal digit of a mode, and by the type of an entry of an archive. */
+/** Keyed by the first hex digit of a file mode, and by tar entry type. */
 const kinds: Readonly<Record<string, Entry["kind"]>> = { 4: "folder", a: "link", directory: "folder", symlink: "link" };
 
-/** An archive has everything below the folder, so only its beginning is read. */
+/** The archive contains the whole directory tree, so only its beginning is read. */
 async function listByArchive(place: Place): Promise<Listing> {
   const entries: Entry[] = [];
   const depth = place.path === "/" ? 1 : 2;
@@ -134,7 +138,7 @@ async function* fileOf(place: Place): AsyncGenerator<Uint8Array> {
 }
 
 async function* entriesOf(place: Place): AsyncGenerator<ParsedTarEntry> {
-  // The engine keeps the container locked as long as an archive is being read.
+  // The engine holds the container's lock while an archive is being read.
   const done = new AbortController();
   try {
     const archive = await archiveOf({ ...place, signal: AbortSignal.any([place.signal, done.signal]) });
@@ -156,9 +160,9 @@ async function send({ path, signal }: Place, route: string, request: RequestInit
   const headers = { ...authorization(), "content-type": "application/json" };
   const response = await fetch(`/api${route}`, { ...request, headers, signal });
   if (response.ok) return response;
-  // The answer to HEAD has no words. The same request as GET throws with them.
+  // A HEAD response has no error message, so repeat the request as GET to get it.
   if (request.method === "HEAD") await ask(route);
-  throw new Error(`${path} cannot be read: ${await response.text()}`);
+  throw new Error(`failed to read ${path}: ${await response.text()}`);
 }
 
 /** Safari cannot iterate over a stream. */
@@ -168,7 +172,7 @@ async function* itemsOf<Item>(stream: ReadableStream<Item> | null | undefined): 
   try {
     for (let step = await reader.read(); !step.done; step = await reader.read()) yield step.value;
   } finally {
-    reader.cancel().catch(() => undefined); // It has failed, which the reader knows.
+    reader.cancel().catch(() => undefined); // The stream has failed, and the reader has already received the error.
   }
 }
 

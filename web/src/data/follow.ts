@@ -2,8 +2,8 @@ const retryMs = 2_000;
 const retryMsMax = 60_000;
 
 /**
- * Reads a stream until `signal` aborts, and opens it again whenever it ends. It is closed while the tab is hidden: browsers
- * open six connections to a server, for all tabs together.
+ * Reads a stream until `signal` aborts, reconnecting whenever it ends. The stream is closed while the tab is hidden,
+ * because browsers allow only six connections per server across all tabs.
  */
 export async function follow(
   read: (signal: AbortSignal) => Promise<void>,
@@ -21,7 +21,7 @@ export async function follow(
     if (open.aborted) continue;
     turn.abort();
     onEnd(error);
-    // A stream that is complete at once, as the log of a task that has ended, is asked for less and less often.
+    // Back off when a stream ends immediately, such as the log of a task that has exited.
     const isComplete = error === undefined && performance.now() - openedAt < retryMs;
     pauseMs = isComplete ? Math.min(2 * pauseMs + retryMs, retryMsMax) : retryMs;
     await new Promise((resolve) => setTimeout(resolve, pauseMs));

@@ -7,22 +7,22 @@ import { authorization } from "./session.ts";
 
 type Tables = { readonly [Table in keyof LiveRows]: Map<string, LiveRows[Table]> };
 
-/** The cluster as the pages show it. A new object comes with every change. */
+/** The UI's view of the cluster. Every change produces a new object. */
 export interface Cluster {
   readonly tables: Tables;
   readonly problems: readonly Problem[];
   readonly caller: Caller | undefined;
   readonly version: string;
   readonly managers: readonly LiveManager[];
-  /** Why changes are not possible now, and when that was first heard; undefined while there is a leader. */
+  /** Why the cluster is read-only, and when that was first reported. Undefined while there is a leader. */
   readonly leaderless: { readonly reason: string; readonly since: number } | undefined;
-  /** Nobody has signed in with this browser, or whoever did has no access any more. */
+  /** True if the user is not signed in or their access was revoked. */
   readonly isStranger: boolean;
-  /** False before the first rows have come. */
+  /** False until the initial state has been received. */
   readonly isLoaded: boolean;
-  /** Since when nothing was heard, in this browser's time; undefined while the connection is good. */
+  /** The browser time of the last message before the connection was lost. Undefined while connected. */
   readonly lostSince: number | undefined;
-  /** Why the latest connection has failed. */
+  /** The error from the most recent connection. */
   readonly failure: string;
   /** The cluster's clock minus this browser's. */
   readonly clockOffset: number;
@@ -39,7 +39,7 @@ function emptyTables(): Tables {
   };
 }
 
-/** A line comes every ten seconds. Three missing ones mean that the connection is gone, whatever the browser thinks. */
+/** The server sends a keepalive every ten seconds. After three missed keepalives, the connection is considered dead. */
 const silenceMs = 30_000;
 
 class Live {
@@ -68,9 +68,9 @@ class Live {
     return () => this.#listeners.delete(listener);
   };
 
-  /** Follows the cluster for as long as the page is open. */
+  /** Streams the cluster state for as long as the page is open. */
   follow(): Promise<void> {
-    // However a connection has ended, the next one begins with everything.
+    // Every new connection starts with a full snapshot.
     return follow(
       (signal) => this.#read(signal),
       (error = "") =>
@@ -122,7 +122,7 @@ class Live {
     }
   }
 
-  /** Pages are drawn once for all changes between two frames. */
+  /** Batches changes into one render per animation frame. */
   #change(part: Partial<Cluster>): void {
     this.#cluster = { ...this.#cluster, ...part };
     this.#frame ??= requestAnimationFrame(() => {
@@ -134,12 +134,12 @@ class Live {
 
 export const live = new Live();
 
-/** For pages that show much of the cluster: they are drawn again at every change. */
+/** Returns the whole cluster state and re-renders on every change. */
 export function useCluster(): Cluster {
   return useSyncExternalStore(live.subscribe, live.snapshot);
 }
 
-/** For all else: drawn again only if what `select` finds is another object or value than before. */
+/** Returns part of the cluster state and re-renders only when the selected value changes. */
 export function usePart<Part>(select: (cluster: Cluster) => Part): Part {
   return useSyncExternalStore(live.subscribe, () => select(live.snapshot()));
 }

@@ -1,7 +1,7 @@
 import { type AccessRole, isAtLeast } from "../../../model/cluster/access.ts";
 import { usePart } from "./live.ts";
 
-/** The pages in the header. */
+/** The pages in the navigation bar. */
 export const places = [
   ["/", "Overview"],
   ["/services", "Services"],

@@ -1,10 +1,10 @@
 import { useEffect, useState } from "react";
 import { type Asked, useAnswer } from "./asked.ts";
 
-/** Nodes measure once a minute. */
+/** Nodes sample usage once a minute. */
 const againMs = 20_000;
 
-/** Like `useAnswer`, and asked again from time to time while the page is in sight. */
+/** Like `useFetch`, but also refetches periodically while the page is visible. */
 export function usePolled<Answer>(path: string, version = ""): Asked<Answer> {
   const [round, setRound] = useState(0);
   useEffect(() => {

@@ -8,13 +8,15 @@ export interface Hit {
   readonly kind: string;
   readonly name: string;
   readonly href: string;
-  /** Other words that find it. */
+  /** Additional search terms. */
   readonly also?: string;
 }
 
 const hitsMax = 12;
 
-/** What has all the words. Names count more than ids, images and addresses, and whole names the most. */
+/**
+ * Finds the objects that match all words. Exact names rank first, then partial names, then IDs, images and addresses.
+ */
 export function hitsFor(cluster: Cluster, grants: readonly Grant[], text: string): readonly Hit[] {
   const wanted = text.trim().toLowerCase();
   const words = wanted.split(/\s+/);

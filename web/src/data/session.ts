@@ -1,23 +1,23 @@
 /*
- * What shows the server who uses these pages. The browser keeps it for this very address: it would send a cookie to every
- * port of the host, and so to services that are published there.
+ * The localStorage key of the session token. A cookie would be sent to every port on the host, including published
+ * services, whereas localStorage is per origin.
  */
 
 const key = "session";
 
-/** Sent with every request. Nothing is there for people whom the server knows by a certificate. */
+/** Returns the Authorization header, or no headers for users who authenticate with a certificate. */
 export function authorization(): Record<string, string> {
   const session = localStorage.getItem(key);
   return session === null ? {} : { authorization: `Bearer ${session}` };
 }
 
-/** The same for WebSockets, which can send no headers of their own but this one. */
+/** Returns the token as a WebSocket subprotocol, because WebSockets cannot set other headers. */
 export function protocols(): string[] {
   const session = localStorage.getItem(key);
   return session === null ? ["skein"] : ["skein", `bearer.${session}`];
 }
 
-/** Takes the link that `skein dashboard` has printed, which opens one browser only. */
+/** Redeems the one-time link that `skein dashboard` prints. */
 export async function openLink(): Promise<void> {
   const ticket = /^#open=([\w-]+)$/.exec(location.hash)?.[1];
   if (ticket === undefined) return;

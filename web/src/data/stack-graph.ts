@@ -2,17 +2,19 @@ import type { LiveService } from "../../../model/api/live.ts";
 import type { ServiceRow } from "./derive.ts";
 import type { Cluster } from "./live.ts";
 
-/** Something that services of a stack use. */
+/** A resource that a stack's services use. */
 export interface Shared {
   readonly key: string;
   readonly name: string;
   readonly note: string;
   readonly href?: string;
-  /** The services that use it, by their places in the list. */
+  /** The indexes of the services that use the resource. */
   readonly users: readonly number[];
 }
 
-/** The ways into the stack's services, and what they have mounted. Each stands near its users, so that few lines cross. */
+/**
+ * Returns the stack's ports and networks, and its mounts. Each is placed near its services to minimize line crossings.
+ */
 export function stackGraph(
   { tables }: Cluster,
   stack: string,
@@ -30,7 +32,7 @@ export function stackGraph(
       const note =
         others.length === 0
           ? noun
-          : `${noun}, also ${others.length > 2 ? `${others.length} other services` : others.join(", ")}`;
+          : `${noun}, shared with ${others.length > 2 ? `${others.length} other services` : others.join(", ")}`;
       return [{ key: row.id, name: row.name, note, href: `/${kind}s/${row.id}`, users }];
     });
   const ports = services.flatMap(({ id, ports: published }, at) =>
@@ -52,10 +54,10 @@ export function stackGraph(
   };
 }
 
-/** Services in the order in which a request reaches them: those with published ports, then their neighbours, and so on. */
+/** Sorts services breadth-first by shared networks, starting from the services with published ports. */
 export function fromOutsideIn(rows: readonly ServiceRow[]): readonly ServiceRow[] {
   const reached = new Set(rows.filter(({ service }) => service.ports.length > 0));
-  // The loop also visits what it adds.
+  // Set iteration also visits the items added during the loop.
   for (const { service } of reached) {
     for (const row of rows) if (row.service.networks.some((id) => service.networks.includes(id))) reached.add(row);
   }

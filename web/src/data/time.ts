@@ -4,7 +4,7 @@ import { live } from "./live.ts";
 
 const tickMs = 5_000;
 
-/** One clock for all times on the page. */
+/** A shared clock for all relative times on the page. */
 class Ticks {
   #now = Date.now();
   #offset = 0;
@@ -18,7 +18,7 @@ class Ticks {
   }
 
   readonly subscribe = (listener: () => void): (() => void) => {
-    // The clock has stood still while no time was shown.
+    // The clock was stopped while there were no subscribers.
     if (this.#timer === undefined) this.#tick();
     this.#listeners.add(listener);
     this.#timer ??= setInterval(this.#tick, tickMs);
@@ -30,7 +30,7 @@ class Ticks {
     };
   };
 
-  /** The cluster's time. It does not stand before `at`, which may be later than the latest tick. */
+  /** Returns the cluster's time, but never earlier than an `at` that falls just after the latest tick. */
   nowFor(at: number): number {
     const now = this.#now + this.#offset;
     return at > now && at < now + tickMs ? at : now;
@@ -45,7 +45,7 @@ class Ticks {
 
 const ticks = new Ticks();
 
-/** How long ago something was, or how long until then, in words: only other words are drawn again. */
+/** Returns the time since or until `at` as text. Re-renders only when that text changes. */
 export function useSpan(at: number): string {
   return useSyncExternalStore(ticks.subscribe, () => span(ticks.nowFor(at) - at));
 }

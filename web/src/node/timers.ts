@@ -1,4 +1,4 @@
-/** An abort is noticed when the time is over: the command's pauses are short. */
+/** Checks for an abort only after the delay, which is acceptable because the CLI's delays are short. */
 export async function setTimeout(
   ms: number,
   _value?: undefined,

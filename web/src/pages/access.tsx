@@ -10,9 +10,9 @@ import { GrantToken, type NewToken } from "../parts/grant-token.tsx";
 import { Table } from "../parts/table.tsx";
 import { shellWord } from "../parts/text.ts";
 
-const columns = { Name: "2fr", Rights: "3fr", "Signs in with": "8rem", Expires: "15rem" };
+const columns = { Name: "2fr", Permissions: "3fr", Credential: "8rem", Expires: "15rem" };
 
-/** Everybody sees their own rights here, and admins those of all. */
+/** Shows the user's own permissions. Admins also see all grants. */
 export function AccessPage(): ReactNode {
   const { answer: own } = useAnswer<Whoami>("/skein/v1/access/whoami");
   const [granted, setGranted] = useState<NewToken>();
@@ -27,7 +27,7 @@ export function AccessPage(): ReactNode {
       </div>
       {own !== undefined && (
         <p>
-          You are <b>{own.Name}</b>, with the role {rightsOf(own)}.
+          Signed in as <b>{own.Name}</b> (role: {rightsOf(own)}).
           {own.ExpiresAt !== undefined && (
             <>
               {" "}
@@ -38,7 +38,7 @@ export function AccessPage(): ReactNode {
       )}
       {granted !== undefined && (
         <div className="fine" role="status">
-          The token of <b>{granted.name}</b> is shown only now. {granted.warnings.join(" ")}
+          The token for <b>{granted.name}</b> will not be shown again. {granted.warnings.join(" ")}
           <span className="command">
             <code>{granted.token}</code>
             <Copy text={granted.token} />
@@ -69,22 +69,20 @@ function Grants({ granted }: { readonly granted: NewToken | undefined }): ReactN
           isAdmins
           isFinal
           label="Revoke"
-          explain={`Ends the access of ${grant.Name} at once, with all its open connections.`}
+          explain={`Revokes access for ${grant.Name} immediately and closes their open connections.`}
           command={`skein access revoke ${shellWord(grant.Name)}`}
           run={() => ask(`/skein/v1/access/${grant.ID}`, { method: "DELETE" }).then(() => setRevoked(grant.ID))}
         />
       </td>
     </tr>
   );
-  return (
-    <Table columns={columns} rows={answer} draw={draw} empty="Nobody has been granted access from other machines." />
-  );
+  return <Table columns={columns} rows={answer} draw={draw} empty="No remote access has been granted." />;
 }
 
 function Expiry({ grant: { Expired, ExpiresAt } }: { readonly grant: Grant }): ReactNode {
   if (Expired === true) return <Badge tone="bad">expired</Badge>;
   return ExpiresAt === undefined ? (
-    <span className="soft">no end</span>
+    <span className="soft">never</span>
   ) : (
     <span>
       <Ago at={Date.parse(ExpiresAt)} /> left

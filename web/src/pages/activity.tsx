@@ -8,22 +8,22 @@ import { Table } from "../parts/table.tsx";
 import { Tabs } from "../parts/tabs.tsx";
 import { shortDigests } from "../parts/text.ts";
 
-/** Who changed what, for admins, and what has happened, for all. The newest comes first. */
+/** Shows the audit log to admins and cluster events to all users, newest first. */
 export function ActivityPage({ tab }: { readonly tab: string }): ReactNode {
   const events = useEvents();
   const isAdmin = useRole("admin");
   return (
     <>
       <Heading>Activity</Heading>
-      {isAdmin && <Tabs base="/activity" current={tab} names={{ changes: "Who did what", events: "Events" }} />}
+      {isAdmin && <Tabs base="/activity" current={tab} names={{ changes: "Audit log", events: "Events" }} />}
       {isAdmin && tab === "changes" ? (
         <Changes version={events.find(({ Actor }) => "by" in Actor.Attributes)?.timeNano} />
       ) : (
         <Table
-          columns={{ Ago: "5.5rem", What: "3fr", Details: "4fr", Who: "1fr" }}
+          columns={{ Age: "5.5rem", Event: "3fr", Details: "4fr", User: "1fr" }}
           rows={events}
           draw={drawEvent}
-          empty="Nothing has happened lately."
+          empty="No recent events."
         />
       )}
     </>
@@ -35,10 +35,10 @@ function Changes({ version }: { readonly version: unknown }): ReactNode {
   if (answer === undefined) return <Waiting error={error} />;
   return (
     <Table
-      columns={{ Ago: "5.5rem", Who: "1fr", What: "4fr", Result: "3fr" }}
+      columns={{ Age: "5.5rem", User: "1fr", Change: "4fr", Result: "3fr" }}
       rows={answer}
       draw={drawChange}
-      empty="Nobody has changed anything yet."
+      empty="No changes have been recorded yet."
     />
   );
 }
@@ -54,7 +54,7 @@ function drawChange({ Time, By, From, Asked, Details, Error: refusal, Count = 1 
         {Asked} <span className="soft">{shortDigests(Details)}</span>
       </td>
       <td className="said">
-        {refusal === undefined ? <Badge tone="good">done</Badge> : <Badge tone="bad">refused</Badge>} {refusal}{" "}
+        {refusal === undefined ? <Badge tone="good">succeeded</Badge> : <Badge tone="bad">rejected</Badge>} {refusal}{" "}
         {Count > 1 && <span className="soft">{Count} times</span>}
       </td>
     </tr>

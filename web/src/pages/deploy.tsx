@@ -12,7 +12,10 @@ import { ServiceTable } from "../parts/service-table.tsx";
 import { isUpdating, UpdateSteps } from "../parts/update-steps.tsx";
 import "../compose/deploy.css";
 
-/** A compose file, then its plan, then the deploy. The file is read in this browser: managers get the usual requests. */
+/**
+ * The deploy flow: edit, plan, deploy. The compose file is parsed in the browser, and managers receive ordinary API
+ * requests.
+ */
 export function DeployPage(): ReactNode {
   const state = useDeployment();
   const { step, stack, draft, error } = state;
@@ -22,16 +25,16 @@ export function DeployPage(): ReactNode {
     plan: `Plan for ${stack}`,
     running: `Deploying ${stack}`,
     done: `${stack} is deployed`,
-    failed: `The deploy of ${stack} did not finish`,
+    failed: `Deploy of ${stack} did not finish`,
   }[step];
-  // biome-ignore lint/correctness/useExhaustiveDependencies: Each step takes away the button that had the focus.
+  // biome-ignore lint/correctness/useExhaustiveDependencies: Each step removes the button that had focus.
   useEffect(() => {
     heading.current?.focus();
     scrollTo(0, 0);
   }, [step]);
-  // Who has seen a deploy end well begins with the file the next time.
+  // After a successful deploy, return to the editor on the next visit.
   useEffect(() => () => void (deployment.snapshot().step === "done" && deployment.edit()), []);
-  if (!useRole("deploy")) return <p className="empty">This needs the role deploy.</p>;
+  if (!useRole("deploy")) return <p className="empty">You need the deploy role to use this page.</p>;
   return (
     <>
       <title>{`${title} · Skein`}</title>
@@ -66,7 +69,7 @@ function Buttons({ state: { step, stack, draft, isBusy } }: { readonly state: De
   if (step === "running")
     return (
       <button type="button" onClick={() => deployment.stop()}>
-        Stop here
+        Stop deploy
       </button>
     );
   if (step === "edit") {
@@ -85,7 +88,7 @@ function Buttons({ state: { step, stack, draft, isBusy } }: { readonly state: De
           aria-busy={isBusy}
           onClick={() => deployment.plan()}
         >
-          {isBusy ? "Planning…" : "Show the plan"}
+          {isBusy ? "Planning…" : "Preview changes"}
         </button>
       </>
     );
@@ -93,7 +96,7 @@ function Buttons({ state: { step, stack, draft, isBusy } }: { readonly state: De
   return (
     <>
       <button type="button" onClick={() => deployment.edit()}>
-        Back to the file
+        Back to editor
       </button>
       {step === "plan" ? (
         <button type="button" className="primary" aria-busy={isBusy} onClick={() => deployment.deploy()}>
@@ -101,7 +104,7 @@ function Buttons({ state: { step, stack, draft, isBusy } }: { readonly state: De
         </button>
       ) : (
         <Link href={stackPath(stack)} className="button primary">
-          Open the stack
+          View stack
         </Link>
       )}
     </>

@@ -7,13 +7,13 @@ import { LastRuns, RunNow } from "../parts/runs.tsx";
 import { ServiceState } from "../parts/service-table.tsx";
 import { Table } from "../parts/table.tsx";
 
-const columns = { Job: "3fr", State: "8rem", Schedule: "2fr", Next: "7rem", "Last runs": "5fr" };
+const columns = { Job: "3fr", State: "8rem", Schedule: "2fr", "Next run": "7rem", "Recent runs": "5fr" };
 
 export function JobsPage(): ReactNode {
   const rows = serviceRows(useCluster()).filter(({ service }) => isJob(service));
   const empty = (
     <>
-      No jobs yet: <code>skein service create --mode replicated-job IMAGE</code>
+      No jobs yet. To create a job, run: <code>skein service create --mode replicated-job IMAGE</code>
     </>
   );
   return (
@@ -34,7 +34,7 @@ function drawJob(row: ServiceRow): ReactNode {
       <td>
         <ServiceState row={row} />
       </td>
-      <td>{isScheduled ? <code>{schedule}</code> : <span className="soft">once</span>}</td>
+      <td>{isScheduled ? <code>{schedule}</code> : <span className="soft">none</span>}</td>
       <td>
         {nextRun !== undefined && !isStopped && (
           <>

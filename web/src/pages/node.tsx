@@ -18,7 +18,7 @@ export function NodePage({ id }: { readonly id: string }): ReactNode {
   const facts = {
     Role: node.isManager ? "manager" : "worker",
     Address: node.address,
-    Machine: `${node.cpus} CPU, ${size(node.memory)}`,
+    Resources: `${node.cpus} CPU, ${size(node.memory)}`,
     Engine: node.engine,
     Skein: node.skein,
     Labels: pairs(node.labels) || "none",
@@ -36,7 +36,7 @@ export function NodePage({ id }: { readonly id: string }): ReactNode {
       <Facts of={facts} />
       {node.availability === "drain" && <DrainProgress node={node} />}
       <Outage node={node} />
-      <h2>Use</h2>
+      <h2>Usage</h2>
       <Usage of="nodes" id={id} />
       <h2>Tasks</h2>
       <TaskTable isOfNode filters={{ node: id }} version={versionOf(tasks)} />

@@ -21,7 +21,7 @@ export function OverviewPage(): ReactNode {
       <section aria-label="Problems">
         {problems.length === 0 ? (
           <p className="fine">
-            <b>All is well.</b> {plural(rows.length, "service")} with {plural(running, "task")} on{" "}
+            <b>No problems detected.</b> {plural(rows.length, "service")} with {plural(running, "task")} on{" "}
             {plural(cluster.tables.node.size, "node")}.
           </p>
         ) : (
@@ -36,7 +36,7 @@ export function OverviewPage(): ReactNode {
   );
 }
 
-/** No row can tell of this, because only a leader writes rows. */
+/** This problem is created in the browser, because only a leader can report problems. */
 function withoutLeader({ leaderless }: Cluster): readonly Problem[] {
   if (leaderless === undefined) return [];
   return [
@@ -44,7 +44,7 @@ function withoutLeader({ leaderless }: Cluster): readonly Problem[] {
       id: "leader",
       level: "error",
       about: { kind: "swarm", id: "", name: "managers" },
-      title: "No manager leads, and all below may be out of date",
+      title: "The cluster has no leader, so this page may be out of date",
       cause: `${leaderless.reason} On each manager, run:`,
       since: leaderless.since,
       command: "systemctl status skeind",
@@ -54,7 +54,7 @@ function withoutLeader({ leaderless }: Cluster): readonly Problem[] {
 
 const problemsShownMax = 6;
 
-/** One lost node may trouble hundreds of services, which would push all else off the page. */
+/** Limits the list, because one failed node can affect hundreds of services. */
 function Problems({ problems }: { readonly problems: readonly Problem[] }): ReactNode {
   const [showsAll, setShowsAll] = useState(false);
   const more = problems.length - problemsShownMax;

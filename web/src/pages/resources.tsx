@@ -12,7 +12,7 @@ import { ServiceTable } from "../parts/service-table.tsx";
 import { Table } from "../parts/table.tsx";
 import { pairs, shellWord } from "../parts/text.ts";
 
-/* Networks, secrets and configs, with the services that use them. No content is ever asked for. */
+/* Networks, secrets and configs, with the services that use them. Their contents are never requested. */
 
 const kinds = {
   network: { title: "Networks", fact: "Subnet", create: "skein network create --driver overlay NAME" },
@@ -47,7 +47,7 @@ export function ResourcesPage({ kind }: { readonly kind: Kind }): ReactNode {
             </Link>
           ))}
           {users.length > usersShownMax && <span className="soft">and {users.length - usersShownMax} more</span>}
-          {users.length === 0 && <span className="soft">no service</span>}
+          {users.length === 0 && <span className="soft">not in use</span>}
         </td>
       </tr>
     );
@@ -61,7 +61,7 @@ export function ResourcesPage({ kind }: { readonly kind: Kind }): ReactNode {
         draw={draw}
         empty={
           <>
-            No {kind}s yet: <code>{create}</code>
+            No {kind}s yet. To create one, run: <code>{create}</code>
           </>
         }
       />
@@ -91,7 +91,7 @@ export function ResourcePage({ kind, id }: { readonly kind: Kind; readonly id: s
             <Action
               isFinal
               label="Remove"
-              explain={`Removes the ${kind} ${row.name}. No service can go back to a revision that used it.`}
+              explain={`Removes the ${kind} ${row.name}. Services cannot roll back to revisions that used it.`}
               command={`skein ${kind} rm ${shellWord(row.name)}`}
               run={remove}
             />
@@ -100,7 +100,7 @@ export function ResourcePage({ kind, id }: { readonly kind: Kind; readonly id: s
       </div>
       {kind === "network" ? <NetworkFacts id={id} facts={facts} /> : <Facts of={facts} />}
       <h2>Used by</h2>
-      {users.length === 0 ? <p className="soft">No service uses it.</p> : <ServiceTable rows={users} />}
+      {users.length === 0 ? <p className="soft">Not used by any service.</p> : <ServiceTable rows={users} />}
     </>
   );
 }
@@ -124,7 +124,7 @@ function NetworkFacts({
   return <Facts of={{ ...facts, ...more }} />;
 }
 
-/** Without the stack's label and the VXLAN id, which nobody has written. */
+/** Formats labels without the automatically added stack namespace and VXLAN ID. */
 function ownPairs(labels: Network["Labels"] | null): string {
   return pairs(
     Object.fromEntries(

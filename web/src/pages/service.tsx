@@ -22,7 +22,7 @@ import { Usage } from "../parts/usage.tsx";
 const tabs = {
   tasks: "Tasks",
   logs: "Logs",
-  use: "Use",
+  use: "Usage",
   history: "History",
   compose: "Compose",
   settings: "Spec",
@@ -51,7 +51,7 @@ export function ServicePage({ id, tab }: { readonly id: string; readonly tab: st
           </>
         )}
         {service.image}
-        {service.ports.length > 0 && ` · ${service.ports.join(" ")}`} · changed <Ago at={service.updatedAt} /> ago
+        {service.ports.length > 0 && ` · ${service.ports.join(" ")}`} · updated <Ago at={service.updatedAt} /> ago
       </p>
       {problem !== undefined && (
         <p className={`said error ${problem.level}`} role="status">
@@ -61,7 +61,7 @@ export function ServicePage({ id, tab }: { readonly id: string; readonly tab: st
       {row.tasks.some(({ state }) => state === "pending") && <Explain id={id} />}
       {isUpdating(service) && <UpdateSteps row={row} />}
       {service.update?.state === "rollback_completed" && (
-        <p className="error warning">Its last update was rolled back.</p>
+        <p className="error warning">The last update was rolled back.</p>
       )}
       <Tabs base={`/services/${id}`} current={tab} names={service.isScheduled ? { ...tabs, runs: "Runs" } : tabs} />
       {tab === "tasks" && <TaskTable filters={{ service: id }} version={versionOf(row.tasks)} />}
@@ -87,7 +87,7 @@ function Actions({ row: { service } }: { readonly row: ServiceRow }): ReactNode 
       <Action
         key="start"
         label="Start"
-        explain={`Starts ${name} with the tasks it had.`}
+        explain={`Starts ${name} with its previous number of tasks.`}
         command={`skein service start ${name}`}
         run={post("start")}
       />
@@ -101,14 +101,14 @@ function Actions({ row: { service } }: { readonly row: ServiceRow }): ReactNode 
       ) : (
         <Action
           label="Restart"
-          explain={`Replaces the tasks of ${name}, one after the other, as an update would.`}
+          explain={`Replaces the tasks of ${name} with a rolling restart.`}
           command={`skein service restart ${name}`}
           run={post("restart")}
         />
       )}
       <Action
         label="Stop"
-        explain={`Stops all tasks of ${name}. The service stays, and can be started again.`}
+        explain={`Stops all tasks of ${name}. You can start the service again later.`}
         command={`skein service stop ${name}`}
         run={post("stop")}
       />
@@ -122,7 +122,7 @@ function Remove({ service: { id, name } }: { readonly service: LiveService }): R
     <Action
       isFinal
       label="Remove"
-      explain={`Removes ${name} with its tasks, logs and history. Volumes stay.`}
+      explain={`Removes ${name}, including its tasks, logs and history. Volumes are not removed.`}
       command={`skein service rm ${name}`}
       run={() => ask(`/services/${id}`, { method: "DELETE" }).then(() => navigate("/services"))}
     />
@@ -145,7 +145,7 @@ function Scale({ service }: { readonly service: LiveService }): ReactNode {
   return (
     <Action
       label="Scale"
-      explain={`How many tasks should ${name} have?`}
+      explain={`Set the number of replicas for ${name}.`}
       command={`skein service scale ${name}=${wanted || "NUMBER"}`}
       run={scale}
       onOpen={() => setWanted(String(replicas))}
@@ -154,7 +154,7 @@ function Scale({ service }: { readonly service: LiveService }): ReactNode {
         type="number"
         min="0"
         required
-        aria-label="Tasks"
+        aria-label="Replicas"
         value={wanted}
         onChange={(event) => setWanted(event.target.value)}
       />

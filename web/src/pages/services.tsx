@@ -16,13 +16,13 @@ export function ServicesPage(): ReactNode {
       <Heading>Services</Heading>
       <input
         type="search"
-        aria-label="Only with this text"
-        placeholder="Only with this text"
+        aria-label="Filter by name or image"
+        placeholder="Filter by name or image"
         value={text}
         onChange={(event) => setQuery({ q: event.target.value }, { replace: true })}
       />
       {shown.length === 0 && text !== "" ? (
-        <p className="empty">No service has this text.</p>
+        <p className="empty">No services match this filter.</p>
       ) : (
         <ServiceTable rows={shown} />
       )}

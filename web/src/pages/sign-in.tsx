@@ -2,10 +2,10 @@ import { type FormEvent, type ReactNode, useState } from "react";
 import { ask } from "../data/api.ts";
 import { signIn } from "../data/session.ts";
 
-/** `skein dashboard` serves people who are known already. They come with its link. */
+/** `skein dashboard` serves over local HTTP, where users sign in with its one-time link. */
 const isLocal = location.protocol === "http:";
 
-/** For browsers that show no certificate: people sign in with the token that an administrator has given them. */
+/** The sign-in form for browsers without a client certificate. Users enter a token issued by an admin. */
 export function SignInPage(): ReactNode {
   const [error, setError] = useState("");
   const submit = async (event: FormEvent<HTMLFormElement>): Promise<void> => {
@@ -21,8 +21,8 @@ export function SignInPage(): ReactNode {
       <h1>Skein</h1>
       {isLocal ? (
         <p>
-          These pages are open in the browser alone that was opened with their link. <code>skein dashboard</code> prints
-          another one.
+          A dashboard link works only in the first browser that opens it. Run <code>skein dashboard</code> to get a new
+          link.
         </p>
       ) : (
         <form onSubmit={(event) => void submit(event)}>
@@ -39,7 +39,7 @@ export function SignInPage(): ReactNode {
             </p>
           )}
           <p className="soft">
-            <code>skein access grant NAME --role view --token</code> makes one.
+            <code>skein access grant NAME --role view --token</code> creates a token.
           </p>
         </form>
       )}

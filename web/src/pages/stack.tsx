@@ -31,7 +31,7 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
           <Action
             isFinal
             label="Remove"
-            explain={`Removes ${name} with ${plural(rows.length, "service")}, its networks, secrets and configs. Volumes stay.`}
+            explain={`Removes ${name}, including ${plural(rows.length, "service")} and its networks, secrets and configs. Volumes are not removed.`}
             command={`skein stack rm ${shellWord(name)}`}
             run={remove}
           />

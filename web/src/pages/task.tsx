@@ -10,13 +10,13 @@ import { Tabs } from "../parts/tabs.tsx";
 import { TaskEvents } from "../parts/task-events.tsx";
 import { Usage } from "../parts/usage.tsx";
 
-/** Loaded when it is needed: a terminal is larger than all other pages. */
+/** Loaded lazily, because the terminal is larger than the rest of the UI combined. */
 const Shell = lazy(() => import("../parts/shell.tsx").then(({ Shell: component }) => ({ default: component })));
 const Files = lazy(() => import("../parts/files.tsx").then(({ Files: component }) => ({ default: component })));
 
 export function TaskPage({ id, tab }: { readonly id: string; readonly tab: string }): ReactNode {
   const { tables, caller } = useCluster();
-  // The live rows lack tasks that have ended, so they only tell when to ask again.
+  // The live state omits finished tasks, so it is used only to trigger a refetch.
   const live = tables.task.get(id);
   const { answer: task, error } = useAnswer<Task>(`/tasks/${id}`, live && versionOf([live]));
   if (task === undefined || caller === undefined) return <p className="empty">{error || "Loading…"}</p>;
@@ -26,14 +26,14 @@ export function TaskPage({ id, tab }: { readonly id: string; readonly tab: strin
   const mayEnter = container !== "" && caller.role !== "view";
   const names = {
     logs: "Logs",
-    // An open terminal stays when its task ends, with what it has printed.
+    // Keep an open terminal and its output when the task exits.
     ...(mayEnter && (state === "running" || tab === "shell") && { shell: "Terminal" }),
     ...(mayEnter && { files: "Files" }),
-    use: "Use",
+    use: "Usage",
     events: "Events",
   };
   const shown = Object.hasOwn(names, tab) ? tab : "logs";
-  // A task of a global service has no slot, and is called after its node.
+  // A global service's task has no slot, so it is named after its node.
   const place = task.Slot ?? tables.node.get(task.NodeID ?? "")?.name;
   const suffix = place === undefined ? "" : `.${place}`;
   return (

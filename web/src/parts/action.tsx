@@ -5,21 +5,21 @@ import { CommandLine } from "./common.tsx";
 
 interface ActionProps {
   readonly label: string;
-  /** What will happen, in a sentence. */
+  /** A one-sentence description of the effect. */
   readonly explain: string;
-  /** The command that does the same. */
+  /** The equivalent CLI command. */
   readonly command: string;
   readonly run: () => Promise<unknown>;
-  /** Fields of the dialog. */
+  /** The dialog's form fields. */
   readonly children?: ReactNode;
-  /** Admins alone may do it. */
+  /** Whether the action requires the admin role. */
   readonly isAdmins?: boolean;
-  /** It cannot be undone. */
+  /** Whether the action is irreversible. */
   readonly isFinal?: boolean;
   readonly onOpen?: () => void;
 }
 
-/** A button that asks before it acts, and shows the command that would do the same. Who may not do it does not see it. */
+/** A button that opens a confirmation dialog with the equivalent CLI command. Hidden from users without permission. */
 export function Action(props: ActionProps): ReactNode {
   const [isOpen, setOpen] = useState(false);
   if (!useRole(props.isAdmins === true ? "admin" : "deploy")) return undefined;

@@ -2,7 +2,9 @@ import { Component, type ReactNode, Suspense } from "react";
 import { messageOf } from "../data/api.ts";
 import { Waiting } from "./common.tsx";
 
-/** Stands in for parts that are still being loaded, or cannot be: after an upgrade their files have other names. */
+/**
+ * A loading and error boundary for lazy components. Loading can fail after an upgrade, because chunk file names change.
+ */
 export class Boundary extends Component<{ readonly children: ReactNode }, { readonly error: string }> {
   override state = { error: "" };
 
@@ -14,7 +16,7 @@ export class Boundary extends Component<{ readonly children: ReactNode }, { read
     if (this.state.error === "") return <Suspense fallback={<Waiting />}>{this.props.children}</Suspense>;
     return (
       <p className="error" role="alert">
-        This cannot be shown: {this.state.error}{" "}
+        Failed to display this section: {this.state.error}{" "}
         <button type="button" onClick={() => location.reload()}>
           Reload
         </button>

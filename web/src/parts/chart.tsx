@@ -7,13 +7,13 @@ import { bytes, percent } from "./amount.ts";
 export interface ChartKind {
   readonly title: string;
   readonly unit: keyof typeof units;
-  /** One or two, each with its name. */
+  /** One or two series, each with its label. */
   readonly lines: readonly (readonly [keyof Usage, string])[];
 }
 
 const powersOfTwo = Array.from({ length: 56 }, (_, power) => 2 ** power);
 const roundShares = [0.001, 0.01, 0.1, 1, 10, 100, 1_000].flatMap((one) => [one, one * 2, one * 5]);
-/** The axis reaches at least `least`, so that next to nothing does not look like much. */
+/** The axis extends to at least `least`, so that tiny values do not fill the chart. */
 const units = {
   cores: { text: percent, least: 0.01, ticks: roundShares },
   bytes: { text: bytes, least: 2 ** 20, ticks: powersOfTwo },
@@ -22,7 +22,7 @@ const units = {
 const height = 170;
 const dark = matchMedia("(prefers-color-scheme: dark)");
 
-/** The theme is the system's, unless the user has chosen one, which the root element then has. */
+/** Subscribes to changes of the system theme and of the user's override on the root element. */
 function onTheme(listener: () => void): () => void {
   dark.addEventListener("change", listener);
   const chosen = new MutationObserver(listener);
@@ -33,7 +33,7 @@ function onTheme(listener: () => void): () => void {
   };
 }
 
-/** Lines over time. The caption has the values under the pointer, or the latest. */
+/** A time series chart. The caption shows the values under the pointer, or the latest values. */
 export function Chart({ kind, chart }: { readonly kind: ChartKind; readonly chart: UsageChart }): ReactNode {
   const box = useRef<HTMLDivElement>(null);
   const [pointed, setPointed] = useState<number>();
@@ -56,7 +56,7 @@ export function Chart({ kind, chart }: { readonly kind: ChartKind; readonly char
   const at = pointed ?? chart.steps.findLastIndex((step) => step !== null);
   const shown = chart.steps[at];
   const peaks = kind.lines.map(
-    ([measure, name]) => `${name} at most ${text(Math.max(...chart.steps.map((step) => step?.[measure] ?? 0)))}`,
+    ([measure, name]) => `${name}: peak ${text(Math.max(...chart.steps.map((step) => step?.[measure] ?? 0)))}`,
   );
   return (
     <figure className="chart" aria-label={kind.title}>
@@ -78,7 +78,7 @@ export function Chart({ kind, chart }: { readonly kind: ChartKind; readonly char
 
 function optionsFor({ unit, lines }: ChartKind, element: HTMLElement, ink: string): Plot.Options {
   const { text, least, ticks } = units[unit];
-  // A canvas knows no variables of CSS, so the element says what each comes to.
+  // A canvas cannot use CSS variables, so resolve them through the element's computed style.
   const colour = (name: string): string => {
     element.style.color = `var(--${name})`;
     return getComputedStyle(element).color;
@@ -118,7 +118,7 @@ function faded(rgb: string, opacity: number): string {
   return rgb.replace(")", `, ${opacity})`);
 }
 
-/** A value without neighbours makes no line, and is drawn as a point. */
+/** Finds isolated values, which would be invisible in a line and are drawn as points. */
 function lonePoints({ data }: Plot, series: number): number[] {
   const values = [...(data[series] ?? [])];
   return [...values.keys()].filter((at) => values[at] != null && values[at - 1] == null && values[at + 1] == null);

@@ -8,7 +8,7 @@ import { useSpan } from "../data/time.ts";
 
 export type Tone = "good" | "busy" | "bad" | "off";
 
-/** A coloured word. The colour says nothing that the word does not. */
+/** A colored status label. The text conveys the status on its own, for accessibility. */
 export function Badge({ tone, children }: { readonly tone: Tone; readonly children: ReactNode }): ReactNode {
   return <span className={`badge ${tone}`}>{children}</span>;
 }
@@ -19,7 +19,9 @@ export function toneOf({ state, isAway }: Pick<LiveTask, "state" | "isAway">): T
   return state === "failed" || state === "rejected" || state === "orphaned" ? "bad" : "busy";
 }
 
-/** A task's state. Its last report may be "running" although it is told to stop, or its node is lost. */
+/**
+ * Shows a task's state. The last reported state may still be "running" when the task is stopping or its node is down.
+ */
 export function TaskState({ task: { ID, Status, DesiredState } }: { readonly task: Task }): ReactNode {
   const isAway = usePart(({ tables }) => tables.task.get(ID)?.isAway === true);
   const { State: state } = Status;
@@ -28,7 +30,7 @@ export function TaskState({ task: { ID, Status, DesiredState } }: { readonly tas
   return <Badge tone={toneOf({ state, isAway: isAway || state === "shutdown" })}>{state}</Badge>;
 }
 
-/** One small square for each task, in the order of their slots. */
+/** Shows one small square per task, in slot order. */
 export function Pips({ tasks }: { readonly tasks: readonly LiveTask[] }): ReactNode {
   const shown = tasks.slice(0, 24);
   return (
@@ -41,7 +43,7 @@ export function Pips({ tasks }: { readonly tasks: readonly LiveTask[] }): ReactN
   );
 }
 
-/** How long ago something was by the cluster's clock; drawn again as time passes. */
+/** Shows a relative time based on the cluster's clock, and updates it periodically. */
 export function Ago({ at }: { readonly at: number }): ReactNode {
   const text = useSpan(at);
   const date = new Date(at);
@@ -52,7 +54,7 @@ export function Ago({ at }: { readonly at: number }): ReactNode {
   );
 }
 
-/** The command that does the same, to be copied. */
+/** Shows a CLI command with a copy button. */
 export function CommandLine({ text }: { readonly text: string }): ReactNode {
   return (
     <span className="command">
@@ -67,12 +69,12 @@ export function Copy({ text, label }: { readonly text: string; readonly label?: 
   const copy = (): void => {
     navigator.clipboard.writeText(text).then(
       () => setCopied(text),
-      () => undefined, // The browser does not allow it: the text can still be selected.
+      () => undefined, // Clipboard access was denied. The user can still select the text.
     );
   };
   return (
     <button type="button" onClick={copy} aria-label={label ?? `Copy: ${text}`}>
-      {copied === text ? "copied" : (label ?? "copy")}
+      {copied === text ? "Copied" : (label ?? "Copy")}
     </button>
   );
 }
@@ -80,7 +82,7 @@ export function Copy({ text, label }: { readonly text: string; readonly label?: 
 export function NodeLink({ id }: { readonly id: string | undefined }): ReactNode {
   const node = usePart(({ tables }) => tables.node.get(id ?? ""));
   return node === undefined ? (
-    <span className="soft">none yet</span>
+    <span className="soft">unassigned</span>
   ) : (
     <Link href={`/nodes/${node.id}`} className="node" title={node.name}>
       {node.name}
@@ -90,19 +92,19 @@ export function NodeLink({ id }: { readonly id: string | undefined }): ReactNode
 
 export function Missing({ what }: { readonly what: string }): ReactNode {
   const isLoaded = usePart((cluster) => cluster.isLoaded);
-  return <p className="empty">{isLoaded ? `There is no ${what} here any more.` : "Loading…"}</p>;
+  return <p className="empty">{isLoaded ? `This ${what} does not exist or has been removed.` : "Loading…"}</p>;
 }
 
 export function StackLink({ name }: { readonly name: string }): ReactNode {
   return name === "" ? undefined : <Link href={stackPath(name)}>{name}</Link>;
 }
 
-/** Stands for an answer that has not come. */
+/** A placeholder for a pending or failed request. */
 export function Waiting({ error = "" }: { readonly error?: string }): ReactNode {
   return error === "" ? <p className="empty">Loading…</p> : <p className="error">{error}</p>;
 }
 
-/** The name of a page, which its tab and its bookmarks get, too. */
+/** Renders the page heading and sets the document title. */
 export function Heading({ children }: { readonly children: string }): ReactNode {
   return (
     <>
@@ -112,7 +114,7 @@ export function Heading({ children }: { readonly children: string }): ReactNode 
   );
 }
 
-/** Values under their titles. Empty ones are left out. */
+/** A list of labeled values. Empty values are omitted. */
 export function Facts({ of }: { readonly of: Readonly<Record<string, ReactNode>> }): ReactNode {
   return (
     <dl className="facts">

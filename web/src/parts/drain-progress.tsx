@@ -11,12 +11,12 @@ import { plural } from "./text.ts";
 
 const movesShownMax = 30;
 
-/** Which tasks a drained node still has, and which of those that it had run nowhere yet. */
+/** Shows the tasks that remain on a draining node, and the moved tasks that are not running yet. */
 export function DrainProgress({ node }: { readonly node: LiveNode }): ReactNode {
   const cluster = useCluster();
-  // A drained node gets no new tasks, so this is asked once.
+  // A drained node gets no new tasks, so one request is enough.
   const { answer } = useAnswer<readonly Task[]>(filtered("/tasks", { node: node.id }));
-  // Whoever sees only some stacks would be told too early that the node is empty.
+  // A user restricted to some stacks would see the node as empty too early.
   if (answer === undefined || cluster.caller?.stacks !== undefined) return undefined;
   const ofServices = tasksBy(cluster, "service");
   const slots = new Map(answer.map((task) => [`${task.ServiceID} ${task.Slot}`, task]));
@@ -32,7 +32,7 @@ export function DrainProgress({ node }: { readonly node: LiveNode }): ReactNode 
       <div className="title">
         <h2>{left === 0 ? "Drained" : "Draining"}</h2>
         <span role="status">
-          {left === 0 ? `No task runs on ${node.name} any more.` : `${plural(left, "task")} still to leave.`}
+          {left === 0 ? `No tasks are running on ${node.name}.` : `${plural(left, "task")} remaining.`}
         </span>
       </div>
       {moves.length > 0 && <progress aria-label="Tasks moved" value={slots.size - moves.length} max={slots.size} />}
@@ -61,7 +61,7 @@ interface Move {
   readonly reason?: string;
 }
 
-/** How far one slot has come; undefined once it is done. */
+/** Returns a slot's drain progress, or undefined once its task has moved. */
 function moveOf(tasks: readonly LiveTask[], node: string): Move | undefined {
   const alive = tasks.filter(({ state }) => !["complete", "shutdown", "failed", "rejected"].includes(state));
   const here = alive.find((task) => task.node === node && task.state !== "pending" && !task.isAway);
@@ -71,10 +71,10 @@ function moveOf(tasks: readonly LiveTask[], node: string): Move | undefined {
     return {
       isHere,
       tone: "bad",
-      words: next.state === "pending" ? "finds no place" : "does not start",
+      words: next.state === "pending" ? "cannot be scheduled" : "failed to start",
       reason: next.error,
     };
-  if (here?.desired === "shutdown") return { isHere, tone: "busy", words: "stops" };
-  if (next !== undefined) return { isHere, tone: "busy", words: "starts elsewhere" };
-  return here && { isHere, tone: "off", words: "waits for its turn" };
+  if (here?.desired === "shutdown") return { isHere, tone: "busy", words: "stopping" };
+  if (next !== undefined) return { isHere, tone: "busy", words: "starting on another node" };
+  return here && { isHere, tone: "off", words: "waiting to move" };
 }

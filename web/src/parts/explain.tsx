@@ -7,7 +7,7 @@ interface Verdict {
   readonly Reasons: readonly string[] | null;
 }
 
-/** For every node, why it does not take the service's next task. */
+/** Lists the nodes that cannot run the service's next task, with the reasons. */
 export function Explain({ id }: { readonly id: string }): ReactNode {
   const { problems } = useCluster();
   const { answer } = useAnswer<{ readonly Nodes: readonly Verdict[] }>(`/skein/v1/services/${id}/explain`, problems);
@@ -16,7 +16,7 @@ export function Explain({ id }: { readonly id: string }): ReactNode {
   return (
     <details>
       <summary>
-        {refusing.length} of {answer?.Nodes.length} nodes do not take its next task
+        {refusing.length} of {answer?.Nodes.length} nodes cannot run this service's next task
       </summary>
       <ul>
         {refusing.map(({ Hostname, Reasons }) => (

@@ -5,9 +5,9 @@ import { bytes } from "./amount.ts";
 import { CommandLine } from "./common.tsx";
 import "./files.css";
 
-/** A container's folders and files, to look at and to download. The path is part of the page's address. */
+/** A file browser for a container, with downloads. The path is stored in the URL. */
 export function Files({ container }: { readonly container: string }): ReactNode {
-  useSearch(); // Only to be drawn again: what it returns is decoded once too often for names with "%".
+  useSearch(); // Called only to re-render, because its result is decoded twice, which breaks names that contain "%".
   const names = new URLSearchParams(location.search).get("path")?.match(/[^/]+/g) ?? [];
   const paths = names.map((_, at) => `/${names.slice(0, at + 1).join("/")}`);
   const path = paths.at(-1) ?? "/";
@@ -74,14 +74,16 @@ function Content({ container, path }: { readonly container: string; readonly pat
 }
 
 function Folder({ path, entries, isWhole }: Found & { readonly kind: "folder" }): ReactNode {
-  if (entries.length === 0) return <p className="empty">This folder is empty.</p>;
+  if (entries.length === 0) return <p className="empty">This directory is empty.</p>;
   const rank = ({ kind }: Entry): number => (kind === "folder" ? 0 : 1);
   const sorted = entries.toSorted((left, right) => rank(left) - rank(right) || left.name.localeCompare(right.name));
   const dates = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
   return (
     <>
       {!isWhole && (
-        <p className="soft">This folder is too large to list whole. Any path can be written into the page's address.</p>
+        <p className="soft">
+          This directory is too large to list completely. To open a specific path, enter it in the URL.
+        </p>
       )}
       <ul aria-label="Files">
         {sorted.map(({ name, kind, size, changedAt }) => (
@@ -89,7 +91,7 @@ function Folder({ path, entries, isWhole }: Found & { readonly kind: "folder" })
             <PathLink path={`${path === "/" ? "" : path}/${name}`}>
               {kind === "folder" ? <b>{name}/</b> : name}
             </PathLink>
-            <span>{kind === "file" ? bytes(size) : kind}</span>
+            <span>{kind === "file" ? bytes(size) : kind === "folder" ? "directory" : kind}</span>
             <time>{new Date(changedAt).getTime() > 0 && dates.format(changedAt)}</time>
           </li>
         ))}
@@ -99,10 +101,10 @@ function Folder({ path, entries, isWhole }: Found & { readonly kind: "folder" })
 }
 
 function Text({ text, size }: Found & { readonly kind: "file" }): ReactNode {
-  if (!text) return <p className="empty">This file is {text === "" ? "empty" : "not text"}.</p>;
+  if (!text) return <p className="empty">This file is {text === "" ? "empty" : "binary"}.</p>;
   return (
     <>
-      {size > shownBytesMax && <p className="soft">These are the first {bytes(shownBytesMax)}.</p>}
+      {size > shownBytesMax && <p className="soft">Showing the first {bytes(shownBytesMax)}.</p>}
       <pre>{text}</pre>
     </>
   );
@@ -114,7 +116,7 @@ function save(content: Blob, name: string): void {
   URL.revokeObjectURL(href);
 }
 
-/** The container chooses its files' names, and the command is pasted into a shell. */
+/** File names are untrusted, and users paste this command into a shell. */
 function shellWord(text: string): string {
   return /^[\w./:-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

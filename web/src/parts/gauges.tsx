@@ -4,7 +4,7 @@ import type { NodeUsageSummary } from "../../../model/usage/usage.ts";
 import { bytes, percent } from "./amount.ts";
 import "./usage.css";
 
-/** How much of a node's processor, memory and disk is in use. Without figures it takes the same room, so that nothing jumps. */
+/** Shows a node's CPU, memory and disk usage. Keeps its size without data, to avoid layout shifts. */
 export function Gauges({
   node,
   use,
@@ -14,7 +14,7 @@ export function Gauges({
 }): ReactNode {
   return (
     <dl className="gauges">
-      <Gauge name="Processor" used={use?.cpu} all={node.cpus} text={(cores) => cores.toFixed(1)} />
+      <Gauge name="CPU" used={use?.cpu} all={node.cpus} text={(cores) => cores.toFixed(1)} />
       <Gauge name="Memory" used={use?.memory} all={node.memory} text={bytes} />
       <Gauge name="Disk" used={use?.disk} all={use?.diskSize ?? 0} text={bytes} />
     </dl>
@@ -32,7 +32,7 @@ function Gauge({ name, used, all, text }: GaugeProps): ReactNode {
   const isKnown = used !== undefined && all > 0;
   const share = isKnown ? Math.min(1, used / all) : 0;
   return (
-    <div title={isKnown ? `${text(used)} of ${text(all)}` : "not measured"}>
+    <div title={isKnown ? `${text(used)} of ${text(all)}` : "no data"}>
       <dt>{name}</dt>
       <dd className={share >= 0.9 ? "high" : undefined}>
         {isKnown ? percent(share) : "–"}

@@ -14,7 +14,7 @@ export interface NewToken {
 
 const nanosPerDay = 86_400e9;
 
-/** The token is made in this browser. Managers get its digest alone, as from the command. */
+/** Generates the token in the browser. As with the CLI, managers receive only its digest. */
 export function GrantToken({ onGranted }: { readonly onGranted: (granted: NewToken) => void }): ReactNode {
   const [name, setName] = useState("");
   const [role, setRole] = useState("view");
@@ -44,7 +44,7 @@ export function GrantToken({ onGranted }: { readonly onGranted: (granted: NewTok
     <Action
       isAdmins
       label="Grant access"
-      explain="Makes a token for these pages and the API. It replaces an access of the same name."
+      explain="Creates a token for the dashboard and the API. Any existing grant with the same name is replaced."
       command={`skein access grant ${shellWord(name || "NAME")} ${flags.join(" ")} --token`}
       run={grant}
     >
@@ -57,8 +57,8 @@ export function GrantToken({ onGranted }: { readonly onGranted: (granted: NewTok
           ))}
         </select>
       </label>
-      {role !== "admin" && <Field label="Only in these stacks" placeholder="all" value={listed} set={setListed} />}
-      <Field label="Days until it expires" type="number" min={1} placeholder="no end" value={days} set={setDays} />
+      {role !== "admin" && <Field label="Restrict to stacks" placeholder="all" value={listed} set={setListed} />}
+      <Field label="Expires in (days)" type="number" min={1} placeholder="never" value={days} set={setDays} />
     </Action>
   );
 }

@@ -9,7 +9,7 @@ import { Boundary } from "./boundary.tsx";
 import { Badge, Waiting } from "./common.tsx";
 import { shortDigests } from "./text.ts";
 
-/** The specs that the service had, the newest first: each with what it changed, and a way back to it. */
+/** Lists the service's revisions, newest first, each with its diff and a rollback button. */
 export function History({ service }: { readonly service: LiveService }): ReactNode {
   const { id, name, revision } = service;
   const { answer, error } = useAnswer<readonly Revision[]>(`/skein/v1/services/${id}/history`, revision);
@@ -27,11 +27,11 @@ export function History({ service }: { readonly service: LiveService }): ReactNo
               <span className="soft">{[By, shortDigests(Changes.join(", "))].filter(Boolean).join(" · ")}</span>
               <div className="actions">
                 {Running ? (
-                  <Badge tone="good">runs</Badge>
+                  <Badge tone="good">current</Badge>
                 ) : (
                   <Action
-                    label="Go back to this"
-                    explain={`Runs ${name} again as it was in revision ${number}.`}
+                    label="Roll back to this revision"
+                    explain={`Rolls ${name} back to revision ${number}.`}
                     command={`skein service rollback --to ${number} ${name}`}
                     run={() => ask(`/skein/v1/services/${id}/rollback?to=${number}`, { method: "POST" })}
                   />

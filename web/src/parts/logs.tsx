@@ -4,12 +4,12 @@ import { follow } from "../data/follow.ts";
 import { useCluster } from "../data/live.ts";
 import { followLogs, type LogLine } from "../data/log-stream.ts";
 
-/** The newest lines that are kept. Whoever needs more reads a file. */
+/** The maximum number of lines kept in memory. */
 const linesMax = 5_000;
 const endPixels = 40;
 const clock = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
 
-/** The merged output of a service's tasks, or of one task, as it comes. */
+/** Streams the merged logs of a service's tasks, or the logs of one task. */
 export function Logs({ path }: { readonly path: string }): ReactNode {
   const { tables } = useCluster();
   const [lines, setLines] = useState<readonly LogLine[]>([]);
@@ -22,11 +22,11 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
     const gone = new AbortController();
     setLines([]);
     setProblem("");
-    // A stream that is opened again begins with lines that are there already.
+    // A reopened stream repeats lines that are already shown.
     const latest = new Map<string, string>();
     const read = async (signal: AbortSignal): Promise<void> => {
       const known = new Map(latest);
-      /** The managers' open warnings by node. An error has no node. */
+      /** The unresolved warnings from managers, by node. Errors have no node. */
       const problems = new Map<string, string>();
       for await (const part of followLogs(path, signal)) {
         const more = part.filter(({ task, at, isWarning }) => !isWarning && at > (known.get(task) ?? ""));
@@ -44,12 +44,13 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
     const text = wanted.toLowerCase();
     return text === "" ? lines : lines.filter((line) => line.text.toLowerCase().includes(text));
   }, [lines, wanted]);
-  // biome-ignore lint/correctness/useExhaustiveDependencies: Every new line scrolls down, and the page around them stays.
+  // biome-ignore lint/correctness/useExhaustiveDependencies: Each new line scrolls the log, but not the page.
   useEffect(() => {
     if (isFollowing) place.current?.scrollTo(0, place.current.scrollHeight);
   }, [shown, isFollowing]);
   const scrolledTo = useRef(0);
-  // Who scrolls up wants to read. Lines that are dropped or filtered also move the view up, but leave it at the end.
+  // Stop following when the user scrolls up. Dropping or filtering lines also scrolls up, but leaves the view at the
+  // end.
   const noteScroll = ({ scrollTop, scrollHeight, clientHeight }: HTMLElement): void => {
     if (scrollTop < scrolledTo.current && scrollHeight - scrollTop - clientHeight > endPixels) setFollowing(false);
     scrolledTo.current = scrollTop;
@@ -64,14 +65,14 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
       <div className="tools">
         <input
           type="search"
-          placeholder="Find in these lines"
-          aria-label="Find in these lines"
+          placeholder="Filter logs"
+          aria-label="Filter logs"
           value={wanted}
           onChange={(event) => setWanted(event.target.value)}
         />
         <label>
           <input type="checkbox" checked={isFollowing} onChange={(event) => setFollowing(event.target.checked)} />{" "}
-          follow
+          Follow
         </label>
         <span className="soft">{shown.length} lines</span>
       </div>
@@ -85,7 +86,7 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
         className={hasHostnames ? "lines of-nodes" : "lines"}
         role="log"
         aria-label="Log lines"
-        // biome-ignore lint/a11y/noNoninteractiveTabindex: Whoever has no mouse scrolls with the keys.
+        // biome-ignore lint/a11y/noNoninteractiveTabindex: The log must be scrollable with the keyboard.
         tabIndex={0}
         onScroll={({ currentTarget }) => noteScroll(currentTarget)}
       >
@@ -127,7 +128,7 @@ function byTime(left: LogLine, right: LogLine): number {
   return Number(left.at > right.at) - Number(left.at < right.at);
 }
 
-/** Each task is the golden angle from the one that spoke before it, so that the colours of a few are far apart. */
+/** Offsets each new task's hue by the golden angle, so that a few tasks get clearly different colors. */
 function hueOf(hues: Map<string, number>, task: string): number {
   const hue = hues.get(task) ?? (210 + hues.size * 137.5) % 360;
   hues.set(task, hue);

@@ -18,13 +18,18 @@ export function NodeActions({ node }: { readonly node: LiveNode }): ReactNode {
     <>
       <Label node={node} />
       {availability !== "active" && (
-        <Action isAdmins label="Activate" explain={`${name} takes tasks again.`} {...becoming("active")} />
+        <Action
+          isAdmins
+          label="Activate"
+          explain={`Allows new tasks to be scheduled on ${name}.`}
+          {...becoming("active")}
+        />
       )}
       {availability !== "drain" && (
         <Action
           isAdmins
           label="Drain"
-          explain={`Moves the tasks of ${name} to other nodes, and gives it no new ones.`}
+          explain={`Moves the tasks on ${name} to other nodes and stops scheduling new tasks on it.`}
           {...becoming("drain")}
         >
           <Consequences node={node} isDrain />
@@ -53,8 +58,8 @@ function Label({ node }: { readonly node: LiveNode }): ReactNode {
   return (
     <Action
       isAdmins
-      label="Label"
-      explain="Adds, changes or removes a label. Tasks whose constraints no longer hold leave the node."
+      label="Edit labels"
+      explain="Adds, updates or removes a label. Tasks whose constraints no longer match are moved off the node."
       command={`skein node update ${flag} ${nodeArgument(node)}`}
       run={run}
       onOpen={() => setUnwanted(false)}

@@ -11,7 +11,7 @@ import { plural, size } from "./text.ts";
 export function NodeCards(): ReactNode {
   const cluster = useCluster();
   const tasks = tasksBy(cluster, "node");
-  // Who leads is told only every ten seconds, and that a node is down at once.
+  // The leader is reported only every ten seconds, whereas a down node is reported immediately.
   const leader = cluster.managers.find(
     ({ Leader, NodeID }) => Leader && cluster.tables.node.get(NodeID)?.state !== "down",
   )?.NodeID;

@@ -6,7 +6,7 @@ import { useCluster } from "../data/live.ts";
 import { CommandLine } from "./common.tsx";
 import { plural, shellWord } from "./text.ts";
 
-/** What would happen if the node failed. The managers plan it only for somebody who wants to know. */
+/** Simulates a failure of the node. The simulation is requested only when the section is expanded. */
 export function Outage({ node }: { readonly node: LiveNode }): ReactNode {
   const [isOpen, setOpen] = useState(false);
   const { caller } = useCluster();
@@ -30,8 +30,9 @@ export function Consequences({
   const { tables } = useCluster();
   const { answer, error } = useAnswer<Answer>(`/skein/v1/nodes/${id}/outage?drain=${isDrain}`);
   if (error !== "") return <p className="error">{error}</p>;
-  if (answer === undefined) return <p className="soft">Planning…</p>;
-  if (isDrain && answer.Drain !== true) return <p className="soft">The leader's version cannot plan a drain.</p>;
+  if (answer === undefined) return <p className="soft">Simulating…</p>;
+  if (isDrain && answer.Drain !== true)
+    return <p className="soft">The leader's version does not support simulating a drain.</p>;
   const { Services, KeepsMajority } = answer;
   const isGlobal = ({ ServiceID }: ServiceOutage): boolean =>
     tables.service.get(ServiceID)?.mode.startsWith("global") === true;
@@ -40,8 +41,8 @@ export function Consequences({
     <>
       {!KeepsMajority && (
         <p className="error">
-          Too few managers would be left: what runs would go on, but nothing could be changed or started elsewhere until{" "}
-          {name} is back.
+          The managers would lose quorum. Running tasks would continue, but no changes or rescheduling would be possible
+          until {name} returns.
         </p>
       )}
       {Services.length === 0 && <p>No service would lose a task.</p>}
@@ -49,7 +50,7 @@ export function Consequences({
         {Services.toSorted((left, right) => Number(isStuck(right)) - Number(isStuck(left))).map((service) => (
           <li key={service.ServiceID} className={isStuck(service) ? "error" : undefined}>
             <b>{service.ServiceName}</b>:{" "}
-            {isGlobal(service) ? "its task here would end; each node has its own." : consequence(service)}
+            {isGlobal(service) ? "the task on this node would stop (global service)." : consequence(service)}
           </li>
         ))}
       </ul>
@@ -63,7 +64,7 @@ function consequence({ Tasks, Moves, Reasons }: ServiceOutage): string {
   const places = Moves.map((move) => (move.Tasks === 1 ? move.Hostname : `${move.Hostname} (${move.Tasks})`));
   const parts = [
     ...(moved === 0 ? [] : [`${plural(moved, "task")} would start on ${places.join(", ")}`]),
-    ...(missing === 0 ? [] : [`${plural(missing, "task")} would find no place: ${Reasons.join("; ")}`]),
+    ...(missing === 0 ? [] : [`${plural(missing, "task")} could not be scheduled: ${Reasons.join("; ")}`]),
   ];
   return `${parts.join("; ")}.`;
 }

@@ -9,24 +9,24 @@ import { Table } from "./table.tsx";
 import { span } from "./text.ts";
 
 const tones: Readonly<Record<string, Tone>> = { complete: "good", running: "busy", failed: "bad" };
-const columns = { Due: "15rem", Outcome: "8rem", Took: "6rem", Error: "1fr" };
+const columns = { Scheduled: "15rem", Outcome: "8rem", Duration: "6rem", Error: "1fr" };
 
 interface RunsProps {
   readonly id: string;
   readonly version: unknown;
 }
 
-/** The newest first. */
+/** Fetches a job's runs, newest first. */
 function useRuns({ id, version }: RunsProps): Asked<readonly JobRun[]> {
   const { answer, error } = useAnswer<readonly JobRun[]>(`/skein/v1/services/${id}/runs`, version);
   return { answer: answer?.toSorted((left, right) => Date.parse(right.Due) - Date.parse(left.Due)), error };
 }
 
-/** The last runs of a job with a schedule. */
+/** Lists the recent runs of a scheduled job. */
 export function Runs(props: RunsProps): ReactNode {
   const { answer, error } = useRuns(props);
   if (answer === undefined) return <Waiting error={error} />;
-  return <Table columns={columns} rows={answer} draw={drawRun} empty="It has not run yet." />;
+  return <Table columns={columns} rows={answer} draw={drawRun} empty="This job has not run yet." />;
 }
 
 function drawRun({ Due, Outcome, StartedAt, EndedAt, Err }: JobRun): ReactNode {
@@ -44,7 +44,7 @@ function drawRun({ Due, Outcome, StartedAt, EndedAt, Err }: JobRun): ReactNode {
   );
 }
 
-/** The same in one line. */
+/** Summarizes the recent runs in one line. */
 export function LastRuns(props: RunsProps): ReactNode {
   const { answer, error } = useRuns(props);
   const runs = answer?.slice(0, 10).reverse() ?? [];
@@ -68,7 +68,7 @@ export function RunNow({ service: { id, name } }: { readonly service: LiveServic
   return (
     <Action
       label="Run now"
-      explain={`Runs ${name} at once, in place of a run that is under way.`}
+      explain={`Runs ${name} immediately, replacing any run in progress.`}
       command={`skein service restart ${name}`}
       run={() => ask(`/skein/v1/services/${id}/restart`, { method: "POST" })}
     />

@@ -6,7 +6,7 @@ import { usePart } from "../data/live.ts";
 import { useRole } from "../data/places.ts";
 import { type Hit, hitsFor } from "../data/search.ts";
 
-/** One key finds everything: `/` or Ctrl-K. */
+/** Global search, opened with `/` or Ctrl-K. */
 export function Search(): ReactNode {
   const dialog = useRef<HTMLDialogElement>(null);
   const [text, setText] = useState("");
@@ -68,7 +68,7 @@ export function Search(): ReactNode {
           aria-controls="hits"
           aria-activedescendant={hits[at] === undefined ? undefined : `hit-${at}`}
           aria-label="Search everything"
-          placeholder="A name, image, port or address"
+          placeholder="Search by name, image, port or address"
           value={text}
           onChange={(event) => {
             setText(event.target.value);
@@ -76,9 +76,9 @@ export function Search(): ReactNode {
           }}
           onKeyDown={steer}
         />
-        <div id="hits" role="listbox" aria-label="Found">
+        <div id="hits" role="listbox" aria-label="Search results">
           {hits.map((hit, index) => (
-            // biome-ignore lint/a11y/useFocusableInteractive: As above.
+            // biome-ignore lint/a11y/useFocusableInteractive: Focus stays in the input.
             // biome-ignore lint/a11y/useKeyWithClickEvents: The input handles the keys.
             <div
               key={hit.href + hit.name}
@@ -92,14 +92,14 @@ export function Search(): ReactNode {
           ))}
         </div>
         <p className="soft" role="status">
-          {hits.length === 0 && "Nothing is found."}
+          {hits.length === 0 && "No results."}
         </p>
       </dialog>
     </>
   );
 }
 
-/** Grants are not among the live rows. If they cannot be had, all else is still found. */
+/** Grants are not part of the live state. If the request fails, search still covers everything else. */
 function useGrants(isOpen: boolean): readonly Grant[] {
   const [grants, setGrants] = useState<readonly Grant[]>([]);
   const isAdmin = useRole("admin");

@@ -8,11 +8,11 @@ import { nameInStack } from "./text.ts";
 
 interface ServiceTableProps {
   readonly rows: readonly ServiceRow[];
-  /** The page says already which stack it is. */
+  /** Hides the stack headings, because the page already names the stack. */
   readonly isOneStack?: boolean;
 }
 
-/** Services under the names of their stacks. */
+/** Lists services grouped by stack. */
 export function ServiceTable({ rows, isOneStack = false }: ServiceTableProps): ReactNode {
   const stacks = [...Map.groupBy(rows, ({ service }) => service.stack)].sort(([left], [right]) => compare(left, right));
   let drawn = 0;
@@ -24,7 +24,7 @@ export function ServiceTable({ rows, isOneStack = false }: ServiceTableProps): R
   if (rows.length === 0) {
     return (
       <p className="empty">
-        No services yet: <code>skein stack deploy -c compose.yml NAME</code>
+        No services yet. To deploy a stack, run: <code>skein stack deploy -c compose.yml NAME</code>
       </p>
     );
   }
@@ -37,7 +37,7 @@ export function ServiceTable({ rows, isOneStack = false }: ServiceTableProps): R
           <th scope="col">Tasks</th>
           <th scope="col">Image</th>
           <th scope="col">Ports</th>
-          <th scope="col">Changed</th>
+          <th scope="col">Updated</th>
         </tr>
       </thead>
       {parts.map(({ stack, at, rows: part, before }) => (
@@ -90,7 +90,7 @@ const Row = memo(function Row({ row }: { readonly row: ServiceRow }): ReactNode 
   );
 });
 
-/** What a service does, in one word. */
+/** Shows a service's status as a badge. */
 export function ServiceState({ row }: { readonly row: ServiceRow }): ReactNode {
   const { service } = row;
   const hasProblem = usePart(({ problems }) => problems.some(({ about }) => about.id === service.id));
@@ -105,8 +105,8 @@ function stateOf({ service, tasks, running, desired }: ServiceRow, hasProblem: b
   if (update === "updating" || update === "rollback_started")
     return ["busy", update === "updating" ? "updating" : "rolling back"];
   if (running === 0) return tasks.length === 0 && !hasProblem ? ["off", "no tasks"] : ["bad", "not running"];
-  if (running < desired) return ["busy", "partly"];
-  return hasProblem ? ["busy", "troubled"] : ["good", "running"];
+  if (running < desired) return ["busy", "degraded"];
+  return hasProblem ? ["busy", "warning"] : ["good", "running"];
 }
 
 function stateOfJob({ service, tasks, running }: ServiceRow, hasProblem: boolean): readonly [Tone, string] {

@@ -8,7 +8,7 @@ import { CommandLine } from "./common.tsx";
 
 const shell = ["/bin/sh", "-c", "command -v bash >/dev/null && exec bash || exec sh"];
 
-/** A shell in a container, on whichever node it runs. It ends with the page. */
+/** Opens a shell in a container on any node. The session ends when the user leaves the page. */
 export function Shell({ container }: { readonly container: string }): ReactNode {
   const [round, setRound] = useState(0);
   return <Session key={round} container={container} onAgain={() => setRound(round + 1)} />;
@@ -35,7 +35,7 @@ function Session({ container, onAgain }: { readonly container: string; readonly 
       socket = new WebSocket(`${location.origin.replace("http", "ws")}/terminal/${Id}`, protocols());
       socket.binaryType = "arraybuffer";
       const resize = (): void => {
-        ask(`/exec/${Id}/resize?h=${screen.rows}&w=${screen.cols}`, { method: "POST" }).catch(() => undefined); // It has ended.
+        ask(`/exec/${Id}/resize?h=${screen.rows}&w=${screen.cols}`, { method: "POST" }).catch(() => undefined); // The session has ended.
       };
       socket.addEventListener("open", () => {
         resize();
@@ -45,7 +45,7 @@ function Session({ container, onAgain }: { readonly container: string; readonly 
       });
       socket.addEventListener("message", ({ data }) => screen.write(new Uint8Array(data as ArrayBuffer)));
       socket.addEventListener("close", ({ reason }) => {
-        screen.write(`\r\n[ended${reason && `: ${reason}`}]\r\n`);
+        screen.write(`\r\n[session ended${reason && `: ${reason}`}]\r\n`);
         setEnded(true);
       });
     };
@@ -61,10 +61,10 @@ function Session({ container, onAgain }: { readonly container: string; readonly 
     <>
       <div className="tools">
         <CommandLine text={`docker exec -it ${container.slice(0, 12)} sh`} />
-        <span className="soft">Shift-Tab leaves the terminal.</span>
+        <span className="soft">Press Shift-Tab to leave the terminal.</span>
         {(hasEnded || error !== "") && (
           <button type="button" onClick={onAgain}>
-            Open again
+            Reconnect
           </button>
         )}
       </div>

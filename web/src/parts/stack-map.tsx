@@ -6,11 +6,11 @@ import { type Shared, stackGraph } from "../data/stack-graph.ts";
 import { ServiceState } from "./service-table.tsx";
 import { nameInStack } from "./text.ts";
 
-/** Who talks to whom: services in the middle, their ports and networks on one side, what they mount on the other. */
+/** A diagram of a stack, with services in the middle, ports and networks on the left, and mounts on the right. */
 export function StackMap({ stack, rows }: { readonly stack: string; readonly rows: readonly ServiceRow[] }): ReactNode {
   const services = rows.map(({ service }) => service);
   const { ways, mounts } = stackGraph(useCluster(), stack, services);
-  // A service by its place, or something shared by its key.
+  // The hovered item: a service index or a resource key.
   const [pointed, setPointed] = useState<number | string>();
   const pointing = (at: number | string): object => ({
     onPointerEnter: () => setPointed(at),
@@ -28,12 +28,12 @@ export function StackMap({ stack, rows }: { readonly stack: string; readonly row
             <Link href={href}>{nameInStack(name, stack)}</Link>
           )}
           <small>{note}</small>
-          <span className="hidden">for {users.map((at) => services[at]?.name).join(", ") || "no service"}</span>
+          <span className="hidden">used by {users.map((at) => services[at]?.name).join(", ") || "no service"}</span>
         </li>
       ))}
     </ul>
   );
-  // All boxes have one height and are spread evenly, so lines find them without measuring.
+  // All boxes have the same height and are evenly spaced, so line endpoints can be computed without measuring.
   const lines = (all: readonly Shared[], side: 0 | 1): ReactNode => (
     <svg viewBox="0 0 1 1" preserveAspectRatio="none" aria-hidden="true">
       {all.flatMap(({ key, users }, at) =>

@@ -1,20 +1,20 @@
 import { type CSSProperties, type ReactNode, useEffect, useRef, useState } from "react";
 
-/** Rows that are drawn before anything is known of the window. */
+/** The number of rows rendered before the viewport has been measured. */
 const firstRows = 30;
-/** A part has no more rows than this. */
+/** The maximum number of rows per section. */
 const partRowsMax = 50;
 
 interface TablePartProps<Row> {
   readonly rows: readonly Row[];
-  /** How many rows the table has before these. */
+  /** The number of table rows that precede this section. */
   readonly before: number;
   readonly draw: (row: Row) => ReactNode;
-  /** A row above the others. */
+  /** An optional heading row. */
   readonly heading?: ReactNode;
 }
 
-/** A part of a table whose rows are there only while it is in sight, or nearly: thousands of rows cost no more than some. */
+/** A table section that renders its rows only while it is near the viewport, so that large tables stay fast. */
 export function TablePart<Row>({ rows, before, draw, heading }: TablePartProps<Row>): ReactNode {
   const place = useRef<HTMLTableSectionElement>(null);
   const [isNear, setNear] = useState(before < firstRows);
@@ -49,7 +49,10 @@ interface Part<Row> {
   readonly before: number;
 }
 
-/** Cuts a list into parts that are small enough to come and go while the reader scrolls. `before` rows precede it. */
+/**
+ * Splits rows into sections that are small enough to mount and unmount during scrolling. `before` is the number of
+ * preceding rows.
+ */
 export function partsOf<Row>(rows: readonly Row[], before = 0): readonly Part<Row>[] {
   const starts = Array.from({ length: Math.ceil(rows.length / partRowsMax) }, (_, at) => at * partRowsMax);
   return starts.map((start) => ({ rows: rows.slice(start, start + partRowsMax), before: before + start }));

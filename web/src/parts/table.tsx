@@ -2,12 +2,12 @@ import type { CSSProperties, ReactNode } from "react";
 import { partsOf, TablePart } from "./table-part.tsx";
 
 interface TableProps<Row> {
-  /** Titles, and widths as CSS grids have them. */
+  /** Maps column titles to CSS grid widths. */
   readonly columns: Readonly<Record<string, string>>;
   readonly rows: readonly Row[];
-  /** Makes a `tr` with a key. */
+  /** Renders a keyed `tr`. */
   readonly draw: (row: Row) => ReactNode;
-  /** Shown in place of a table without rows. */
+  /** Shown instead of the table when there are no rows. */
   readonly empty: ReactNode;
 }
 

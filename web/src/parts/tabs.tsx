@@ -2,7 +2,7 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 
 interface TabsProps {
-  /** The page's path; each part has its own below it, so that it can be sent to others. */
+  /** The page's path. Each tab has its own subpath, so that it can be linked to. */
   readonly base: string;
   readonly current: string;
   readonly names: Readonly<Record<string, string>>;
@@ -10,7 +10,7 @@ interface TabsProps {
 
 export function Tabs({ base, current, names }: TabsProps): ReactNode {
   return (
-    <nav className="tabs" aria-label="Parts of this page">
+    <nav className="tabs" aria-label="Tabs">
       {Object.entries(names).map(([key, name]) => (
         <Link key={key} href={`${base}/${key}`} aria-current={key === current ? "page" : undefined}>
           {name}

@@ -4,7 +4,7 @@ import { usePolled } from "../data/polled.ts";
 import { Badge, type Tone, toneOf } from "./common.tsx";
 import "./task-events.css";
 
-/** The part of `docker inspect` that is read here. */
+/** The relevant fields of `docker inspect`. */
 interface Container {
   readonly Created: string;
   readonly State: {
@@ -26,8 +26,8 @@ interface Happening {
 }
 
 /**
- * What has happened to a task, the newest first. It is read from the task and its container, because an engine remembers
- * only its last 256 events, which a few health checks use up.
+ * Shows a task's timeline, newest first. It is derived from the task and its container, because an engine keeps only
+ * its last 256 events, and health checks quickly displace them.
  */
 export function TaskEvents({ task }: { readonly task: Task }): ReactNode {
   const container = task.Status.ContainerStatus?.ContainerID;
@@ -39,13 +39,13 @@ function WithContainer({ task, id }: { readonly task: Task; readonly id: string 
   return (
     <>
       <Timeline happenings={[...ofTask(task), ...(answer === undefined ? [] : ofContainer(answer))]} />
-      {error !== "" && <p className="soft">The container's own events are missing: {error}</p>}
+      {error !== "" && <p className="soft">Failed to load container events: {error}</p>}
     </>
   );
 }
 
 function Timeline({ happenings }: { readonly happenings: readonly Happening[] }): ReactNode {
-  // For what has not happened, engines name the year 1.
+  // Engines report year 1 for events that have not happened.
   const sorted = happenings
     .filter(({ at }) => Date.parse(at) > 0)
     .sort((left, right) => Date.parse(right.at) - Date.parse(left.at));
@@ -82,7 +82,7 @@ function ofContainer({ Created, State }: Container): readonly Happening[] {
   );
   const detail = `exit code ${State.ExitCode}${State.OOMKilled ? ", out of memory" : ""}`;
   return [
-    { at: State.FinishedAt, tone: State.ExitCode === 0 ? "off" : "bad", what: "Container ended", detail },
+    { at: State.FinishedAt, tone: State.ExitCode === 0 ? "off" : "bad", what: "Container exited", detail },
     ...checks,
     { at: State.StartedAt, tone: "off", what: "Container started" },
     { at: Created, tone: "off", what: "Container created" },

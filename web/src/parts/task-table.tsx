@@ -9,13 +9,13 @@ import { partsOf, TablePart } from "./table-part.tsx";
 
 interface TaskTableProps {
   readonly filters: Readonly<Record<string, string>>;
-  /** Changes when the tasks have to be asked for again. */
+  /** A change of this value triggers a refetch. */
   readonly version: string;
-  /** All are on one node, which the page names already. */
+  /** Hides the node column, because the page already names the node. */
   readonly isOfNode?: boolean;
 }
 
-/** Tasks with their latest state, those that ended among them. */
+/** Lists tasks with their latest state, including finished tasks. */
 export function TaskTable({ filters, version, isOfNode = false }: TaskTableProps): ReactNode {
   const { answer, error } = useAnswer<readonly Task[]>(filtered("/tasks", filters), version);
   if (error !== "") return <p className="error">{error}</p>;
@@ -34,7 +34,7 @@ export function TaskTable({ filters, version, isOfNode = false }: TaskTableProps
           <th scope="col">Task</th>
           <th scope="col">State</th>
           {!isOfNode && <th scope="col">Node</th>}
-          <th scope="col">For</th>
+          <th scope="col">Updated</th>
           <th scope="col">Error</th>
         </tr>
       </thead>

@@ -1,4 +1,4 @@
-/** "3 min", "2 h", "5 days": how long ago, or how long until. */
+/** Formats a time span as "3 min", "2 h" or "5 days". */
 export function span(ms: number): string {
   const seconds = Math.abs(ms) / 1_000;
   if (seconds < 60) return `${Math.floor(seconds)} s`;
@@ -7,7 +7,7 @@ export function span(ms: number): string {
   return `${Math.floor(seconds / 86_400)} days`;
 }
 
-/** Bytes as people say them. */
+/** Formats bytes as MiB or GiB. */
 export function size(bytes: number): string {
   const gib = bytes / 2 ** 30;
   return gib >= 1 ? `${gib.toFixed(gib < 10 ? 1 : 0)} GiB` : `${Math.round(bytes / 2 ** 20)} MiB`;
@@ -17,24 +17,24 @@ export function plural(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-/** "a=1, b=2". */
+/** Formats labels as "a=1, b=2". */
 export function pairs(labels: Readonly<Record<string, string>>): string {
   return Object.entries(labels)
     .map(([key, value]) => `${key}=${value}`)
     .join(", ");
 }
 
-/** "web" for "shop_web" in the stack shop. */
+/** Strips the stack prefix: "shop_web" becomes "web" in the stack shop. */
 export function nameInStack(name: string, stack: string): string {
   return stack !== "" && name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name;
 }
 
-/** One word of a command, whatever somebody has put into a name: people paste these commands into shells. */
+/** Quotes a shell argument, because names are untrusted and users paste these commands into a shell. */
 export function shellWord(text: string): string {
   return /^[\w.,:=@/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
-/** A text with the digests of images cut to what tells them apart. */
+/** Shortens the image digests in a string to seven characters. */
 export function shortDigests(text: string): string {
   return text.replace(/@sha256:([0-9a-f]{7})[0-9a-f]+/g, "@$1");
 }

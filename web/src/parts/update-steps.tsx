@@ -15,16 +15,16 @@ export function isUpdating({ update }: LiveService): boolean {
 }
 
 interface Step {
-  /** The slot's new task or, before it has one, its old task. */
+  /** The slot's new task, or its old task until the new task exists. */
   readonly task: LiveTask;
   readonly tone: Tone;
   readonly words: string;
 }
 
-/** An update or a rollback, slot by slot. */
+/** Shows the progress of an update or rollback for each slot. */
 export function UpdateSteps({ row: { service, tasks } }: { readonly row: ServiceRow }): ReactNode {
   const { id, name, update, revision } = service;
-  // No task becomes outdated until the spec changes again, so the live rows tell the rest.
+  // Tasks become outdated only when the spec changes, so the live state is enough between revisions.
   const { answer } = useAnswer<readonly Task[]>(
     filtered("/tasks", { service: id, "_up-to-date": "false" }),
     `${revision} ${update?.state}`,
@@ -48,7 +48,7 @@ export function UpdateSteps({ row: { service, tasks } }: { readonly row: Service
           {done} of {steps.length} tasks replaced
         </span>
         <span className="soft">
-          began <Ago at={update.at} /> ago
+          started <Ago at={update.at} /> ago
         </span>
         <div className="actions">{!isRollback && <RollBack service={service} />}</div>
       </div>
@@ -77,9 +77,9 @@ export function UpdateSteps({ row: { service, tasks } }: { readonly row: Service
 function stepOf(tasks: readonly LiveTask[], outdated: ReadonlySet<string>): Step | undefined {
   const old = tasks.find(({ id, isAway }) => outdated.has(id) && !isAway);
   const task = tasks.find(({ id, desired }) => !outdated.has(id) && desired !== "shutdown");
-  if (task === undefined) return old && { task: old, tone: "off", words: "not yet" };
-  if (!isRunning(task) && task.error !== undefined) return { task, tone: "bad", words: "new task does not run" };
-  if (old?.desired === "shutdown" && isRunning(old)) return { task, tone: "busy", words: "old task stops" };
+  if (task === undefined) return old && { task: old, tone: "off", words: "waiting" };
+  if (!isRunning(task) && task.error !== undefined) return { task, tone: "bad", words: "new task failed to start" };
+  if (old?.desired === "shutdown" && isRunning(old)) return { task, tone: "busy", words: "stopping old task" };
   return isRunning(task)
     ? { task, tone: "good", words: "replaced" }
     : { task, tone: "busy", words: `new task is ${task.state}` };
@@ -93,7 +93,7 @@ export function RollBack({ service: { id, name } }: { readonly service: Pick<Liv
   return (
     <Action
       label="Roll back"
-      explain={`Runs ${name} again as it was before this update.`}
+      explain={`Rolls ${name} back to its spec before this update.`}
       command={`skein service rollback ${name}`}
       run={run}
     />

@@ -8,7 +8,7 @@ import "./usage.css";
 const Chart = lazy(() => import("./chart.tsx").then((module) => ({ default: module.Chart })));
 
 const ofTasks: readonly ChartKind[] = [
-  { title: "Processor", unit: "cores", lines: [["cpu", "of a core"]] },
+  { title: "CPU", unit: "cores", lines: [["cpu", "of a core"]] },
   { title: "Memory", unit: "bytes", lines: [["memory", "in use"]] },
   {
     title: "Network",
@@ -28,14 +28,14 @@ const ofTasks: readonly ChartKind[] = [
   },
 ];
 const ofNodes: readonly ChartKind[] = [...ofTasks, { title: "Disk space", unit: "bytes", lines: [["disk", "in use"]] }];
-const steps: Readonly<Record<Span, string>> = { hour: "minute", day: "quarter of an hour" };
+const steps: Readonly<Record<Span, string>> = { hour: "minute", day: "15 minutes" };
 
 interface UsageProps {
   readonly of: "services" | "nodes" | "tasks";
   readonly id: string;
 }
 
-/** Charts of what a service, a node or a task has used in the last hour or day. */
+/** Shows resource usage charts for a service, node or task over the last hour or day. */
 export function Usage({ of, id }: UsageProps): ReactNode {
   const [path] = useLocation();
   const span = new URLSearchParams(useSearch()).get("span") === "day" ? "day" : "hour";
@@ -44,22 +44,22 @@ export function Usage({ of, id }: UsageProps): ReactNode {
   const loading = <p className="empty">Loading…</p>;
   return (
     <div className={`usage of-${of}`}>
-      <nav aria-label="Time shown">
+      <nav aria-label="Time range">
         {Object.keys(steps).map((one) => (
           <Link key={one} replace href={`${path}?span=${one}`} aria-current={one === span || undefined}>
             Last {one}
           </Link>
         ))}
         <span className="soft">
-          The mean of each {steps[span]}
-          {of === "services" && ", all tasks together"}
+          Average per {steps[span]}
+          {of === "services" && ", summed across all tasks"}
         </span>
       </nav>
       {error !== "" && <p className="error">{error}</p>}
       {answer === undefined && error === "" && loading}
       {isEmpty && (
         <p className="empty">
-          Nothing was measured in the last {span}. What runs gets a point after each {steps[span]}.
+          No usage data for the last {span}. While tasks are running, a data point is added every {steps[span]}.
         </p>
       )}
       {answer !== undefined && !isEmpty && (

@@ -1,4 +1,4 @@
-# Whole applications, as their makers publish them.
+# Complete applications, as their authors publish them.
 
 a photo library:
   files: { .env: "UPLOAD_LOCATION=./library\nDB_PASSWORD=postgres\nIMMICH_VERSION=release" }

@@ -1,4 +1,4 @@
-# Several files, and what they say of each other.
+# Projects with several files that reference each other.
 
 an override beside the file:
   files:
@@ -86,7 +86,7 @@ a file of variables that is missing:
   compose: |
     services:
       app: { image: app, env_file: .env.production }
-  problem: "services.app.env_file: .env.production: there is no such file"
+  problem: "services.app.env_file: .env.production: no such file"
 
 a key in the file of variables:
   files: { .env: "KEY=\"-----BEGIN KEY-----\nMIIB+/==\n-----END KEY-----\"\nOTHER=1" }
@@ -215,4 +215,4 @@ an image that is only built:
     services:
       app: { build: . }
   warnings: ["services.app.build: ignored"]
-  problem: "services.app.image: no image: build it, push it to a registry and name it here"
+  problem: "services.app.image: an image is required: build the image, push it to a registry and specify it here"

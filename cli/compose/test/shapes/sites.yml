@@ -1,4 +1,4 @@
-# Websites, their databases and what stands before them.
+# Websites with their databases and reverse proxies.
 
 a web server alone:
   compose: |
@@ -52,7 +52,10 @@ environment as a list, with what belongs to the value:
           - NODE_ENV = production
           - EMPTY=
           - "QUOTED=\"x\""
-  warnings: ['services.cms.environment: the blank beside the = is a part of the name: "NODE_ENV "']
+  warnings:
+    [
+      'services.cms.environment: the variable name "NODE_ENV " starts or ends with whitespace: remove the space next to the =',
+    ]
   means:
     services:
       cms:

@@ -1,4 +1,4 @@
-# What YAML and variables make of texts.
+# YAML syntax and variable interpolation.
 
 one base for several services:
   compose: |
@@ -232,7 +232,7 @@ a time without its unit:
   compose: |
     services:
       app: { image: app, healthcheck: { test: a, interval: 30 } }
-  problem: "services.app.healthcheck.interval: must be a duration, not 30: write it with its unit, 30s"
+  problem: "services.app.healthcheck.interval: must be a duration, not 30: add a unit, as in 30s"
 
 a slip of the pen:
   compose: |

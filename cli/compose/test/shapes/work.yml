@@ -1,4 +1,4 @@
-# Workers, queues, jobs and what reads their data.
+# Workers, queues, jobs and monitoring.
 
 a queue and its workers:
   compose: |
@@ -62,7 +62,7 @@ an entrypoint that is taken away:
   compose: |
     services:
       app: { image: app, entrypoint: [], command: [true, "false"] }
-  problem: 'services.app.command[0]: must be a text, not true: write it in quotes, "true"'
+  problem: 'services.app.command[0]: must be a string, not true: quote it as "true"'
 
 one job with several tasks:
   compose: |
