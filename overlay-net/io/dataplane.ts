@@ -1,9 +1,6 @@
 import { rmSync } from "node:fs";
 import type { Server } from "node:http";
-import { getErrorMessage } from "../../base/error.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
-import { waitCoalesced } from "../../base/io/coalesced-wait.ts";
-import { wait } from "../../base/io/wait.ts";
 import type { ContainerNetworking } from "../../model/network/container-networking.ts";
 import type { DoctorStep, ProbeResult } from "../../model/network/doctor.ts";
 import type { Assignments, TaskItem } from "../../model/task/assignment.ts";
@@ -19,6 +16,7 @@ import { type VirtualService, virtualServices } from "../vip-rules.ts";
 import { meshMtu, tunnelNamespace, withKnownEncryption } from "../wireguard.ts";
 import { AttachmentStore } from "./attachment-store.ts";
 import type { Doctor } from "./doctor/doctor.ts";
+import { DriftMonitor } from "./drift-monitor.ts";
 import { Encryption } from "./encryption.ts";
 import { EndpointMtus } from "./endpoint-mtus.ts";
 import { EndpointRepair } from "./endpoint-repair.ts";
@@ -31,7 +29,7 @@ import { HostIpv6 } from "./host-ipv6.ts";
 import { hostLinks } from "./host-links.ts";
 import { repairHostSysctls } from "./host-sysctls.ts";
 import { ipamDriver } from "./ipam-driver.ts";
-import { ChangeWatch } from "./kernel/change-watch.ts";
+import { ChangeWatch, type HostChanges } from "./kernel/change-watch.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { Mesh } from "./mesh.ts";
 import { MeshReachMonitor } from "./mesh-reach.ts";
@@ -96,14 +94,6 @@ export interface Dataplane {
   teardown(): Promise<void>;
 }
 
-/** The interval for polling changes made by other processes, and the retry delay after a failure. */
-const watchMs = 1_000;
-/** A longer poll interval for idle nodes, because wakeups account for most of their CPU time. */
-const calm = { afterMs: 30_000, watchMs: 2_000 } as const;
-/** The interval of full checks when no changes are detected. */
-const checkMs = 60_000;
-/** How long repairs may keep failing before the node reports that it is cut off. */
-const cutOffMs = 20_000;
 const parallelMax = 4;
 
 export function createDataplane(options: DataplaneOptions): Dataplane {
@@ -132,7 +122,10 @@ class KernelDataplane implements Dataplane {
   readonly #forwarding = new Forwarding(hostForwarding((message, error) => this.#options.log(message, error)));
   readonly #reconciler = new CoalescedJob(() => this.#reconcile());
   readonly #ended = new AbortController();
-  #repairing: Promise<void> = Promise.resolve();
+  readonly #drift: DriftMonitor;
+  #monitoring: Promise<void> = Promise.resolve();
+  /** Open while the drift monitor runs. */
+  #watch: ChangeWatch | undefined;
   #doctor: Doctor | undefined;
   #plugin: Server | undefined;
   #assignments: Assignments = new Map();
@@ -145,18 +138,20 @@ class KernelDataplane implements Dataplane {
   #faults: ReadonlySet<string> = new Set();
   #staleRemoved = false;
   #recovered = false;
-  #failed = false;
-  /** When the last full check succeeded. Undefined if a full check is needed. */
-  #checkedAt: number | undefined;
-  /** The last assignments that were applied successfully. */
-  #succeeded: Assignments | undefined;
-  #reconciledAt = 0;
-  #brokenAt: number | undefined;
-  #onCutOff: (reason: string | undefined) => void = () => {};
 
   constructor(options: DataplaneOptions) {
     this.#options = options;
     this.#store = new AttachmentStore(options.stateDir);
+    this.#drift = new DriftMonitor(
+      {
+        assignments: () => this.#assignments,
+        reconcile: () => this.#reconciler.request(),
+        poll: () => this.#pollHost(),
+        repairSysctls: () => this.#repairSysctls(),
+        runFullCheck: (changes) => this.#runFullCheck(changes),
+      },
+      options.log,
+    );
     this.encryption = new Encryption({
       host: this.#host,
       folder: `${options.stateDir}/wireguard`,
@@ -177,7 +172,7 @@ class KernelDataplane implements Dataplane {
       log: options.log,
       servicesFor: (sandbox) => this.#servicesFor(sandbox),
     });
-    // The repair loop logs and retries failures.
+    // The drift monitor logs and retries failures.
     const onChange = (): void => void this.#reconciler.request().catch(() => {});
     this.#prober = new Prober({ log: options.log, onChange });
     const probe = this.#prober.responds.bind(this.#prober);
@@ -230,7 +225,7 @@ class KernelDataplane implements Dataplane {
     await this.#sandboxes.start();
     this.#plugin = await listenAsPlugin({ folder: pluginDir, name: driverName, methods, log });
     await this.#resumeAnswering();
-    this.#repairing = this.#repair(this.#ended.signal);
+    this.#monitoring = this.#monitorDrift();
   }
 
   apply(assignments: Assignments): Promise<void> {
@@ -243,7 +238,7 @@ class KernelDataplane implements Dataplane {
   }
 
   onCutOff(listener: (reason: string | undefined) => void): void {
-    this.#onCutOff = listener;
+    this.#drift.onCutOff(listener);
   }
 
   async diagnose(step: DoctorStep): Promise<readonly ProbeResult[]> {
@@ -257,7 +252,7 @@ class KernelDataplane implements Dataplane {
   async stop(): Promise<void> {
     this.#ended.abort();
     await this.#closePlugin(); // Closed first, because in-flight plugin calls need the other components.
-    await this.#repairing;
+    await this.#monitoring;
     await this.#reconciler.idle();
     await this.underlay.idle();
     this.#prober.stop();
@@ -275,7 +270,7 @@ class KernelDataplane implements Dataplane {
   async teardown(): Promise<void> {
     const { engineSocket, stateDir } = this.#options;
     this.#ended.abort();
-    await this.#repairing;
+    await this.#monitoring;
     await this.#reconciler.idle();
     // The engine calls its driver for each network that it removes, so the driver must still be running.
     if (engineSocket !== undefined) await removeEngineNetworks(engineSocket);
@@ -305,7 +300,7 @@ class KernelDataplane implements Dataplane {
   }
 
   async #reconcile(): Promise<void> {
-    this.#reconciledAt = performance.now();
+    this.#drift.markActive();
     const assignments = this.#assignments;
     const mtu = this.underlay.follow(assignments);
     const assigned = this.#read(mtu);
@@ -315,7 +310,7 @@ class KernelDataplane implements Dataplane {
     // Updates DNS first, because tasks are already sending queries after a restart and DNS needs no kernel changes.
     this.#zone = Promise.resolve(zoneOf(reachable));
     this.#firstZone.resolve(this.#zone);
-    this.#failed = true; // Set to false at the end, if nothing throws.
+    this.#drift.markApplying();
     await this.#store.setSelf(self);
     if (!this.#staleRemoved) await removeStaleEndpoints(this.#store, this.#overlays, this.#host);
     this.#staleRemoved = true;
@@ -339,10 +334,7 @@ class KernelDataplane implements Dataplane {
       this.#forwarding.ensure(),
     ]);
     await this.encryption.removeIfUnused();
-    this.#failed = false;
-    this.#succeeded = assignments;
-    if (this.#brokenAt !== undefined) this.#onCutOff(undefined);
-    this.#brokenAt = undefined;
+    this.#drift.markApplied(assignments);
   }
 
   /** Computes the desired state, and logs each invalid item once. */
@@ -376,51 +368,33 @@ class KernelDataplane implements Dataplane {
     await this.#overlays.removeUnless((id) => desired.networks.has(id) || attached.has(id));
   }
 
-  /**
-   * Retries after a failure, and repairs changes made by other processes, such as a firewall reload or a late engine
-   * start.
-   */
-  async #repair(signal: AbortSignal): Promise<void> {
-    const watch = new ChangeWatch(this.#host);
-    while (!signal.aborted) {
-      const isCalm = performance.now() - this.#reconciledAt >= calm.afterMs;
-      await (isCalm ? waitCoalesced(calm.watchMs, signal) : wait(watchMs, signal)).catch(() => {}); // The wait rejects only when aborted, which ends the loop.
-      if (signal.aborted) break;
-      await (this.#failed ? this.#reconciler.request() : this.#reassert(watch)).catch((error: unknown) => {
-        this.#failed = true;
-        this.#options.log("failed to reconcile the data plane; retrying", error);
-        if (this.#assignments !== this.#succeeded) return;
-        this.#brokenAt ??= performance.now();
-        if (performance.now() - this.#brokenAt >= cutOffMs) this.#onCutOff(getErrorMessage(error));
-      });
-    }
-    watch.close();
+  async #monitorDrift(): Promise<void> {
+    this.#watch = new ChangeWatch(this.#host);
+    await this.#drift.run(this.#ended.signal);
+    this.#watch.close();
   }
 
-  async #reassert(watch: ChangeWatch): Promise<void> {
-    if (this.#desired === undefined) return;
+  async #pollHost(): Promise<HostChanges | undefined> {
+    if (this.#desired === undefined || this.#watch === undefined) return undefined;
     await this.#recoverEndpoints();
     await this.#endpointMtus.check(this.#desired);
     await this.#subnetRoutes.apply(this.#desired);
     if (this.encryption.isDue()) await this.#reconciler.request();
-    const changes = await watch.changes(this.underlay.link.last);
+    const changes = await this.#watch.changes(this.underlay.link.last);
     this.underlay.check(this.#desired, changes.network);
     this.#forwarding.note(changes);
     void this.meshReach.check(this.#desired); // Never rejects.
-    const { network, rules } = changes;
-    await this.#endpointRepair.check(network);
-    const now = performance.now();
-    const isDue = network || rules || this.#checkedAt === undefined || now - this.#checkedAt >= checkMs;
-    if (isDue || changes.sysctls) this.#repairSysctls();
-    if (!isDue) return;
-    this.#checkedAt = undefined;
+    await this.#endpointRepair.check(changes.network);
+    return changes;
+  }
+
+  async #runFullCheck({ network, rules }: HostChanges): Promise<void> {
     await this.#forwarding.check();
     const isIntact = await this.#mesh.isIntact();
     if (!isIntact) this.#mesh.forget();
     if (network) await this.#overlays.doubt();
     if ((await this.#source.hasAppeared()) || network || !isIntact) await this.#reconciler.request();
     await this.#ipv6.check(rules);
-    this.#checkedAt = now;
   }
 
   #repairSysctls(): void {

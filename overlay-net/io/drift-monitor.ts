@@ -1,0 +1,107 @@
+import { getErrorMessage } from "../../base/error.ts";
+import { waitCoalesced } from "../../base/io/coalesced-wait.ts";
+import { wait } from "../../base/io/wait.ts";
+import type { Assignments } from "../../model/task/assignment.ts";
+import type { HostChanges } from "./kernel/change-watch.ts";
+
+/** The interval for polling changes made by other processes, and the retry delay after a failure. */
+const pollMs = 1_000;
+/** A longer poll interval for idle nodes, because wakeups account for most of their CPU time. */
+const idle = { afterMs: 30_000, pollMs: 2_000 } as const;
+/** The interval of full checks when no changes are detected. */
+const fullCheckMs = 60_000;
+/** How long repairs may keep failing before the node reports that it is cut off. */
+const cutOffMs = 20_000;
+
+/** The data plane operations that the monitor schedules. */
+export interface DriftTarget {
+  /** Returns the latest assignments. */
+  assignments(): Assignments;
+  /** Applies the latest assignments. */
+  reconcile(): Promise<void>;
+  /** Runs the cheap checks and returns the host's changes since the last poll. Undefined before the first assignments. */
+  poll(): Promise<HostChanges | undefined>;
+  repairSysctls(): void;
+  /** Verifies the rules, routes and links in the kernel, and reconciles if any are missing. */
+  runFullCheck(changes: HostChanges): Promise<void>;
+}
+
+/**
+ * Keeps the data plane in sync with its assignments. It retries failed reconciles, and repairs changes made by other
+ * processes, such as a firewall reload or a late engine start.
+ */
+export class DriftMonitor {
+  readonly #target: DriftTarget;
+  readonly #log: (message: string, error?: unknown) => void;
+  #needsReconcile = false;
+  /** The last assignments that were applied successfully. */
+  #lastApplied: Assignments | undefined;
+  #lastReconcileAt = 0;
+  /** When the last full check succeeded. Undefined if a full check is needed. */
+  #lastFullCheckAt: number | undefined;
+  /** When assignments that had been applied successfully first failed. */
+  #failingSince: number | undefined;
+  #onCutOff: (reason: string | undefined) => void = () => {};
+
+  constructor(target: DriftTarget, log: (message: string, error?: unknown) => void) {
+    this.#target = target;
+    this.#log = log;
+  }
+
+  /** Calls the listener with the reason when repairs have been failing for a while, and with undefined on recovery. */
+  onCutOff(listener: (reason: string | undefined) => void): void {
+    this.#onCutOff = listener;
+  }
+
+  /** Records the start of a reconcile, which ends the idle state. */
+  markActive(): void {
+    this.#lastReconcileAt = performance.now();
+  }
+
+  /** Records that the kernel is about to change. The monitor retries until `markApplied` is called. */
+  markApplying(): void {
+    this.#needsReconcile = true;
+  }
+
+  markApplied(assignments: Assignments): void {
+    this.#needsReconcile = false;
+    this.#lastApplied = assignments;
+    if (this.#failingSince !== undefined) this.#onCutOff(undefined);
+    this.#failingSince = undefined;
+  }
+
+  /** Runs until the signal aborts. Failures are logged and retried. */
+  async run(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      const isIdle = performance.now() - this.#lastReconcileAt >= idle.afterMs;
+      // The wait rejects only when aborted, which ends the loop.
+      await (isIdle ? waitCoalesced(idle.pollMs, signal) : wait(pollMs, signal)).catch(() => {});
+      if (signal.aborted) break;
+      await (this.#needsReconcile ? this.#target.reconcile() : this.#checkForDrift()).catch((error: unknown) =>
+        this.#recordFailure(error),
+      );
+    }
+  }
+
+  async #checkForDrift(): Promise<void> {
+    const changes = await this.#target.poll();
+    if (changes === undefined) return;
+    const now = performance.now();
+    const isStale = this.#lastFullCheckAt === undefined || now - this.#lastFullCheckAt >= fullCheckMs;
+    const isDue = changes.network || changes.rules || isStale;
+    if (isDue || changes.sysctls) this.#target.repairSysctls();
+    if (!isDue) return;
+    this.#lastFullCheckAt = undefined;
+    await this.#target.runFullCheck(changes);
+    this.#lastFullCheckAt = now;
+  }
+
+  #recordFailure(error: unknown): void {
+    this.#needsReconcile = true;
+    this.#log("failed to reconcile the data plane; retrying", error);
+    // New assignments that cannot be applied are reported to the caller of apply() instead.
+    if (this.#target.assignments() !== this.#lastApplied) return;
+    this.#failingSince ??= performance.now();
+    if (performance.now() - this.#failingSince >= cutOffMs) this.#onCutOff(getErrorMessage(error));
+  }
+}
