@@ -133,7 +133,7 @@ export const recipes: readonly Recipe[] = [
     ],
   },
 
-  // Examples that need real engines.
+  // Examples that need real engines. Tasks with secrets also need a tmpfs, which in-process nodes do not have.
   {
     matches: /^skein service create .*--secret db_password .*postgres:17$/,
     needsLab: true,
