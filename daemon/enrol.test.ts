@@ -10,8 +10,8 @@ import { ManagerListener } from "../manager/io/manager-listener.ts";
 import { Trust } from "../manager/io/trust.ts";
 import type { Role } from "../model/node/node.ts";
 import { authority } from "../proto/rpc.ts";
+import { freePort } from "../test/cluster/harness/cluster.ts";
 import { enroll } from "./enrol.ts";
-import { freePort } from "./test/world.ts";
 
 const now = realClock.now();
 const [genuine, forged] = [createRoot(now, realRandom), createRoot(now, realRandom)];

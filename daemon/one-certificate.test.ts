@@ -14,12 +14,12 @@ import { Trust } from "../manager/io/trust.ts";
 import type { Role } from "../model/node/node.ts";
 import { defaultSwarmSpec } from "../model/parse/swarm-spec.ts";
 import { authority } from "../proto/rpc.ts";
+import { freePort } from "../test/cluster/harness/cluster.ts";
 import { renew } from "./enrol.ts";
 import type { Identity } from "./identity.ts";
 import { createLogger } from "./log.ts";
 import { Member } from "./member.ts";
 import { signOwnCertificate } from "./own-certificate.ts";
-import { freePort } from "./test/world.ts";
 import type { WorkerContext } from "./worker-part.ts";
 
 /* A node has several reasons to request a certificate, and they can coincide. */

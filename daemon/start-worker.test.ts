@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { realRandom } from "../base/io/real.ts";
 import { createRoot } from "../manager/ca/io/certificate.ts";
-import { MemoryEngine } from "../worker/engine/memory.ts";
+import { MemoryEngine } from "../worker/engine/test/memory.ts";
 import { createTlsReader, describe } from "./start-worker.ts";
 
 test("reports the Skein version as an engine label", async () => {

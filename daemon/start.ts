@@ -6,7 +6,7 @@ import { version } from "../base/version.ts";
 import { type Api, createApi } from "../manager/api/api.ts";
 import type { NodeDescription } from "../model/node/node.ts";
 import { readOnlyCaller, viewSocketOf } from "../worker/docker-socket.ts";
-import { DockerEngine } from "../worker/engine/docker.ts";
+import { DockerEngine } from "../worker/engine/docker/client.ts";
 import type { ActivatedSocket } from "./activated-socket.ts";
 import { checkHost } from "./check-machine.ts";
 import type { Settings } from "./flags.ts";

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { afterEach, expect, test } from "vitest";
-import { useTestCluster } from "./test/new-worlds.ts";
-import type { TestCluster } from "./test/world.ts";
+import type { TestCluster } from "../test/cluster/harness/cluster.ts";
+import { useTestCluster } from "../test/cluster/harness/hooks.ts";
 
 let cluster: TestCluster;
 useTestCluster((fresh) => {

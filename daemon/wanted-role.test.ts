@@ -13,11 +13,11 @@ import { Trust } from "../manager/io/trust.ts";
 import type { Role } from "../model/node/node.ts";
 import { defaultSwarmSpec } from "../model/parse/swarm-spec.ts";
 import { authority } from "../proto/rpc.ts";
+import { freePort } from "../test/cluster/harness/cluster.ts";
 import type { Identity } from "./identity.ts";
 import { createLogger } from "./log.ts";
 import { Member } from "./member.ts";
 import { signOwnCertificate } from "./own-certificate.ts";
-import { freePort } from "./test/world.ts";
 
 const root = createRoot(realClock.now(), realRandom);
 const clusterId = asId<"cluster">("c1");

@@ -22,7 +22,7 @@ const soakParts = [
   soak("simulation", "500 seeds of the Raft simulation", ["raft/test/sim/simulation.test.ts"]),
   soak("kill", "Raft processes are killed under load", ["raft/test/kill/kill.test.ts"]),
   soak("model", "2,000 random histories of the planner", ["test/model/model.test.ts", "test/model/spoilt.test.ts"]),
-  soak("swarms", "random faults in clusters, with loss of quorum", ["daemon/random-swarm.test.ts"]),
+  soak("swarms", "random faults in clusters, with loss of quorum", ["test/cluster/membership/random-swarm.test.ts"]),
   soak("fuzz", "random worker messages, and all long inputs for parsers", [
     "manager/io/random-worker.test.ts",
     "test/parsers.test.ts",

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
 import { type AssignmentItem, type Assignments, getItemKey } from "../model/task/assignment.ts";
 import { type AssignmentPart, AssignmentReader } from "./assignment-set.ts";
-import { sampleTask } from "./sample.ts";
+import { sampleTask } from "./test/sample.ts";
 
 const createReader = (...ids: string[]): Assignments => new Map(ids.map((id) => [`task/${id}`, sampleTask(id)]));
 const part = (complete: boolean, last: boolean, ...steps: AssignmentPart["steps"]): AssignmentPart => ({

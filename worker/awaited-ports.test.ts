@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { PortConfig } from "../model/service/spec.ts";
 import type { TaskItem } from "../model/task/assignment.ts";
 import { awaitedPorts, isListening, parseListeningPorts } from "./awaited-ports.ts";
-import { sampleContainer, sampleTask } from "./sample.ts";
+import { sampleContainer, sampleTask } from "./test/sample.ts";
 
 const port = (TargetPort: number, more: Partial<PortConfig> = {}): PortConfig => {
   return { Protocol: "tcp", TargetPort, PublishedPort: 8_000 + TargetPort, PublishMode: "ingress", ...more };

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
 import { type AssignmentItem, getItemKey } from "../model/task/assignment.ts";
 import { publishedWithoutNetwork } from "./late-ports.ts";
-import { taskWith } from "./sample.ts";
+import { taskWith } from "./test/sample.ts";
 
 test("selects only tasks without a network whose service publishes a port", () => {
   const [alone, silent, connected] = ["alone", "silent", "connected"].map((id) => ({

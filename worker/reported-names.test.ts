@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
 import type { TaskItem, TaskReport } from "../model/task/assignment.ts";
 import type { ContainerStatus } from "./container.ts";
-import { sampleContainer, sampleTask } from "./sample.ts";
 import { type NewReport, nextStep } from "./step.ts";
+import { sampleContainer, sampleTask } from "./test/sample.ts";
 
 const task = sampleTask("t1", { attachments: [{ networkId: asId("n1"), address: "10.0.1.3/24", aliases: [] }] });
 const standalone: TaskItem = { ...task, spec: { ...task.spec, Runtime: "attachment" } };

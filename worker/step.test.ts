@@ -5,7 +5,6 @@ import { times } from "../base/limit.ts";
 import type { TaskReport } from "../model/task/assignment.ts";
 import type { DesiredState, TaskState } from "../model/task/task.ts";
 import type { ContainerStatus } from "./container.ts";
-import { sampleContainer, sampleTask } from "./sample.ts";
 import {
   afterFailedSignal,
   dataPlaneTimeoutMs,
@@ -17,6 +16,7 @@ import {
   type TaskFacts,
   unkillableError,
 } from "./step.ts";
+import { sampleContainer, sampleTask } from "./test/sample.ts";
 
 const now = 1_000_000;
 const created = sampleContainer({ state: "created", pid: 0 });

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import type { EngineNetwork } from "../../model/network/container-networking.ts";
 import type { ContainerSpec } from "../../model/service/spec.ts";
-import { DockerEngine } from "../../worker/engine/docker.ts";
-import { taskWith } from "../../worker/sample.ts";
+import { DockerEngine } from "../../worker/engine/docker/client.ts";
+import { taskWith } from "../../worker/test/sample.ts";
 import { brokenCall } from "../docker/broken-call.ts";
 
 /* A fake engine on a Unix socket. It offers the API version `offered`, and records all requests. */

@@ -153,7 +153,7 @@ describe("connections", () => {
       { getRoot: (_: unknown, reply: grpc.sendUnaryData<object>) => reply(null, {}) },
     );
     const worker = new Trust(credentialsOf("w1", "worker"));
-    const { freePort } = await import("../../daemon/test/world.ts");
+    const { freePort } = await import("../../test/cluster/harness/cluster.ts");
     const elsewhere = `127.0.0.1:${await freePort()}`;
     const listener = await ManagerListener.open(elsewhere, worker, () => server);
     const settings = { address: elsewhere, signal: AbortSignal.timeout(10_000), timeoutMs: 5_000 };

@@ -3,7 +3,7 @@ import { asId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
 import { type AssignmentItem, getItemKey } from "../../model/task/assignment.ts";
 import { v1 } from "../../proto/rpc.ts";
-import { digestSharedBuckets } from "../../worker/io/shelves.ts";
+import { digestSharedBuckets } from "../../worker/io/session/bucket-digests.ts";
 import type { Wanted } from "../assign/assigner.ts";
 import { SharedPart } from "../assign/shared-part.ts";
 import { AssignmentStream } from "./assignment-stream.ts";

@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { skein } from "../../cli/test/session.ts";
-import { useTestCluster } from "../../daemon/test/new-worlds.ts";
-import { type TestCluster, type TestNode, until } from "../../daemon/test/world.ts";
+import { type TestCluster, type TestNode, until } from "../../test/cluster/harness/cluster.ts";
+import { useTestCluster } from "../../test/cluster/harness/hooks.ts";
 
 let world: TestCluster;
 useTestCluster((fresh) => {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { limits } from "../../base/limit.ts";
-import { replyTo, type Topics } from "../../worker/io/reply.ts";
+import { replyTo, type Topics } from "../../worker/io/session/reply.ts";
 import { Questions } from "./questions.ts";
 
 const { signal } = new AbortController();

@@ -7,9 +7,9 @@ import type { AssignmentBucket } from "../../model/task/assignment-bucket.ts";
 import { dispatcher } from "../../proto/rpc.ts";
 import { SlowLink } from "../../raft/test/slow-link.ts";
 import { toNodeDescription } from "../../worker/engine/description.ts";
-import { MemoryEngine } from "../../worker/engine/memory.ts";
-import { Session, type SessionOptions } from "../../worker/io/session.ts";
-import { buildInventory } from "../../worker/io/shelves.ts";
+import { MemoryEngine } from "../../worker/engine/test/memory.ts";
+import { buildInventory } from "../../worker/io/session/bucket-digests.ts";
+import { Session, type SessionOptions } from "../../worker/io/session/session.ts";
 import { credentialsOf, startManager } from "./test/lone-manager.ts";
 import { Trust } from "./trust.ts";
 

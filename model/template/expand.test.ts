@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
-import { sampleTask, taskWith } from "../../worker/sample.ts";
+import { sampleTask, taskWith } from "../../worker/test/sample.ts";
 import { type TemplateNode, templateContext } from "./context.ts";
 import { expandTemplates, expandText } from "./expand.ts";
 

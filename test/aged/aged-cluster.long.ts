@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { TestCluster } from "../../daemon/test/world.ts";
+import { TestCluster } from "../cluster/harness/cluster.ts";
 import { AgedCluster } from "./aged-cluster.ts";
 
 /** CPU time instead of elapsed time, because elections and timeouts take equally long at every size. */

@@ -1,6 +1,6 @@
 import { test } from "vitest";
-import { useTestCluster } from "../../daemon/test/new-worlds.ts";
-import type { TestCluster } from "../../daemon/test/world.ts";
+import type { TestCluster } from "../cluster/harness/cluster.ts";
+import { useTestCluster } from "../cluster/harness/hooks.ts";
 import { AgedCluster } from "./aged-cluster.ts";
 
 let world: TestCluster;

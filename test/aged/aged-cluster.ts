@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { expect } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { skein } from "../../cli/test/session.ts";
-import type { TestCluster, TestNode } from "../../daemon/test/world.ts";
+import type { TestCluster, TestNode } from "../cluster/harness/cluster.ts";
 import { create, createData, createServices } from "./objects.ts";
 import { digestState } from "./state-digest.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import type { TestNode } from "../../daemon/test/world.ts";
 import { FakeEngine } from "../../manager/api/test/fake-engine.ts";
+import type { TestNode } from "../cluster/harness/cluster.ts";
 
 /** Creates an object through the API and returns its id. */
 export async function create(manager: TestNode, kind: string, spec: object): Promise<string> {

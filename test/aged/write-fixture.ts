@@ -4,9 +4,9 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { credentials } from "@grpc/grpc-js";
 import { assertPresent } from "../../base/assert.ts";
-import { TestCluster, until } from "../../daemon/test/world.ts";
 import { Store } from "../../manager/io/store.ts";
 import { startRaft } from "../../raft/io/raft-node.ts";
+import { TestCluster, until } from "../cluster/harness/cluster.ts";
 import { createData, createServices } from "./objects.ts";
 import { digestState } from "./state-digest.ts";
 

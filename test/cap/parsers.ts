@@ -40,9 +40,9 @@ import { isTagOf } from "../../model/service/canonical-spec.ts";
 import { isSameRegistry } from "../../model/service/registry-auth.ts";
 import { expandText } from "../../model/template/expand.ts";
 import { parseConstraints } from "../../scheduler/constraint.ts";
-import { pullQuery } from "../../worker/engine/image-reference.ts";
-import { jsonLines } from "../../worker/engine/json-lines.ts";
-import { LogFrames } from "../../worker/engine/log-frames.ts";
+import { pullQuery } from "../../worker/engine/docker/image-reference.ts";
+import { jsonLines } from "../../worker/engine/docker/json-lines.ts";
+import { LogFrames } from "../../worker/engine/docker/log-frames.ts";
 import type { HardCase } from "./hard-case.ts";
 
 /** For texts that are limited only by the size of a whole request, or not at all because they are streams. */

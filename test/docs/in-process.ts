@@ -3,12 +3,12 @@ import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { dirname } from "node:path";
-import { joinSwarm } from "../../daemon/test/rotation.ts";
-import { serveOverTcp } from "../../daemon/test/serve-over-tcp.ts";
-import { TestCluster, type TestNode, until } from "../../daemon/test/world.ts";
 import { attempt } from "../../deploy/tools/command.ts";
 import { FakeEngine } from "../../manager/api/test/fake-engine.ts";
 import { apiLabel } from "../../model/node/node.ts";
+import { TestCluster, type TestNode, until } from "../cluster/harness/cluster.ts";
+import { joinSwarm } from "../cluster/harness/rotation.ts";
+import { serveOverTcp } from "../cluster/harness/serve-over-tcp.ts";
 import { root } from "./code-blocks.ts";
 import { retryFunction, type Script } from "./plan.ts";
 

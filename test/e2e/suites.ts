@@ -65,7 +65,11 @@ export const suites: readonly Suite[] = [
   }),
   suite("containerd", "the worker on a bare engine with containerd's image store", {
     config: "test/e2e/worker.config.ts",
-    files: ["worker/engine/docker.e2e.ts", "worker/engine/attachable-network.e2e.ts", "worker/io/worker.e2e.ts"],
+    files: [
+      "worker/engine/docker/client.e2e.ts",
+      "worker/engine/docker/attachable-network.e2e.ts",
+      "worker/io/worker.e2e.ts",
+    ],
     env: { SKEIN_LAB: `${labPrefix}con`, SKEIN_E2E_STORE: "containerd" },
     download: downloadContainerdEngine,
   }),

@@ -7,8 +7,8 @@ import { flat } from "../../manager/plan/scenario/items.ts";
 import { type AssignmentItem, type Assignments, getItemKey } from "../../model/task/assignment.ts";
 import { Random } from "../../raft/test/random.ts";
 import { AssignmentReader } from "../../worker/assignment-set.ts";
-import { parseAssignmentPart } from "../../worker/io/assignment-part.ts";
-import { buildInventory } from "../../worker/io/shelves.ts";
+import { parseAssignmentPart } from "../../worker/io/session/assignment-part.ts";
+import { buildInventory } from "../../worker/io/session/bucket-digests.ts";
 import { textOf } from "./worker.ts";
 
 /*

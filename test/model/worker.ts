@@ -5,8 +5,8 @@ import type { Assignments, TaskReport } from "../../model/task/assignment.ts";
 import { compareStates, type DesiredState, type TaskState } from "../../model/task/task.ts";
 import type { Random } from "../../raft/test/random.ts";
 import { AssignmentReader } from "../../worker/assignment-set.ts";
-import { parseAssignmentPart } from "../../worker/io/assignment-part.ts";
-import { digestSharedBuckets } from "../../worker/io/shelves.ts";
+import { parseAssignmentPart } from "../../worker/io/session/assignment-part.ts";
+import { digestSharedBuckets } from "../../worker/io/session/bucket-digests.ts";
 
 /** A worker without an engine: it holds what it was told, and its containers change only when a test says so. */
 export class Worker {
@@ -116,7 +116,7 @@ export function textOf(items: ReadonlyMap<string, unknown>): string {
   return JSON.stringify([...items].sort(([left], [right]) => (left < right ? -1 : 1)));
 }
 
-/** The items as worker/io/disk.ts restores them: without secrets. */
+/** The items as worker/io/state/store.ts restores them: without secrets. */
 function fromDisk(items: Assignments): Assignments {
   const kept = [...items].filter(([, item]) => item.kind !== "secret");
   return new Map(JSON.parse(JSON.stringify(kept)) as typeof kept); // The cast: the items come back as they were.

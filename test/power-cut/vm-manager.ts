@@ -2,10 +2,10 @@ import { cp, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
-import { freePort } from "../../daemon/test/world.ts";
 import { run } from "../../deploy/tools/command.ts";
 import { until } from "../../deploy/tools/until.ts";
 import { createDisk, guestAddress, startVm, type Vm } from "../../deploy/vm/vm.ts";
+import { freePort } from "../cluster/harness/cluster.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url)).replace(/\/$/, "");
 

@@ -2,13 +2,13 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import type { ContainerSpec } from "../../model/service/spec.ts";
 import type { TaskItem } from "../../model/task/assignment.ts";
-import { noopDataPlane } from "../dataplane.ts";
-import { DockerEngine } from "../engine/docker.ts";
+import { noopDataPlane } from "../data-plane.ts";
+import { DockerEngine } from "../engine/docker/client.ts";
 import { label } from "../naming.ts";
-import { taskWith } from "../sample.ts";
-import type { FakeLeader } from "./fake-leader.ts";
+import { taskWith } from "../test/sample.ts";
+import type { FakeLeader } from "./test/fake-leader.ts";
+import { until, WorkerHarness } from "./test/harness.ts";
 import type { Worker } from "./worker.ts";
-import { until, WorkerHarness } from "./world.ts";
 
 /*
  * Runs a worker against the real engine at SKEIN_ENGINE_SOCKET, with the image SKEIN_ENGINE_IMAGE (default

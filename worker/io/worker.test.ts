@@ -5,12 +5,12 @@ import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { EngineError } from "../../base/docker/error.ts";
 import { asId } from "../../base/id.ts";
 import { times } from "../../base/limit.ts";
-import { MemoryEngine } from "../engine/memory.ts";
+import { MemoryEngine } from "../engine/test/memory.ts";
 import { label } from "../naming.ts";
-import { sampleTask, taskWith } from "../sample.ts";
-import { listenMs } from "./listening.ts";
-import { RecordingDataPlane, sampleNetwork } from "./recording-path.ts";
-import { until, WorkerHarness } from "./world.ts";
+import { sampleTask, taskWith } from "../test/sample.ts";
+import { listenMs } from "./executor/listening.ts";
+import { until, WorkerHarness } from "./test/harness.ts";
+import { RecordingDataPlane, sampleNetwork } from "./test/recording-data-plane.ts";
 
 let engine: MemoryEngine;
 let path: RecordingDataPlane;

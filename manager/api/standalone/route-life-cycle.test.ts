@@ -1,7 +1,7 @@
 import { request } from "node:http";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
-import { sampleNetwork } from "../../../worker/io/recording-path.ts";
+import { sampleNetwork } from "../../../worker/io/test/recording-data-plane.ts";
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
 import { parsePortsLabel } from "./port-bindings.ts";
 

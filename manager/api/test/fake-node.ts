@@ -76,7 +76,7 @@ export class FakeNode implements NodeBackend {
     this.joins.push(request);
   }
 
-  /** Restore and reconnect are tested with real nodes, in daemon/backup.test.ts. */
+  /** Restore and reconnect are tested with real nodes, in test/cluster/recovery/backup.test.ts. */
   async restore(): Promise<never> {
     throw new SkeinError("ALREADY_IN_SWARM", {});
   }

@@ -74,7 +74,7 @@ export interface LoneManager {
 }
 
 export async function startManager(log: ManagerOptions["log"] = () => undefined): Promise<LoneManager> {
-  const { freePort } = await import("../../../daemon/test/world.ts");
+  const { freePort } = await import("../../../test/cluster/harness/cluster.ts");
   const directory = mkdtempSync(join(tmpdir(), "skein-manager-"));
   const address = `127.0.0.1:${await freePort()}`;
   const fatal: unknown[] = [];

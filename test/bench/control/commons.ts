@@ -1,6 +1,6 @@
 import { type AssignmentItem, getItemKey } from "../../../model/task/assignment.ts";
 import type { AssignmentBucket } from "../../../model/task/assignment-bucket.ts";
-import { digestSharedBuckets } from "../../../worker/io/shelves.ts";
+import { digestSharedBuckets } from "../../../worker/io/session/bucket-digests.ts";
 
 /**
  * What the workers of one process have in common, kept once for all of them, because thousands of machines would each

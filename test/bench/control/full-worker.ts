@@ -4,8 +4,8 @@ import type { EnrollRequest } from "../../../daemon/enrol.ts";
 import { createLogger } from "../../../daemon/log.ts";
 import { SwarmNode } from "../../../daemon/node.ts";
 import { createContainerKeeper, createWorkerStarter, describe } from "../../../daemon/start-worker.ts";
-import { noopDataPlane } from "../../../worker/dataplane.ts";
-import { MemoryEngine } from "../../../worker/engine/memory.ts";
+import { noopDataPlane } from "../../../worker/data-plane.ts";
+import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
 import { benchImage } from "../rest.ts";
 
 /** Joins a whole worker node, built as `skeind` builds it but with an engine in memory. Returns the node's id. */

@@ -6,7 +6,7 @@ import { Trust } from "../../../manager/io/trust.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
 import { type AssignmentItem, type Assignments, getItemKey, type TaskItem } from "../../../model/task/assignment.ts";
 import type { ContainerStatus } from "../../../worker/container.ts";
-import { Session } from "../../../worker/io/session.ts";
+import { Session } from "../../../worker/io/session/session.ts";
 import { nextStep, type TaskFacts } from "../../../worker/step.ts";
 import type { Commons } from "./commons.ts";
 import { inTime } from "./in-time.ts";

@@ -6,8 +6,8 @@ import { SwarmNode } from "../../../daemon/node.ts";
 import { createContainerKeeper, createWorkerStarter, describe } from "../../../daemon/start-worker.ts";
 import { type Api, createApi } from "../../../manager/api/api.ts";
 import { serve, setupOf } from "../../../raft/bench/ipc.ts";
-import { noopDataPlane } from "../../../worker/dataplane.ts";
-import { MemoryEngine } from "../../../worker/engine/memory.ts";
+import { noopDataPlane } from "../../../worker/data-plane.ts";
+import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
 import { profilerCalls } from "./profiler.ts";
 
 /*

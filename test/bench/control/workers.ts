@@ -1,7 +1,7 @@
 import { setPriority } from "node:os";
 import { serve, setupOf } from "../../../raft/bench/ipc.ts";
 import { toNodeDescription } from "../../../worker/engine/description.ts";
-import { MemoryEngine } from "../../../worker/engine/memory.ts";
+import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
 import { Commons } from "./commons.ts";
 import { joinFullWorker } from "./full-worker.ts";
 import { LightWorker } from "./light-worker.ts";

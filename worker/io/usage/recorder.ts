@@ -8,7 +8,7 @@ import type { NodeDescription } from "../../../model/node/node.ts";
 import { minuteMs, UsageHistory } from "../../../model/usage/history.ts";
 import type { CurrentUsage, HistoricalUsage, MachineUsage, PackedSeries, Usage } from "../../../model/usage/usage.ts";
 import type { Log } from "../log.ts";
-import type { Topics } from "../reply.ts";
+import type { Topics } from "../session/reply.ts";
 import type { KernelMounts } from "./container-meter.ts";
 import { type DiskSpace, diskSpaceOf, isFull } from "./disk-space.ts";
 import { type RunningTask, type Snapshot, takeSnapshot, usageBetween } from "./sampler.ts";

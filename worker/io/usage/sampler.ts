@@ -1,9 +1,9 @@
 import { setImmediate } from "node:timers/promises";
 import type { Counters, Usage } from "../../../model/usage/usage.ts";
-import type { TaskRecord } from "../task-record.ts";
+import type { TaskRecord } from "../executor/task-record.ts";
 import { type ContainerMeter, createContainerMeter, type KernelMounts } from "./container-meter.ts";
+import { readHostUsage } from "./host-meter.ts";
 import { matchNumber, type Reading, readKernelFile } from "./kernel-files.ts";
-import { readHostUsage } from "./machine-meter.ts";
 
 export interface RunningTask {
   readonly task: string;

@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
-import { freePort } from "../../../../daemon/test/world.ts";
+import { freePort } from "../../../../test/cluster/harness/cluster.ts";
 import { until } from "../../../tools/until.ts";
 
 interface Target {

@@ -1,0 +1,215 @@
+import { expect, test, vi } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { SkeinError } from "../../../base/error.ts";
+import { realClock, realRandom } from "../../../base/io/real.ts";
+import { createClusterRoutes } from "../../../manager/api/api.ts";
+import { type Call, readBody } from "../../../manager/api/call.ts";
+import { createMatcher } from "../../../manager/api/http/match-route.ts";
+import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
+import { Manager } from "../../../manager/io/manager.ts";
+import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
+import { useTestCluster } from "../harness/hooks.ts";
+
+/* A follower serves most reads from its own store. Its responses must be identical to the leader's. */
+
+let cluster: TestCluster;
+useTestCluster((fresh) => {
+  cluster = fresh;
+});
+
+const routes = createClusterRoutes({ clock: realClock, random: realRandom }).filter(({ method }) => method === "GET");
+const matchRoute = createMatcher(routes);
+
+/** An example request path for each route, using the IDs of the test objects. */
+const examples: Readonly<Record<string, (objects: TestObjects) => readonly string[]>> = {
+  "/swarm": () => ["/swarm"],
+  "/swarm/unlockkey": () => ["/swarm/unlockkey"],
+  "/info": () => ["/info"],
+  "/skein/v1/status": () => ["/skein/v1/status"],
+  "/skein/v1/audit": () => ["/skein/v1/audit", "/skein/v1/audit?since=1&by=root"],
+  "/skein/v1/access": () => ["/skein/v1/access"],
+  "/skein/v1/alerts": () => ["/skein/v1/alerts"],
+  "/nodes": () => ["/nodes", `/nodes?filters=${filter({ role: ["manager"] })}`],
+  "/nodes/:id": ({ node }) => [`/nodes/${node}`, "/nodes/nobody"],
+  "/skein/v1/nodes/:id/outage": ({ node }) => [`/skein/v1/nodes/${node}/outage`],
+  "/services": () => ["/services", "/services?status=true"],
+  "/services/:id": ({ service, same }) => [
+    `/services/${service}`,
+    `/services/${service}?insertDefaults=true`,
+    `/services/${same}`,
+    "/services/none",
+  ],
+  "/services/:id/logs": ({ service }) => [`/services/${service}/logs?stdout=true`],
+  "/skein/v1/services/:id/runs": ({ service }) => [`/skein/v1/services/${service}/runs`],
+  "/skein/v1/services/:id/history": ({ service }) => [`/skein/v1/services/${service}/history`],
+  "/skein/v1/services/:id/rebalance": ({ service }) => [`/skein/v1/services/${service}/rebalance`],
+  "/skein/v1/services/:id/explain": ({ service }) => [`/skein/v1/services/${service}/explain`],
+  "/tasks": () => ["/tasks", `/tasks?filters=${filter({ "_up-to-date": ["true"] })}`],
+  "/tasks/:id": ({ task }) => [`/tasks/${task}`],
+  "/tasks/:id/logs": ({ task }) => [`/tasks/${task}/logs?stdout=true`],
+  "/skein/v1/containers/:id": ({ container }) => [`/skein/v1/containers/${container}`],
+  "/networks": () => ["/networks"],
+  "/networks/:id": ({ network }) => [`/networks/${network}`, `/networks/${network}?verbose=true`],
+  "/secrets": () => ["/secrets"],
+  "/secrets/:id": ({ secret }) => [`/secrets/${secret}`],
+  // Resource usage changes between two responses.
+  "/skein/v1/usage/nodes": () => [],
+  "/skein/v1/usage/tasks": () => [],
+  "/skein/v1/nodes/:id/usage": () => [],
+  "/skein/v1/services/:id/usage": () => [],
+  "/skein/v1/tasks/:id/usage": () => [],
+  "/skein/v1/volumes": () => ["/skein/v1/volumes"],
+  "/skein/v1/backup": () => [],
+  "/skein/v1/volumes/:id": () => [],
+  "/configs": () => ["/configs"],
+  "/configs/:id": ({ config }) => [`/configs/${config}`],
+  "/events": () => [`/events?since=1&until=${Math.floor(realClock.now() / 1000)}`],
+};
+
+/** These routes need the leader's in-memory state, query other nodes, or are expensive to compute. */
+const leaderOnly = [
+  "/events",
+  "/services/:id/logs",
+  "/skein/v1/backup",
+  "/skein/v1/nodes/:id/outage",
+  "/skein/v1/nodes/:id/usage",
+  "/skein/v1/services/:id/explain",
+  "/skein/v1/services/:id/rebalance",
+  "/skein/v1/services/:id/usage",
+  "/skein/v1/tasks/:id/usage",
+  "/skein/v1/usage/nodes",
+  "/skein/v1/usage/tasks",
+  "/skein/v1/volumes",
+  "/skein/v1/volumes/:id",
+  "/tasks/:id/logs",
+];
+
+test("has an example for every route, and only the listed routes need the leader", () => {
+  expect(Object.keys(examples).sort()).toEqual(routes.map(({ path }) => path).sort());
+  const others = routes.filter(({ read }) => read === undefined);
+  expect(others.map(({ path }) => path).sort()).toEqual(leaderOnly);
+});
+
+test("returns the same responses from a follower as from the leader", async () => {
+  const testNodes = await threeManagers();
+  const leader = await until("a leader", async () => testNodes.find(({ node }) => node.isLeader));
+  const objects = await createTestObjects(leader);
+  for (const path of Object.values(examples).flatMap((of) => of(objects))) {
+    const said = await getResponse(leader, path);
+    expect([200, "NOT_FOUND", "BAD_REQUEST"], `${path}: ${said.text}`).toContain(said.status ?? said.code);
+    for (const follower of testNodes.filter((testNode) => testNode !== leader)) {
+      expect(await getResponse(follower, path), path).toEqual(said);
+    }
+  }
+  // Repeats the check over the socket, for a service whose previous spec only the leader stores.
+  const shown = await Promise.all(testNodes.map(({ request: ask }) => ask("GET", `/services/${objects.same}`)));
+  for (const { body } of shown) expect(body.PreviousSpec).toEqual(body.Spec);
+});
+
+test("shows an acknowledged write in the next read on every manager", async () => {
+  const testNodes = await threeManagers();
+  for (let at = 0; at < 30; at += 1) {
+    const objects = await testNodes[at % 3]?.request("POST", "/secrets/create", { Name: `s${at}`, Data: "YQ==" });
+    const asked = await Promise.all(testNodes.map(({ request: ask }) => ask("GET", `/secrets/${objects?.body.ID}`)));
+    expect(asked.map(({ body }) => body.Spec?.Name)).toEqual([`s${at}`, `s${at}`, `s${at}`]);
+  }
+});
+
+test("probes an older leader once, then forwards reads to it", async () => {
+  const testNodes = await threeManagers();
+  const unknown = new SkeinError("NOT_IMPLEMENTED", { reason: "no such method" });
+  const asked = vi.spyOn(Manager.prototype, "readPoint").mockRejectedValue(unknown);
+  try {
+    const follower = assertPresent(
+      await until("a follower", async () => testNodes.find(({ node }) => !node.isLeader)),
+      "it",
+    );
+    for (let at = 0; at < 3; at += 1) expect((await follower.request("GET", "/nodes")).body).toHaveLength(3);
+    expect(asked).toHaveBeenCalledTimes(1);
+  } finally {
+    asked.mockRestore();
+  }
+});
+
+interface TestObjects {
+  readonly [noun: string]: string;
+}
+
+function filter(value: object): string {
+  return encodeURIComponent(JSON.stringify(value));
+}
+
+async function threeManagers(): Promise<TestNode[]> {
+  const first = await cluster.start("m1");
+  await first.request("POST", "/swarm/init", {});
+  const { JoinTokens } = (await first.request("GET", "/swarm")).body;
+  const testNodes = [first];
+  for (const name of ["m2", "m3"]) {
+    const testNode = await cluster.start(name);
+    await testNode.request("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: JoinTokens.Manager });
+    testNodes.push(testNode);
+  }
+  await until("all to be ready", async () => {
+    const { body } = await first.request("GET", "/nodes");
+    return body.length === 3 && body.every(({ Status }) => Status.State === "ready");
+  });
+  return testNodes;
+}
+
+/** Creates one object of each readable type, and waits until the cluster state is stable. */
+async function createTestObjects({ request: ask, engineSocket }: TestNode): Promise<TestObjects> {
+  const engine = new FakeEngine();
+  await engine.listen(engineSocket);
+  const make = async (path: string, body: object): Promise<string> => {
+    const reply = await ask("POST", path, body);
+    expect(reply.status, JSON.stringify(reply.body)).toBe(201);
+    return reply.body.ID ?? reply.body.Id;
+  };
+  const network = await make("/networks/create", { Name: "net", Driver: "overlay", Attachable: true });
+  await engine.close();
+  const secret = await make("/secrets/create", { Name: "secret", Data: "YQ==" });
+  const config = await make("/configs/create", { Name: "config", Data: "YQ==" });
+  const spec = (Name: string, Replicas: number) => ({
+    Name,
+    TaskTemplate: { ContainerSpec: { Image: "busybox" }, Networks: [{ Target: network }] },
+    Mode: { Replicated: { Replicas } },
+  });
+  const service = await make("/services/create", spec("web", 2));
+  const same = await make("/services/create", spec("same", 1));
+  const { body } = await ask("GET", `/services/${same}`);
+  await ask("POST", `/services/${same}/update?version=${body.Version.Index}`, spec("same", 1));
+  expect((await ask("GET", `/services/${same}`)).body).toHaveProperty("PreviousSpec");
+  const tasks = await until("tasks to run", async () => {
+    const rows = (await ask("GET", "/tasks")).body;
+    return rows.length === 3 && rows.every(({ Status }) => Status.State === "running") && rows;
+  });
+  const [{ ID: task, NodeID: node, Status }] = tasks;
+  return { network, secret, config, service, same, task, node, container: Status.ContainerStatus.ContainerID };
+}
+
+/** Returns the manager's response without the fields that its local node or engine adds. */
+async function getResponse({ node }: TestNode, url: string): Promise<object> {
+  const { signal } = new AbortController();
+  const [path = "", query = ""] = url.split("?");
+  const { route, params } = assertPresent(matchRoute("GET", path), "a route");
+  const call: Call = {
+    ...{ method: "GET", url, path, params, query: new URLSearchParams(query), headers: {} },
+    ...{ body: new Uint8Array(), minor: 50, signal },
+  };
+  const access = await node.access(signal);
+  const handed = () => access.forward({ method: "GET", path: url, headers: {}, body: call.body }, signal);
+  const own = async () => {
+    const rows = assertPresent(await access.rows(signal), "rows that are up to date");
+    return await route
+      .read(rows, call)
+      .catch((error) => (error.code === "NO_LEADER" ? handed() : Promise.reject(error)));
+  };
+  const answer =
+    access.kind === "leader" ? route.handle(access.manager, call) : route.read === undefined ? handed() : own();
+  try {
+    const { status, headers, body } = await answer;
+    return { status, headers, text: (await readBody({ status, headers, body })).toString() };
+  } catch (error) {
+    return { code: error.code, text: error.message };
+  }
+}

@@ -1,0 +1,199 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { request } from "node:http";
+import { tmpdir } from "node:os";
+import { basename, join } from "node:path";
+import { realClock, realRandom } from "../../../base/io/real.ts";
+import { wait } from "../../../base/io/wait.ts";
+import { configureGarbageCollector } from "../../../daemon/garbage-collector.ts";
+import { createLogger } from "../../../daemon/log.ts";
+import { memoryDirectory } from "../../../daemon/memory-folder.ts";
+import { SwarmNode } from "../../../daemon/node.ts";
+import { createContainerKeeper, createWorkerStarter, describe } from "../../../daemon/start-worker.ts";
+import type { StartWorker } from "../../../daemon/worker-part.ts";
+import { type Api, createApi } from "../../../manager/api/api.ts";
+import type { NodeDescription } from "../../../model/node/node.ts";
+import { freePort } from "../../../raft/test/free-port.ts";
+import { noopDataPlane } from "../../../worker/data-plane.ts";
+import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
+
+export { freePort };
+
+configureGarbageCollector(); // Matches skeind's configuration.
+
+export interface TestNode {
+  readonly name: string;
+  readonly address: string;
+  readonly stateDir: string;
+  readonly node: SwarmNode;
+  readonly engine: MemoryEngine;
+  /** The path of the engine's API socket. Nothing listens on it unless a test does. */
+  readonly engineSocket: string;
+  /** The API socket for clients. */
+  readonly socket: string;
+  /** The leader addresses that the node's Raft announced to its worker, in order. */
+  readonly announcedLeaders: readonly string[];
+  readonly request: (method: string, path: string, body?: unknown) => Promise<Reply>;
+  /**
+   * Stops the node as abruptly as possible within one process. Other nodes are not notified, and leadership is not
+   * transferred.
+   */
+  readonly stop: () => Promise<void>;
+}
+
+type Customize = (name: string, description: NodeDescription) => NodeDescription;
+
+interface Reply {
+  readonly status: number;
+  // biome-ignore lint/suspicious/noExplicitAny: untyped JSON from the API; its type depends on the request.
+  readonly body: any;
+}
+
+/**
+ * In-process nodes on the loopback interface, each with a port, a state directory and an in-memory engine. Their
+ * containers have no network.
+ */
+export class TestCluster {
+  readonly directory = mkdtempSync(join(tmpdir(), "skein-world-"));
+  /** Replaces /run, which is not a tmpfs on every test host. */
+  readonly #memory = join("/dev/shm", basename(this.directory));
+  readonly #machines = new Map<string, TestNode>();
+  readonly #engines = new Map<string, MemoryEngine>();
+  readonly #ports = new Map<string, number>();
+  readonly #logs: string[] = [];
+
+  readonly #customize: Customize;
+
+  /** `customize` changes the description that a node reports, for example to set its hostname. */
+  constructor(customize: Customize = (_name, description) => description) {
+    this.#customize = customize;
+  }
+
+  /** Starts a node. If a stopped node has this name, restarts it with its containers intact. */
+  async start(name: string): Promise<TestNode> {
+    const port = this.#ports.get(name) ?? (await freePort());
+    const engine = this.#engines.get(name) ?? new MemoryEngine();
+    this.#ports.set(name, port);
+    this.#engines.set(name, engine);
+    engine.images.add("busybox");
+    const print = (line: string): void => {
+      this.#logs.push(`${name} ${line}`);
+    };
+    const stateDir = join(this.directory, name);
+    const log = createLogger({ level: "debug", now: realClock.now, print });
+    const onFatal = (error: unknown): void => print(`FATAL ${error instanceof Error ? error.stack : error}\n`);
+    const socket = join(this.directory, `${name}.sock`);
+    const engineSocket = `${socket}.engine`;
+    const common = {
+      stateDir,
+      engineSocket,
+      log,
+      clock: realClock,
+      random: realRandom,
+      onFatal,
+      describe: async () => this.#customize(name, await describe(engine)),
+    };
+    const parts: { api?: Api } = {};
+    const announcedLeaders: string[] = [];
+    const node = new SwarmNode({
+      ...common,
+      credentialsDir: join(this.#memory, name),
+      startWorker: recordLeaders(
+        createWorkerStarter({ ...common, socket, engine, dataplane: noopDataPlane }),
+        announcedLeaders,
+      ),
+      keepContainers: createContainerKeeper({ ...common, engine, dataplane: noopDataPlane }),
+      handle: (forwarded, signal) =>
+        parts.api?.handle(forwarded, signal) ?? Promise.reject(new Error("the API is not initialized yet")),
+      defaults: { advertise: `127.0.0.1:${port}`, dataPath: "", listen: `127.0.0.1:${port}` },
+      cleanUp: () => Promise.resolve(),
+    });
+    const api = createApi({ node, engineSocket, version: "test", log, clock: realClock });
+    parts.api = api;
+    await node.resume();
+    await api.listen(socket);
+    const testNode: TestNode = {
+      name,
+      address: `127.0.0.1:${port}`,
+      stateDir,
+      node,
+      engine,
+      engineSocket,
+      socket,
+      announcedLeaders,
+      request: (method, path, body) => ask(socket, method, path, body),
+      stop: async () => {
+        this.#machines.delete(name);
+        await api.close();
+        await node.stop({ handOver: false });
+      },
+    };
+    this.#machines.set(name, testNode);
+    return testNode;
+  }
+
+  /** Adds a marker line to the cluster's log. */
+  note(text: string): void {
+    this.#logs.push(`-- ${text}\n`);
+  }
+
+  /** The combined log of all nodes, which is printed when a test fails. */
+  get logs(): string {
+    return this.#logs.join("");
+  }
+
+  async close(): Promise<void> {
+    for (const testNode of [...this.#machines.values()]) await testNode.stop();
+    for (const name of this.#ports.keys()) {
+      for (const kind of ["worker", "secrets"] as const)
+        rmSync(memoryDirectory(join(this.directory, name), kind), removal);
+    }
+    for (const directory of [this.#memory, this.directory]) rmSync(directory, removal);
+  }
+}
+
+const removal = { recursive: true, force: true } as const;
+
+/** Wraps a worker factory to record the leader addresses that the worker receives. */
+function recordLeaders(start: StartWorker, announcedLeaders: string[]): StartWorker {
+  return async (context) => {
+    const part = await start(context);
+    const reconsider = (leader: string): void => {
+      announcedLeaders.push(leader);
+      part.reconsider(leader);
+    };
+    return { ...part, reconsider };
+  };
+}
+
+/** Polls until `check` returns a value. Throws after 45 seconds, with `description` in the message. */
+export async function until<Value>(
+  description: string,
+  check: () => Promise<Value | undefined | false>,
+): Promise<Value> {
+  const deadline = AbortSignal.timeout(45_000);
+  const pollMs = 20;
+  for (;;) {
+    const value = await check();
+    if (value !== undefined && value !== false) return value;
+    await wait(pollMs, deadline).catch(() => {
+      throw new Error(`timed out waiting for ${description}`);
+    });
+  }
+}
+
+function ask(socketPath: string, method: string, path: string, body: unknown): Promise<Reply> {
+  const { promise, resolve, reject } = Promise.withResolvers<Reply>();
+  const headers = body === undefined ? {} : { "content-type": "application/json" };
+  const call = request({ socketPath, method, path, headers }, (response) => {
+    const parts: Buffer[] = [];
+    response.on("data", (part: Buffer) => parts.push(part));
+    response.on("end", () => {
+      const bytes = Buffer.concat(parts);
+      const isJson = response.headers["content-type"]?.includes("json") === true && bytes.length > 0;
+      resolve({ status: response.statusCode ?? 0, body: isJson ? JSON.parse(bytes.toString()) : bytes.toString() });
+    });
+  });
+  call.on("error", reject);
+  call.end(body === undefined ? undefined : JSON.stringify(body));
+  return promise;
+}

@@ -1,0 +1,269 @@
+import { execFile } from "node:child_process";
+import { existsSync, readdirSync, writeFileSync } from "node:fs";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { realClock, realRandom } from "../../../base/io/real.ts";
+import { docker } from "../../../cli/test/cluster.ts";
+import { type Outcome, skein } from "../../../cli/test/session.ts";
+import { isLocked, readIdentity, statePaths } from "../../../daemon/identity.ts";
+import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
+import { createRoot } from "../../../manager/ca/io/certificate.ts";
+import { serveCa } from "../../../manager/ca/io/test/cfssl.ts";
+import { getValidity } from "../../../manager/ca/io/validity.ts";
+import { freePort, type TestCluster, type TestNode, until } from "../harness/cluster.ts";
+import { useTestCluster } from "../harness/hooks.ts";
+import { startSwarm } from "../harness/rotation.ts";
+
+/*
+ * Every flag of `swarm init`, `swarm join` and `swarm update` has an effect, or is rejected with an error that names it. The flags come
+ * from the --help of both CLIs, so a new flag fails these tests until it has an entry in `flags`.
+ */
+
+let cluster: TestCluster;
+useTestCluster((fresh) => {
+  cluster = fresh;
+});
+
+type Cli = "skein" | "docker";
+type Path = "init" | "recovery" | "join as worker" | "join as manager" | "update";
+
+interface Setup {
+  /** The node that runs the command, and a manager of its swarm. They differ only when joining. */
+  readonly machine: TestNode;
+  readonly manager: TestNode;
+  readonly port: number;
+  readonly externalCa: string;
+}
+
+interface FlagCase {
+  readonly value?: (setup: Setup) => string;
+  readonly hasEffect: (setup: Setup) => Promise<boolean>;
+  /** The error with --force-new-cluster, for a setting that cannot change. */
+  readonly recoveryError?: string;
+}
+
+const swarmOn = async ({ manager }: Setup) => (await manager.request("GET", "/swarm")).body;
+const nodeOn = ({ machine: testNode, manager }: Setup) =>
+  [...(manager.node.appliedRows()?.nodes() ?? [])].find(({ id }) => id === testNode.node.state().nodeId);
+const identityOn = ({ machine: testNode }: Setup) => readIdentity(testNode.stateDir);
+
+/** A flag that sets a field of `GET /swarm`. */
+function swarmField(value: string | undefined, path: readonly string[], expected: unknown): FlagCase {
+  return {
+    ...(value !== undefined && { value: () => value }),
+    hasEffect: async (setup) => path.reduce((object, key) => object?.[key], await swarmOn(setup)) === expected,
+  };
+}
+
+const cannotChange = (flag: string) => ({ recoveryError: `--${flag} cannot change with --force-new-cluster` });
+const keepsEncryption = { recoveryError: "cannot change the swarm's encryption" };
+
+const flags: Readonly<Record<string, FlagCase>> = {
+  "advertise-addr": {
+    value: ({ port }) => `127.0.0.2:${port}`,
+    hasEffect: async (setup) => (await identityOn(setup))?.advertiseAddress === `127.0.0.2:${setup.port}`,
+  },
+  "listen-addr": {
+    value: ({ port }) => `127.0.0.2:${port}`,
+    hasEffect: async (setup) => (await identityOn(setup))?.listenAddress === `127.0.0.2:${setup.port}`,
+  },
+  "data-path-addr": {
+    value: () => "127.0.0.3",
+    hasEffect: async (setup) => nodeOn(setup)?.dataPathAddress === "127.0.0.3",
+  },
+  availability: { value: () => "drain", hasEffect: async (setup) => nodeOn(setup)?.spec.Availability === "drain" },
+  autolock: {
+    hasEffect: async (setup) => {
+      const identity = await identityOn(setup);
+      return identity !== undefined && isLocked(identity);
+    },
+  },
+  "external-ca": {
+    value: ({ externalCa }) => `protocol=cfssl,url=${externalCa},cacert=${cluster.directory}/root.pem`,
+    hasEffect: async (setup) => (await swarmOn(setup)).Spec.CAConfig.ExternalCAs?.[0]?.URL === setup.externalCa,
+  },
+  "cert-expiry": swarmField("48h", ["Spec", "CAConfig", "NodeCertExpiry"], 48 * 3_600e9),
+  "dispatcher-heartbeat": swarmField("7s", ["Spec", "Dispatcher", "HeartbeatPeriod"], 7e9),
+  "max-snapshots": swarmField("2", ["Spec", "Raft", "KeepOldSnapshots"], 2),
+  "snapshot-interval": swarmField("777", ["Spec", "Raft", "SnapshotInterval"], 777),
+  "task-history-limit": swarmField("0", ["Spec", "Orchestration", "TaskHistoryRetentionLimit"], 0),
+  "data-path-port": { ...swarmField("4999", ["DataPathPort"], 4_999), ...cannotChange("data-path-port") },
+  "default-addr-pool": {
+    ...swarmField("10.64.0.0/12", ["DefaultAddrPool", "0"], "10.64.0.0/12"),
+    ...cannotChange("default-addr-pool"),
+  },
+  "default-addr-pool-mask-length": {
+    ...swarmField("26", ["SubnetSize"], 26),
+    ...cannotChange("default-addr-pool-mask-length"),
+  },
+  encrypt: { ...swarmField("false", ["Spec", "Labels", "skein.encrypt"], "false"), ...keepsEncryption },
+  "encryption-port": { ...swarmField("4800", ["Spec", "Labels", "skein.encryption-port"], "4800"), ...keepsEncryption },
+  "rotate-encryption-keys": swarmField(undefined, ["Spec", "Labels", "skein.encryption-generation"], "1"),
+};
+/** These flags select the path, and every test of that path checks their effect. */
+const pathFlags = ["force-new-cluster", "token", "help"];
+
+function run(cli: Cli, socket: string, args: readonly string[]): Promise<Outcome> {
+  if (cli === "skein") return skein(args, { host: `unix://${socket}` });
+  return new Promise((resolve) => {
+    const env = { DOCKER_HOST: `unix://${socket}`, DOCKER_CONFIG: "/nonexistent" };
+    const child = execFile(docker, args, { env }, (_error, stdout, stderr) => {
+      resolve({ exitCode: child.exitCode ?? -1, stdout, stderr });
+    });
+  });
+}
+
+async function flagsOf(cli: Cli, path: Path): Promise<readonly string[]> {
+  const command = path === "recovery" ? "init" : (path.split(" ")[0] ?? "");
+  const { stdout } = await run(cli, "/nonexistent", ["swarm", command, "--help"]);
+  const names = [...stdout.matchAll(/^ +(?:-\w, )?--([a-z-]+)/gm)].map(([, name = ""]) => name);
+  expect(names.length).toBeGreaterThan(4);
+  return names.filter((name) => !pathFlags.includes(name));
+}
+
+async function startNode(name: string): Promise<TestNode> {
+  const [testNode, engine] = [await cluster.start(name), new FakeEngine()];
+  await engine.listen(testNode.engineSocket);
+  onTestFinished(() => engine.close());
+  return testNode;
+}
+
+/** Prepares the nodes for the path, and returns the command without the flags under test. */
+async function prepare(path: Path): Promise<Setup & { readonly command: readonly string[] }> {
+  const root = createRoot(realClock.now(), realRandom);
+  const ca = await serveCa(root);
+  onTestFinished(() => ca.close());
+  writeFileSync(`${cluster.directory}/root.pem`, root.certificate);
+  const manager = await startNode("m1");
+  const setup = { machine: manager, manager, port: await freePort(), externalCa: ca.url };
+  if (path === "init") return { ...setup, command: ["init"] };
+  const CAConfig = { SigningCACert: root.certificate, SigningCAKey: root.key };
+  await manager.request("POST", "/swarm/init", { Spec: { CAConfig } });
+  if (path === "update") return { ...setup, command: ["update"] };
+  if (path === "recovery") return { ...setup, command: ["init", "--force-new-cluster"] };
+  const { Worker, Manager } = (await swarmOn(setup)).JoinTokens;
+  const token = path === "join as worker" ? Worker : Manager;
+  return { ...setup, machine: await startNode("new"), command: ["join", "--token", token, manager.address] };
+}
+
+function caseOf(name: string): FlagCase {
+  const found = flags[name];
+  if (found === undefined) throw new Error(`--${name} is not covered: add it to "flags" in this file`);
+  return found;
+}
+
+function runWith(
+  cli: Cli,
+  setup: Setup & { readonly command: readonly string[] },
+  names: readonly string[],
+): Promise<Outcome> {
+  const args = names.map((name) => [`--${name}`, ...[caseOf(name).value?.(setup) ?? []].flat()].join("="));
+  return run(cli, setup.machine.socket, ["swarm", ...setup.command, ...args]);
+}
+
+async function expectEffects(cli: Cli, path: Path, names: readonly string[]): Promise<void> {
+  const setup = await prepare(path);
+  const clusterId = setup.manager.node.state().clusterId;
+  for (const name of path === "init" ? [] : names) expect(await caseOf(name).hasEffect(setup), name).toBe(false);
+  const outcome = await runWith(cli, setup, names);
+  expect(outcome.exitCode, outcome.stderr).toBe(0);
+  for (const name of names) await until(`the effect of --${name}`, () => caseOf(name).hasEffect(setup));
+  const role = path === "join as worker" ? "worker" : "manager";
+  expect(setup.machine.node.state()).toMatchObject({ role, ...(clusterId !== undefined && { clusterId }) });
+}
+
+const paths: readonly Path[] = ["init", "recovery", "join as worker", "join as manager", "update"];
+const isRejected = (path: Path, name: string): boolean =>
+  path === "recovery" && flags[name]?.recoveryError !== undefined;
+
+describe.each<Cli>(["skein", "docker"])("%s CLI", (cli) => {
+  const withCli = test.runIf(cli === "skein" || existsSync(docker));
+
+  withCli.each(paths)("%s applies all flags together", async (path) => {
+    await expectEffects(
+      cli,
+      path,
+      (await flagsOf(cli, path)).filter((name) => !isRejected(path, name)),
+    );
+  });
+
+  withCli("recovery rejects settings that cannot change, and changes nothing", async () => {
+    const setup = await prepare("recovery");
+    const before = [await identityOn(setup), (await swarmOn(setup)).Spec];
+    for (const name of (await flagsOf(cli, "recovery")).filter((one) => isRejected("recovery", one))) {
+      const { stderr } = await runWith(cli, setup, [name, "task-history-limit"]);
+      expect(stderr).toContain(caseOf(name).recoveryError);
+    }
+    expect([await identityOn(setup), (await swarmOn(setup)).Spec]).toEqual(before);
+  });
+
+  withCli("recovery keeps every setting that no flag names", async () => {
+    const setup = await prepare("init");
+    const names = await flagsOf(cli, "init");
+    expect(await runWith(cli, setup, names)).toMatchObject({ exitCode: 0 });
+    const args = ["swarm", "init", "--force-new-cluster", "--advertise-addr", `127.0.0.2:${setup.port}`];
+    const addresses = ["--listen-addr", `127.0.0.2:${setup.port}`, "--data-path-addr", "127.0.0.3"];
+    expect(await run(cli, setup.machine.socket, [...args, ...addresses])).toMatchObject({ exitCode: 0 });
+    for (const name of names) expect(await caseOf(name).hasEffect(setup), name).toBe(true);
+  });
+});
+
+// "join as manager" is omitted, because its --advertise-addr only works together with --listen-addr.
+const aloneCases = await Promise.all(
+  (["init", "recovery", "join as worker", "update"] as const).map(async (path) =>
+    (await flagsOf("skein", path)).filter((name) => !isRejected(path, name)).map((name) => ({ path, name })),
+  ),
+);
+test.each(aloneCases.flat())("$path applies $name when it is the only flag", ({ path, name }) =>
+  expectEffects("skein", path, [name]),
+);
+
+test("recovery advertises a new --listen-addr, and applies a new --cert-expiry to its certificate", async () => {
+  const setup = await prepare("recovery");
+  expect(await runWith("skein", setup, ["listen-addr", "cert-expiry"])).toMatchObject({ exitCode: 0 });
+  expect(nodeOn(setup)?.manager?.address).toBe(`127.0.0.2:${setup.port}`);
+  const { notAfter } = getValidity((await identityOn(setup))?.certificate ?? "");
+  expect(notAfter).toBeLessThanOrEqual(realClock.now() + 48 * 3_600_000);
+});
+
+test("recovery applies its flags after a real loss of quorum", async () => {
+  const [manager, lost] = (await startSwarm(cluster, 2, 0)) as [TestNode, TestNode];
+  await lost.stop();
+  await until("the loss of quorum", async () => !manager.node.hasLeader);
+  const setup = { machine: manager, manager, port: 0, externalCa: "", command: ["init", "--force-new-cluster"] };
+  const names = ["autolock", "availability", "task-history-limit"];
+  expect((await runWith("skein", setup, names)).stdout).toContain("SWMKEY-1-");
+  for (const name of names) expect(await caseOf(name).hasEffect(setup), name).toBe(true);
+});
+
+test("recovery with the skein CLI does not mistake a flag with the default value for an absent flag", async () => {
+  const setup = await prepare("init");
+  await runWith("skein", setup, ["autolock", "default-addr-pool-mask-length"]);
+  const recover = (flag: string) => run("skein", setup.machine.socket, ["swarm", "init", "--force-new-cluster", flag]);
+  expect((await recover("--default-addr-pool-mask-length=24")).stderr).toContain("keep the current value (26)");
+  expect(await recover("--autolock=false")).toMatchObject({ exitCode: 0 });
+  expect((await swarmOn(setup)).Spec.EncryptionConfig.AutoLockManagers).toBe(false);
+});
+
+test("joins through the second remote address when the first is unreachable", async () => {
+  const { machine: testNode, manager, port, command } = await prepare("join as worker");
+  const body = { RemoteAddrs: [`127.0.0.1:${port}`, manager.address], JoinToken: command[2] };
+  expect((await testNode.request("POST", "/swarm/join", body)).status).toBe(200);
+});
+
+test("--max-snapshots retains older snapshots, except snapshots encrypted with the pre-autolock key", async () => {
+  const { manager } = await prepare("init");
+  const init = ["swarm", "init", "--max-snapshots=2", "--snapshot-interval=5"];
+  expect(await run("skein", manager.socket, init)).toMatchObject({ exitCode: 0 });
+  const snapshots = (): string[] =>
+    readdirSync(`${statePaths(manager.stateDir).raft}/snapshots`).filter((name) => name.endsWith(".snap"));
+  const seen = new Set<string>();
+  await until("five snapshots to be taken", async () => {
+    await manager.request("POST", "/configs/create", { Name: `c${realClock.monotonic()}`, Data: "eA==" });
+    for (const name of snapshots()) seen.add(name);
+    return seen.size >= 5;
+  });
+  await until("three snapshots to remain", async () => snapshots().length === 3);
+  const exposed = snapshots().slice(0, -1);
+  await run("skein", manager.socket, ["swarm", "update", "--autolock"]);
+  await until("the older snapshots to be removed", async () => !snapshots().some((name) => exposed.includes(name)));
+});

@@ -1,0 +1,254 @@
+import { execFileSync, spawnSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { mkdirSync, rmSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, describe, expect, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { findProblems } from "../../../manager/api/overview/problem.ts";
+import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
+import { useTestCluster } from "../harness/hooks.ts";
+
+/* Each node's state directory is on a small file system that the tests fill up. Mounting requires root. */
+
+let cluster: TestCluster;
+const mounts: string[] = [];
+// Registered first, so that it runs after the nodes have stopped. The mounts are outside the test cluster's directory.
+afterEach(() => {
+  for (const mount of mounts.splice(0)) {
+    execFileSync("umount", ["--lazy", mount]);
+    rmSync(mount, { recursive: true });
+  }
+});
+useTestCluster((fresh) => {
+  cluster = fresh;
+});
+
+describe("a full disk", { timeout: 120_000 }, () => {
+  test("reports a follower as unhealthy on all managers until space is freed", async () => {
+    const [m1, m2, m3] = await threeManagers();
+    fill(m3);
+    await writeUntil(m1, () => m3.node.state().isDiskFull === true);
+    expect((await createConfig(m1, "late")).status).toBe(201);
+    await until("the report", async () => (await inspect(m1, m3)).Status.Message?.includes("quorum"));
+
+    for (const asked of [m1, m2, m3]) {
+      expect(await inspect(asked, m3)).toMatchObject({
+        Status: { State: "ready", Message: expect.stringContaining(`left in ${m3.stateDir}`) },
+        ManagerStatus: { Reachability: "unreachable" },
+      });
+      expect((await asked.request("GET", "/info")).body.Swarm.Warnings.join()).toContain(m3.stateDir);
+      expect((await asked.request("GET", "/configs/late")).status).toBe(200);
+    }
+    expect((await m3.request("GET", "/info")).body.Swarm.Error).toContain(`${m3.stateDir}/raft`);
+    expect((await m3.request("GET", "/skein/v1/live")).body.message).toContain("out of date");
+    expect((await m1.request("GET", `/skein/v1/nodes/${idOf(m2)}/outage`)).body).toMatchObject({
+      KeepsMajority: false,
+      UnhealthyManagers: [expect.stringContaining(m3.stateDir)],
+    });
+    expect((await demote(m1, m2)).body.message).toContain("loss of quorum");
+    expect((await m2.request("POST", "/swarm/leave")).body.message).toContain("leaves 1 managers out of 3");
+    expect(problemIds(m2)).toEqual(expect.arrayContaining([`disk-full/${idOf(m3)}`, "quorum"]));
+    expect((await m1.request("POST", "/skein/v1/doctor")).body.Findings).toContainEqual(
+      expect.objectContaining({ Check: "node", Severity: "error", Cause: expect.stringContaining(m3.stateDir) }),
+    );
+
+    free(m3);
+    await untilHealthy(m1, m3);
+    expect((await m1.request("GET", `/skein/v1/nodes/${idOf(m2)}/outage`)).body.KeepsMajority).toBe(true);
+    expect(problemIds(m1)).not.toContain("quorum");
+  });
+
+  test("transfers leadership to another manager, and lets the full manager be demoted", async () => {
+    const [m1, m2] = await threeManagers();
+    fill(m1);
+    await writeUntil(m2, () => m1.node.state().isDiskFull === true);
+    expect((await createConfig(m1, "forwarded")).status).toBe(201);
+    expect(m1.node.isLeader).toBe(false);
+    await until("the report", async () => (await inspect(m2, m1)).Status.Message?.includes("quorum"));
+    expect((await demote(m2, m1)).status).toBe(200);
+    await until("the removal", async () => (await inspect(m2, m1)).ManagerStatus === undefined);
+    free(m1);
+    await until("a worker", async () => m1.node.state().role === "worker");
+    await until("no message", async () => (await inspect(m2, m1)).Status.Message === undefined);
+  });
+
+  test("is reported by a single manager, even after a restart, and loses no write", async () => {
+    const m1 = await startFirstManager();
+    fill(m1);
+    const { acknowledged, refusal } = await writeUntilRejected(m1);
+    expect(refusal).toContain(`no space left for the Raft log in ${m1.stateDir}/raft`);
+    expect((await m1.request("GET", "/configs")).body.message).toContain(m1.stateDir);
+
+    const restarted = await restartFull(m1);
+    expect((await restarted.request("GET", "/configs")).body.message).toContain(m1.stateDir);
+    expect((await restarted.request("GET", "/info")).body.Warnings.join()).toContain(m1.stateDir);
+    free(m1);
+    await until("a leader", async () => restarted.node.isLeader);
+    for (const name of acknowledged) expect((await restarted.request("GET", `/configs/${name}`)).status).toBe(200);
+  });
+
+  test("on two of three managers fails writes immediately and names both disks", async () => {
+    const [m1, m2, m3] = await threeManagers();
+    for (const testNode of [m2, m3]) fill(testNode);
+    await writeUntilRejected(m1);
+    for (const asked of [m1, m2]) {
+      const { status, body } = await createConfig(asked, "refused");
+      expect(status).toBe(503);
+      for (const { stateDir } of [m2, m3]) expect(body.message).toContain(`${stateDir}/raft`);
+      expect((await inspect(asked, m3)).ManagerStatus.Reachability).toBe("unreachable");
+    }
+    free(m2);
+    await until("a change", async () => (await createConfig(m1, "accepted")).status === 201);
+    expect((await m1.request("GET", "/configs/refused")).status).toBe(404);
+  });
+
+  test("on the leader and a follower is reported by the third manager", async () => {
+    const [m1, m2, m3] = await threeManagers();
+    const full = [await restartFull(m2), await restartFull(m1)];
+    await until("both disks in the error", async () => {
+      const { message = "" } = (await m3.request("GET", "/nodes")).body;
+      return full.every(({ stateDir }) => message.includes(stateDir));
+    });
+    for (const testNode of full) free(testNode);
+    await until("a change", async () => (await createConfig(m3, "accepted")).status === 201);
+  });
+
+  test("does not stop a restarted follower from forwarding requests", async () => {
+    const [m1, , before] = await threeManagers();
+    const m3 = await restartFull(before);
+    expect((await createConfig(m1, "late")).status).toBe(201);
+    expect((await m3.request("GET", "/configs/late")).status).toBe(200);
+    await until("the report", async () => (await inspect(m1, m3)).Status.Message?.includes("quorum"));
+    free(m3);
+    await untilHealthy(m1, m3);
+  });
+
+  test("on a worker leaves its tasks running, and keeps new tasks pending with the reason", async () => {
+    const m1 = await startFirstManager();
+    const w1 = await joinNode(m1, "w1", "Worker");
+    const Placement = { Constraints: [`node.id==${idOf(w1)}`] };
+    const create = (Name: string) =>
+      m1.request("POST", "/services/create", {
+        Name,
+        TaskTemplate: { ContainerSpec: { Image: "busybox" }, Placement },
+      });
+    const statusOf = async (name: string) =>
+      (await m1.request("GET", `/tasks?filters=${encodeURIComponent(JSON.stringify({ service: [name] }))}`)).body[0]
+        .Status;
+    await create("old");
+    await until("the old task", async () => (await statusOf("old")).State === "running");
+    fill(w1);
+    await until("the report", async () => (await inspect(m1, w1)).Status.Message?.includes(w1.stateDir));
+    await create("new");
+    expect(await statusOf("new")).toMatchObject({
+      State: "pending",
+      Err: expect.stringMatching("disk full on 1 node"),
+    });
+    expect(JSON.stringify((await m1.request("GET", "/skein/v1/services/new/explain")).body)).toContain(w1.stateDir);
+    expect((await statusOf("old")).State).toBe("running");
+    free(w1);
+    await until("the new task", async () => (await statusOf("new")).State === "running");
+  });
+
+  test("fails swarm init and swarm join with an error that names the directory", async () => {
+    const m1 = await startFirstManager();
+    const m2 = await startOnSmallDisk("m2");
+    fill(m2);
+    expect((await m2.request("POST", "/swarm/init", {})).body.message).toContain(m2.stateDir);
+    expect((await requestJoin(m1, m2, "Manager")).body.message).toContain(m2.stateDir);
+    expect((await createConfig(m1, "accepted")).status).toBe(201);
+  });
+});
+
+async function startOnSmallDisk(name: string): Promise<TestNode> {
+  const mount = `${cluster.directory}-${name}`;
+  mkdirSync(mount);
+  execFileSync("mount", ["-t", "tmpfs", "-o", "size=100m", "tmpfs", mount]);
+  mounts.push(mount);
+  symlinkSync(mount, join(cluster.directory, name));
+  return await cluster.start(name);
+}
+
+function fill({ stateDir }: TestNode): void {
+  spawnSync("dd", ["if=/dev/zero", `of=${stateDir}/filler`, "bs=1M", "oflag=append", "conv=notrunc"]);
+}
+
+function free({ stateDir }: TestNode): void {
+  rmSync(join(stateDir, "filler"));
+}
+
+/** The disk is filled after the stop, because a stop frees the log's spare file. */
+async function restartFull(testNode: TestNode): Promise<TestNode> {
+  await testNode.stop();
+  fill(testNode);
+  return await cluster.start(testNode.name);
+}
+
+async function startFirstManager(): Promise<TestNode> {
+  const first = await startOnSmallDisk("m1");
+  expect((await first.request("POST", "/swarm/init", {})).status).toBe(200);
+  return first;
+}
+
+async function threeManagers(): Promise<readonly [TestNode, TestNode, TestNode]> {
+  const first = await startFirstManager();
+  return [first, await joinNode(first, "m2", "Manager"), await joinNode(first, "m3", "Manager")];
+}
+
+async function joinNode(first: TestNode, name: string, role: "Manager" | "Worker"): Promise<TestNode> {
+  const testNode = await startOnSmallDisk(name);
+  expect((await requestJoin(first, testNode, role)).status).toBe(200);
+  await until("a ready node", async () => (await inspect(first, testNode)).Status.State === "ready");
+  return testNode;
+}
+
+async function requestJoin(first: TestNode, testNode: TestNode, role: "Manager" | "Worker") {
+  const { JoinTokens } = (await first.request("GET", "/swarm")).body;
+  return await testNode.request("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: JoinTokens[role] });
+}
+
+function idOf(testNode: TestNode): string {
+  return testNode.node.state().nodeId ?? "";
+}
+
+async function inspect(asked: TestNode, testNode: TestNode) {
+  return (await asked.request("GET", `/nodes/${idOf(testNode)}`)).body;
+}
+
+async function demote(asked: TestNode, testNode: TestNode) {
+  const { ID, Version, Spec } = await inspect(asked, testNode);
+  return await asked.request("POST", `/nodes/${ID}/update?version=${Version.Index}`, { ...Spec, Role: "worker" });
+}
+
+function problemIds({ node }: TestNode): readonly string[] {
+  return findProblems(assertPresent(node.appliedRows(), "a manager's rows"), Date.now()).map(({ id }) => id);
+}
+
+async function untilHealthy(asked: TestNode, testNode: TestNode): Promise<void> {
+  await until("a healthy manager", async () => {
+    const { Status, ManagerStatus } = await inspect(asked, testNode);
+    return Status.Message === undefined && ManagerStatus.Reachability === "reachable";
+  });
+}
+
+function createConfig(testNode: TestNode, Name: string, bytes = 10) {
+  return testNode.request("POST", "/configs/create", { Name, Data: randomBytes(bytes).toString("base64") });
+}
+
+/** The log has preallocated up to 16 MB, which these writes use up. */
+const large = { count: 60, bytes: 400_000 } as const;
+
+async function writeUntil(testNode: TestNode, isDone: () => boolean): Promise<void> {
+  for (let at = 0; at < large.count && !isDone(); at += 1) await createConfig(testNode, `large-${at}`, large.bytes);
+  await until("a full log", async () => isDone());
+}
+
+async function writeUntilRejected(testNode: TestNode): Promise<{ acknowledged: readonly string[]; refusal: string }> {
+  const acknowledged: string[] = [];
+  for (let at = 0; at < large.count; at += 1) {
+    const { status, body } = await createConfig(testNode, `large-${at}`, large.bytes);
+    if (status !== 201) return { acknowledged, refusal: body.message };
+    acknowledged.push(`large-${at}`);
+  }
+  throw new Error("every write was accepted");
+}

@@ -1,0 +1,147 @@
+import { expect, test } from "vitest";
+import { realClock, realRandom } from "../../../base/io/real.ts";
+import { isLocked, readIdentity, unlockIdentity, writeIdentity } from "../../../daemon/identity.ts";
+import { createRoot, signNode } from "../../../manager/ca/io/certificate.ts";
+import { getPublicKey } from "../../../manager/ca/io/key.ts";
+import { fingerprintUnlockKey } from "../../../manager/ca/io/seal.ts";
+import { hashPublicKey } from "../../../manager/ca/io/shown-certificate.ts";
+import { serveCa } from "../../../manager/ca/io/test/cfssl.ts";
+import { dayMs } from "../../../manager/ca/renewal.ts";
+import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
+import { useTestCluster } from "../harness/hooks.ts";
+import { joinSwarm, rotate, trustRoot, usesRoot } from "../harness/rotation.ts";
+
+/* Autolock combined with CA rotation. */
+
+let cluster: TestCluster;
+useTestCluster((fresh) => {
+  cluster = fresh;
+});
+
+/** The swarm's first root CA. It is old enough to have issued certificates that have since expired. */
+const firstRoot = createRoot(realClock.now() - 400 * dayMs, realRandom);
+
+async function lockedSwarm(...names: readonly string[]): Promise<[TestNode, ...TestNode[]]> {
+  const first = await cluster.start("m1");
+  const CAConfig = { SigningCACert: firstRoot.certificate, SigningCAKey: firstRoot.key };
+  const Spec = { CAConfig, EncryptionConfig: { AutoLockManagers: true } };
+  expect((await first.request("POST", "/swarm/init", { Spec })).status).toBe(200);
+  const { Manager } = (await first.request("GET", "/swarm")).body.JoinTokens;
+  const others: TestNode[] = [];
+  for (const name of names) {
+    const testNode = await cluster.start(name);
+    await joinSwarm(testNode, first, Manager);
+    others.push(testNode);
+  }
+  await until("all nodes to be ready", () => areReady(first));
+  await waitUntilLocked(await keyOf(first), [first, ...others]);
+  return [first, ...others];
+}
+
+async function areReady(via: TestNode): Promise<boolean> {
+  const { body }: { body: readonly { readonly Status: { readonly State: string } }[] } = await via.request(
+    "GET",
+    "/nodes",
+  );
+  return body.every(({ Status }) => Status.State === "ready");
+}
+
+const keyOf = async (testNode: TestNode): Promise<string> =>
+  (await testNode.request("GET", "/swarm/unlockkey")).body.UnlockKey;
+const unlock = (testNode: TestNode, UnlockKey: string) => testNode.request("POST", "/swarm/unlock", { UnlockKey });
+
+async function newKey(via: TestNode): Promise<string> {
+  const { Version, Spec } = (await via.request("GET", "/swarm")).body;
+  const path = `/swarm/update?version=${Version.Index}&rotateManagerUnlockKey=true`;
+  expect(await via.request("POST", path, Spec)).toEqual({ status: 200, body: "" });
+  return await keyOf(via);
+}
+
+async function waitUntilLocked(key: string, testNodes: readonly TestNode[]): Promise<void> {
+  for (const { name, stateDir } of testNodes) {
+    await until(`${name} to be locked with the key`, async () => {
+      const identity = await readIdentity(stateDir);
+      return identity !== undefined && isLocked(identity) && identity.locked.by === fingerprintUnlockKey(key);
+    });
+  }
+}
+
+/** Gives a stopped, locked manager a certificate that expired 100 days ago. */
+async function expire({ stateDir }: TestNode, unlockKey: string): Promise<void> {
+  const identity = await readIdentity(stateDir);
+  const open = identity && isLocked(identity) ? unlockIdentity(identity, unlockKey) : undefined;
+  if (open === undefined) throw new Error("it is locked with this key");
+  const validity = { notBefore: realClock.now() - 190 * dayMs, notAfter: realClock.now() - 100 * dayMs };
+  const certificate = signNode(firstRoot, { ...open, publicKey: getPublicKey(open.key), validity }, realRandom);
+  await writeIdentity(stateDir, { ...open, certificate });
+}
+
+test("unlocks with the new key and rejoins the quorum when the root CA and key were rotated while it was locked", async () => {
+  const [first, second, third] = await lockedSwarm("m2", "m3");
+  if (second === undefined || third === undefined) throw new Error("three managers");
+  const former = await trustRoot(first);
+  const formerKey = await keyOf(first);
+  await third.stop();
+  expect((await rotate(first)).status).toBe(200);
+  const key = await newKey(second); // The CA rotation is still in progress.
+  await waitUntilLocked(key, [first, second]);
+  await until("the third to count as down", async () => !(await areReady(first)));
+  await until("the end of the rotation", async () => (await trustRoot(first)) !== former);
+  const root = await trustRoot(first);
+  await until("the second to trust the new root alone", () => usesRoot(second, root));
+  await first.stop();
+  await second.stop();
+  await expire(third, formerKey);
+
+  // The first manager is down, so quorum requires both of the others.
+  const back = [await cluster.start("m2"), await cluster.start("m3")] as const;
+  for (const testNode of back) expect(await unlock(testNode, key)).toEqual({ status: 200, body: "" });
+  await until("it to move", () => usesRoot(back[1], root));
+  for (const testNode of back) expect((await testNode.request("GET", "/nodes")).body).toHaveLength(3);
+  await waitUntilLocked(key, back);
+}, 60_000); // It takes a while for a node to be marked down.
+
+const ownKey = ({ node }: TestNode): string => hashPublicKey(getPublicKey(node.credentials?.key ?? ""));
+const knownKeys = (via: TestNode, { node }: TestNode): readonly string[] | undefined =>
+  [...(via.node.appliedRows()?.nodes() ?? [])].find(({ id }) => id === node.state().nodeId)?.certificate?.keys;
+
+test("records the first manager's key at init, so that a stolen previous root CA cannot impersonate it", async () => {
+  const first = await cluster.start("m1");
+  expect((await first.request("POST", "/swarm/init", {})).status).toBe(200);
+  expect(knownKeys(first, first)).toEqual([ownKey(first)]);
+});
+
+test("records the key of a manager that forced a new cluster, so that it can miss a CA rotation", async () => {
+  const [lost, survivor] = await lockedSwarm("m2");
+  if (survivor === undefined) throw new Error("two managers");
+  await lost.stop();
+  await until("the loss to be noticed", async () => !survivor.node.hasLeader);
+  expect((await survivor.request("POST", "/swarm/init", { ForceNewCluster: true })).status).toBe(200);
+  expect(knownKeys(survivor, survivor)).toContain(ownKey(survivor));
+});
+
+test("keeps a manager locked and its log readable when autolock is enabled during --force-new-cluster", async () => {
+  const root = createRoot(realClock.now(), realRandom);
+  const server = await serveCa(root);
+  try {
+    const first = await cluster.start("m1");
+    const ExternalCAs = [{ Protocol: "cfssl", URL: server.url, CACert: root.certificate }];
+    expect((await first.request("POST", "/swarm/init", { Spec: { CAConfig: { ExternalCAs } } })).status).toBe(200);
+    await until("the node to be ready", () => areReady(first));
+    const { length } = server.asked;
+    const signs = Promise.withResolvers<void>();
+    server.pause = signs.promise;
+    const forced = first.request("POST", "/swarm/init", { ForceNewCluster: true });
+    await until("the question for its certificate", async () => server.asked.length > length);
+    const { Version, Spec } = (await first.request("GET", "/swarm")).body;
+    const locks = { ...Spec, EncryptionConfig: { AutoLockManagers: true } };
+    expect((await first.request("POST", `/swarm/update?version=${Version.Index}`, locks)).status).toBe(200);
+    const key = await keyOf(first);
+    signs.resolve();
+    expect((await forced).status).toBe(200);
+    await waitUntilLocked(key, [first]);
+    expect(await keyOf(first)).toBe(key);
+  } finally {
+    await server.close();
+  }
+});

@@ -1,0 +1,113 @@
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { expect, onTestFinished, test } from "vitest";
+import { MemoryCredentials } from "../../../daemon/locked/memory-credentials.ts";
+import { isBackend } from "../../../manager/assign/shared-items.ts";
+import { generateKey } from "../../../manager/ca/io/key.ts";
+import { createRequest } from "../../../manager/ca/io/request.ts";
+import { callOnce } from "../../../manager/io/rpc.ts";
+import { channelToManagers } from "../../../manager/io/trust.ts";
+import { authority } from "../../../proto/rpc.ts";
+import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
+import { useTestCluster } from "../harness/hooks.ts";
+import { rotate, startSwarm, trustRoot } from "../harness/rotation.ts";
+
+let cluster: TestCluster;
+useTestCluster((fresh) => {
+  cluster = fresh;
+});
+
+interface LockedCluster {
+  readonly leader: TestNode;
+  readonly locked: TestNode;
+  readonly nodeId: string;
+  readonly unlockKey: string;
+}
+
+async function createService(via: TestNode, Name: string, nodeId: string): Promise<void> {
+  const TaskTemplate = { ContainerSpec: { Image: "busybox" }, Placement: { Constraints: [`node.id==${nodeId}`] } };
+  expect((await via.request("POST", "/services/create", { Name, TaskTemplate })).status).toBe(201);
+}
+
+const tasksOf = ({ node }: TestNode, name: string) =>
+  [...(node.appliedRows()?.tasks() ?? [])].filter(({ serviceName }) => serviceName === name);
+const statusOf = async (via: TestNode, nodeId: string) => (await via.request("GET", `/nodes/${nodeId}`)).body.Status;
+
+/** Three managers. The third runs the service `db`, and has restarted with autolock on. */
+async function lockThirdManager(): Promise<LockedCluster> {
+  const [leader, , third] = (await startSwarm(cluster, 3, 0)) as [TestNode, TestNode, TestNode];
+  const nodeId = third.node.state().nodeId ?? "";
+  await createService(leader, "db", nodeId);
+  await until("the task to run", async () => tasksOf(leader, "db").some(isBackend));
+  const { Version, Spec } = (await leader.request("GET", "/swarm")).body;
+  const spec = { ...Spec, EncryptionConfig: { AutoLockManagers: true } };
+  await leader.request("POST", `/swarm/update?version=${Version.Index}`, spec);
+  const unlockKey = (await leader.request("GET", "/swarm/unlockkey")).body.UnlockKey;
+  await third.stop();
+  const locked = await cluster.start("m3");
+  expect(locked.node.state().local).toBe("locked");
+  await until("the locked manager's session", async () => (await statusOf(leader, nodeId)).State === "disconnected");
+  return { leader, locked, nodeId, unlockKey };
+}
+
+test("a locked manager keeps its running tasks as backends, and gets new tasks only after it is unlocked", async () => {
+  const { leader, locked, nodeId, unlockKey } = await lockThirdManager();
+  expect((await statusOf(leader, nodeId)).Message).toContain("docker swarm unlock");
+  const [task] = tasksOf(leader, "db");
+  expect(tasksOf(leader, "db").filter(isBackend)).toEqual([task]);
+  await createService(leader, "later", nodeId);
+  expect(tasksOf(leader, "later").map(({ status }) => status.state)).toEqual(["pending"]);
+
+  expect((await locked.request("POST", "/swarm/unlock", { UnlockKey: unlockKey })).status).toBe(200);
+  await until("the pending task to run", async () => tasksOf(leader, "later").some(isBackend));
+  expect(tasksOf(leader, "db").map(({ id }) => id)).toEqual([task?.id]);
+});
+
+test("a task that exits on a locked manager is no longer a backend", async () => {
+  const { leader, locked } = await lockThirdManager();
+  locked.engine.exit(`db.1.${tasksOf(leader, "db")[0]?.id}`, 1);
+  await until("the task to fail", async () => tasksOf(leader, "db")[0]?.status.state === "failed");
+  expect(tasksOf(leader, "db").filter(isBackend)).toEqual([]);
+});
+
+test("a locked manager keeps its tasks after a second restart, and does not delay a CA rotation", async () => {
+  const { leader, locked, nodeId } = await lockThirdManager();
+  await locked.stop();
+  await until("the session to end", async () => (await statusOf(leader, nodeId)).State !== "disconnected");
+  await cluster.start("m3");
+  await until("the next session", async () => (await statusOf(leader, nodeId)).State === "disconnected");
+  const root = await trustRoot(leader);
+  expect((await rotate(leader)).status).toBe(200);
+  await until("the rotation to finish", async () => (await trustRoot(leader)) !== root);
+  expect(tasksOf(leader, "db").filter(isBackend)).toHaveLength(1);
+});
+
+test("does not exchange a locked manager's session certificate for a node certificate", async () => {
+  const { leader, locked } = await lockThirdManager();
+  const session = locked.node.memory.read("session");
+  if (session === undefined) throw new Error("the session certificate is missing");
+  const call = {
+    address: leader.address,
+    credentials: channelToManagers(session),
+    signal: AbortSignal.timeout(30_000),
+  };
+  const renewal = { request: createRequest(generateKey()) };
+  await expect(callOnce(authority.issue, renewal, call)).rejects.toThrow("a join token or a valid certificate");
+  const reissue = { request: createRequest(session.key), expiredCertificate: session.certificate };
+  await expect(callOnce(authority.issue, reissue, call)).rejects.toThrow("it is not a node certificate");
+});
+
+test("removes the containers and the keys in memory when a locked manager leaves", async () => {
+  const { locked } = await lockThirdManager();
+  expect(await locked.engine.list("skein.managed")).toHaveLength(1);
+  expect((await locked.request("POST", "/swarm/leave?force=1")).status).toBe(200);
+  expect(await locked.engine.list("skein.managed")).toEqual([]);
+  expect(locked.node.memory.read("session")).toBeUndefined();
+});
+
+test("stores no key in a disk-backed directory", () => {
+  // Unlike /tmp, /var/tmp is always on a disk.
+  const directory = mkdtempSync("/var/tmp/skein-keys-");
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  expect(new MemoryCredentials(directory).write("session", { certificate: "c", key: "k", root: "r" })).toBe(false);
+  expect(readdirSync(directory)).toEqual([]);
+});

@@ -1,0 +1,133 @@
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { createServer, request } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { buffer, json } from "node:stream/consumers";
+import * as grpc from "@grpc/grpc-js";
+import { expect, onTestFinished, test } from "vitest";
+import { invalid } from "../../../base/error.ts";
+import { DockerHttp } from "../../../base/io/docker-client.ts";
+import { limits } from "../../../base/limit.ts";
+import { postJson } from "../../../manager/ca/io/post-json.ts";
+import { Questions } from "../../../manager/io/questions.ts";
+import { callOnce, unary } from "../../../manager/io/rpc.ts";
+import { post } from "../../../manager/io/webhook.ts";
+import { parsePastUsage } from "../../../model/parse/usage-message.ts";
+import { minuteMs, seriesMax, UsageHistory } from "../../../model/usage/history.ts";
+import { buildUsage } from "../../../model/usage/track.ts";
+import { listenAsPlugin } from "../../../overlay-net/io/plugin-server.ts";
+import { fromServiceError } from "../../../proto/grpc-error.ts";
+import { authority } from "../../../proto/rpc.ts";
+import { jsonLines } from "../../../worker/engine/docker/json-lines.ts";
+import { replyTo } from "../../../worker/io/session/reply.ts";
+import { mixedText, rechunk, startRechunkProxy } from "../harness/rechunk.ts";
+
+/* Like large-transfers.test.ts, for the interfaces that need no cluster. */
+
+const note = mixedText(500_000);
+const { signal } = new AbortController();
+
+function temporaryDirectory(): string {
+  const directory = mkdtempSync(join(tmpdir(), "skein-large-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  return directory;
+}
+
+/**
+ * Starts an HTTP server that echoes the request body in arbitrarily sized chunks. Returns its URL if it listens on TCP.
+ */
+async function startEchoServer(where: object, bodies: string[] = []): Promise<string> {
+  const server = createServer((sent, response) => {
+    void buffer(sent).then((body) => {
+      bodies.push(body.toString());
+      Readable.from(rechunk([body])).pipe(response.setHeader("api-version", "1.41"));
+    });
+  });
+  await once(server.listen(where), "listening");
+  onTestFinished(() => server.close().closeAllConnections());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/`; // Unused for a unix socket.
+}
+
+test("the engine client reads large documents and JSON lines", async () => {
+  const path = join(temporaryDirectory(), "engine.sock");
+  await startEchoServer({ path });
+  const client = new DockerHttp(path);
+  onTestFinished(() => client.close());
+  const sent = { method: "POST", path: "/echo", body: { note } } as const;
+  expect(await client.call(sent)).toEqual({ note });
+  expect(await Array.fromAsync(jsonLines(await client.open(sent)))).toEqual([{ note }]);
+});
+
+test("the network driver reads a large call when the first packet ends inside the request line", async () => {
+  const directory = temporaryDirectory();
+  const methods = { "/NetworkDriver.Join": (body: unknown) => body };
+  const plugin = await listenAsPlugin({ folder: directory, name: "large", methods, log: () => undefined });
+  const proxy = await startRechunkProxy(join(directory, "large.sock"));
+  const sent = request({ socketPath: proxy.path, method: "POST", path: "/NetworkDriver.Join" }).end(
+    JSON.stringify({ note }),
+  );
+  const [response] = await once(sent, "response");
+  expect(await json(response)).toEqual({ note });
+  proxy.close();
+  await once(plugin.close(), "close");
+});
+
+test("the external CA client reads a large response, and rejects a response above 1 MB", async () => {
+  const url = await startEchoServer({ host: "127.0.0.1", port: 0 });
+  expect(await postJson(url, { note }, { timeoutMs: 20_000 })).toEqual({ note });
+  await expect(postJson(url, [note, note, note], { timeoutMs: 20_000 })).rejects.toThrow("too long");
+});
+
+test("a webhook receives a large message intact", async () => {
+  const bodies: string[] = [];
+  const url = await startEchoServer({ host: "127.0.0.1", port: 0 }, bodies);
+  const sending = new AbortController();
+  await post({ url, headers: {}, body: note }, sending.signal);
+  sending.abort();
+  expect(bodies).toEqual([note]);
+});
+
+test.each([
+  ["is longer than HTTP/2 headers allow", note],
+  ["quotes a value that was cut inside a character", "😀".slice(0, 1)],
+])("the caller of an RPC receives an error that %s", async (_, quoted) => {
+  const server = new grpc.Server();
+  server.addService(
+    { issue: authority.issue },
+    { issue: unary(() => Promise.reject(invalid(`invalid label ${quoted}`))) },
+  );
+  const port = await new Promise((resolve) =>
+    server.bindAsync("127.0.0.1:0", grpc.ServerCredentials.createInsecure(), (_, bound) => resolve(bound)),
+  );
+  onTestFinished(() => server.forceShutdown());
+  const settings = { address: `127.0.0.1:${port}`, credentials: grpc.credentials.createInsecure(), signal };
+  const error = await callOnce(authority.issue, {}, settings).catch(fromServiceError);
+  expect(error).toMatchObject({ code: "INVALID", message: expect.stringMatching(/^invalid label /) });
+});
+
+test("one day of usage history from a full node fits into one reply", async () => {
+  const history = new UsageHistory();
+  const usage = buildUsage(() => 1);
+  const name = (task: number): string => `${task}`.padStart(25, "0");
+  let now = 0;
+  // Runs 253 tasks at a time, and replaces enough of them for the history to reach its task limit.
+  for (let step = 0; step < 96 + 60; step += 1) {
+    now += (step < 96 ? 15 : 1) * minuteMs;
+    history.record(
+      now,
+      Array.from({ length: 253 }, (_, at) => ({ task: name(step * 20 + at), service: name(0), usage })),
+    );
+  }
+  const topics = { history: () => Promise.resolve({ now, series: history.pack(0) }) };
+  const questions: Questions = new Questions((question) => {
+    void replyTo(question, topics).then((reply) => {
+      expect(reply.body?.length).toBeLessThan(limits.workerMessageBytesMax / 2);
+      questions.take(reply);
+    });
+  });
+  questions.open(["history"]);
+  expect(parsePastUsage(await questions.ask("history", 0, signal)).series).toHaveLength(seriesMax);
+});

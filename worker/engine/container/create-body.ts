@@ -1,0 +1,193 @@
+import type { Labels } from "../../../model/cluster/meta.ts";
+import {
+  ipcLabel,
+  isPrivileged,
+  parseDevices,
+  parseGpuCount,
+  parseShmSize,
+  pidLabel,
+} from "../../../model/labels/container.ts";
+import type { EngineAttachment } from "../../../model/network/container-networking.ts";
+import type { Mount, Privileges, TaskSpec } from "../../../model/service/spec.ts";
+import type { ContainerPlan } from "../plan.ts";
+import { tmpfsOf, toMountBody } from "./mount-body.ts";
+
+/**
+ * Builds the Docker API's ContainerCreate body for a planned container. Omitted fields default to the engine's or
+ * image's values.
+ */
+export function createBody(plan: ContainerPlan): Readonly<Record<string, unknown>> {
+  const spec = plan.spec.ContainerSpec;
+  const [first] = plan.networking.attachments;
+  return compact({
+    Image: spec.Image,
+    // As in Docker's services, Command replaces the image's entrypoint, and Args its command.
+    Entrypoint: spec.Command,
+    Cmd: spec.Args,
+    Hostname: spec.Hostname,
+    Env: spec.Env,
+    WorkingDir: spec.Dir,
+    User: spec.User,
+    Labels: plan.labels,
+    Tty: spec.TTY,
+    OpenStdin: spec.OpenStdin,
+    StopSignal: spec.StopSignal,
+    // When the engine shuts down, it stops containers itself, with this timeout.
+    StopTimeout: spec.StopGracePeriod === undefined ? undefined : Math.ceil(spec.StopGracePeriod / nanosPerSecond),
+    Healthcheck: spec.Healthcheck,
+    HostConfig: hostConfig(plan),
+    NetworkingConfig: first && { EndpointsConfig: { [first.network.name]: endpointSettings(first) } },
+  });
+}
+
+/**
+ * Builds the settings of one network endpoint for /networks/…/connect and ContainerCreate. Without an address, the
+ * engine assigns one.
+ */
+export function endpointSettings({
+  address,
+  ipv6Address,
+  driverOptions,
+  aliases,
+}: EngineAttachment): Readonly<Record<string, unknown>> {
+  return compact({
+    IPAMConfig: address === "" ? undefined : compact({ IPv4Address: address, IPv6Address: ipv6Address }),
+    DriverOpts: driverOptions,
+    Aliases: aliases,
+  });
+}
+
+const nanosPerSecond = 1_000_000_000;
+/** The smallest memory limit or reservation that the engine accepts. */
+const memoryMin = 6 * 1024 * 1024;
+
+function hostConfig({ spec: task, networking, files }: ContainerPlan): Readonly<Record<string, unknown>> {
+  const spec = task.ContainerSpec;
+  const mounts = spec.Mounts ?? [];
+  return compact({
+    ...resources(task),
+    ...fieldsFromLabels(spec.Labels ?? {}),
+    Init: spec.Init,
+    GroupAdd: spec.Groups,
+    ReadonlyRootfs: spec.ReadOnly,
+    Mounts: nonEmpty([
+      ...mounts.filter((mount) => !needsTmpfsTable(mount)).map(toMountBody),
+      ...files.map(({ source, target, isWritable = false }) => {
+        return { Type: "bind", Source: source, Target: target, ReadOnly: !isWritable };
+      }),
+    ]),
+    Tmpfs: tmpfsOf(mounts.filter(needsTmpfsTable)),
+    Ulimits: spec.Ulimits,
+    Sysctls: spec.Sysctls,
+    CapAdd: spec.CapabilityAdd,
+    CapDrop: spec.CapabilityDrop,
+    OomScoreAdj: spec.OomScoreAdj,
+    SecurityOpt: nonEmpty(securityOptions(spec.Privileges)),
+    ExtraHosts: nonEmpty((spec.Hosts ?? []).flatMap(extraHosts)),
+    // Skein's DNS server comes first. It resolves task names, and leaves other names to the service's own DNS servers,
+    // if any.
+    Dns: nonEmpty([...networking.dns, ...(spec.DNSConfig?.Nameservers ?? [])]),
+    DnsSearch: spec.DNSConfig?.Search,
+    DnsOptions: nonEmpty([...(networking.dnsOptions ?? []), ...(spec.DNSConfig?.Options ?? [])]),
+    // Without a driver name, the options apply to the engine's default log driver.
+    LogConfig: task.LogDriver && { Type: task.LogDriver.Name ?? "", Config: task.LogDriver.Options ?? {} },
+    Isolation: spec.Isolation === "default" ? "default" : undefined,
+    NetworkMode: networking.attachments[0]?.network.name ?? "none",
+    // The engine must never restart a container, because the managers handle restarts by creating a new task.
+    RestartPolicy: { Name: "no" },
+  });
+}
+
+/** Container fields that Docker's service API lacks. Services set them through labels. */
+function fieldsFromLabels(labels: Labels): Readonly<Record<string, unknown>> {
+  const devices = parseDevices(labels).map(({ pathOnHost, pathInContainer, permissions }) => {
+    return { PathOnHost: pathOnHost, PathInContainer: pathInContainer, CgroupPermissions: permissions };
+  });
+  const gpus = parseGpuCount(labels);
+  return {
+    Privileged: isPrivileged(labels) || undefined,
+    Devices: nonEmpty(devices),
+    // Without a driver name, the engine chooses the driver by the requested capabilities.
+    DeviceRequests: gpus === undefined ? undefined : [{ Driver: "", Count: gpus, Capabilities: [["gpu"]] }],
+    PidMode: labels[pidLabel],
+    IpcMode: labels[ipcLabel],
+    ShmSize: parseShmSize(labels),
+  };
+}
+
+function resources({ Resources }: TaskSpec): Readonly<Record<string, unknown>> {
+  const limit = Resources?.Limits?.MemoryBytes || undefined;
+  const reserved = Resources?.Reservations?.MemoryBytes ?? 0;
+  const pids = Resources?.Limits?.Pids ?? 0;
+  return {
+    ...cpuQuota(Resources?.Limits?.NanoCPUs ?? 0),
+    Memory: limit,
+    MemoryReservation: reserved >= memoryMin && reserved <= (limit ?? reserved) ? reserved : undefined,
+    PidsLimit: pids > 0 ? Math.min(pids, pidsMax) : undefined,
+    MemorySwap: swapOf(limit, Resources?.SwapBytes),
+    // -1 means the host's default.
+    MemorySwappiness: Resources?.MemorySwappiness === -1 ? undefined : Resources?.MemorySwappiness,
+  };
+}
+
+/** The kernel's maximum number of processes, and the largest limit that it accepts. */
+const pidsMax = 4_194_304;
+const cpuPeriodMicros = 100_000;
+/** The quota for one million CPUs. */
+const cpuQuotaMicrosMax = cpuPeriodMicros * 1_000_000;
+
+/**
+ * Expresses the CPU limit as a CFS quota. With `NanoCpus`, the engine would reject a limit above the host's CPU count.
+ */
+function cpuQuota(nanoCpus: number): Readonly<Record<string, unknown>> {
+  if (nanoCpus === 0) return {};
+  const quota = Math.trunc((nanoCpus * cpuPeriodMicros) / 1e9);
+  return { CpuPeriod: cpuPeriodMicros, CpuQuota: Math.min(quota, cpuQuotaMicrosMax) };
+}
+
+/** Returns the API's MemorySwap, which is memory plus swap. -1 means unlimited. */
+function swapOf(memory: number | undefined, swap: number | undefined): number | undefined {
+  if (memory === undefined || swap === undefined) return undefined;
+  return swap < 0 || memory + swap >= 2 ** 63 ? -1 : memory + swap;
+}
+
+/** Converts an /etc/hosts line, "IP name alias…", to one "name:IP" entry per name. */
+function extraHosts(line: string): readonly string[] {
+  const [address = "", ...names] = line.trim().split(/\s+/);
+  return names.map((name) => `${name}:${address}`);
+}
+
+function securityOptions(privileges: Privileges | undefined): readonly string[] {
+  const { SELinuxContext: selinux, Seccomp, AppArmor, NoNewPrivileges } = privileges ?? {};
+  const labels = selinux?.Disable
+    ? ["label=disable"]
+    : (["User", "Role", "Type", "Level"] as const).flatMap((key) => {
+        const value = selinux?.[key];
+        return value ? [`label=${key.toLowerCase()}:${value}`] : [];
+      });
+  return [
+    ...(NoNewPrivileges ? ["no-new-privileges=true"] : []),
+    ...(Seccomp?.Mode === "unconfined" ? ["seccomp=unconfined"] : []),
+    ...(Seccomp?.Mode === "custom" ? [`seccomp=${decodeBase64(Seccomp.Profile ?? "")}`] : []),
+    ...(AppArmor?.Mode === "disabled" ? ["apparmor=unconfined"] : []),
+    ...labels,
+  ];
+}
+
+/** The API carries the seccomp profile as Base64. */
+function decodeBase64(base64: string): string {
+  return new TextDecoder().decode(Uint8Array.from(atob(base64), (character) => character.charCodeAt(0)));
+}
+
+/** Only HostConfig.Tmpfs takes options other than size and mode. */
+function needsTmpfsTable(mount: Mount): boolean {
+  return mount.Type === "tmpfs" && (mount.TmpfsOptions?.Options ?? []).length > 0;
+}
+
+function nonEmpty<Item>(items: readonly Item[]): readonly Item[] | undefined {
+  return items.length === 0 ? undefined : items;
+}
+
+function compact(body: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
+  return Object.fromEntries(Object.entries(body).filter(([, value]) => value !== undefined && value !== ""));
+}

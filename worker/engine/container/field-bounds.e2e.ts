@@ -1,0 +1,37 @@
+import { afterAll, afterEach, expect, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { isEngineError } from "../../../base/docker/error.ts";
+import { DockerEngine } from "../docker/client.ts";
+import { acceptedCases, type BoundCase, rejectedCases } from "../test/field-bounds.ts";
+import { parseCase } from "../test/parsed-case.ts";
+
+/*
+ * Managers must reject exactly the values that every engine rejects. field-bounds.test.ts checks the managers' parser,
+ * and this test checks the real Docker Engine at SKEIN_ENGINE_SOCKET.
+ */
+
+const engine = new DockerEngine(
+  assertPresent(process.env["SKEIN_ENGINE_SOCKET"], "SKEIN_ENGINE_SOCKET: the socket of a Docker Engine to try on"),
+);
+const name = "skein-bounds";
+
+afterEach(() => engine.remove(name));
+afterAll(() => engine.close());
+
+test.each(acceptedCases)("the engine accepts $what", async (field) => {
+  await expect(run(field)).resolves.toBeUndefined();
+});
+
+test.each(rejectedCases)("the engine rejects $what", async (field) => {
+  const refusal = await run(field).then(
+    () => "none",
+    (error: unknown) => error,
+  );
+  expect(refusal).toSatisfy((error) => isEngineError(error, "refused"));
+});
+
+async function run(field: BoundCase): Promise<void> {
+  const networking = { attachments: [], dns: [] };
+  await engine.create({ name, labels: {}, spec: parseCase(field).TaskTemplate, networking, files: [] });
+  await engine.start(name);
+}

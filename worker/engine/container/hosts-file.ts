@@ -1,0 +1,48 @@
+import { isIpAddress } from "../../../base/ip/address.ts";
+import type { ContainerPlan } from "../plan.ts";
+
+const defaultEntries = [
+  "127.0.0.1\tlocalhost",
+  "::1\tlocalhost ip6-localhost ip6-loopback",
+  "fe00::0\tip6-localnet",
+  "ff00::0\tip6-mcastprefix",
+  "ff02::1\tip6-allnodes",
+  "ff02::2\tip6-allrouters",
+];
+const target = "/etc/hosts";
+
+/**
+ * Whether Skein writes the container's /etc/hosts. Applications advertise the address that their own hostname resolves
+ * to. The engine lists the addresses of all networks in random order, so with several networks that address would be
+ * arbitrary.
+ */
+export function needsHostsFile({ networking, spec }: Pick<ContainerPlan, "networking" | "spec">): boolean {
+  const { Hosts = [], Mounts = [] } = spec.ContainerSpec;
+  // Only the engine can resolve "host-gateway".
+  const hasOnlyAddresses = Hosts.every((line) => isIpAddress(line.trim().split(/\s/, 1)[0] ?? ""));
+  return (
+    networking.attachments.length > 1 &&
+    ownAddressOf(networking) !== "" &&
+    hasOnlyAddresses &&
+    !Mounts.some((mount) => mount.Target === target)
+  );
+}
+
+/** Returns the content of /etc/hosts, which maps the hostname only to the address on the user's first network. */
+export function hostsFile(
+  { networking, spec }: Pick<ContainerPlan, "networking" | "spec">,
+  containerId: string,
+): string {
+  const { Hostname, Hosts = [] } = spec.ContainerSpec;
+  const name = Hostname || containerId.slice(0, 12);
+  const short = name.split(".", 1)[0] ?? "";
+  const first = networking.attachments.find(({ address }) => address === ownAddressOf(networking));
+  const addresses = [ownAddressOf(networking), first?.ipv6Address].filter((address) => address !== undefined);
+  const own = addresses.map((address) => `${address}\t${name}${short === name ? "" : ` ${short}`}`);
+  return [...defaultEntries, ...Hosts, ...own, ""].join("\n");
+}
+
+/** Returns an empty string if the engine assigns the address. */
+function ownAddressOf({ ownAddress, attachments }: ContainerPlan["networking"]): string {
+  return ownAddress ?? attachments[0]?.address ?? "";
+}

@@ -1,0 +1,29 @@
+import type { ContainerPlan } from "../plan.ts";
+
+/** From this API version on, the engine rejects per-interface sysctls at the container level. */
+const endpointSysctlsMinor = 48;
+const option = "com.docker.network.endpoint.sysctls";
+
+/**
+ * Moves eth0's sysctls to where an engine with API 1.`minor` expects them. Newer engines take them as an option of the
+ * first network, with IFNAME in place of the interface name.
+ */
+export function withInterfaceSysctls(plan: ContainerPlan, minor: number): ContainerPlan {
+  const all = Object.entries(plan.spec.ContainerSpec.Sysctls ?? {});
+  const moved = all.filter(([name]) => firstInterfacePattern.test(name));
+  const [first, ...others] = plan.networking.attachments;
+  if (minor < endpointSysctlsMinor || moved.length === 0 || first === undefined) return plan;
+  const settings = moved.map(([name, value]) => `${name.replace(firstInterfacePattern, "$1.IFNAME.")}=${value}`);
+  // Later values win, and the user's per-network values are more specific.
+  const given = first.driverOptions?.[option] ?? "";
+  const combined = [...settings, given].filter((entry) => entry !== "").join(",");
+  const attachment = { ...first, driverOptions: { ...first.driverOptions, [option]: combined } };
+  const Sysctls = Object.fromEntries(all.filter((entry) => !moved.includes(entry)));
+  return {
+    ...plan,
+    spec: { ...plan.spec, ContainerSpec: { ...plan.spec.ContainerSpec, Sysctls } },
+    networking: { ...plan.networking, attachments: [attachment, ...others] },
+  };
+}
+
+const firstInterfacePattern = /^(net\.[^.]+\.[^.]+)\.eth0\./;

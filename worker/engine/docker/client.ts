@@ -1,0 +1,265 @@
+import { EngineError, type EngineFailure, isEngineError } from "../../../base/docker/error.ts";
+import { awayError, DockerHttp, type SilenceMax } from "../../../base/io/docker-client.ts";
+import type { EngineAttachment, EngineNetwork } from "../../../model/network/container-networking.ts";
+import type { ContainerStatus } from "../../container.ts";
+import { findDiscardedLimit, findUnsupportedField } from "../container/api-requirements.ts";
+import { createBody, endpointSettings } from "../container/create-body.ts";
+import { withInterfaceSysctls } from "../container/interface-sysctls.ts";
+import type {
+  ContainerEvent,
+  ContainerListing,
+  Engine,
+  EngineInfo,
+  EngineVolume,
+  LogLine,
+  LogRequest,
+  NetworkListing,
+  PullRequest,
+} from "../engine.ts";
+import type { ContainerPlan } from "../plan.ts";
+import { type ImageStoreInfo, imageDirectory } from "./image-directory.ts";
+import { findRegistryDigest, type ImageInspection, pullImage } from "./images.ts";
+import { jsonLines } from "./json-lines.ts";
+import { LogFrames } from "./log-frames.ts";
+import { withManagedPlugins } from "./managed-plugins.ts";
+import { ensureDockerNetwork, hasDockerNetwork, removeDockerNetwork } from "./networks.ts";
+import {
+  type CreateResponse,
+  type EventResponse,
+  type InfoResponse,
+  type InspectResponse,
+  type ListResponse,
+  type NetworkResponse,
+  toContainerEvent,
+  toContainerListing,
+  toContainerStatus,
+  toEngineInfo,
+  type VolumeResponse,
+} from "./responses.ts";
+import { relabel } from "./selinux.ts";
+import { DockerVolumeStore, storeIdOf } from "./volume-store.ts";
+
+/** A client for Docker Engine 20.10 or newer on a Unix socket. Responses are cast to the types in docker-shapes.ts. */
+export class DockerEngine implements Engine {
+  readonly volumeStore: DockerVolumeStore;
+  readonly #http: DockerHttp;
+  readonly #closed = new AbortController();
+  #info: Promise<EngineInfo> | undefined;
+
+  constructor(socketPath: string, silenceMax?: Partial<SilenceMax>) {
+    this.#http = new DockerHttp(socketPath, silenceMax);
+    this.volumeStore = new DockerVolumeStore(this.#http, async () => (await this.info()).volumeStoreId ?? "");
+  }
+
+  async ping(): Promise<void> {
+    await this.#http.ping();
+  }
+
+  /**
+   * Cached until the engine restarts, reloads its configuration, or enables or disables a plugin, because the engine
+   * starts three processes for each response.
+   */
+  async info(): Promise<EngineInfo> {
+    const info = this.#info ?? this.#fetchInfo();
+    this.#info = info;
+    try {
+      return await info;
+    } catch (error) {
+      if (this.#info === info) this.#info = undefined;
+      throw error;
+    }
+  }
+
+  async #fetchInfo(): Promise<EngineInfo> {
+    const event = ["reload", "enable", "disable", "remove"];
+    const query = { filters: JSON.stringify({ type: ["daemon", "plugin"], event }) };
+    const events = await this.#http.open({ path: "/events", query, signal: this.#closed.signal, endless: true });
+    // Invalidates the cache on any event, and when the stream closes.
+    const invalidate = (): void => {
+      this.#info = undefined;
+      events.destroy();
+    };
+    events.once("data", invalidate).once("close", invalidate).on("error", invalidate);
+    const response = (await this.#http.call({ path: "/info" })) as InfoResponse & ImageStoreInfo;
+    const info = toEngineInfo(response);
+    const plugins = await withManagedPlugins(this.#http, info.plugins);
+    return { ...info, plugins, directory: imageDirectory(response), volumeStoreId: await storeIdOf(response) };
+  }
+
+  async imageId(image: string): Promise<string | undefined> {
+    const found = await ignoreError("absent", this.#http.call({ path: `/images/${image}/json` }));
+    return (found as { readonly Id: string } | undefined)?.Id;
+  }
+
+  async registryDigest(image: string): Promise<string | undefined> {
+    const found = await ignoreError("absent", this.#http.call({ path: `/images/${image}/json` }));
+    return found === undefined ? undefined : findRegistryDigest(image, found as ImageInspection);
+  }
+
+  pull(image: string, request: PullRequest): Promise<void> {
+    return pullImage(this.#http, image, { ...request, signal: AbortSignal.any([request.signal, this.#closed.signal]) });
+  }
+
+  async create(plan: ContainerPlan, waitSignal?: AbortSignal): Promise<string> {
+    const minor = await this.#http.minorVersion();
+    const reason = findUnsupportedField(plan.spec, minor);
+    if (reason !== undefined) throw new EngineError("refused", reason);
+    const call = {
+      method: "POST",
+      path: "/containers/create",
+      query: { name: plan.name },
+      body: createBody(withInterfaceSysctls(plan, minor)),
+      patience: waitSignal,
+    } as const;
+    const created = (await this.#http.call(call)) as CreateResponse;
+    const dropped = findDiscardedLimit(plan.spec, created.Warnings ?? []);
+    if (dropped === undefined) return created.Id;
+    await this.remove(created.Id);
+    throw new EngineError("refused", dropped);
+  }
+
+  async relabel(containerId: string, paths: readonly string[]): Promise<void> {
+    const response = (await this.#http.call({ path: `/containers/${containerId}/json` })) as InspectResponse;
+    await relabel(paths, response.MountLabel ?? "");
+  }
+
+  async connect(containerId: string, attachment: EngineAttachment): Promise<void> {
+    const body = { Container: containerId, EndpointConfig: endpointSettings(attachment) };
+    await this.#http.call({ method: "POST", path: `/networks/${attachment.network.name}/connect`, body });
+  }
+
+  async start(containerId: string, waitSignal?: AbortSignal): Promise<void> {
+    await this.#http.call({ method: "POST", path: `/containers/${containerId}/start`, patience: waitSignal });
+  }
+
+  async signal(containerId: string, signal: string): Promise<void> {
+    const call = this.#http.call({ method: "POST", path: `/containers/${containerId}/kill`, query: { signal } });
+    // 409 means that the container has already stopped, which was the goal.
+    await ignoreError("absent", ignoreError("conflict", call));
+  }
+
+  async remove(containerId: string): Promise<void> {
+    const query = { v: "1", force: "1" };
+    await ignoreError("absent", this.#http.call({ method: "DELETE", path: `/containers/${containerId}`, query }));
+  }
+
+  async removeImage(idOrName: string): Promise<void> {
+    // Removes by ID, because the engine does not store names that have both a tag and a digest.
+    const id = await this.imageId(idOrName);
+    if (id !== undefined) await ignoreError("absent", this.#http.call({ method: "DELETE", path: `/images/${id}` }));
+  }
+
+  async inspect(containerIdOrName: string): Promise<ContainerStatus | undefined> {
+    const call = this.#http.call({ path: `/containers/${containerIdOrName}/json`, silence: "inspectMs" });
+    const response = await ignoreError("absent", call);
+    return response === undefined ? undefined : toContainerStatus(response as InspectResponse);
+  }
+
+  async list(label: string): Promise<readonly ContainerListing[]> {
+    const query = { all: "1", filters: JSON.stringify({ label: [label] }) };
+    const response = (await this.#http.call({ path: "/containers/json", query })) as readonly ListResponse[];
+    return response.map(toContainerListing);
+  }
+
+  events(label: string, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>> {
+    // A new subscription may follow an engine upgrade.
+    this.#http.forgetVersion();
+    return this.#events({ label: [label] }, signal);
+  }
+
+  containerEvents(containerId: string, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>> {
+    return this.#events({ container: [containerId] }, signal);
+  }
+
+  async #events(filters: object, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>> {
+    const event = ["start", "die", "destroy", "rename", "health_status"];
+    const query = { filters: JSON.stringify({ type: ["container"], event, ...filters }) };
+    // The engine sends the headers once it has subscribed, so no later event is missed.
+    return parseEvents(await this.#http.open({ path: "/events", query, signal, endless: true }));
+  }
+
+  async *logs(containerId: string, request: LogRequest, signal: AbortSignal): AsyncIterable<LogLine> {
+    // Uses the log request's timeout instead of the shorter `inspect` timeout, because a user is waiting for the log.
+    const answer = await ignoreError("absent", this.#http.call({ path: `/containers/${containerId}/json`, signal }));
+    if (answer === undefined) throw new EngineError("absent", `No such container: ${containerId}`);
+    const { tty } = toContainerStatus(answer as InspectResponse);
+    const { follow, stdout, stderr, tail, since } = request;
+    const query = {
+      follow: `${follow}`,
+      stdout: `${stdout}`,
+      stderr: `${stderr}`,
+      timestamps: "1",
+      tail: tail || "all",
+      ...(since !== "" && { since }),
+    };
+    const response = await this.#http.open({ path: `/containers/${containerId}/logs`, query, signal, endless: true });
+    const frames = new LogFrames(tty);
+    try {
+      for await (const chunk of response) yield* frames.push(chunk as Buffer);
+    } catch (error) {
+      throw awayError(error);
+    }
+  }
+
+  async volume(name: string): Promise<EngineVolume | undefined> {
+    const found = await ignoreError("absent", this.#http.call({ path: `/volumes/${encodeURIComponent(name)}` }));
+    if (found === undefined) return undefined;
+    const { Driver, Options, Mountpoint } = found as VolumeResponse;
+    const query = { all: "1", filters: JSON.stringify({ volume: [name] }) };
+    const users = (await this.#http.call({ path: "/containers/json", query })) as readonly ListResponse[];
+    return {
+      driver: Driver,
+      options: Options ?? {},
+      directory: Mountpoint,
+      users: users.map((user) => ({
+        ...toContainerListing(user),
+        name: (user.Names?.[0] ?? user.Id).replace("/", ""),
+      })),
+    };
+  }
+
+  async removeVolume(name: string): Promise<void> {
+    await ignoreError("absent", this.#http.call({ method: "DELETE", path: `/volumes/${encodeURIComponent(name)}` }));
+  }
+
+  async networks(label: string): Promise<readonly NetworkListing[]> {
+    const query = { filters: JSON.stringify({ label: [label] }) };
+    const response = (await this.#http.call({ path: "/networks", query })) as readonly NetworkResponse[];
+    return response.map(({ Name, Labels }) => ({ name: Name, labels: Labels ?? {} }));
+  }
+
+  hasNetwork(name: string): Promise<boolean> {
+    return hasDockerNetwork(this.#http, name);
+  }
+
+  ensureNetwork(network: EngineNetwork, ownerLabel: string): Promise<void> {
+    return ensureDockerNetwork(this.#http, network, ownerLabel);
+  }
+
+  removeNetwork(name: string): Promise<void> {
+    return removeDockerNetwork(this.#http, name);
+  }
+
+  close(): void {
+    this.#closed.abort();
+    this.#http.close();
+  }
+}
+
+async function* parseEvents(response: AsyncIterable<Buffer>): AsyncIterable<ContainerEvent> {
+  for await (const line of jsonLines(response)) {
+    const event = toContainerEvent(line as EventResponse);
+    if (event !== undefined) yield event;
+  }
+  throw new EngineError("away", "the engine closed its event stream");
+}
+
+/** Returns the response, or undefined if the call failed with an EngineError of that kind. */
+async function ignoreError(kind: EngineFailure, response: Promise<unknown>): Promise<unknown> {
+  try {
+    return (await response) ?? true;
+  } catch (error) {
+    if (isEngineError(error, kind)) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,48 @@
+import { EngineError } from "../../../base/docker/error.ts";
+import type { DockerHttp } from "../../../base/io/docker-client.ts";
+import { getRepository } from "../../../model/service/registry-auth.ts";
+import type { PullRequest } from "../engine.ts";
+import { pullQuery } from "./image-reference.ts";
+import { jsonLines } from "./json-lines.ts";
+
+/** A line of the engine's pull response. `error` is deprecated since API 1.48. */
+interface PullLine {
+  readonly id?: string;
+  readonly status?: string;
+  readonly progressDetail?: { readonly current?: number; readonly total?: number };
+  readonly error?: string;
+  readonly errorDetail?: { readonly message?: string };
+}
+
+export async function pullImage(http: DockerHttp, image: string, request: PullRequest): Promise<void> {
+  const { registryAuth, signal, onProgress } = request;
+  const response = await http.open({
+    method: "POST",
+    path: "/images/create",
+    query: pullQuery(image),
+    signal,
+    silence: "pullMs",
+    endless: true,
+    ...(registryAuth !== undefined && { headers: { "X-Registry-Auth": registryAuth } }),
+  });
+  // The engine reports a failed pull in the body of a response with status 200.
+  for await (const line of jsonLines(response)) {
+    const { id = "", status = "", progressDetail, error, errorDetail } = line as PullLine;
+    const reason = errorDetail?.message ?? error;
+    if (reason !== undefined) throw new EngineError("refused", reason);
+    onProgress?.({ id, status, current: progressDetail?.current ?? 0, total: progressDetail?.total ?? 0 });
+  }
+}
+
+export interface ImageInspection {
+  readonly RepoDigests?: readonly string[] | null;
+  readonly Descriptor?: { readonly annotations?: Readonly<Record<string, string>> };
+}
+
+/** Returns the digest that an image has in the registry of `image`, or undefined if it was only built or loaded. */
+export function findRegistryDigest(image: string, { RepoDigests, Descriptor }: ImageInspection): string | undefined {
+  // containerd's store lists a digest for every image, but annotates only built and loaded images with their name.
+  if (Descriptor?.annotations?.["io.containerd.image.name"] !== undefined) return undefined;
+  const repository = getRepository(image);
+  return RepoDigests?.find((reference) => reference.startsWith(`${repository}@`))?.split("@")[1];
+}

@@ -1,0 +1,74 @@
+import { EngineError } from "../../../base/docker/error.ts";
+import { concatBytes, LogFrameDecoder } from "../../../base/docker/log-frames.ts";
+import { limits } from "../../../base/limit.ts";
+import type { LogLine } from "../engine.ts";
+
+const textDecoder = new TextDecoder();
+const lineFeed = 10;
+const space = 32;
+
+/**
+ * Splits a container's log stream, requested with timestamps, into lines. The log of a container with a TTY has no
+ * frames and no stderr.
+ */
+export class LogFrames {
+  readonly #tty: boolean;
+  readonly #frames = new LogFrameDecoder({
+    maxLength: limits.engineLineMax,
+    createError: (length) =>
+      new EngineError("refused", `failed to read logs: Docker Engine sent a log line of ${length} bytes`),
+  });
+  /** TTY output that does not form a complete line yet. */
+  #chunks: Uint8Array[] = [];
+  #bufferedLength = 0;
+  /** The timestamp of a long TTY line whose first part has already been returned. */
+  #timestamp: string | undefined;
+
+  constructor(tty: boolean) {
+    this.#tty = tty;
+  }
+
+  /** Returns the lines that the chunk completes. Throws EngineError "refused" for an oversized frame. */
+  push(chunk: Uint8Array): readonly LogLine[] {
+    if (this.#tty) return this.#pushTty(chunk);
+    return this.#frames
+      .push(chunk)
+      .map(({ stream, payload }) => parseLine(stream === "stderr" ? stream : "stdout", payload));
+  }
+
+  #pushTty(chunk: Uint8Array): readonly LogLine[] {
+    this.#chunks.push(chunk);
+    this.#bufferedLength += chunk.length;
+    if (this.#bufferedLength < limits.logLineBytesMax && !chunk.includes(lineFeed)) return [];
+    let bytes = concatBytes(this.#chunks);
+    const lines: LogLine[] = [];
+    for (let end = findLineEnd(bytes); end <= bytes.length; end = findLineEnd(bytes)) {
+      lines.push(this.#parseTtyLine(bytes.subarray(0, end)));
+      bytes = bytes.subarray(end);
+    }
+    this.#chunks = bytes.length === 0 ? [] : [bytes];
+    this.#bufferedLength = bytes.length;
+    return lines;
+  }
+
+  #parseTtyLine(bytes: Uint8Array): LogLine {
+    const timestamp = this.#timestamp;
+    const line: LogLine =
+      timestamp === undefined ? parseLine("stdout", bytes) : { stream: "stdout", timestamp, text: bytes };
+    this.#timestamp = bytes.at(-1) === lineFeed ? undefined : line.timestamp;
+    return line;
+  }
+}
+
+/** A full-screen terminal application may never write a newline, so long lines are split at the size limit. */
+function findLineEnd(bytes: Uint8Array): number {
+  const end = bytes.indexOf(lineFeed) + 1;
+  return end === 0 ? limits.logLineBytesMax : Math.min(end, limits.logLineBytesMax);
+}
+
+/** Parses "TIMESTAMP text". */
+function parseLine(stream: LogLine["stream"], bytes: Uint8Array): LogLine {
+  const separator = bytes.indexOf(space);
+  const timestamp = textDecoder.decode(bytes.subarray(0, Math.max(separator, 0)));
+  return { stream, timestamp, text: bytes.subarray(separator + 1) };
+}

@@ -1,0 +1,40 @@
+import { isEngineError } from "../../../base/docker/error.ts";
+import type { DockerHttp } from "../../../base/io/docker-client.ts";
+import type { EngineInfo } from "../engine.ts";
+
+/** An item of `GET /plugins`. A type looks like "docker.volumedriver/1.0". */
+interface PluginResponse {
+  readonly Name: string;
+  readonly Enabled: boolean;
+  readonly Config: { readonly Interface: { readonly Types: readonly string[] | null } };
+}
+
+type Plugins = EngineInfo["plugins"];
+
+/** Swarm's names for plugin types. Other types keep the name of their capability. */
+const typeNames: Readonly<Record<string, string>> = {
+  volumedriver: "Volume",
+  networkdriver: "Network",
+  logdriver: "Log",
+};
+
+/**
+ * Adds the enabled plugins from `docker plugin install`. The engine's `/info` omits them, except for network plugins.
+ */
+export async function withManagedPlugins(http: Pick<DockerHttp, "call">, listed: Plugins): Promise<Plugins> {
+  const response = await http.call({ path: "/plugins" }).catch((error: unknown) => {
+    if (isEngineError(error, "away")) throw error;
+    return null; // An authorization plugin may deny the request, which must not take the node down.
+  });
+  const managed = (Array.isArray(response) ? (response as readonly PluginResponse[]) : [])
+    .filter(({ Enabled }) => Enabled)
+    .flatMap(({ Name: name, Config }) =>
+      (Config.Interface.Types ?? []).flatMap((type) => {
+        const [, capability] = /^docker\.([^/]+)\//.exec(type) ?? [];
+        return capability === undefined ? [] : [{ type: typeNames[capability] ?? capability, name }];
+      }),
+    );
+  // Sorted, because the engine's order is random, and a changed description is written to the Raft log.
+  const byKey = new Map([...listed, ...managed].map((plugin) => [`${plugin.type} ${plugin.name}`, plugin]));
+  return [...byKey].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, plugin]) => plugin);
+}

@@ -1,0 +1,216 @@
+import type { GenericResource } from "../../../model/service/spec.ts";
+import type { LimitName } from "../../../model/service/unsupported-limits.ts";
+import type { ContainerNetwork, ContainerState, ContainerStatus, Health } from "../../container.ts";
+import type { ContainerEvent, ContainerListing, EngineInfo } from "../engine.ts";
+
+/*
+ * Docker API (1.41) response types with the fields that Skein reads, and their conversion to Skein's types. Go encodes
+ * absent lists and maps as null.
+ */
+
+export interface InspectResponse {
+  readonly Id: string;
+  readonly Name: string;
+  readonly Config: {
+    readonly Labels: Readonly<Record<string, string>> | null;
+    readonly Hostname?: string;
+    readonly StopSignal?: string;
+    readonly Tty?: boolean;
+    /** Keyed by port and protocol, such as "80/tcp". */
+    readonly ExposedPorts?: Readonly<Record<string, unknown>> | null;
+  };
+  readonly State: {
+    readonly Status: string;
+    readonly Running: boolean;
+    readonly Pid: number;
+    readonly ExitCode: number;
+    readonly Error: string;
+    readonly OOMKilled: boolean;
+    readonly Health?: { readonly Status: string } | null;
+  };
+  /** The SELinux label for the container's files; "" without SELinux. */
+  readonly MountLabel?: string;
+  readonly HostConfig?: {
+    readonly NetworkMode: string;
+    readonly Privileged: boolean;
+    readonly CapAdd: readonly string[] | null;
+    readonly Runtime?: string;
+  };
+  readonly NetworkSettings?: {
+    readonly SandboxKey: string;
+    readonly Networks: Readonly<Record<string, { readonly IPAddress?: string }>> | null;
+  };
+}
+
+export interface CreateResponse {
+  readonly Id: string;
+  /** Includes any requested limits that the engine did not apply. */
+  readonly Warnings?: readonly string[] | null;
+}
+
+export interface ListResponse {
+  readonly Id: string;
+  readonly Names: readonly string[] | null;
+  readonly State: string;
+  /** Such as "Up 2 minutes (healthy)". This is the only field of a listing that shows the health. */
+  readonly Status: string;
+  readonly Labels: Readonly<Record<string, string>> | null;
+}
+
+export interface VolumeResponse {
+  readonly Driver: string;
+  readonly Mountpoint: string;
+  readonly Options: Readonly<Record<string, string>> | null;
+}
+
+export interface EventResponse {
+  readonly Type: string;
+  readonly Action: string;
+  readonly Actor: { readonly ID: string; readonly Attributes: Readonly<Record<string, string>> | null };
+}
+
+export interface NetworkResponse {
+  readonly Id: string;
+  readonly Name: string;
+  readonly Driver: string;
+  readonly Internal: boolean;
+  readonly Attachable?: boolean;
+  readonly ConfigOnly?: boolean;
+  readonly EnableIPv6?: boolean;
+  readonly Labels: Readonly<Record<string, string>> | null;
+  readonly Options: Readonly<Record<string, string>> | null;
+  readonly IPAM: { readonly Config: readonly { readonly Subnet?: string }[] | null };
+}
+
+export interface InfoResponse {
+  readonly Name: string;
+  readonly ServerVersion: string;
+  readonly Architecture: string;
+  readonly OSType: string;
+  readonly NCPU: number;
+  readonly MemTotal: number;
+  readonly DockerRootDir: string;
+  /** The engine's setting `node-generic-resources`; older engines do not report it. */
+  readonly GenericResources?: readonly GenericResource[] | null;
+  readonly Labels: readonly string[] | null;
+  readonly Plugins: Readonly<Record<string, readonly string[] | null>>;
+  /** Such as "name=selinux" and "name=seccomp,profile=default". */
+  readonly SecurityOptions?: readonly string[] | null;
+  readonly CgroupVersion?: string;
+  readonly MemoryLimit?: boolean;
+  readonly PidsLimit?: boolean;
+}
+
+export function toContainerStatus(response: InspectResponse): ContainerStatus {
+  const { Id, Name, Config, State } = response;
+  const network = State.Running ? toContainerNetwork(response) : undefined;
+  return {
+    id: Id,
+    name: Name.replace(/^\//, ""),
+    ...(Config.Hostname !== undefined && { hostname: Config.Hostname }),
+    labels: Config.Labels ?? {},
+    state: toContainerState(State),
+    pid: State.Pid,
+    exitCode: State.ExitCode,
+    error: State.Error,
+    outOfMemory: State.OOMKilled,
+    health: healthOf(State.Health?.Status),
+    stopSignal: Config.StopSignal || "SIGTERM",
+    tty: Config.Tty ?? false,
+    exposedPorts: Object.keys(Config.ExposedPorts ?? {}).flatMap(tcpPort),
+    ...(network !== undefined && { network }),
+  };
+}
+
+function toContainerNetwork({ HostConfig, NetworkSettings }: InspectResponse): ContainerNetwork | undefined {
+  if (HostConfig === undefined || NetworkSettings === undefined) return undefined;
+  const { NetworkMode, Privileged, CapAdd, Runtime = "runc" } = HostConfig;
+  const hasNetAdmin = Privileged || (CapAdd ?? []).some((name) => /^(CAP_)?(NET_ADMIN|ALL)$/i.test(name));
+  return {
+    mode: NetworkMode === "default" ? "bridge" : NetworkMode,
+    namespace: NetworkSettings.SandboxKey,
+    endpoints: Object.entries(NetworkSettings.Networks ?? {}).map(([network, { IPAddress = "" }]) => ({
+      network,
+      address: IPAddress,
+    })),
+    isSelfManaged: hasNetAdmin || !/^(runc|crun|nvidia|io\.containerd\.runc\.v\d)$/.test(Runtime),
+  };
+}
+
+export function toContainerListing({ Id, State, Status, Labels }: ListResponse): ContainerListing {
+  const isRunning = ["running", "paused", "restarting"].includes(State);
+  const [, health] = /\((?:health: )?(\w+)\)$/.exec(Status) ?? [];
+  const state = toContainerState({ Running: isRunning, Status: State });
+  return { id: Id, labels: Labels ?? {}, state, health: healthOf(health) };
+}
+
+export function toEngineInfo(response: InfoResponse): EngineInfo {
+  const plugins = Object.entries(response.Plugins).flatMap(([type, names]) =>
+    (names ?? []).map((name) => ({ type, name })),
+  );
+  return {
+    version: response.ServerVersion,
+    name: response.Name,
+    architecture: response.Architecture,
+    os: response.OSType,
+    cpus: response.NCPU,
+    memoryBytes: response.MemTotal,
+    directory: response.DockerRootDir,
+    genericResources: response.GenericResources ?? [],
+    labels: Object.fromEntries((response.Labels ?? []).map(splitLabel)),
+    plugins,
+    unsupportedLimits: unsupportedLimits(response),
+    ...(hasSecurityOption(response, "selinux") && { hasSelinux: true }),
+    ...(hasSecurityOption(response, "userns") && remappedRoot(response)),
+  };
+}
+
+function unsupportedLimits({ MemoryLimit, PidsLimit, CgroupVersion }: InfoResponse): readonly LimitName[] {
+  return [
+    ...(MemoryLimit === false ? (["memory"] as const) : []),
+    ...(PidsLimit === false ? (["pids"] as const) : []),
+    ...(MemoryLimit === false || CgroupVersion === "2" ? (["swappiness"] as const) : []),
+  ];
+}
+
+function hasSecurityOption({ SecurityOptions }: InfoResponse, name: string): boolean {
+  return (SecurityOptions ?? []).some((option) => option.split(",").includes(`name=${name}`));
+}
+
+/** The API has no field for the mapping, but with userns-remap the engine's data is in a subdirectory named "UID.GID". */
+function remappedRoot({ DockerRootDir }: InfoResponse): Pick<EngineInfo, "remappedRoot"> {
+  const [, uid, gid] = /\/(\d+)\.(\d+)$/.exec(DockerRootDir) ?? [];
+  return uid === undefined ? {} : { remappedRoot: { uid: Number(uid), gid: Number(gid) } };
+}
+
+/** Returns undefined for an event that is irrelevant to a task's container. */
+export function toContainerEvent(response: EventResponse): ContainerEvent | undefined {
+  const action = actionOf(response.Action);
+  if (response.Type !== "container" || action === undefined) return undefined;
+  return { containerId: response.Actor.ID, action, labels: response.Actor.Attributes ?? {} };
+}
+
+function actionOf(action: string): ContainerEvent["action"] | undefined {
+  if (action.startsWith("health_status")) return "health";
+  return action === "start" || action === "die" || action === "destroy" || action === "rename" ? action : undefined;
+}
+
+function toContainerState(state: Pick<InspectResponse["State"], "Running" | "Status">): ContainerState {
+  if (state.Running) return "running";
+  return state.Status === "created" ? "created" : "exited";
+}
+
+function healthOf(status: string | undefined): Health {
+  return status === "starting" || status === "healthy" || status === "unhealthy" ? status : "none";
+}
+
+/** Returns the port number of a value such as "80/tcp", or nothing for other protocols. */
+function tcpPort(exposed: string): readonly number[] {
+  const [port, protocol] = exposed.split("/");
+  return protocol === "tcp" ? [Number(port)] : [];
+}
+
+function splitLabel(text: string): [string, string] {
+  const at = text.indexOf("=");
+  return at < 0 ? [text, ""] : [text.slice(0, at), text.slice(at + 1)];
+}

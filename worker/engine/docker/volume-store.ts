@@ -1,0 +1,215 @@
+import { createHash } from "node:crypto";
+import { lstat, opendir, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { EngineError } from "../../../base/docker/error.ts";
+import type { DockerHttp } from "../../../base/io/docker-client.ts";
+import type { Labels } from "../../../model/cluster/meta.ts";
+import { isAnonymousName, type ReportedVolume, type VolumeContent } from "../../../model/cluster/volume.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
+import { isLocalVolume } from "../../../model/labels/volume-affinity.ts";
+import type { VolumeStore } from "../volume-store.ts";
+import { jsonLines } from "./json-lines.ts";
+import type { EventResponse, VolumeResponse } from "./responses.ts";
+
+interface ListedVolume extends VolumeResponse {
+  readonly Name: string;
+  readonly Labels: Labels | null;
+}
+
+interface RunningContainer {
+  readonly Mounts?: readonly { readonly Name?: string }[] | null;
+}
+
+/** Engines drop events during bursts, so the volumes are also listed at this interval. */
+const relistMs = 5 * 60_000;
+/** The engine emits no event for the first file in a volume, so empty volumes are checked at this interval. */
+const recheckMs = 3_000;
+
+/** Docker Engine's volumes. Their files are read from the host's file system. */
+export class DockerVolumeStore implements VolumeStore {
+  readonly #http: Pick<DockerHttp, "call" | "open">;
+  readonly #id: () => Promise<string>;
+  /** The directories of the local volumes in the last listing. */
+  #directories: ReadonlyMap<string, string | undefined> = new Map();
+
+  constructor(http: Pick<DockerHttp, "call" | "open">, id: () => Promise<string>) {
+    this.#http = http;
+    this.#id = id;
+  }
+
+  id(): Promise<string> {
+    return this.#id();
+  }
+
+  async *watch(signal: AbortSignal): AsyncIterable<readonly ReportedVolume[]> {
+    const filters = { type: ["volume", "container"], event: ["create", "destroy", "start", "die"] };
+    const query = { filters: JSON.stringify(filters) };
+    // The stream is opened before the first listing, so that no change is missed in between.
+    const stream = await this.#http.open({ path: "/events", query, signal, endless: true });
+    const changes = new VolumeEvents(stream);
+    let listed: readonly ListedVolume[] = [];
+    let listedAt = Number.NEGATIVE_INFINITY;
+    let withoutFiles = new Set<ListedVolume>();
+    let mounted: ReadonlySet<string | undefined> | undefined;
+    try {
+      while (!signal.aborted) {
+        const changed = changes.take();
+        const isDue = performance.now() - listedAt >= relistMs;
+        if (changed.containers || isDue) mounted = undefined;
+        if (changed.volumes.size > 0 || isDue) {
+          const withFiles = new Set(listed.filter((volume) => !withoutFiles.has(volume)).map(({ Name }) => Name));
+          listed = await this.#list();
+          withoutFiles = new Set(
+            listed.filter(({ Name }) => isDue || !withFiles.has(Name) || changed.volumes.has(Name)),
+          );
+          if (isDue) listedAt = performance.now();
+        }
+        for (const volume of withoutFiles) if (!(await isEmpty(directoryOf(volume)))) withoutFiles.delete(volume);
+        if (withoutFiles.size > 0) mounted ??= await this.#listMounted();
+        yield listed.map((volume) => {
+          const unwritten = mounted?.has(volume.Name) === true ? "mounted" : "empty";
+          return convertVolume(volume, withoutFiles.has(volume) ? unwritten : "data");
+        });
+        const isWatchingFiles = withoutFiles.size > 0;
+        // With 1,000 empty volumes, the interval is ten times longer.
+        const delayMs = isWatchingFiles ? Math.max(recheckMs, 30 * withoutFiles.size) : relistMs;
+        await changes.wait(delayMs, { forContainers: isWatchingFiles });
+      }
+    } finally {
+      stream.destroy();
+    }
+  }
+
+  async measure(name: string, signal: AbortSignal): Promise<number | undefined> {
+    const directory = this.#directories.get(name);
+    if (directory === undefined) return undefined;
+    try {
+      return await measureDirectory(directory, (await stat(directory)).dev, signal);
+    } catch {
+      return undefined; // The measurement timed out, or the volume was removed.
+    }
+  }
+
+  async #list(): Promise<readonly ListedVolume[]> {
+    const { Volumes } = (await this.#http.call({ path: "/volumes" })) as { Volumes: readonly ListedVolume[] | null };
+    const named = (Volumes ?? []).filter(({ Name }) => !isAnonymousName(Name));
+    this.#directories = new Map(named.map((volume) => [volume.Name, directoryOf(volume)]));
+    return named;
+  }
+
+  async #listMounted(): Promise<ReadonlySet<string | undefined>> {
+    const running = (await this.#http.call({ path: "/containers/json" })) as readonly RunningContainer[];
+    return new Set(running.flatMap(({ Mounts }) => (Mounts ?? []).map(({ Name }) => Name)));
+  }
+}
+
+/** Collects the engine's events between two checks. */
+class VolumeEvents {
+  #volumes = new Set<string>();
+  #containers = false;
+  #failure: EngineError | undefined;
+  #onEvent: () => void = () => undefined;
+
+  constructor(stream: AsyncIterable<Buffer>) {
+    const fail = (cause?: unknown): void => {
+      this.#failure = new EngineError("away", "the engine closed its event stream", cause);
+      this.#onEvent();
+    };
+    this.#read(stream).then(fail, fail);
+  }
+
+  /** Returns the named volumes that were created or removed, and whether a container has started or exited. */
+  take(): { readonly volumes: ReadonlySet<string>; readonly containers: boolean } {
+    if (this.#failure !== undefined) throw this.#failure;
+    const changed = { volumes: this.#volumes, containers: this.#containers };
+    this.#volumes = new Set();
+    this.#containers = false;
+    return changed;
+  }
+
+  /** Waits for a volume event, at most `ms`. Container events come in bursts, so they only shorten the wait. */
+  async wait(ms: number, { forContainers }: { readonly forContainers: boolean }): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const timer = setTimeout(resolve, ms);
+    let soon: NodeJS.Timeout | undefined;
+    this.#onEvent = () => {
+      if (this.#failure !== undefined || this.#volumes.size > 0) resolve();
+      else if (this.#containers && forContainers) soon ??= setTimeout(resolve, ms / 12);
+    };
+    this.#onEvent();
+    await promise;
+    this.#onEvent = () => undefined;
+    clearTimeout(timer);
+    clearTimeout(soon);
+  }
+
+  async #read(stream: AsyncIterable<Buffer>): Promise<void> {
+    for await (const line of jsonLines(stream)) {
+      const { Type, Action, Actor } = line as EventResponse;
+      if (Type === "volume" && !isAnonymousName(Actor.ID)) this.#volumes.add(Actor.ID);
+      if (Type === "container" && (Action === "start" || Action === "die")) this.#containers = true;
+      this.#onEvent();
+    }
+  }
+}
+
+/**
+ * Identifies an engine's data directory. The engine ID alone is not enough, because before version 23 it is stored in
+ * /etc/docker and survives the loss of the data directory.
+ */
+export async function storeIdOf({
+  ID,
+  DockerRootDir,
+}: {
+  readonly ID?: string;
+  readonly DockerRootDir: string;
+}): Promise<string> {
+  const directory = await stat(`${DockerRootDir}/volumes`).catch(() => undefined);
+  const parts = [ID, directory?.ino, directory?.birthtimeMs];
+  return createHash("sha256").update(JSON.stringify(parts)).digest("hex").slice(0, 24);
+}
+
+function convertVolume({ Name, Driver, Options, Labels }: ListedVolume, content: VolumeContent): ReportedVolume {
+  const stack = Labels?.[stackLabel];
+  const isLocal = isLocalVolume(Driver, Options ?? {});
+  return { name: Name, content: isLocal ? content : "remote", ...(stack !== undefined && { stack }) };
+}
+
+/** Undefined if the volume's files are visible only while a container mounts the volume, or are not on this host. */
+function directoryOf({ Driver, Options, Mountpoint }: ListedVolume): string | undefined {
+  const { device = "", o = "" } = Options ?? {};
+  if (!isLocalVolume(Driver, Options ?? {})) return undefined;
+  if (device === "") return Mountpoint;
+  return o.split(",").some((option) => option === "bind" || option === "rbind") ? device : undefined;
+}
+
+/** An unreadable directory is assumed to contain data. A missing directory is empty. */
+async function isEmpty(directory: string | undefined): Promise<boolean> {
+  if (directory === undefined) return false;
+  try {
+    for await (const _ of await opendir(directory, { bufferSize: 1 })) return false;
+    return true;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "ENOENT";
+  }
+}
+
+/** Adds up the file sizes, as `docker system df` does. Does not follow symbolic links or cross file systems. */
+async function measureDirectory(root: string, device: number, signal: AbortSignal): Promise<number> {
+  let bytes = 0;
+  const hardLinks = new Set<number>();
+  const directories = [root];
+  for (let directory = directories.pop(); directory !== undefined; directory = directories.pop()) {
+    // Applications may remove files during the walk.
+    for await (const entry of await opendir(directory).catch(() => [])) {
+      signal.throwIfAborted();
+      const path = join(directory, entry.name);
+      const found = await lstat(path).catch(() => undefined);
+      if (found?.dev !== device || hardLinks.has(found.ino)) continue;
+      if (found.isDirectory()) directories.push(path);
+      else bytes += found.size;
+      if (found.isFile() && found.nlink > 1) hardLinks.add(found.ino);
+    }
+  }
+  return bytes;
+}

@@ -1,0 +1,37 @@
+import { randomUUID } from "node:crypto";
+import { abortable } from "../../../base/io/abortable.ts";
+import type { ReportedVolume, VolumeContent } from "../../../model/cluster/volume.ts";
+import type { VolumeStore } from "../volume-store.ts";
+
+/** An in-memory volume store for tests. */
+export class MemoryVolumeStore implements VolumeStore {
+  readonly #id = randomUUID();
+  readonly #contents = new Map<string, VolumeContent>();
+  #changed = Promise.withResolvers<void>();
+
+  /** Creates or updates a volume, or removes it if `content` is undefined. */
+  set(name: string, content: VolumeContent | undefined): void {
+    if (content === undefined) this.#contents.delete(name);
+    else this.#contents.set(name, content);
+    this.#changed.resolve();
+    this.#changed = Promise.withResolvers();
+  }
+
+  async id(): Promise<string> {
+    return this.#id;
+  }
+
+  async *watch(signal: AbortSignal): AsyncIterable<readonly ReportedVolume[]> {
+    for (;;) {
+      const { promise } = this.#changed;
+      yield [...this.#contents].map(([name, content]) => ({ name, content }));
+      await abortable(promise, signal);
+    }
+  }
+
+  /** A volume with data has 1,024 bytes. */
+  async measure(name: string): Promise<number | undefined> {
+    const content = this.#contents.get(name);
+    return content === "data" ? 1_024 : content === "empty" ? 0 : undefined;
+  }
+}

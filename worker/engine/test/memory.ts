@@ -1,0 +1,406 @@
+import { EngineError } from "../../../base/docker/error.ts";
+import { parseSince, timestampNanos } from "../../../base/log-position.ts";
+import { isLocalVolume } from "../../../model/labels/volume-affinity.ts";
+import type { EngineAttachment, EngineNetwork } from "../../../model/network/container-networking.ts";
+import type { Mount } from "../../../model/service/spec.ts";
+import type { ContainerStatus, Health } from "../../container.ts";
+import type {
+  ContainerEvent,
+  ContainerListing,
+  Engine,
+  EngineInfo,
+  EngineVolume,
+  LogLine,
+  LogRequest,
+  NetworkListing,
+  PullRequest,
+} from "../engine.ts";
+import type { ContainerPlan } from "../plan.ts";
+import { AsyncQueue } from "./async-queue.ts";
+import { MemoryVolumeStore } from "./memory-volume-store.ts";
+
+interface Held {
+  readonly plan: ContainerPlan;
+  readonly imageId: string;
+  status: ContainerStatus;
+  readonly legs: EngineAttachment[];
+  readonly lines: LogLine[];
+  readonly logFeed: AsyncQueue<LogLine>;
+}
+
+/** Calls that a test can make fail. */
+export type MemoryCall = "pull" | "create" | "start" | "signal" | "remove" | "connect" | "ensureNetwork";
+
+/**
+ * An in-memory engine for tests and simulations. It passes the same contract as the real engine. Containers run until a
+ * test or a signal stops them (exit code 143, or 137 for SIGKILL). A container with the command ["stubborn"] ignores
+ * all signals but SIGKILL.
+ */
+export class MemoryEngine implements Engine {
+  /** The names of local images, or the ID of an image whose tag has moved. A pull adds images from `registry`. */
+  readonly images = new Set<string>();
+  readonly registry = new Set<string>();
+  /** The current image ID of each moved tag, locally and in the registry. */
+  readonly #movedTags = { here: new Map<string, string>(), registry: new Map<string, string>() };
+  /** Makes pulls hang, as with a very slow registry. */
+  pullsHang = false;
+  /** Makes pulls fail with a registry timeout. */
+  isRegistrySilent = false;
+  /**
+   * Makes starts hang, as with a very slow volume. Requests about those containers then fail, as with a real engine.
+   */
+  startsHang = false;
+  /** The names of containers that `list` returns but `inspect` fails for. */
+  readonly damaged = new Set<string>();
+  /** The names of containers that `list` returns but for which other requests time out. */
+  readonly busy = new Set<string>();
+  /** Makes every call time out, while the event streams stay open. */
+  hangs = false;
+  /** The mount point of every volume. */
+  volumeDirectory = "/absent";
+  /** Every volume has data. */
+  readonly volumeStore = new MemoryVolumeStore();
+  /** A log of all mutating calls, such as "create web.1.t1". */
+  readonly calls: string[] = [];
+  readonly #containers = new Map<string, Held>();
+  readonly #byName = new Map<string, Held>();
+  readonly #networks = new Map<string, EngineNetwork & { readonly ownerLabel: string }>();
+  readonly #volumes = new Map<string, Pick<EngineVolume, "driver" | "options">>();
+  readonly #feeds = new Set<{ readonly label: string; readonly feed: AsyncQueue<ContainerEvent> }>();
+  readonly #failures = new Map<MemoryCall, EngineError>();
+  #isUnavailable = false;
+  #created = 0;
+
+  /** Makes the next call of that kind fail with this error. */
+  failNext(call: MemoryCall, error: EngineError): void {
+    this.#failures.set(call, error);
+  }
+
+  /** Moves the tag to another image in the registry. */
+  moveTag(image: string, id: string): void {
+    this.#movedTags.registry.set(image, id);
+  }
+
+  /** Makes the engine unavailable or available. Containers keep running, as with live-restore. */
+  setUnavailable(isUnavailable: boolean): void {
+    this.#isUnavailable = isUnavailable;
+    if (!isUnavailable) return;
+    for (const { feed } of this.#feeds) feed.fail(new EngineError("away", "the engine is unavailable"));
+    this.#feeds.clear();
+  }
+
+  /** Makes the container's process exit on its own. */
+  exit(name: string, exitCode: number): void {
+    this.#terminate(this.#named(name), exitCode);
+  }
+
+  setHealth(name: string, health: Health): void {
+    const fake = this.#named(name);
+    fake.status = { ...fake.status, health };
+    this.#emit(fake, "health");
+  }
+
+  /** Makes the container's process write a line. */
+  print(name: string, stream: LogLine["stream"], text: string, timestamp: string): void {
+    const fake = this.#named(name);
+    const line = { stream, timestamp, text: new TextEncoder().encode(`${text}\n`) };
+    fake.lines.push(line);
+    fake.logFeed.push(line);
+  }
+
+  /** All containers, by name. */
+  get containers(): ReadonlyMap<string, ContainerStatus> {
+    return new Map([...this.#containers.values()].map(({ status }) => [status.name, status]));
+  }
+
+  /** The plans that the containers were created from, by container name. */
+  get plans(): ReadonlyMap<string, ContainerPlan> {
+    return new Map([...this.#containers.values()].map(({ plan }) => [plan.name, plan]));
+  }
+
+  async ping(): Promise<void> {
+    this.#checkAvailable();
+  }
+
+  async info(): Promise<EngineInfo> {
+    this.#checkAvailable();
+    return {
+      version: "20.10.24",
+      name: "memory",
+      volumeStoreId: await this.volumeStore.id(),
+      architecture: "x86_64",
+      os: "linux",
+      cpus: 4,
+      memoryBytes: 8e9,
+      labels: {},
+      plugins: [],
+      genericResources: [],
+      directory: "/",
+    };
+  }
+
+  async imageId(image: string): Promise<string | undefined> {
+    this.#checkAvailable();
+    return this.images.has(image) ? this.#idOf(image) : undefined;
+  }
+
+  async removeImage(idOrName: string): Promise<void> {
+    this.#checkAvailable();
+    const image = [...this.images].find((one) => one === idOrName || this.#idOf(one) === idOrName);
+    if (image === undefined) return;
+    const isUsed = [...this.#containers.values()].some(({ imageId }) => imageId === this.#idOf(image));
+    if (isUsed) throw new EngineError("conflict", `image ${image} is used by a container`);
+    this.images.delete(image);
+    this.calls.push(`remove image ${image}`);
+  }
+
+  /** Images that are not in the registry are treated as local builds. */
+  async registryDigest(image: string): Promise<string | undefined> {
+    return this.images.has(image) && this.registry.has(image) ? this.#idOf(image) : undefined;
+  }
+
+  async pull(image: string, { signal }: PullRequest): Promise<void> {
+    this.#checkAvailable("pull");
+    if (this.pullsHang) await rejectOnAbort(signal);
+    if (this.isRegistrySilent) throw new EngineError("away", "the registry did not respond");
+    if (!this.registry.has(image)) throw new EngineError("absent", `pull access denied for ${image}`);
+    this.calls.push(`pull ${image}`);
+    const newer = this.#movedTags.registry.get(image);
+    if (newer !== undefined && newer !== this.#idOf(image)) {
+      if (this.images.has(image)) this.images.add(this.#idOf(image));
+      this.#movedTags.here.set(image, newer);
+    }
+    this.images.add(image);
+  }
+
+  async create(plan: ContainerPlan): Promise<string> {
+    this.#checkAvailable("create");
+    const { Image, Healthcheck, StopSignal, TTY } = plan.spec.ContainerSpec;
+    if (!this.images.has(Image)) throw new EngineError("absent", `No such image: ${Image}`);
+    if (this.#byName.has(plan.name)) {
+      throw new EngineError("conflict", `The container name "/${plan.name}" is already in use`);
+    }
+    for (const { network } of plan.networking.attachments.slice(0, 1)) this.#requireNetwork(network);
+    this.#ensureVolumes(plan);
+    this.#created += 1;
+    const id = `${this.#created}`.padStart(64, "0");
+    const status: ContainerStatus = {
+      id,
+      name: plan.name,
+      labels: plan.labels,
+      state: "created",
+      pid: 0,
+      exitCode: 0,
+      error: "",
+      outOfMemory: false,
+      health: Healthcheck?.Test === undefined ? "none" : "starting",
+      stopSignal: StopSignal ?? "SIGTERM",
+      tty: TTY ?? false,
+    };
+    const legs = plan.networking.attachments.slice(0, 1);
+    const fake = { plan, imageId: this.#idOf(Image), status, legs, lines: [], logFeed: new AsyncQueue<LogLine>() };
+    this.#containers.set(id, fake);
+    this.#byName.set(plan.name, fake);
+    this.calls.push(`create ${plan.name}`);
+    return id;
+  }
+
+  async connect(containerId: string, attachment: EngineAttachment): Promise<void> {
+    this.#checkAvailable("connect");
+    this.#requireNetwork(attachment.network);
+    const fake = this.#require(containerId);
+    if (!fake.legs.some(({ network }) => network.name === attachment.network.name)) fake.legs.push(attachment);
+    this.calls.push(`connect ${fake.status.name} ${attachment.network.name}`);
+  }
+
+  async start(containerId: string, waitSignal?: AbortSignal): Promise<void> {
+    this.#checkAvailable("start");
+    const fake = this.#require(containerId);
+    if (fake.status.state === "running") return;
+    if (this.startsHang) {
+      this.busy.add(fake.status.name);
+      await rejectOnAbort(waitSignal);
+    }
+    this.busy.delete(fake.status.name);
+    fake.status = { ...fake.status, state: "running", pid: 1000 + this.#created, exitCode: 0 };
+    this.calls.push(`start ${fake.status.name}`);
+    this.#emit(fake, "start");
+  }
+
+  async signal(containerId: string, signal: string): Promise<void> {
+    this.#checkAvailable("signal");
+    const fake = this.#find(containerId);
+    if (fake?.status.state !== "running") return;
+    this.calls.push(`signal ${fake.status.name} ${signal}`);
+    const stubborn = fake.plan.spec.ContainerSpec.Command?.[0] === "stubborn";
+    if (signal === "SIGKILL") this.#terminate(fake, 137);
+    else if (!stubborn) this.#terminate(fake, 143);
+  }
+
+  async remove(containerId: string): Promise<void> {
+    this.#checkAvailable("remove");
+    const fake = this.#find(containerId);
+    if (fake === undefined) return;
+    if (fake.status.state === "running") this.#terminate(fake, 137);
+    this.#containers.delete(fake.status.id);
+    this.#byName.delete(fake.status.name);
+    this.calls.push(`remove ${fake.status.name}`);
+    this.#emit(fake, "destroy");
+  }
+
+  async inspect(containerIdOrName: string): Promise<ContainerStatus | undefined> {
+    this.#checkAvailable();
+    const status = this.#find(containerIdOrName)?.status;
+    if (status !== undefined && this.busy.has(status.name)) throw new EngineError("away", "the engine did not respond");
+    if (status === undefined || !this.damaged.has(status.name)) return status;
+    throw new EngineError("refused", `RWLayer of container ${status.id} is unexpectedly nil`);
+  }
+
+  async list(label: string): Promise<readonly ContainerListing[]> {
+    this.#checkAvailable();
+    return [...this.#containers.values()]
+      .map(({ status: { id, state, health, labels } }) => ({ id, state, health, labels }))
+      .filter(({ labels }) => label in labels);
+  }
+
+  async events(label: string, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>> {
+    this.#checkAvailable();
+    const feed = new AsyncQueue<ContainerEvent>(signal);
+    this.#feeds.add({ label, feed });
+    return feed;
+  }
+
+  async *logs(containerId: string, request: LogRequest, signal: AbortSignal): AsyncIterable<LogLine> {
+    this.#checkAvailable();
+    const fake = this.#require(containerId);
+    if (this.busy.has(fake.status.name)) throw new EngineError("away", "the engine did not respond");
+    const wanted = ({ stream }: LogLine): boolean => request[stream];
+    const before = fake.lines.filter(wanted);
+    // There is no await since `before` was read, so no line is lost in between.
+    const after = request.follow && fake.status.state === "running" ? fake.logFeed.branch(signal) : [];
+    const count = request.tail === "all" ? before.length : Number(request.tail);
+    const since = parseSince(request.since);
+    yield* before.slice(Math.max(0, before.length - count)).filter((line) => timestampNanos(line.timestamp) >= since);
+    for await (const line of after) if (wanted(line)) yield line;
+  }
+
+  async volume(name: string): Promise<EngineVolume | undefined> {
+    this.#checkAvailable();
+    const found = this.#volumes.get(name);
+    if (found === undefined) return undefined;
+    const users = this.#usersOf(name).map(({ status }) => {
+      const { id, name: container, state, health, labels } = status;
+      return { id, name: container, state, health, labels };
+    });
+    return { ...found, directory: this.volumeDirectory, users };
+  }
+
+  async removeVolume(name: string): Promise<void> {
+    this.#checkAvailable();
+    if (this.#usersOf(name).length > 0) throw new EngineError("conflict", `remove ${name}: volume is in use`);
+    this.volumeStore.set(name, undefined);
+    if (this.#volumes.delete(name)) this.calls.push(`remove volume ${name}`);
+  }
+
+  async networks(label: string): Promise<readonly NetworkListing[]> {
+    this.#checkAvailable();
+    const all = [...this.#networks.values()].map(({ name, labels, ownerLabel }) => ({
+      name,
+      labels: { ...labels, [ownerLabel]: "" },
+    }));
+    return all.filter(({ labels }) => label in labels);
+  }
+
+  async hasNetwork(name: string): Promise<boolean> {
+    this.#checkAvailable();
+    return name === "bridge" || this.#networks.has(name);
+  }
+
+  async ensureNetwork(network: EngineNetwork, ownerLabel: string): Promise<void> {
+    this.#checkAvailable("ensureNetwork");
+    const found = this.#networks.get(network.name);
+    const same = JSON.stringify(found?.options) === JSON.stringify(network.options) && found?.subnet === network.subnet;
+    if (same) return;
+    if (found !== undefined) await this.removeNetwork(network.name);
+    this.#networks.set(network.name, { ...network, ownerLabel });
+    this.calls.push(`network ${network.name}`);
+  }
+
+  async removeNetwork(name: string): Promise<void> {
+    this.#checkAvailable();
+    const uses = ({ status, legs }: Held): boolean =>
+      status.state === "running" && legs.some(({ network }) => network.name === name);
+    if ([...this.#containers.values()].some(uses)) {
+      throw new EngineError("conflict", `network ${name} has active endpoints`);
+    }
+    if (this.#networks.delete(name)) this.calls.push(`remove network ${name}`);
+  }
+
+  close(): void {
+    for (const { feed } of this.#feeds) feed.end();
+  }
+
+  #usersOf(volume: string): readonly Held[] {
+    return [...this.#containers.values()].filter(({ plan }) => volumesOf(plan).some(({ Source }) => Source === volume));
+  }
+
+  /** As with a real engine, an existing volume is not modified. */
+  #ensureVolumes(plan: ContainerPlan): void {
+    for (const { Source = "", VolumeOptions } of volumesOf(plan)) {
+      const { Name = "", Options = {} } = VolumeOptions?.DriverConfig ?? {};
+      if (!this.#volumes.has(Source)) this.volumeStore.set(Source, isLocalVolume(Name, Options) ? "data" : "remote");
+      if (!this.#volumes.has(Source)) this.#volumes.set(Source, { driver: Name || "local", options: Options });
+    }
+  }
+
+  #terminate(fake: Held, exitCode: number): void {
+    fake.status = { ...fake.status, state: "exited", pid: 0, exitCode };
+    fake.logFeed.end();
+    this.#emit(fake, "die");
+  }
+
+  #emit({ status }: Held, action: ContainerEvent["action"]): void {
+    const event = { containerId: status.id, action, labels: status.labels };
+    for (const { label, feed } of this.#feeds) if (label in status.labels) feed.push(event);
+  }
+
+  #checkAvailable(call?: MemoryCall): void {
+    if (this.#isUnavailable || this.hangs) throw new EngineError("away", "the engine is unavailable");
+    const failure = call === undefined ? undefined : this.#failures.get(call);
+    if (call === undefined || failure === undefined) return;
+    this.#failures.delete(call);
+    throw failure;
+  }
+
+  #requireNetwork({ name, driver }: EngineNetwork): void {
+    if (name !== driver && !this.#networks.has(name)) throw new EngineError("absent", `network ${name} not found`);
+  }
+
+  #idOf(image: string): string {
+    return this.#movedTags.here.get(image) ?? (image.startsWith("sha256:") ? image : `sha256:${image}`);
+  }
+
+  #find(idOrName: string): Held | undefined {
+    return this.#containers.get(idOrName) ?? this.#byName.get(idOrName);
+  }
+
+  #require(idOrName: string): Held {
+    const fake = this.#find(idOrName);
+    if (fake === undefined) throw new EngineError("absent", `No such container: ${idOrName}`);
+    return fake;
+  }
+
+  #named(name: string): Held {
+    return this.#require(name);
+  }
+}
+
+function volumesOf({ spec }: ContainerPlan): readonly Mount[] {
+  return (spec.ContainerSpec.Mounts ?? []).filter(({ Type, Source = "" }) => Type === "volume" && Source !== "");
+}
+
+function rejectOnAbort(signal?: AbortSignal): Promise<never> {
+  return new Promise((_, reject) => {
+    signal?.addEventListener("abort", () => reject(new EngineError("away", "aborted")), { once: true });
+  });
+}

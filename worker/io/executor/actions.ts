@@ -1,0 +1,220 @@
+import type { Clock } from "../../../base/clock.ts";
+import { isEngineError } from "../../../base/docker/error.ts";
+import { SkeinError } from "../../../base/error.ts";
+import type { NodeId, TaskId } from "../../../base/id.ts";
+import { defaultRouteOption, reconnectedOption } from "../../../model/labels/attachment.ts";
+import type { ContainerNetworking, EngineAttachment } from "../../../model/network/container-networking.ts";
+import type { NodeDescription } from "../../../model/node/node.ts";
+import { findIgnoredFields } from "../../../model/service/unsupported-limits.ts";
+import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
+import { expandTemplates } from "../../../model/template/expand.ts";
+import type { ContainerStatus } from "../../container.ts";
+import type { DataPlane } from "../../data-plane.ts";
+import { withDockerSocket } from "../../docker-socket.ts";
+import { hostsFile, needsHostsFile } from "../../engine/container/hosts-file.ts";
+import type { Engine, FileOwner } from "../../engine/engine.ts";
+import type { ContainerPlan } from "../../engine/plan.ts";
+import { publishedWithoutNetwork } from "../../late-ports.ts";
+import { containerLabels, containerName, label } from "../../naming.ts";
+import { ImageManager, type PullStatus } from "../images/manager.ts";
+import type { Log } from "../log.ts";
+import { NetworkManager } from "../network/manager.ts";
+import { VolumeManager } from "../volumes/manager.ts";
+import { type TaskFileDirectories, TaskFiles } from "./task-files.ts";
+import { statusFromListing } from "./task-record.ts";
+
+export interface ContainerActionsOptions {
+  readonly nodeId: NodeId;
+  readonly engine: Engine;
+  readonly clock: Pick<Clock, "now">;
+  readonly dataplane: DataPlane;
+  readonly directories: TaskFileDirectories;
+  /** Skein's API socket on this node. */
+  readonly socket: string;
+  readonly log: Log;
+  describe(): Promise<NodeDescription>;
+  assignments(): Assignments;
+  /** Resolves when the leader has no more secrets or configs to send for this task. Throws the signal's reason. */
+  awaitSecretsAndConfigs(task: TaskItem, signal: AbortSignal): Promise<void>;
+}
+
+/** Container operations. Each is idempotent: a second call finishes the work of an interrupted call. */
+export class ContainerActions {
+  readonly images: ImageManager;
+  readonly networks: NetworkManager;
+  readonly taskFiles: TaskFiles;
+  readonly #volumes: VolumeManager;
+  /** Tasks that are known to be on the gateway network. After a restart, the engine is queried again. */
+  readonly #onMesh = new Set<TaskId>();
+  readonly #options: ContainerActionsOptions;
+
+  constructor(options: ContainerActionsOptions) {
+    this.#options = options;
+    this.images = new ImageManager(options.engine, options.clock);
+    this.networks = new NetworkManager(options.engine);
+    this.taskFiles = new TaskFiles(options.directories);
+    this.#volumes = new VolumeManager(options.engine, options.log);
+  }
+
+  /** Pulls the task's image and waits for its secrets and configs. Both can take minutes on a slow link. */
+  async prepare(task: TaskItem, signal: AbortSignal, onStatus: (status: PullStatus) => void): Promise<void> {
+    await this.images.ensure(task, signal, onStatus);
+    await this.#options.awaitSecretsAndConfigs(task, signal);
+  }
+
+  /**
+   * Creates the task's container and connects all its networks. Throws VolumeInUseError if the previous task must first
+   * release a volume.
+   */
+  async create(task: TaskItem, waitSignal: AbortSignal): Promise<ContainerStatus> {
+    const { engine, log } = this.#options;
+    const { remappedRoot, hasSelinux = false, unsupportedLimits = [] } = await engine.info();
+    for (const field of findIgnoredFields(task.spec, unsupportedLimits))
+      log("warn", "running the task without an unsupported resource setting", {
+        task: task.id,
+        reason: `the kernel cannot enforce Resources.${field}`,
+      });
+    const plan = await this.#withHosts(await this.#plan(task, remappedRoot), task.id, remappedRoot);
+    const { hostname } = await this.#options.describe();
+    await this.#volumes.reconcile({ plan, task, hostname, assignments: this.#options.assignments() });
+    for (const { network } of plan.networking.attachments) await this.networks.ensure(network);
+    try {
+      const container = await this.#createOrFind(plan, task, waitSignal);
+      const { id } = container;
+      if (plan.networking.gateway === undefined) this.#onMesh.add(task.id);
+      if (needsHostsFile(plan)) await this.taskFiles.writeHosts(task.id, hostsFile(plan, id));
+      const files = plan.files.map(({ source }) => source);
+      if (hasSelinux && files.length > 0) await engine.relabel?.(id, files);
+      for (const attachment of plan.networking.attachments.slice(1)) await this.#connect(id, attachment);
+      return container;
+    } catch (error) {
+      // A user may have removed a network, so the next attempt checks all of them again.
+      this.networks.invalidate();
+      throw error;
+    }
+  }
+
+  /** Creates the networks for a standalone container, and returns its network settings. */
+  async attach(task: TaskItem): Promise<ContainerNetworking> {
+    const networking = this.#options.dataplane.networkingOf(task, this.#options.assignments());
+    for (const { network } of networking.attachments) await this.networks.ensure(network);
+    return networking;
+  }
+
+  /**
+   * Connects running containers to the gateway network if their service has published a port since they started. Until
+   * then, they only needed the engine's bridge. `containerOf` returns the ID of a task's running container.
+   */
+  async openPorts(containerOf: (task: TaskItem) => string | undefined): Promise<void> {
+    const { dataplane, engine, assignments } = this.#options;
+    for (const id of this.#onMesh) if (!assignments().has(`task/${id}`)) this.#onMesh.delete(id);
+    for (const task of publishedWithoutNetwork(assignments())) {
+      const id = this.#onMesh.has(task.id) ? undefined : containerOf(task);
+      const { gateway } = dataplane.networkingOf({ ...task, ports: [] }, assignments());
+      if (id === undefined || gateway === undefined) continue;
+      await this.networks.ensure(gateway.network);
+      const attachment = { driverOptions: { [defaultRouteOption]: "override" }, ...gateway };
+      await ignoreAlreadyConnected(engine.connect(id, attachment));
+      this.#onMesh.add(task.id);
+    }
+  }
+
+  /** Reconnects a running container to networks that the engine has disconnected it from. */
+  async reconnect(containerId: string, attachments: readonly EngineAttachment[]): Promise<void> {
+    this.networks.invalidate(); // An engine that leaves its built-in swarm also removes the networks.
+    for (const attachment of attachments) {
+      await this.networks.ensure(attachment.network);
+      const driverOptions = { ...attachment.driverOptions, [reconnectedOption]: "true" };
+      await ignoreAlreadyConnected(this.#options.engine.connect(containerId, { ...attachment, driverOptions }));
+    }
+  }
+
+  /** Repeats `openPorts` for a task without an overlay network, if its gateway network is no longer among the `connected` networks. */
+  async restoreLatePorts(task: TaskItem, containerId: string, connected: readonly string[]): Promise<void> {
+    const { dataplane, assignments } = this.#options;
+    const { gateway } = dataplane.networkingOf({ ...task, ports: [] }, assignments());
+    if (gateway === undefined || connected.includes(gateway.network.name) || !this.#onMesh.delete(task.id)) return;
+    this.networks.invalidate();
+    await this.openPorts(({ id }) => (id === task.id ? containerId : undefined));
+  }
+
+  /**
+   * Adds an /etc/hosts file to the plan if the container needs one. The content is written once the container's ID is
+   * known.
+   */
+  async #withHosts(plan: ContainerPlan, id: TaskId, remappedRoot: FileOwner | undefined): Promise<ContainerPlan> {
+    if (!needsHostsFile(plan)) return plan;
+    const source = await this.taskFiles.writeHosts(id, "", remappedRoot);
+    return { ...plan, files: [...plan.files, { source, target: "/etc/hosts", isWritable: true }] };
+  }
+
+  /** If the engine has no default bridge, containers use the gateway network instead. */
+  async #networkingOf(task: TaskItem, assignments: Assignments): Promise<ContainerNetworking> {
+    const networking = this.#options.dataplane.networkingOf(task, assignments);
+    const { gateway } = networking;
+    if (gateway === undefined || task.attachments.length > 0 || (await this.networks.hasBridge())) return networking;
+    return { dns: [], attachments: [gateway] };
+  }
+
+  async #plan(task: TaskItem, remappedRoot: FileOwner | undefined): Promise<ContainerPlan> {
+    const { nodeId, assignments, socket } = this.#options;
+    const { hostname, architecture, os } = await this.#options.describe();
+    const node = { id: nodeId, hostname, architecture, os };
+    const now = assignments();
+    return {
+      name: containerName(task, nodeId),
+      labels: containerLabels(task, nodeId),
+      spec: withDockerSocket(expandTemplates(task, node), socket),
+      networking: await this.#networkingOf(task, now),
+      files: await this.taskFiles.write(task, node, now, remappedRoot),
+    };
+  }
+
+  async #createOrFind(plan: ContainerPlan, task: TaskItem, waitSignal: AbortSignal): Promise<ContainerStatus> {
+    const { engine } = this.#options;
+    try {
+      const id = await engine.create(plan, waitSignal);
+      return statusFromListing({ id, labels: plan.labels, state: "created", health: "none" });
+    } catch (error) {
+      if (!isEngineError(error, "conflict")) throw error;
+      // The name contains the task ID, so an earlier call must have created the container and lost the response.
+      const found = await engine.inspect(plan.name);
+      if (found?.labels[label.taskId] !== task.id) throw error;
+      return found;
+    }
+  }
+
+  async #connect(id: string, attachment: ContainerPlan["networking"]["attachments"][number]): Promise<void> {
+    const { engine } = this.#options;
+    try {
+      await ignoreAlreadyConnected(engine.connect(id, attachment));
+    } catch (error) {
+      if (!isEngineError(error, "away")) await engine.remove(id); // The container is useless without this network.
+      throw error;
+    }
+  }
+
+  /**
+   * Returns the names of the engine networks that the assigned tasks need, or undefined while the assignments are
+   * incomplete.
+   */
+  neededNetworks(assignments: Assignments): ReadonlySet<string> | undefined {
+    const tasks = [...assignments.values()].filter((item) => item.kind === "task");
+    const attachmentsOf = (task: TaskItem) => this.#options.dataplane.networkingOf(task, assignments).attachments;
+    try {
+      return new Set(tasks.flatMap(attachmentsOf).map(({ network }) => network.name));
+    } catch (error) {
+      if (error instanceof SkeinError) return undefined; // The assignments are still incomplete.
+      throw error;
+    }
+  }
+}
+
+/** Ignores the engine's error for a container that is already connected to the network. */
+async function ignoreAlreadyConnected(connection: Promise<void>): Promise<void> {
+  try {
+    await connection;
+  } catch (error) {
+    if (!(error instanceof Error && /already exists in network/.test(error.message))) throw error;
+  }
+}

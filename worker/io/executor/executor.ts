@@ -1,0 +1,308 @@
+import { backoffDelay, withJitter } from "../../../base/backoff.ts";
+import { type Clock, never, type Random } from "../../../base/clock.ts";
+import { EngineError, isEngineError } from "../../../base/docker/error.ts";
+import { getErrorMessage, SkeinError } from "../../../base/error.ts";
+import type { TaskId } from "../../../base/id.ts";
+import { limits } from "../../../base/limit.ts";
+import type { TaskItem, TaskReport } from "../../../model/task/assignment.ts";
+import type { AwaitedPorts } from "../../awaited-ports.ts";
+import type { Engine } from "../../engine/engine.ts";
+import {
+  afterFailedSignal,
+  dataPlaneTimeoutMs,
+  failureReport,
+  type NewReport,
+  nextStep,
+  type Step,
+  type TaskFacts,
+} from "../../step.ts";
+import { respondsToPing } from "../answers.ts";
+import { pullReport } from "../images/report.ts";
+import type { Log } from "../log.ts";
+import type { DataPath } from "../network/data-plane-sync.ts";
+import { VolumeInUseError } from "../volumes/manager.ts";
+import type { ContainerActions } from "./actions.ts";
+import { type OpenPorts, untilListening } from "./listening.ts";
+import { Semaphore } from "./semaphore.ts";
+import { TaskRecord } from "./task-record.ts";
+
+export interface ExecutorOptions {
+  readonly engine: Engine;
+  readonly actions: ContainerActions;
+  readonly dataPath: DataPath;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Log;
+  readonly signal: AbortSignal;
+  /** The procfs mount point, normally "/proc". */
+  readonly processes: string;
+  readonly openPorts: OpenPorts | undefined;
+  onReport(report: TaskReport): void;
+  /** Called when the task has been completely removed from this node. */
+  onForget(id: TaskId): void;
+}
+
+type EngineAction = Exclude<Step, { readonly do: "report" | "note" | "wait" | "forget" }>;
+
+const retryMs = { first: 100, max: 5_000 } as const;
+const failuresBeforeWarning = 5;
+
+/**
+ * Drives every task with nextStep(). Each task runs one action at a time, with at most workerParallelMax concurrent
+ * starts and as many stops. nextStep() runs again whenever a task's assignment, container or data plane state changes.
+ */
+export class Executor {
+  readonly #options: ExecutorOptions;
+  readonly #records = new Map<TaskId, TaskRecord>();
+  /** Separate semaphores, so that stops never queue behind starts. */
+  readonly #semaphores = {
+    starting: new Semaphore(limits.workerParallelMax),
+    stopping: new Semaphore(limits.workerParallelMax),
+  };
+  readonly #pendingActions = new Set<Promise<void>>();
+  /**
+   * False until the engine's containers have been listed once. No task is driven before that, because an undiscovered
+   * container would be created again.
+   */
+  #open = false;
+
+  constructor(options: ExecutorOptions) {
+    this.#options = options;
+  }
+
+  get records(): ReadonlyMap<TaskId, TaskRecord> {
+    return this.#records;
+  }
+
+  record(id: TaskId): TaskRecord {
+    const known = this.#records.get(id);
+    if (known !== undefined) return known;
+    const record = new TaskRecord(id, this.#options.engine, this.#options.log);
+    this.#records.set(id, record);
+    return record;
+  }
+
+  get isOpen(): boolean {
+    return this.#open;
+  }
+
+  /** The number of containers that are being created or started. */
+  get starting(): number {
+    return this.#semaphores.starting.inUse;
+  }
+
+  /** Starts driving tasks, once the engine's containers have been listed. */
+  open(): void {
+    this.#open = true;
+    for (const record of this.#records.values()) this.advance(record);
+  }
+
+  /** Drives the tasks whose assignments are newer than `version`, after the data plane has changed. */
+  advanceNewer(version: number): void {
+    for (const record of this.#records.values()) if (record.version > version) this.advance(record);
+  }
+
+  /** Runs the task's next steps, as far as currently possible. */
+  advance(record: TaskRecord): void {
+    const { clock, signal } = this.#options;
+    if (!this.#open || signal.aborted) return;
+    if (record.abortController !== undefined) {
+      // Cancels a pull immediately, and a start that has been pending for a long time. The engine may still complete
+      // that start.
+      if (record.context.gone || isShuttingDown(record.context.item))
+        record.abortController.abort(new Error("the task is no longer desired"));
+      return;
+    }
+    record.cancelTimer();
+    let next = this.#next(record);
+    while (next.do === "report" || next.do === "note") {
+      if (next.do === "report") this.report(next.report);
+      else record.update({ stop: next.stop });
+      next = this.#next(record);
+    }
+    if (next.do === "forget") this.#forget(record);
+    else if (next.do === "wait") this.#sleep(record, next.until);
+    else if (clock.monotonic() < record.retryAt) this.#sleep(record, record.retryAt);
+    else this.#begin(record, next);
+  }
+
+  report(newReport: NewReport): void {
+    const report = { ...newReport, timestamp: this.#options.clock.now() };
+    this.recordReport(report);
+    this.#options.onReport(report);
+  }
+
+  /** Records the task's last report, whether it was just made or loaded after a restart. */
+  recordReport(report: TaskReport): void {
+    this.record(report.taskId).update({ report, reportedAt: this.#options.clock.monotonic() });
+  }
+
+  /** Inspects the task's container, then drives the task. */
+  async look(record: TaskRecord): Promise<void> {
+    try {
+      await record.refresh();
+    } catch (error) {
+      if (!isEngineError(error, "away")) throw error;
+      return; // The watcher also detects the outage, and checks all containers once the engine is back.
+    }
+    this.advance(record);
+  }
+
+  /** Resolves when no action is in progress. */
+  async idle(): Promise<void> {
+    for (const record of this.#records.values()) record.cancelTimer();
+    while (this.#pendingActions.size > 0) await Promise.all(this.#pendingActions);
+  }
+
+  #next(record: TaskRecord): Step {
+    return nextStep(this.#contextOf(record), this.#options.clock.monotonic());
+  }
+
+  #contextOf(record: TaskRecord): TaskFacts {
+    return { ...record.context, path: this.#options.dataPath.context(record.version) };
+  }
+
+  #forget(record: TaskRecord): void {
+    this.#records.delete(record.id);
+    this.#options.onForget(record.id);
+  }
+
+  #sleep(record: TaskRecord, until: number): void {
+    record.wakeAfter(until - this.#options.clock.monotonic(), () => this.advance(record));
+  }
+
+  #begin(record: TaskRecord, action: EngineAction): void {
+    const abortController = new AbortController();
+    record.abortController = abortController;
+    const work = this.#work(record, action, AbortSignal.any([abortController.signal, this.#options.signal]))
+      .catch((error: unknown) => this.#handleFailure(record, action, error))
+      .finally(() => {
+        record.abortController = undefined;
+        this.#pendingActions.delete(work);
+        this.advance(record);
+      });
+    this.#pendingActions.add(work);
+  }
+
+  async #work(record: TaskRecord, action: EngineAction, signal: AbortSignal): Promise<void> {
+    if (action.do === "pull") return await this.#pull(record, signal);
+    if (action.do === "listen") return await this.#listen(record, action.ports, signal);
+    const isStart = action.do === "create" || action.do === "start";
+    await this.#semaphores[isStart ? "starting" : "stopping"].run(async () => {
+      // If the task changed while the action waited for the semaphore, the action is skipped and nextStep() decides
+      // again.
+      const current = this.#next(record);
+      if (current.do === action.do && !this.#options.signal.aborted) await this.#act(record, current, signal);
+    });
+    record.markSucceeded();
+  }
+
+  async #pull(record: TaskRecord, signal: AbortSignal): Promise<void> {
+    try {
+      await this.#options.actions.prepare(record.item(), signal, (status) => {
+        const report = pullReport(record.context.report, status);
+        if (report !== undefined) this.report(report);
+      });
+      record.update({ imageReady: true });
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+  }
+
+  async #listen(record: TaskRecord, ports: AwaitedPorts, signal: AbortSignal): Promise<void> {
+    const { processes, openPorts, clock } = this.#options;
+    const directory = `${processes}/${record.context.container?.pid}`;
+    const runs = (): boolean => record.context.container?.state === "running";
+    try {
+      await untilListening({ directory, ports, openPorts, isRunning: runs, clock, signal });
+      record.update({ listens: true });
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+  }
+
+  async #act(record: TaskRecord, action: Step, signal: AbortSignal): Promise<void> {
+    const { engine, actions } = this.#options;
+    switch (action.do) {
+      case "create":
+        return record.markCreated(await actions.create(record.item(), signal));
+      case "start":
+        await record.expectEvent("start", engine.start(record.requireContainer(), signal));
+        return await record.refresh();
+      case "signal":
+        await engine.signal(record.requireContainer(), action.signal);
+        record.update({ stop: action.stop });
+        return;
+      case "remove":
+        await record.expectEvent("destroy", engine.remove(record.requireContainer()));
+        await actions.taskFiles.remove(record.id);
+        return record.markRemoved();
+      default:
+    }
+  }
+
+  async #handleFailure(record: TaskRecord, action: EngineAction, error: unknown): Promise<void> {
+    const { clock, log, signal } = this.#options;
+    if (signal.aborted) return;
+    if (error instanceof VolumeInUseError) return record.update({ awaitsVolume: true });
+    const now = clock.monotonic();
+    const reason = getErrorMessage(error);
+    if (this.#isRetryable(record, action, error, now)) {
+      const isEngineAvailable =
+        !isEngineError(error, "away") || (action.do === "signal" && (await respondsToPing(this.#options.engine)));
+      if (action.do === "signal" && isEngineAvailable) this.#recordFailedSignal(record, now);
+      record.markFailed(now, withJitter(backoffDelay(retryMs, record.failures), this.#options.random.fraction()));
+      // Logged once, because the task's state does not show the problem and an operator may need to act.
+      if (record.failures === failuresBeforeWarning)
+        log("warn", `${action.do} operation keeps failing`, { task: record.id, reason });
+      else log("debug", `${action.do} operation failed; retrying`, { task: record.id, reason });
+      return;
+    }
+    // A user may have removed a network, which older engines only detect at start.
+    if (action.do === "start") this.#options.actions.networks.invalidate();
+    log("warn", `${action.do} operation failed`, { task: record.id, reason });
+    const text = action.do === "start" ? `starting container failed: ${withCause(reason)}` : reason;
+    // The engine sets an exit code for a failed start. If the inspection fails too, the report has no exit code.
+    if (action.do === "start") await record.refresh().catch(() => undefined);
+    this.report(failureReport(this.#contextOf(record), text));
+  }
+
+  #recordFailedSignal(record: TaskRecord, now: number): void {
+    const { stop } = record.context;
+    if (stop !== undefined) record.update({ stop: afterFailedSignal(this.#contextOf(record), stop, now) });
+  }
+
+  /** Whether to retry the action. If not, the task fails. */
+  #isRetryable(record: TaskRecord, action: EngineAction, error: unknown, now: number): boolean {
+    if (isEngineError(error, "away") || action.do === "signal" || action.do === "remove") return true;
+    if (action.do !== "create") return false;
+    // A network with this name is being replaced. The timeout starts when the stop grace period of the old network's
+    // containers has expired.
+    if (getErrorMessage(error).includes("active endpoints") && this.#hasStoppingContainer(now))
+      record.failingSince = now;
+    const known = now - (record.failingSince ?? now) < dataPlaneTimeoutMs;
+    if (isEngineError(error, "conflict")) return known;
+    // The assignments are still incomplete, and the missing items will arrive.
+    if (error instanceof SkeinError) return known && (error.code === "NOT_FOUND" || error.code === "UNAVAILABLE");
+    const vanished = error instanceof EngineError && error.kind === "absent" && record.failures < 2;
+    if (vanished) record.update({ imageReady: false });
+    return vanished;
+  }
+
+  #hasStoppingContainer(now: number): boolean {
+    return [...this.#records.values()].some(
+      ({ context: { container, stop } }) =>
+        container?.state === "running" && stop !== undefined && now < (stop.overdueSince ?? never),
+    );
+  }
+}
+
+function isShuttingDown(item: TaskItem | undefined): boolean {
+  return item?.desiredState === "shutdown" || item?.desiredState === "remove";
+}
+
+/** Adds a hint, because the engine returns only the kernel's errno for an unsupported interface type. */
+function withCause(reason: string): string {
+  const [, driver] = /(ipvlan|macvlan) port: operation not supported/.exec(reason) ?? [];
+  return driver === undefined ? reason : `${reason} (the ${driver} kernel module is missing on this node)`;
+}

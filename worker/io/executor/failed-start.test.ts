@@ -1,0 +1,35 @@
+import { expect, onTestFinished, test } from "vitest";
+import { EngineError } from "../../../base/docker/error.ts";
+import { MemoryEngine } from "../../engine/test/memory.ts";
+import { sampleTask } from "../../test/sample.ts";
+import { WorkerHarness } from "../test/harness.ts";
+import { RecordingDataPlane } from "../test/recording-data-plane.ts";
+
+/** Like Docker Engine, keeps the container in the state "created" and sets its exit code when the command is missing. */
+class MissingCommandEngine extends MemoryEngine {
+  #exitCode = 0;
+
+  override async start(): Promise<void> {
+    this.#exitCode = 127;
+    throw new EngineError("refused", 'exec: "/missing": no such file or directory');
+  }
+
+  override async inspect(id: string): ReturnType<MemoryEngine["inspect"]> {
+    const status = await super.inspect(id);
+    return status && { ...status, exitCode: this.#exitCode };
+  }
+}
+
+test("reports the engine's exit code when a container fails to start", async () => {
+  const engine = new MissingCommandEngine();
+  engine.images.add("busybox:latest");
+  const harness = await WorkerHarness.open(engine, new RecordingDataPlane(engine.calls));
+  onTestFinished(() => harness.close());
+  harness.leader.assign(sampleTask("t1"));
+  await harness.start();
+  await harness.untilState("t1", "failed");
+  expect(harness.leader.lastOf("t1")).toMatchObject({
+    error: expect.stringMatching(/^starting container failed: /),
+    exitCode: 127,
+  });
+});

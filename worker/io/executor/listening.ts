@@ -1,0 +1,52 @@
+import { readFileSync } from "node:fs";
+import type { Clock } from "../../../base/clock.ts";
+import { wait } from "../../../base/io/wait.ts";
+import { type AwaitedPorts, isListening, parseListeningPorts } from "../../awaited-ports.ts";
+
+/** After this time a task receives traffic even if it is not listening, because it may never open the port. */
+export const listenMs = 5_000;
+const pollMs = { first: 10, most: 100 } as const;
+
+/**
+ * Returns the externally reachable TCP ports in a network namespace. If it returns undefined, /proc is read instead,
+ * which is much slower.
+ */
+export type OpenPorts = (namespace: string) => readonly number[] | undefined;
+
+export interface ListeningOptions {
+  readonly openPorts: OpenPorts | undefined;
+  /** The procfs directory of the container's process, such as "/proc/42". */
+  readonly directory: string;
+  readonly ports: AwaitedPorts;
+  /** Whether the container is still running, according to the engine's last report. */
+  isRunning(): boolean;
+  readonly clock: Pick<Clock, "monotonic">;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Resolves when the container listens on the ports, when it exits, or after `listenMs`. Reads the kernel's socket list
+ * instead of connecting, because the application might log or count a connection. Rejects when the signal aborts.
+ */
+export async function untilListening(options: ListeningOptions): Promise<void> {
+  const { directory, ports, openPorts, isRunning, clock, signal } = options;
+  const started = clock.monotonic();
+  while (isRunning()) {
+    const elapsedMs = clock.monotonic() - started;
+    const open = openPorts?.(`${directory}/ns/net`) ?? socketTables(directory).flatMap(parseListeningPorts);
+    if (elapsedMs >= listenMs || isListening(ports, open)) return;
+    // The polling interval grows with the startup time, because many containers may start at once.
+    await wait(Math.min(pollMs.first + elapsedMs / 4, pollMs.most), signal);
+  }
+}
+
+/** Reads synchronously, because procfs is in memory and a new container has few sockets. */
+function socketTables(directory: string): readonly string[] {
+  return ["tcp", "tcp6"].flatMap((name) => {
+    try {
+      return [readFileSync(`${directory}/net/${name}`, "latin1")];
+    } catch {
+      return []; // The process has just exited, or the host has no IPv6.
+    }
+  });
+}

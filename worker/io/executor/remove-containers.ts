@@ -1,0 +1,47 @@
+import { isEngineError } from "../../../base/docker/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import { wait } from "../../../base/io/wait.ts";
+import { limits } from "../../../base/limit.ts";
+import type { Engine } from "../../engine/engine.ts";
+import { getAttachmentTaskId, label } from "../../naming.ts";
+import type { Log } from "../log.ts";
+import { Semaphore } from "./semaphore.ts";
+
+/**
+ * Removes all task containers from this host, with limited concurrency. Standalone containers are kept. Throws if a
+ * removal fails.
+ */
+export async function removeContainers(engine: Engine, log: Log): Promise<void> {
+  const managed = await engine.list(label.managed);
+  const taskContainers = managed.filter(({ labels }) => getAttachmentTaskId(labels) === undefined);
+  log("info", "removing the swarm's containers", { count: taskContainers.length });
+  const slots = new Semaphore(limits.workerParallelMax);
+  const failures: string[] = [];
+  await Promise.all(
+    taskContainers.map(({ id }) =>
+      slots.run(() => remove(engine, id)).catch((error: unknown) => failures.push(getErrorMessage(error))),
+    ),
+  );
+  if (failures.length > 0) throw new Error(`failed to remove containers: ${failures.join("; ")}`);
+}
+
+/**
+ * Retries, because on a slow disk a removal can exceed the request timeout. The engine rejects a second removal while
+ * the first is in progress.
+ */
+async function remove(engine: Engine, id: string): Promise<void> {
+  const timeout = AbortSignal.timeout(removalMsMax);
+  for (;;) {
+    try {
+      return await engine.remove(id);
+    } catch (error) {
+      const isInProgress = isEngineError(error, "away") || isEngineError(error, "conflict");
+      if (!isInProgress || timeout.aborted) throw error;
+      await engine.ping(); // Throws if the engine is completely unresponsive.
+      await wait(retryMs, timeout).catch(() => undefined); // On timeout, the last attempt throws its own error.
+    }
+  }
+}
+
+const removalMsMax = 5 * 60_000;
+const retryMs = 1_000;

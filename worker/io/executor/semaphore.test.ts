@@ -1,0 +1,26 @@
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { Semaphore } from "./semaphore.ts";
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+test("releases a long-running job's permit early, and only once", async () => {
+  const slots = new Semaphore(1);
+  const begun: string[] = [];
+  const job = (name: string): PromiseWithResolvers<void> => {
+    const end = Promise.withResolvers<void>();
+    void slots.run(() => {
+      begun.push(name);
+      return end.promise;
+    });
+    return end;
+  };
+  const [slow] = [job("slow"), job("second"), job("third")];
+  await vi.advanceTimersByTimeAsync(9_000);
+  expect(begun).toEqual(["slow"]);
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(begun).toEqual(["slow", "second"]);
+  slow.resolve();
+  await vi.advanceTimersByTimeAsync(0);
+  expect(begun).toEqual(["slow", "second"]);
+});

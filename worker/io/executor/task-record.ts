@@ -1,0 +1,165 @@
+import { assertPresent } from "../../../base/assert.ts";
+import type { MonotonicTime } from "../../../base/clock.ts";
+import { isEngineError } from "../../../base/docker/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import type { TaskId } from "../../../base/id.ts";
+import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
+import { getConnectedContainerId } from "../../../model/labels/attachment.ts";
+import type { TaskItem } from "../../../model/task/assignment.ts";
+import type { ContainerStatus } from "../../container.ts";
+import type { ContainerEvent, ContainerListing, Engine } from "../../engine/engine.ts";
+import { label } from "../../naming.ts";
+import type { TaskFacts } from "../../step.ts";
+import type { Log } from "../log.ts";
+
+type RecordContext = Omit<TaskFacts, "path">;
+
+/** The executor's record of one task: its state and the action in progress. */
+export class TaskRecord {
+  readonly id: TaskId;
+  context: RecordContext = { gone: false, imageReady: false, containerReady: false, reportedAt: 0 };
+  /**
+   * The version of the assignments that last changed the task. The data plane must have applied at least this version.
+   */
+  version = 0;
+  /** The ID of the task's container, if there is one. */
+  containerId: string | undefined;
+  /** Aborts the action in progress when the task is no longer desired. */
+  abortController: AbortController | undefined;
+  failures = 0;
+  failingSince: MonotonicTime | undefined;
+  retryAt: MonotonicTime = 0;
+  readonly #inspections: CoalescedJob;
+  /** The event that this node's last action will cause. Cleared when it arrives. */
+  #expected: ContainerEvent["action"] | undefined;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(id: TaskId, engine: Engine, log: Log) {
+    this.id = id;
+    this.#inspections = new CoalescedJob(() => this.#refreshContainer(engine, log));
+  }
+
+  update(context: Partial<RecordContext>): void {
+    this.context = { ...this.context, ...context };
+  }
+
+  /**
+   * Inspects the task's container. Inspections are serialized, so that an older response never replaces a newer one.
+   */
+  refresh(): Promise<void> {
+    return this.#inspections.request();
+  }
+
+  /** Awaits an engine call, and records the event that it will cause. */
+  async expectEvent(event: ContainerEvent["action"], call: Promise<void>): Promise<void> {
+    this.#expected = event;
+    try {
+      await call;
+    } catch (error) {
+      this.#expected = undefined;
+      throw error;
+    }
+  }
+
+  /** Whether the event was caused by this node's own action, and so needs no inspection. */
+  isExpected(event: ContainerEvent["action"]): boolean {
+    const isExpected = this.#expected === event;
+    // After a container exits, a user may start it again.
+    if (isExpected || event === "die") this.#expected = undefined;
+    return isExpected;
+  }
+
+  /** Records a container that has been created but not inspected yet. */
+  markCreated(container: ContainerStatus): void {
+    this.containerId = container.id;
+    this.update({ container, containerReady: true });
+  }
+
+  /** Records that the container has been removed. The result of any inspection in progress is ignored. */
+  markRemoved(): void {
+    this.containerId = undefined;
+    const { container: _, ...rest } = this.context;
+    this.context = rest;
+  }
+
+  item(): TaskItem {
+    return assertPresent(this.context.item, "the assignment of an active task");
+  }
+
+  requireContainer(): string {
+    return assertPresent(this.containerId, "the task's container ID");
+  }
+
+  markSucceeded(): void {
+    this.failures = 0;
+    this.failingSince = undefined;
+    this.retryAt = 0;
+  }
+
+  markFailed(now: MonotonicTime, delayMs: number): void {
+    this.failures += 1;
+    this.failingSince ??= now;
+    this.retryAt = now + delayMs;
+  }
+
+  wakeAfter(ms: number, wake: () => void): void {
+    this.cancelTimer();
+    if (ms < timerMaxMs) this.#timer = setTimeout(wake, Math.max(0, ms));
+  }
+
+  cancelTimer(): void {
+    clearTimeout(this.#timer);
+  }
+
+  async #refreshContainer(engine: Engine, log: Log): Promise<void> {
+    const id = this.containerId;
+    const status = id === undefined ? undefined : await this.#inspect(id, engine, log);
+    if (this.containerId !== id) return; // The container has been replaced, and the new container is inspected separately.
+    if (status === undefined) this.containerId = undefined;
+    const { container: _, ...rest } = this.context;
+    this.context = status === undefined ? rest : { ...rest, container: status };
+  }
+
+  /**
+   * Handles containers that the engine lists but cannot inspect. After a power loss, such a container is treated as
+   * exited unless it is running. A container that is blocked, for example on a dead volume server, makes the request
+   * time out.
+   */
+  async #inspect(id: string, engine: Engine, log: Log): Promise<ContainerStatus | undefined> {
+    try {
+      return await engine.inspect(id);
+    } catch (error) {
+      // Also throws if the engine itself is unavailable.
+      const listed = (await engine.list(label.managed)).find((one) => one.id === id);
+      // A container attached with `docker network connect` is not in that list, and must keep its addresses.
+      if (this.context.item !== undefined && getConnectedContainerId(this.context.item.spec) === id)
+        return this.context.container ?? statusFromListing({ id, labels: {}, state: "created", health: "none" });
+      if (listed === undefined) return undefined;
+      const reason = getErrorMessage(error);
+      const isBusy = isEngineError(error, "away");
+      if (listed.state !== "running" && !isBusy)
+        return { ...statusFromListing(listed), state: "exited", error: reason };
+      log("warn", "failed to inspect container", { task: this.id, state: listed.state, reason });
+      const { container } = this.context;
+      // If the container has exited, the exit code is reported once it can be inspected.
+      return container?.state === "running" ? container : { ...statusFromListing(listed), error: reason };
+    }
+  }
+}
+
+/** Builds a minimal container status from an entry in the engine's list. */
+export function statusFromListing(listed: ContainerListing): ContainerStatus {
+  return {
+    ...listed,
+    name: "",
+    pid: 0,
+    exitCode: 0,
+    error: "",
+    outOfMemory: false,
+    stopSignal: "SIGTERM",
+    tty: false,
+  };
+}
+
+/** The maximum delay of setTimeout. Longer waits set no timer, because another event will come first. */
+const timerMaxMs = 2 ** 31;

@@ -1,0 +1,206 @@
+import { backoffDelay, withJitter } from "../../../base/backoff.ts";
+import type { Clock, Random } from "../../../base/clock.ts";
+import { isEngineError } from "../../../base/docker/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import type { NodeId, TaskId } from "../../../base/id.ts";
+import { asId } from "../../../base/id.ts";
+import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
+import { waitCoalesced } from "../../../base/io/coalesced-wait.ts";
+import { wait } from "../../../base/io/wait.ts";
+import { limits } from "../../../base/limit.ts";
+import type { Labels } from "../../../model/cluster/meta.ts";
+import type { ContainerStatus } from "../../container.ts";
+import type { ContainerEvent, ContainerListing, Engine } from "../../engine/engine.ts";
+import { getAttachmentTaskId, label } from "../../naming.ts";
+import type { Log } from "../log.ts";
+import { Semaphore } from "./semaphore.ts";
+import { statusFromListing, type TaskRecord } from "./task-record.ts";
+
+/** The worker's task records, and the callbacks for the watcher's findings. */
+interface Watched {
+  records(): Iterable<TaskRecord>;
+  /** Returns the task's record, or undefined for an unknown task. */
+  known(id: TaskId): TaskRecord | undefined;
+  /**
+   * Returns the task's record. Once a leader has sent the complete assignments, creates a record for an unknown task,
+   * so that its container is removed.
+   */
+  recordOf(id: TaskId): TaskRecord | undefined;
+  look(record: TaskRecord): Promise<void>;
+  /** Called when all containers have been checked. */
+  onSynced(): void;
+  /** Called repeatedly while the engine has been unavailable for a long time, until `onSynced`. */
+  onLost(reason: string): void;
+}
+
+export interface WatcherOptions {
+  readonly nodeId: NodeId;
+  readonly engine: Engine;
+  readonly target: Watched;
+  readonly clock: Pick<Clock, "monotonic">;
+  readonly random: Random;
+  readonly log: Log;
+  readonly signal: AbortSignal;
+}
+
+/** How often all containers are checked, because engine events can be dropped silently. */
+const relistMs = 15_000;
+/**
+ * Engines drop events during bursts, so an idle node checks less often. After `after` checks without an event, only one
+ * in `every` checks runs.
+ */
+const idleChecks = { after: 2, every: 4 } as const;
+const retryMs = { first: 100, max: 2_000 } as const;
+/** How often the engine is pinged, because a hanging engine keeps its event stream open. */
+const pingIntervalMs = 5_000;
+/**
+ * The node is reported as down after its engine has been unavailable for this long, because its containers may be dead
+ * and new tasks could not start. An engine restart takes only a few seconds, and must not trigger this.
+ */
+const engineDownMs = 20_000;
+
+/** Tracks the state of task containers through engine events and periodic full checks. */
+export class ContainerWatcher {
+  readonly #options: WatcherOptions;
+  readonly #sync = new CoalescedJob(() => this.#checkAll());
+  /** Limits concurrent container inspections. A hanging inspection does not block the others for long. */
+  readonly #inspections = new Semaphore(limits.workerParallelMax);
+  /** Consecutive failures. */
+  #failures = 0;
+  #lastResponseAt: number;
+  /** The number of checks that have been due since the last event. */
+  #quietChecks = 0;
+
+  constructor(options: WatcherOptions) {
+    this.#options = options;
+    this.#lastResponseAt = options.clock.monotonic();
+  }
+
+  /** Watches until the signal aborts. Reconnects whenever the engine becomes unavailable. */
+  async run(): Promise<void> {
+    const { signal, random } = this.#options;
+    while (!signal.aborted) {
+      const attempt = new AbortController();
+      try {
+        await this.#watch(AbortSignal.any([signal, attempt.signal]));
+      } catch (error) {
+        if (signal.aborted) return;
+        this.#recordFailure(error);
+      } finally {
+        attempt.abort();
+      }
+      const delayMs = withJitter(backoffDelay(retryMs, this.#failures), random.fraction());
+      this.#failures += 1;
+      await wait(delayMs, signal).catch(() => undefined); // Rejects only when the worker stops, which ends the loop.
+    }
+  }
+
+  /** Whether the engine has not responded since its last failure. */
+  get isWaiting(): boolean {
+    return this.#failures > 0;
+  }
+
+  /** Checks all containers. Throws EngineError. */
+  sync(): Promise<void> {
+    return this.#sync.request();
+  }
+
+  async #watch(signal: AbortSignal): Promise<void> {
+    // The event stream is opened before the check, so that a change in between is seen twice instead of being missed.
+    const events = await this.#options.engine.events(label.managed, signal);
+    await this.sync();
+    this.#recordSuccess();
+    await Promise.all([this.#follow(events), this.#relist(signal), this.#pingPeriodically(signal)]);
+  }
+
+  #recordSuccess(): void {
+    this.#failures = 0;
+    this.#lastResponseAt = this.#options.clock.monotonic();
+  }
+
+  #recordFailure(error: unknown): void {
+    const { target, clock, log } = this.#options;
+    const reason = getErrorMessage(error);
+    const isUnavailable = isEngineError(error, "away");
+    if (this.#failures === 0)
+      log("warn", isUnavailable ? "Docker Engine is unavailable" : "unexpected response from Docker Engine", {
+        reason,
+      });
+    // The first failure is not enough, because the host may only have been suspended.
+    else if (clock.monotonic() - this.#lastResponseAt >= engineDownMs) target.onLost(reason);
+  }
+
+  async #pingPeriodically(signal: AbortSignal): Promise<void> {
+    for (;;) {
+      await waitCoalesced(pingIntervalMs, signal);
+      await this.#options.engine.ping();
+      this.#recordSuccess();
+    }
+  }
+
+  async #follow(events: AsyncIterable<ContainerEvent>): Promise<void> {
+    const { promise: failure, reject } = Promise.withResolvers<never>();
+    const read = async (): Promise<void> => {
+      for await (const { containerId, action, labels } of events) {
+        this.#quietChecks = 0;
+        // A destroyed container needs no new record.
+        const record = this.#recordFor(labels, action === "destroy");
+        if (record === undefined || (record.containerId ?? containerId) !== containerId) continue;
+        if (record.isExpected(action)) continue;
+        record.containerId = containerId;
+        this.#inspections.run(() => this.#options.target.look(record)).catch(reject);
+      }
+    };
+    await Promise.race([read(), failure]);
+  }
+
+  async #relist(signal: AbortSignal): Promise<void> {
+    this.#quietChecks = 0;
+    for (;;) {
+      await wait(relistMs, signal);
+      this.#quietChecks += 1;
+      const skippableChecks = this.#quietChecks - idleChecks.after;
+      if (skippableChecks <= 0 || skippableChecks % idleChecks.every === 0) await this.sync();
+    }
+  }
+
+  async #checkAll(): Promise<void> {
+    const { engine, target } = this.#options;
+    const seen = new Set<TaskRecord>();
+    const changed = new Set<TaskRecord>();
+    for (const listed of await engine.list(label.managed)) {
+      const record = this.#recordFor(listed.labels);
+      if (record === undefined) continue;
+      seen.add(record);
+      const { container } = record.context;
+      record.containerId ??= listed.id;
+      // The list entry fully describes a container that has not been started, and `inspect` blocks while a start hangs.
+      if (container === undefined && listed.state === "created")
+        record.update({ container: statusFromListing(listed) });
+      else if (!isUnchanged(container, listed)) changed.add(record);
+    }
+    for (const record of target.records()) {
+      if (!seen.has(record) && record.containerId !== undefined) changed.add(record);
+    }
+    await Promise.all([...changed].map((record) => this.#inspections.run(() => record.refresh())));
+    target.onSynced();
+  }
+
+  #recordFor(labels: Labels, isGone = false): TaskRecord | undefined {
+    const attachment = getAttachmentTaskId(labels);
+    if (attachment !== undefined) return this.#options.target.known(asId(attachment));
+    const taskId = labels[label.taskId];
+    if (taskId === undefined || labels[label.nodeId] !== this.#options.nodeId) return undefined;
+    const { target } = this.#options;
+    return isGone ? target.known(asId(taskId)) : target.recordOf(asId(taskId));
+  }
+}
+
+/**
+ * Whether nothing has changed since the last inspection. A running container with pid 0 was too busy to be inspected,
+ * so it is inspected again.
+ */
+function isUnchanged(known: ContainerStatus | undefined, { id, state, health }: ContainerListing): boolean {
+  if (known?.id !== id || known.state !== state) return false;
+  return state !== "running" || (known.health === health && known.pid > 0);
+}

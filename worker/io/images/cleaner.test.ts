@@ -1,0 +1,79 @@
+import { beforeEach, expect, test, vi } from "vitest";
+import { EngineError } from "../../../base/docker/error.ts";
+import { MemoryEngine } from "../../engine/test/memory.ts";
+import { ImageCleaner } from "./cleaner.ts";
+
+/* Each of the five images takes 10% of the disk. This is the fraction that other files take. */
+
+const others = 0.4;
+let engine: MemoryEngine;
+let pulled: Map<string, number>;
+const wanted = new Set<string>();
+
+beforeEach(() => {
+  engine = new MemoryEngine();
+  pulled = new Map([
+    ["sha256:app:3", 30],
+    ["sha256:app:1", 10],
+    ["sha256:app:2", 20],
+    ["sha256:app:4", 40],
+  ]);
+  for (const image of ["app:3", "app:1", "app:2", "app:4", "by-hand"]) engine.images.add(image);
+  wanted.clear();
+});
+
+function cleaner(limit: number): ImageCleaner {
+  return new ImageCleaner({
+    engine,
+    pulled,
+    neededImages: () => wanted,
+    limit: () => limit,
+    usageOf: async () => others + engine.images.size / 10,
+    log: () => undefined,
+  });
+}
+
+test("removes nothing while disk usage is below the limit", async () => {
+  await cleaner(0.9).clean();
+  expect(engine.images.size).toBe(5);
+});
+
+test("removes the least recently needed images until disk usage is below the limit", async () => {
+  await cleaner(0.85).clean();
+  expect([...engine.images]).toEqual(["app:3", "app:4", "by-hand"]);
+  expect([...pulled.keys()]).toEqual(["sha256:app:3", "sha256:app:4"]);
+});
+
+test("keeps images that tasks need, and images that were not pulled for tasks", async () => {
+  wanted.add("app:1");
+  await engine.create({
+    name: "ended",
+    labels: {},
+    files: [],
+    networking: { attachments: [], dns: [] },
+    spec: { ContainerSpec: { Image: "app:2" }, ForceUpdate: 0, Runtime: "container" },
+  });
+  await cleaner(0.1).clean();
+  expect([...engine.images].sort()).toEqual(["app:1", "app:2", "by-hand"]);
+  expect([...pulled.keys()].sort()).toEqual(["sha256:app:1", "sha256:app:2"]);
+});
+
+test("keeps an image that a task starts to need during the cleanup", async () => {
+  const remove = engine.removeImage.bind(engine);
+  vi.spyOn(engine, "removeImage").mockImplementation(async (image) => {
+    pulled.set("sha256:app:2", 50);
+    await remove(image);
+  });
+  await cleaner(0.1).clean();
+  expect([...engine.images]).toEqual(["app:2", "by-hand"]);
+});
+
+test("continues after a failed removal, and reports it if the disk is still too full", async () => {
+  const remove = engine.removeImage.bind(engine);
+  const damaged = new EngineError("refused", "unrecognized image ID");
+  vi.spyOn(engine, "removeImage").mockImplementation((image) =>
+    image === "sha256:app:1" ? Promise.reject(damaged) : remove(image),
+  );
+  await expect(cleaner(0.1).clean()).rejects.toBe(damaged);
+  expect([...engine.images]).toEqual(["app:1", "by-hand"]);
+});

@@ -1,0 +1,87 @@
+import type { Instant } from "../../../base/clock.ts";
+import { isEngineError } from "../../../base/docker/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import { wait } from "../../../base/io/wait.ts";
+import type { Engine } from "../../engine/engine.ts";
+import type { Log } from "../log.ts";
+import { diskSpaceOf } from "../usage/disk-space.ts";
+
+export interface ImageCleanerOptions {
+  readonly engine: Pick<Engine, "info" | "imageId" | "removeImage">;
+  /**
+   * The IDs of images pulled for tasks, with the time that each was last needed. The cleaner deletes removed images
+   * from this map.
+   */
+  readonly pulled: Map<string, Instant>;
+  /** Returns the names of the images that this node's tasks use or will use. */
+  readonly neededImages: () => ReadonlySet<string>;
+  /** Images are removed when disk usage exceeds this fraction. */
+  readonly limit: () => number;
+  /** Returns the used fraction of the disk that contains the directory. */
+  readonly usageOf?: (directory: string) => Promise<number>;
+  readonly log: Log;
+}
+
+const periodMs = 60_000;
+/** Images are removed until usage is this far below the limit, to leave space for the next image. */
+const margin = 0.05;
+
+/**
+ * Keeps old images from filling the engine's disk. Removes unused images that were pulled for tasks, least recently
+ * needed first. Images that users pulled are kept.
+ */
+export class ImageCleaner {
+  readonly #options: ImageCleanerOptions;
+
+  constructor(options: ImageCleanerOptions) {
+    this.#options = options;
+  }
+
+  /** Cleans up every minute until the signal aborts. */
+  async run(signal: AbortSignal): Promise<void> {
+    let lastError = "";
+    while (!signal.aborted) {
+      try {
+        await this.clean();
+      } catch (error) {
+        // Not fatal, because the cleanup runs again in a minute. The same error is logged only once.
+        const isNew = getErrorMessage(error) !== lastError && !isEngineError(error, "away");
+        lastError = getErrorMessage(error);
+        if (isNew) this.#options.log("warn", "failed to remove unused images", { reason: lastError });
+      }
+      await wait(periodMs, signal).catch(() => undefined); // Rejects only when the signal aborts, which ends the loop.
+    }
+  }
+
+  async clean(): Promise<void> {
+    const { engine, pulled, neededImages, limit, usageOf = diskUsageOf, log } = this.#options;
+    if (pulled.size === 0) return;
+    const { directory } = await engine.info();
+    const before = await usageOf(directory);
+    if (before <= limit()) return;
+    const failures: unknown[] = [];
+    const kept = new Set(await Promise.all([...neededImages()].map((name) => engine.imageId(name))));
+    for (const [image, neededAt] of [...pulled].sort(([, left], [, right]) => left - right)) {
+      const isNeededAgain = pulled.get(image) !== neededAt;
+      if (kept.has(image) || isNeededAgain) continue;
+      try {
+        await engine.removeImage(image);
+      } catch (error) {
+        if (isEngineError(error, "away")) throw error;
+        // A conflict means that a stopped container still uses the image, or that it has another tag.
+        if (!isEngineError(error, "conflict")) failures.push(error);
+        continue;
+      }
+      pulled.delete(image);
+      const now = await usageOf(directory);
+      log("info", "removed an unused image to free disk space", { image, before, now });
+      if (now <= limit() - margin) return;
+    }
+    if (failures.length > 0) throw failures[0];
+  }
+}
+
+async function diskUsageOf(directory: string): Promise<number> {
+  const { used, size } = await diskSpaceOf(directory);
+  return used / size;
+}

@@ -1,0 +1,56 @@
+import { getEventListeners } from "node:events";
+import { beforeEach, expect, test } from "vitest";
+import type { TaskItem } from "../../../model/task/assignment.ts";
+import { MemoryEngine } from "../../engine/test/memory.ts";
+import { taskWith } from "../../test/sample.ts";
+import { ImageManager } from "./manager.ts";
+
+let engine: MemoryEngine;
+let images: ImageManager;
+
+beforeEach(() => {
+  engine = new MemoryEngine();
+  engine.images.add("app:1").add("app@sha256:1");
+  engine.registry.add("app:1").add("app@sha256:1");
+  images = new ImageManager(engine, { now: () => 0 });
+});
+
+/** Ensures each task's image in order, and returns the number of pulls. */
+async function pullsFor(...tasks: readonly TaskItem[]): Promise<number> {
+  for (const task of tasks) await images.ensure(task, new AbortController().signal);
+  return engine.calls.length;
+}
+
+const app = (more: Partial<TaskItem> = {}): TaskItem => ({ ...taskWith("t1", { Image: "app:1" }), ...more });
+const forced = { ...app().spec, ForceUpdate: 1 };
+
+test.each([
+  ["every task of one version", 1, [app(), app(), app()]],
+  ["each version", 2, [app(), app(), app({ spec: forced }), app({ spec: forced })]],
+  ["each start with skein.pull=always", 2, [app(), app()].map((task) => labelled(task, "always"))],
+  ["no start with skein.pull=missing", 0, [app(), app()].map((task) => labelled(task, "missing"))],
+  ["no start with a digest", 0, [taskWith("t1", { Image: "app@sha256:1" })]],
+])("checks the registry once for a moved tag with %s", async (_, pulls, tasks) => {
+  expect(await pullsFor(...tasks)).toBe(pulls);
+});
+
+function labelled(task: TaskItem, rule: string): TaskItem {
+  return { ...task, serviceLabels: { "skein.pull": rule } };
+}
+
+test("tracks an image pulled for a task after its tag has moved, but not an image pulled by a user", async () => {
+  engine.registry.add("remote:1");
+  await pullsFor(labelled(taskWith("t1", { Image: "remote:1" }), "always"), labelled(app(), "always"));
+  for (const image of ["remote:1", "app:1"]) engine.moveTag(image, `sha256:${image} moved`);
+  await pullsFor(labelled(taskWith("t1", { Image: "remote:1" }), "always"), labelled(app(), "always"));
+  expect([...engine.images]).toEqual(["app:1", "app@sha256:1", "remote:1", "sha256:remote:1", "sha256:app:1"]);
+  expect([...images.pulled.keys()]).toEqual(["sha256:remote:1", "sha256:remote:1 moved", "sha256:app:1 moved"]);
+});
+
+test("leaves no listener on the long-lived abort signal after a pull", async () => {
+  engine.registry.add("remote:1");
+  const { signal } = new AbortController();
+  await images.ensure(taskWith("t1", { Image: "remote:1" }), signal);
+  expect(engine.images).toContain("remote:1");
+  expect(getEventListeners(signal, "abort")).toEqual([]);
+});

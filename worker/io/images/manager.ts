@@ -1,0 +1,178 @@
+import { backoffDelay } from "../../../base/backoff.ts";
+import type { Clock, Instant } from "../../../base/clock.ts";
+import { EngineError, isEngineError } from "../../../base/docker/error.ts";
+import { formatWaitTime } from "../../../base/duration.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import type { ServiceId } from "../../../base/id.ts";
+import { wait } from "../../../base/io/wait.ts";
+import { pullLabel } from "../../../model/labels/service.ts";
+import { getCredentialsHint, getRegistry } from "../../../model/service/registry-auth.ts";
+import type { TaskSpec } from "../../../model/service/spec.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+import type { TaskItem } from "../../../model/task/assignment.ts";
+import type { Engine } from "../../engine/engine.ts";
+import { Puller } from "./puller.ts";
+import { isRateLimit } from "./rate-limits.ts";
+import { PullTimeout } from "./shared-pull.ts";
+
+/** The state of a task's pull. It replaces the previous state, so an absent field is cleared. */
+export interface PullStatus {
+  readonly progress?: string;
+  readonly warning?: string;
+}
+
+interface PullContext {
+  readonly task: TaskItem;
+  readonly signal: AbortSignal;
+  onStatus(status: PullStatus): void;
+}
+
+/** How long a task whose image is on the node waits for the registry's first response. */
+const responseTimeoutMs = {
+  newVersion: 60_000,
+  /** Applies after a failed attempt and to local builds, so that an unreachable registry does not delay every start. */
+  short: 3_000,
+} as const;
+/** Doubles with each retry, because some engines report no progress while they extract a large layer. */
+const stallMs = { first: 5 * 60_000, max: 24 * 3_600_000 } as const;
+/** The size limit of `#checks`. An evicted service costs one more request to the registry. */
+const checksMax = 1_000;
+
+/**
+ * Ensures that task images are present on this node. A tag is pulled once for each version of a service. If that fails,
+ * the task uses the cached image and gets a warning, so that a restart needs no registry.
+ */
+export class ImageManager {
+  readonly #engine: Engine;
+  readonly #clock: Pick<Clock, "now">;
+  readonly #puller: Puller;
+  readonly #inspections = new Map<string, Promise<string | undefined>>();
+  /** IDs of the images that were pulled for tasks, and when a task last needed each. Excludes images that users pulled. */
+  readonly pulled = new Map<string, Instant>();
+  /** The spec for which each service's tag was last pulled. */
+  readonly #checks = new Map<ServiceId, { readonly spec: TaskSpec; readonly hasFailed: boolean }>();
+
+  constructor(engine: Engine, clock: Pick<Clock, "now">) {
+    this.#engine = engine;
+    this.#clock = clock;
+    this.#puller = new Puller(engine, (id) => this.pulled.set(id, clock.now()));
+  }
+
+  /** Throws EngineError "refused" if the task's image is not on the node and cannot be pulled. */
+  async ensure(task: TaskItem, signal: AbortSignal, onStatus: PullContext["onStatus"] = () => {}): Promise<void> {
+    const context = { task, signal, onStatus };
+    const id = await this.#inspect(task.spec.ContainerSpec.Image);
+    if (id !== undefined && this.pulled.has(id)) this.pulled.set(id, this.#clock.now());
+    if (id === undefined) await this.#pullMissing(context);
+    else if (this.#needsRefresh(task)) return await this.#refresh(context, id);
+    onStatus({});
+  }
+
+  /** Inspects the image. Concurrent tasks share one request. */
+  #inspect(image: string): Promise<string | undefined> {
+    const inspection =
+      this.#inspections.get(image) ?? this.#engine.imageId(image).finally(() => void this.#inspections.delete(image));
+    this.#inspections.set(image, inspection);
+    return inspection;
+  }
+
+  /** A digest always names the same content, but a tag may have moved since the last version of the service. */
+  #needsRefresh(task: TaskItem): boolean {
+    if (task.spec.ContainerSpec.Image.includes("@")) return false;
+    const policy = task.serviceLabels[pullLabel];
+    return policy === undefined ? this.#lastCheck(task) !== "succeeded" : policy === "always";
+  }
+
+  /** Retries after rate limits and stalls for as long as the task is desired. */
+  async #pullMissing(context: PullContext): Promise<void> {
+    const { task, signal, onStatus } = context;
+    const image = task.spec.ContainerSpec.Image;
+    let retry: PullStatus = {};
+    for (let stalls = 0; ; ) {
+      await this.#awaitBackoff(context);
+      try {
+        await this.#puller.pull(task, undefined, {
+          signal,
+          responseTimeoutMs: undefined,
+          stallMs: backoffDelay(stallMs, stalls),
+          onProgress: (progress) => onStatus({ ...retry, progress }),
+        });
+        return this.#recordCheck(task, false);
+      } catch (error) {
+        if (signal.aborted || isEngineError(error, "away")) throw error;
+        if (isRateLimit(error)) continue;
+        if (!(error instanceof PullTimeout)) throw new EngineError("refused", describeMissing(task, error), error);
+        stalls += 1;
+        retry = { warning: `restarted the pull of ${image}: ${error.message}` };
+        onStatus(retry);
+      }
+    }
+  }
+
+  async #awaitBackoff({ task, signal, onStatus }: PullContext): Promise<void> {
+    for (let backoff = this.#puller.backoffFor(task); backoff; backoff = this.#puller.backoffFor(task)) {
+      onStatus({
+        warning: `registry rate limit, retrying the pull after ${formatWaitTime(backoff.delayMs)}: ${backoff.reason}`,
+      });
+      await wait(Math.ceil(backoff.until - performance.now()), signal);
+    }
+  }
+
+  async #refresh({ task, signal, onStatus }: PullContext, id: string): Promise<void> {
+    const image = task.spec.ContainerSpec.Image;
+    const digest = await this.#engine.registryDigest(image);
+    // Any plain name is a Docker Hub name, so a failed pull is normal for an image that was built or loaded on the node.
+    const isLocalBuild = digest === undefined && getRegistry(image) === "docker.io";
+    const isShort = isLocalBuild || this.#lastCheck(task) === "failed";
+    try {
+      const backoff = this.#puller.backoffFor(task);
+      if (backoff !== undefined) throw new EngineError("refused", backoff.reason);
+      await this.#puller.pull(task, id, {
+        signal,
+        responseTimeoutMs: responseTimeoutMs[isShort ? "short" : "newVersion"],
+        stallMs: stallMs.first,
+        onProgress: (progress) => onStatus({ progress }),
+      });
+    } catch (error) {
+      if (signal.aborted) throw error;
+      // Throws if it is the engine that is unavailable, rather than the registry.
+      if (isEngineError(error, "away")) await this.#engine.ping();
+      if (!isLocalBuild) {
+        this.#recordCheck(task, true);
+        const cached = digest === undefined ? `${image} (ID ${id})` : `${image}@${digest}`;
+        return onStatus({ warning: describeFallback(task, cached, error) });
+      }
+    }
+    this.#recordCheck(task, false);
+    onStatus({});
+  }
+
+  /** Returns the outcome of the last pull for the task's version of its service. */
+  #lastCheck({ serviceId, spec }: TaskItem): "succeeded" | "failed" | undefined {
+    const check = this.#checks.get(serviceId);
+    if (check === undefined || !isSame(check.spec, spec)) return undefined;
+    return check.hasFailed ? "failed" : "succeeded";
+  }
+
+  #recordCheck({ serviceId, spec }: TaskItem, hasFailed: boolean): void {
+    this.#checks.delete(serviceId);
+    const [oldest] = this.#checks.keys();
+    if (oldest !== undefined && this.#checks.size >= checksMax) this.#checks.delete(oldest);
+    this.#checks.set(serviceId, { spec, hasFailed });
+  }
+}
+
+/** Starts with Docker's own message, which clients match on. */
+function describeMissing(task: TaskItem, error: unknown): string {
+  return `No such image: ${task.spec.ContainerSpec.Image} (pull: ${getErrorMessage(error)})${hintFor(task, error)}`;
+}
+
+/** The outcome comes first, because the docker CLI truncates a task's error. */
+function describeFallback(task: TaskItem, cached: string, error: unknown): string {
+  return `pull failed, using cached image ${cached}: ${getErrorMessage(error)}${hintFor(task, error)}`;
+}
+
+function hintFor({ registryAuth }: TaskItem, error: unknown): string {
+  const hint = getCredentialsHint(getErrorMessage(error));
+  return registryAuth === undefined && hint !== undefined ? ` - ${hint}` : "";
+}

@@ -1,0 +1,205 @@
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { EngineError } from "../../../base/docker/error.ts";
+import { abortable } from "../../../base/io/abortable.ts";
+import type { TaskItem } from "../../../model/task/assignment.ts";
+import { findRegistryDigest } from "../../engine/docker/images.ts";
+import type { PullRequest } from "../../engine/engine.ts";
+import { MemoryEngine } from "../../engine/test/memory.ts";
+import { taskWith } from "../../test/sample.ts";
+import { ImageManager, type PullStatus } from "./manager.ts";
+
+interface ScriptedPull extends PullRequest {
+  download(bytes: number): void;
+  finish(): void;
+  fail(message: string): void;
+}
+
+/** An engine whose pulls run until the test completes them. */
+class ScriptedEngine extends MemoryEngine {
+  readonly pulls: ScriptedPull[] = [];
+
+  override async pull(image: string, request: PullRequest): Promise<void> {
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    this.pulls.push({
+      ...request,
+      download: (current) => request.onProgress?.({ id: "layer", status: "Downloading", current, total: 1e9 }),
+      finish: resolve,
+      fail: (message) => reject(new EngineError("refused", message)),
+    });
+    await abortable(promise, request.signal);
+    await super.pull(image, request);
+  }
+}
+
+const image = "registry.example/app:1";
+const rateLimit = "toomanyrequests: You have reached your pull rate limit";
+const minute = 60_000;
+let engine: ScriptedEngine;
+let images: ImageManager;
+
+beforeEach(() => {
+  vi.useFakeTimers();
+  engine = new ScriptedEngine();
+  engine.registry.add(image);
+  images = new ImageManager(engine, { now: () => 0 });
+});
+afterEach(() => vi.useRealTimers());
+
+const pass = (ms = 0): Promise<unknown> => vi.advanceTimersByTimeAsync(ms);
+
+async function startTask(Image = image, ForceUpdate = 0) {
+  const sample = taskWith("t1", { Image });
+  const item: TaskItem = { ...sample, spec: { ...sample.spec, ForceUpdate } };
+  const stop = new AbortController();
+  const task = { statuses: [] as PullStatus[], outcome: "pending", stop: () => stop.abort() };
+  images
+    .ensure(item, stop.signal, (status) => task.statuses.push(status))
+    .then(
+      () => Object.assign(task, { outcome: "ready" }),
+      (error: unknown) => Object.assign(task, { outcome: String(error) }),
+    );
+  await pass();
+  return task;
+}
+
+describe("an image that is not on the node", () => {
+  test("is pulled without a timeout while the pull makes progress", async () => {
+    const task = await startTask();
+    for (let step = 1; step <= 100; step += 1) {
+      engine.pulls[0]?.download(step * 1e6);
+      await pass(4 * minute);
+    }
+    expect(task.statuses.at(-1)).toEqual({ progress: "pulling image: 100.0 of 1000.0 MB, 0 of 1 layers" });
+    expect(task.statuses).toHaveLength(100);
+    engine.pulls[0]?.finish();
+    await pass();
+    expect([task.outcome, engine.pulls.length, task.statuses.at(-1)]).toEqual(["ready", 1, {}]);
+  });
+
+  test.each([
+    [1, 60],
+    [100, 600],
+  ])("causes a bounded number of status updates for %d waiting tasks", async (count, updates) => {
+    const tasks = await Promise.all(Array.from({ length: count }, () => startTask()));
+    for (let second = 1; second <= 600; second += 1) {
+      engine.pulls[0]?.download(second * 1e6);
+      await pass(1_000);
+    }
+    expect(tasks.flatMap(({ statuses }) => statuses)).toHaveLength(updates);
+  });
+
+  test("is pulled again, with a warning, when the engine only repeats the same progress", async () => {
+    const task = await startTask();
+    for (let step = 0; step < 6; step += 1) {
+      engine.pulls[0]?.download(1e6);
+      await pass(minute);
+    }
+    expect(engine.pulls.map(({ signal }) => signal.aborted)).toEqual([true, false]);
+    expect(task.statuses.at(-1)?.warning).toBe(`restarted the pull of ${image}: no progress for 5m`);
+  });
+
+  test("is not requested during the backoff after a 429, which covers the whole registry", async () => {
+    const task = await startTask();
+    engine.pulls[0]?.fail(rateLimit);
+    await pass();
+    const other = await startTask("registry.example/other:1");
+    await pass(9_000);
+    expect([engine.pulls.length, other.outcome]).toEqual([1, "pending"]);
+    await pass(1_000);
+    for (const pull of engine.pulls) pull.fail(rateLimit);
+    await pass();
+    other.stop();
+    expect(task.statuses.at(-1)?.warning).toBe(`registry rate limit, retrying the pull after 20s: ${rateLimit}`);
+    await pass(20_000);
+    engine.pulls[3]?.finish();
+    await pass();
+    expect([task.outcome, task.statuses.at(-1)]).toEqual(["ready", {}]);
+  });
+
+  test("causes the task to be rejected on any other pull error", async () => {
+    const task = await startTask();
+    engine.pulls[0]?.fail("manifest for app:429 not found");
+    await pass();
+    expect(task.outcome).toContain(`No such image: ${image} (pull: manifest for app:429 not found)`);
+  });
+
+  test("continues to be pulled for a replacement task, but not when no task needs it", async () => {
+    const first = await startTask();
+    engine.pulls[0]?.download(1);
+    first.stop();
+    await pass(10_000);
+    const second = await startTask();
+    await pass(2 * minute);
+    expect(engine.pulls.map(({ signal }) => signal.aborted)).toEqual([false]);
+    second.stop();
+    await pass(2 * minute);
+    expect(engine.pulls.map(({ signal }) => signal.aborted)).toEqual([true]);
+  });
+
+  test("is pulled again for a new version if the running pull resolved the tag earlier", async () => {
+    await startTask();
+    engine.pulls[0]?.download(1);
+    const forced = await startTask(image, 1);
+    engine.pulls[0]?.finish();
+    await pass();
+    expect([forced.outcome, engine.pulls.length]).toEqual(["pending", 2]);
+  });
+});
+
+describe("a tag that is cached on the node", () => {
+  beforeEach(() => void engine.images.add(image));
+
+  test("is refreshed even if the registry is slow", async () => {
+    const task = await startTask();
+    await pass(45_000);
+    engine.pulls[0]?.download(1);
+    await pass(2 * minute);
+    expect(task.outcome).toBe("pending");
+    engine.pulls[0]?.finish();
+    await pass();
+    expect([task.outcome, task.statuses.at(-1)]).toEqual(["ready", {}]);
+  });
+
+  test("is used with a warning when the registry does not respond, and is pulled again at the next start", async () => {
+    const first = await startTask();
+    await pass(minute);
+    const warning = `pull failed, using cached image ${image}@sha256:${image}: no response from the registry in 1m`;
+    expect([first.outcome, first.statuses.at(-1)]).toEqual(["ready", { warning }]);
+    const second = await startTask();
+    await pass(3_000);
+    expect([second.outcome, second.statuses.at(-1)?.warning]).toEqual(["ready", expect.stringContaining("cached")]);
+    const third = await startTask();
+    engine.pulls[2]?.finish();
+    await pass();
+    expect([third.outcome, third.statuses]).toEqual(["ready", [{}]]);
+  });
+
+  test("is used without a request during the backoff after a 429", async () => {
+    await startTask();
+    engine.pulls[0]?.fail(rateLimit);
+    await pass();
+    const task = await startTask();
+    expect([task.outcome, engine.pulls.length]).toEqual(["ready", 1]);
+    expect(task.statuses.at(-1)?.warning).toContain(rateLimit);
+  });
+
+  test("is used without a warning if it was built on the node", async () => {
+    engine.images.add("built:1");
+    const task = await startTask("built:1");
+    engine.pulls[0]?.fail("pull access denied");
+    await pass();
+    expect([task.outcome, task.statuses]).toEqual(["ready", [{}]]);
+  });
+});
+
+test.each([
+  ["a pulled image", { RepoDigests: ["other@sha256:1", "app@sha256:2"] }, "sha256:2"],
+  ["a loaded image", { RepoDigests: [] }, undefined],
+  [
+    "an image loaded into containerd's store",
+    { RepoDigests: ["app@sha256:2"], Descriptor: { annotations: { "io.containerd.image.name": "app:1" } } },
+    undefined,
+  ],
+])("finds the registry digest of %s", (_, inspection, digest) => {
+  expect(findRegistryDigest("docker.io/library/app:1", inspection)).toBe(digest);
+});

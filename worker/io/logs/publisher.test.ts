@@ -1,0 +1,62 @@
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { MemoryEngine } from "../../engine/test/memory.ts";
+import { sampleTask } from "../../test/sample.ts";
+import { until, WorkerHarness } from "../test/harness.ts";
+import { RecordingDataPlane } from "../test/recording-data-plane.ts";
+
+/* Log requests while the engine or a single container is unresponsive. */
+
+let engine: MemoryEngine;
+let harness: WorkerHarness;
+
+beforeEach(async () => {
+  engine = new MemoryEngine();
+  engine.images.add("busybox:latest");
+  harness = await WorkerHarness.open(engine, new RecordingDataPlane(engine.calls));
+  harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));
+  await harness.start();
+  await harness.untilState("t1", "running");
+  await harness.untilState("t2", "running");
+  for (const name of ["web.1.t1", "web.2.t2"]) engine.print(name, "stdout", name, "2026-01-02T03:04:05.000000001Z");
+});
+
+afterEach(() => harness.close());
+
+function requestLog(taskId: string): void {
+  const request = { follow: false, stdout: true, stderr: true, tail: "all", since: "" };
+  harness.leader.send({ logRequest: { id: taskId, taskId, ...request } });
+}
+
+/** Returns the lines that the leader received for the request, followed by its error, if any. */
+function receivedLines(id: string): readonly string[] {
+  const chunks = harness.leader.chunks.filter((chunk) => chunk.id === id);
+  return chunks.flatMap(({ lines, error }) => [
+    ...(lines ?? []).map(({ text }) =>
+      Buffer.from(text ?? [])
+        .toString()
+        .trim(),
+    ),
+    ...(error ? [`error: ${error}`] : []),
+  ]);
+}
+
+test("waits for a slow engine", async () => {
+  const logs = vi.spyOn(engine, "logs");
+  engine.hangs = true;
+  requestLog("t1");
+  await until("some tries", () => logs.mock.calls.length > 2);
+  expect(receivedLines("t1")).toEqual([]);
+  engine.hangs = false;
+  await until("its line", () => receivedLines("t1").length > 0);
+  expect(receivedLines("t1")).toEqual(["web.1.t1"]);
+});
+
+test("times out an unresponsive container without delaying other log requests", async () => {
+  engine.busy.add("web.1.t1");
+  requestLog("t1");
+  requestLog("t2");
+  await until("the other's line", () => receivedLines("t2").length > 0);
+  expect(receivedLines("t1")).toEqual([]);
+  await until("its end", () => receivedLines("t1").length > 0);
+  expect(receivedLines("t1")).toEqual(["error: the engine did not respond"]);
+});

@@ -1,0 +1,142 @@
+import { once } from "node:events";
+import * as grpc from "@grpc/grpc-js";
+import { isEngineError } from "../../../base/docker/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import { asId, type TaskId } from "../../../base/id.ts";
+import { wait } from "../../../base/io/wait.ts";
+import type { skein } from "../../../proto/gen/skein.js";
+import { dispatcher } from "../../../proto/rpc.ts";
+import type { Engine, LogLine, LogRequest } from "../../engine/engine.ts";
+import { respondsToPing } from "../answers.ts";
+import { splitLogLines } from "./split-lines.ts";
+
+/** Returns the ID of the task's container, or undefined if there is none. */
+export type ContainerOf = (task: TaskId) => string | undefined;
+
+const chunkBytesMax = 256 * 1024;
+/** The size of a line's timestamp and field headers, which dominate a log of empty lines. */
+const lineOverheadBytes = 48;
+
+/**
+ * Serves one LogRequest with a PublishLog call, which sends lines as fast as the manager accepts them. Never rejects.
+ */
+export async function publishLog(
+  { client, engine, containerOf }: { client: grpc.Client; engine: Engine; containerOf: ContainerOf },
+  request: skein.v1.LogRequest.$Properties,
+  signal: AbortSignal,
+): Promise<void> {
+  const { requestSerialize, responseDeserialize, path } = dispatcher.publishLog;
+  const call = client.makeClientStreamRequest(path, requestSerialize, responseDeserialize, new grpc.Metadata(), () => {
+    // The response is empty, and errors arrive through the events below.
+  });
+  const closed = new AbortController();
+  call.on("error", () => closed.abort());
+  call.on("status", () => closed.abort());
+  const stop = AbortSignal.any([signal, closed.signal]);
+  const writer = new ChunkWriter(call, request.id ?? "", stop);
+  try {
+    const container = containerOf(asId(request.taskId ?? ""));
+    // The container has been pruned along with its log. This is not an error, because the service's other tasks still
+    // have logs.
+    if (container === undefined) return writer.close();
+    const lines = readLines(engine, container, { request: toLogRequest(request), signal: stop });
+    for await (const line of splitLogLines(lines)) await writer.write(line);
+    writer.close();
+  } catch (error) {
+    if (stop.aborted) call.cancel();
+    else writer.close(getErrorMessage(error));
+  }
+}
+
+/**
+ * Reads the log, retrying while the engine is slow. If the engine is down, the session closes and the leader reports
+ * that. Throws if the engine responds to pings but not to this request, for example when the server of the container's
+ * volume is down.
+ */
+async function* readLines(
+  engine: Engine,
+  container: string,
+  { request, signal }: { readonly request: LogRequest; readonly signal: AbortSignal },
+): AsyncGenerator<LogLine> {
+  for (let timeouts = 0; ; ) {
+    let hasStarted = false;
+    try {
+      for await (const line of engine.logs(container, request, signal)) {
+        hasStarted = true;
+        yield line;
+      }
+      return;
+    } catch (error) {
+      if (hasStarted || signal.aborted || !isEngineError(error, "away")) throw error;
+      if (await respondsToPing(engine)) timeouts += 1;
+      if (timeouts === timeoutsMax) throw error;
+    }
+    await wait(retryMs, signal);
+  }
+}
+
+const timeoutsMax = 2;
+const retryMs = 500;
+
+function toLogRequest(request: skein.v1.LogRequest.$Properties): LogRequest {
+  const { follow, stdout, stderr, tail, since } = request;
+  return {
+    follow: follow ?? false,
+    stdout: stdout ?? false,
+    stderr: stderr ?? false,
+    tail: tail || "all",
+    since: since ?? "",
+  };
+}
+
+/** Batches lines that arrive together into one message. */
+class ChunkWriter {
+  readonly #call: grpc.ClientWritableStream<skein.v1.LogChunk.$Properties>;
+  readonly #signal: AbortSignal;
+  #id: string | undefined;
+  #lines: LogLine[] = [];
+  #bytes = 0;
+  #flush: NodeJS.Immediate | undefined;
+  #drained: Promise<unknown> | undefined;
+
+  constructor(call: grpc.ClientWritableStream<skein.v1.LogChunk.$Properties>, id: string, signal: AbortSignal) {
+    this.#call = call;
+    this.#id = id;
+    this.#signal = signal;
+  }
+
+  async write(line: LogLine): Promise<void> {
+    this.#lines.push(line);
+    this.#bytes += line.text.length + lineOverheadBytes;
+    if (this.#bytes >= chunkBytesMax) this.#send();
+    else this.#flush ??= setImmediate(() => this.#send());
+    await this.#drained;
+  }
+
+  close(error?: string): void {
+    this.#send(error ?? "");
+    this.#call.end();
+  }
+
+  #send(error = ""): void {
+    clearImmediate(this.#flush);
+    this.#flush = undefined;
+    if (this.#signal.aborted || (this.#lines.length === 0 && error === "" && this.#id === undefined)) return;
+    const lines = this.#lines.map(({ stream, timestamp, text }) => ({
+      stream: stream === "stderr" ? 2 : 1,
+      timestamp,
+      text,
+    }));
+    const chunk = { lines, error, ...(this.#id !== undefined && { id: this.#id }) };
+    this.#id = undefined;
+    this.#lines = [];
+    this.#bytes = 0;
+    if (this.#call.write(chunk)) return;
+    const drained = once(this.#call, "drain", { signal: this.#signal });
+    drained.catch(() => undefined); // `write` throws the error if it is waiting. Otherwise the error is irrelevant.
+    this.#drained = drained.then(() => {
+      this.#drained = undefined;
+    });
+    this.#drained.catch(() => undefined); // Avoids an unhandled rejection, as above.
+  }
+}

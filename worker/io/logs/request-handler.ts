@@ -1,0 +1,41 @@
+import type * as grpc from "@grpc/grpc-js";
+import type { skein } from "../../../proto/gen/skein.js";
+import type { Engine } from "../../engine/engine.ts";
+import type { LeaderListener } from "../session/leader-stream.ts";
+import { type ContainerOf, publishLog } from "./publisher.ts";
+
+/** Handles the leader's log requests, which the leader can cancel by ID. */
+export class LogRequestHandler implements Pick<LeaderListener, "onLogRequest" | "onLogCancel"> {
+  readonly #engine: Engine;
+  readonly #containerOf: ContainerOf;
+  readonly #signal: AbortSignal;
+  readonly #requests = new Map<string, AbortController>();
+  readonly #running = new Set<Promise<void>>();
+
+  constructor(engine: Engine, containerOf: ContainerOf, signal: AbortSignal) {
+    this.#engine = engine;
+    this.#containerOf = containerOf;
+    this.#signal = signal;
+  }
+
+  readonly onLogRequest = (request: skein.v1.LogRequest.$Properties, client: grpc.Client): void => {
+    const id = request.id ?? "";
+    const abortController = new AbortController();
+    this.#requests.set(id, abortController);
+    const context = { client, engine: this.#engine, containerOf: this.#containerOf };
+    const work = publishLog(context, request, AbortSignal.any([this.#signal, abortController.signal])).finally(() => {
+      this.#requests.delete(id);
+      this.#running.delete(work);
+    });
+    this.#running.add(work);
+  };
+
+  readonly onLogCancel = (id: string): void => {
+    this.#requests.get(id)?.abort();
+  };
+
+  /** Resolves when no log is being read. */
+  async idle(): Promise<void> {
+    await Promise.all(this.#running);
+  }
+}

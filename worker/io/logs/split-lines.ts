@@ -1,0 +1,37 @@
+import { limits } from "../../../base/limit.ts";
+import type { LogLine } from "../../engine/engine.ts";
+
+/**
+ * Splits the engine's log lines for the leader, because gRPC messages have a size limit. No part ends inside a UTF-8
+ * character, because clients decode each part separately, while the engine splits long lines at every 16 KiB. The bytes
+ * of each stream are unchanged.
+ */
+export async function* splitLogLines(lines: AsyncIterable<LogLine>): AsyncGenerator<LogLine> {
+  /** For each stream, the leading bytes of a character that continues in the next line. */
+  const incomplete = new Map<LogLine["stream"], LogLine>();
+  for await (const line of lines) {
+    const start = incomplete.get(line.stream)?.text;
+    incomplete.delete(line.stream);
+    let rest = start === undefined ? line.text : Buffer.concat([start, line.text]);
+    do {
+      const text = withWholeCharacters(rest.subarray(0, limits.logLineBytesMax));
+      if (text.length === 0 && rest.length > 0) {
+        incomplete.set(line.stream, { ...line, text: rest });
+        break;
+      }
+      yield { ...line, text };
+      rest = rest.subarray(text.length);
+    } while (rest.length > 0);
+  }
+  yield* incomplete.values();
+}
+
+/** Trims an incomplete UTF-8 character from the end. */
+function withWholeCharacters(bytes: Uint8Array): Uint8Array {
+  for (let count = 1; count <= 3; count += 1) {
+    // The number of leading 1 bits in a character's first byte is its length. Continuation bytes have exactly one.
+    const ones = Math.clz32(~((bytes.at(-count) ?? 0) << 24));
+    if (ones !== 1) return ones > count ? bytes.subarray(0, -count) : bytes;
+  }
+  return bytes;
+}

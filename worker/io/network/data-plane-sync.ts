@@ -1,0 +1,115 @@
+import type { Clock, MonotonicTime } from "../../../base/clock.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import type { TaskId } from "../../../base/id.ts";
+import { abortable } from "../../../base/io/abortable.ts";
+import { wait } from "../../../base/io/wait.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import type { Assignments } from "../../../model/task/assignment.ts";
+import { type DrainRequest, drainTimeoutMs, drainTopic } from "../../../model/task/drain.ts";
+import type { DataPlane } from "../../data-plane.ts";
+import type { DataPlaneStatus } from "../../step.ts";
+import type { Log } from "../log.ts";
+import type { Topics } from "../session/reply.ts";
+
+export interface DataPathOptions {
+  readonly dataplane: DataPlane;
+  readonly clock: Pick<Clock, "monotonic">;
+  readonly log: Log;
+  readonly signal: AbortSignal;
+  /**
+   * Called when the data path may have become ready, or failed, for tasks whose assignments are newer than `version`.
+   */
+  readonly onChange: (version: number) => void;
+}
+
+const retryMs = { first: 100, most: 5_000 } as const;
+
+/** Applies the newest assignments to the data path, one run at a time, and retries until that works. */
+export class DataPath {
+  readonly #options: DataPathOptions;
+  #wanted: { readonly version: number; readonly assignments: Assignments } | undefined;
+  #applied = 0;
+  #since: MonotonicTime;
+  #error: string | undefined;
+  #loop: Promise<void> | undefined;
+  /** Resolves when assignments are set or applied, and is then replaced. */
+  #progress = Promise.withResolvers<void>();
+  /** The leader's requests that the data path answers. */
+  readonly topics: Topics = {
+    [drainTopic]: (body) => {
+      const tasks = new Set((body as DrainRequest).taskIds); // The leader has written it.
+      return withTimeout(drainTimeoutMs, this.#options.signal, (signal) => this.#untilUnused(tasks, signal));
+    },
+  };
+
+  constructor(options: DataPathOptions) {
+    this.#options = options;
+    this.#since = options.clock.monotonic();
+  }
+
+  /** Sets the assignments to apply. Each call has a higher version than the one before. */
+  set(assignments: Assignments, version: number): void {
+    if (this.#loop === undefined) this.#since = this.#options.clock.monotonic();
+    this.#wanted = { version, assignments };
+    this.#loop ??= this.#run();
+    this.#notify();
+  }
+
+  /** Whether the data path has applied the assignments of that version or newer ones. */
+  context(version: number): DataPlaneStatus {
+    const ready = this.#applied >= version;
+    return { ready, since: this.#since, ...(!ready && this.#error !== undefined && { error: this.#error }) };
+  }
+
+  /** Resolves when no run is in progress. */
+  async idle(): Promise<void> {
+    await this.#loop;
+  }
+
+  /** Resolves when no load balancer of this node uses the tasks. The request may arrive before the assignments that remove them. */
+  async #untilUnused(tasks: ReadonlySet<TaskId>, signal: AbortSignal): Promise<void> {
+    while (this.#wanted === undefined || hasBackend(this.#wanted.assignments, tasks))
+      await abortable(this.#progress.promise, signal);
+    const { version } = this.#wanted;
+    while (this.#applied < version) await abortable(this.#progress.promise, signal);
+  }
+
+  #notify(): void {
+    this.#progress.resolve();
+    this.#progress = Promise.withResolvers();
+  }
+
+  async #run(): Promise<void> {
+    const { dataplane, signal, onChange, log, clock } = this.#options;
+    for (let failures = 0; !signal.aborted; ) {
+      const wanted = this.#wanted;
+      if (wanted === undefined || wanted.version <= this.#applied) {
+        this.#loop = undefined; // No await since the check, so the next `set` starts a new loop.
+        return;
+      }
+      try {
+        await dataplane.apply(wanted.assignments);
+        const before = this.#applied;
+        this.#applied = wanted.version;
+        this.#since = clock.monotonic();
+        this.#error = undefined;
+        failures = 0;
+        this.#notify();
+        onChange(before);
+      } catch (error) {
+        this.#error = getErrorMessage(error);
+        log("warn", "the data path is not as assigned; trying again", { error: this.#error });
+        onChange(this.#applied);
+        failures += 1;
+        const pause = Math.min(retryMs.first * 2 ** failures, retryMs.most);
+        await wait(pause, signal).catch(() => undefined); // Rejects only when the worker stops, which ends the loop.
+      }
+    }
+  }
+}
+
+function hasBackend(assignments: Assignments, tasks: ReadonlySet<TaskId>): boolean {
+  return [...assignments.values()].some(
+    (item) => "backends" in item && item.backends.some(({ taskId }) => tasks.has(taskId)),
+  );
+}

@@ -1,0 +1,188 @@
+import type { Clock, MonotonicTime } from "../../../base/clock.ts";
+import { isEngineError } from "../../../base/docker/error.ts";
+import { getErrorMessage, SkeinError } from "../../../base/error.ts";
+import { waitCoalesced } from "../../../base/io/coalesced-wait.ts";
+import type { ContainerNetworking, SandboxState } from "../../../model/network/container-networking.ts";
+import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
+import type { ContainerNetwork } from "../../container.ts";
+import type { DataPlane } from "../../data-plane.ts";
+import { findInterfaceFault, reconnectionsOf, requiredNetworks } from "../../task-endpoints.ts";
+import type { ContainerActions } from "../executor/actions.ts";
+import type { Executor } from "../executor/executor.ts";
+import type { TaskRecord } from "../executor/task-record.ts";
+import type { Log } from "../log.ts";
+import { readKernelFile } from "../usage/kernel-files.ts";
+
+/** Reads the network namespace at a path. Returns undefined if the namespace no longer exists. */
+export type ReadSandbox = (namespace: string) => Promise<SandboxState | undefined>;
+
+export interface EndpointMonitorOptions {
+  readonly executor: Pick<Executor, "records" | "advance">;
+  readonly actions: Pick<ContainerActions, "reconnect" | "restoreLatePorts" | "networks">;
+  readonly dataplane: Pick<DataPlane, "networkingOf">;
+  readonly readSandbox: ReadSandbox | undefined;
+  /** The procfs mount point, normally "/proc". */
+  readonly processes: string;
+  readonly clock: Pick<Clock, "monotonic">;
+  readonly log: Log;
+  assignments(): Assignments;
+}
+
+const periodMs = 5_000;
+/** How often a container is checked even if its routes are unchanged, because a lost carrier changes no route. */
+const fullCheckMs = 30_000;
+/**
+ * How many consecutive checks must fail before the task is replaced. A single failure may coincide with a change in
+ * progress.
+ */
+const failuresMax = { inside: 2, outside: 4, reconnect: 3 } as const;
+
+/** A container's state at the last check in which all its endpoints worked. */
+interface HealthyState {
+  readonly routes: string;
+  readonly at: MonotonicTime;
+  readonly hasDefaultRoute: boolean;
+}
+
+interface RunningTask {
+  readonly task: TaskItem;
+  readonly id: string;
+  readonly pid: number;
+  readonly network: ContainerNetwork;
+}
+
+/**
+ * Finds running tasks that have lost a network endpoint. Reconnects a container that the engine has disconnected, and
+ * otherwise fails the task so that the managers replace it. Most checks only read the container's routing table, which
+ * almost every such fault changes.
+ */
+export class EndpointMonitor {
+  readonly #options: EndpointMonitorOptions;
+  readonly #verified = new WeakMap<TaskRecord, HealthyState>();
+  readonly #failures = new WeakMap<TaskRecord, number>();
+
+  constructor(options: EndpointMonitorOptions) {
+    this.#options = options;
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      await waitCoalesced(periodMs, signal).catch(() => undefined); // Rejects only when the signal aborts, which ends the loop.
+      await this.check(signal);
+    }
+  }
+
+  async check(signal?: AbortSignal): Promise<void> {
+    for (const record of [...this.#options.executor.records.values()]) {
+      if (signal?.aborted) return;
+      try {
+        await this.#checkTask(record);
+      } catch (error) {
+        if (isEngineError(error, "away")) return;
+        // A SkeinError means that the assignments are still incomplete.
+        const level = error instanceof SkeinError ? "debug" : "warn";
+        this.#options.log(level, "failed to check network endpoints", {
+          task: record.id,
+          reason: getErrorMessage(error),
+        });
+      }
+    }
+  }
+
+  async #checkTask(record: TaskRecord): Promise<void> {
+    const { executor, actions, dataplane, assignments, processes, clock } = this.#options;
+    const before = runningTaskOf(record);
+    if (before === undefined) return;
+    const routes = readKernelFile(`${processes}/${before.pid}/net/route`);
+    const verified = this.#verified.get(record);
+    const hasChanged = verified?.routes !== routes || this.#failures.has(record);
+    if (!hasChanged && clock.monotonic() - verified.at < fullCheckMs) return;
+    if (hasChanged) {
+      await record.refresh();
+      executor.advance(record);
+    }
+    const running = runningTaskOf(record);
+    if (running === undefined) return;
+    const { task, network } = running;
+    const networking = dataplane.networkingOf(task, assignments());
+    const required = requiredNetworks(task, networking, network);
+    const connected = network.endpoints.map((endpoint) => endpoint.network);
+    const disconnected = required.filter((name) => !connected.includes(name));
+    if (disconnected.length > 0) return await this.#reconnect(record, running, { networking, disconnected });
+    await actions.restoreLatePorts(task, running.id, connected);
+
+    const own = [
+      ...required,
+      ...networking.attachments.map((entry) => entry.network.name),
+      networking.gateway?.network.name,
+    ];
+    const endpoints = required.length === 0 ? [] : network.endpoints.filter((entry) => own.includes(entry.network));
+    const sandbox = endpoints.length === 0 ? undefined : await this.#options.readSandbox?.(network.namespace);
+    const fault = sandbox && findInterfaceFault(endpoints, sandbox, network.isSelfManaged);
+    if (fault !== undefined) return this.#recordFailure(record, fault.reason, fault.isOutside ? "outside" : "inside");
+    // Linux deletes the routes of an interface that goes down, and does not restore them when it comes up.
+    if (sandbox?.hasDefaultRoute === false && verified?.hasDefaultRoute === true && !network.isSelfManaged)
+      return this.#recordFailure(record, "the default route was deleted", "inside");
+    this.#failures.delete(record);
+    this.#verified.set(record, { routes, at: clock.monotonic(), hasDefaultRoute: sandbox?.hasDefaultRoute ?? false });
+  }
+
+  async #reconnect(
+    record: TaskRecord,
+    { task, id }: RunningTask,
+    {
+      networking,
+      disconnected,
+    }: { readonly networking: ContainerNetworking; readonly disconnected: readonly string[] },
+  ): Promise<void> {
+    const { actions, log } = this.#options;
+    const reason = `the container was disconnected from network ${disconnected.join(", ")}`;
+    const attachments = reconnectionsOf(task, networking, disconnected);
+    if (attachments === undefined) return this.#replace(record, reason);
+    if ((this.#failures.get(record) ?? 0) >= failuresMax.reconnect) return this.#replace(record, reason);
+    try {
+      await actions.reconnect(id, attachments);
+      log("warn", "reconnected a task to its networks", { task: task.id, reason });
+    } catch (error) {
+      if (isEngineError(error, "away")) throw error;
+      this.#recordFailure(record, `${reason}, and reconnecting it failed: ${getErrorMessage(error)}`, "reconnect");
+      return;
+    }
+    // The attempt is treated as failed until the next check finds the endpoints, because the engine may have kept a
+    // stale endpoint.
+    this.#failures.set(record, (this.#failures.get(record) ?? 0) + 1);
+  }
+
+  #recordFailure(record: TaskRecord, reason: string, kind: keyof typeof failuresMax): void {
+    const failures = (this.#failures.get(record) ?? 0) + 1;
+    this.#failures.set(record, failures);
+    if (failures >= failuresMax[kind]) this.#replace(record, reason);
+  }
+
+  /**
+   * Stops the container as if it were unhealthy, so that the replacement starts only after its volumes are released.
+   */
+  #replace(record: TaskRecord, reason: string): void {
+    const { executor, actions, clock, log } = this.#options;
+    if (runningTaskOf(record) === undefined) return;
+    log("warn", "stopping a task that has lost a network endpoint", { task: record.id, reason });
+    actions.networks.invalidate(); // The network itself may have been removed.
+    record.update({
+      stop: { because: "unhealthy", since: clock.monotonic(), cause: `network endpoint lost: ${reason}` },
+    });
+    executor.advance(record);
+  }
+}
+
+/**
+ * Returns undefined unless the task's container is running and should keep running. Users manage the networks of
+ * standalone containers themselves.
+ */
+function runningTaskOf({ context: { item, container, report, gone, stop } }: TaskRecord): RunningTask | undefined {
+  // The tasks of jobs have the desired state "complete".
+  if (item?.desiredState !== "running" && item?.desiredState !== "complete") return undefined;
+  if (item.spec.Runtime === "attachment" || gone || stop !== undefined) return undefined;
+  if (report?.state !== "running" && report?.state !== "starting") return undefined;
+  if (container?.state !== "running" || container.network === undefined) return undefined;
+  return { task: item, id: container.id, pid: container.pid, network: container.network };
+}

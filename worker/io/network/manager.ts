@@ -1,0 +1,73 @@
+import { isEngineError } from "../../../base/docker/error.ts";
+import type { EngineNetwork } from "../../../model/network/container-networking.ts";
+import type { Engine } from "../../engine/engine.ts";
+import { label } from "../../naming.ts";
+
+/** Creates and removes engine networks as tasks need them. Operations on the same network are serialized. */
+export class NetworkManager {
+  readonly #engine: Engine;
+  readonly #tails = new Map<string, Promise<void>>();
+  /** The networks that are known to be up to date, by name, so that `ensure` can skip them. */
+  readonly #known = new Map<string, string>();
+  #bridge: Promise<boolean> | undefined;
+
+  constructor(engine: Engine) {
+    this.#engine = engine;
+  }
+
+  ensure(network: EngineNetwork): Promise<void> {
+    // Compares all fields, because a network that was recreated with the same name differs only in its options.
+    const fingerprint = JSON.stringify(network);
+    return this.#serialize(network.name, async () => {
+      if (this.#known.get(network.name) === fingerprint) return;
+      await this.#engine.ensureNetwork(network, label.managed);
+      this.#known.set(network.name, fingerprint);
+    });
+  }
+
+  /** Whether the engine has its default bridge network, which can be disabled in its configuration. */
+  hasBridge(): Promise<boolean> {
+    this.#bridge ??= this.#engine.hasNetwork("bridge").catch((error: unknown) => {
+      this.#bridge = undefined;
+      throw error;
+    });
+    return this.#bridge;
+  }
+
+  /** Makes `ensure` check every network again, because the engine may have changed. */
+  invalidate(): void {
+    this.#bridge = undefined;
+    this.#known.clear();
+  }
+
+  /**
+   * Removes the networks that no task needs. A network that a container still uses is left for a later call. Tries
+   * every network, then throws the first other error.
+   */
+  async removeUnused(isNeeded: (name: string) => boolean): Promise<void> {
+    const failures: unknown[] = [];
+    for (const { name } of await this.#engine.networks(label.managed)) {
+      if (isNeeded(name)) continue;
+      await this.#serialize(name, async () => {
+        if (isNeeded(name)) return; // Checks again, because a task may have arrived while this operation was queued.
+        this.#known.delete(name);
+        await this.#engine.removeNetwork(name);
+      }).catch((error: unknown) => {
+        if (isEngineError(error, "away")) throw error;
+        if (!isEngineError(error, "conflict")) failures.push(error);
+      });
+    }
+    if (failures.length > 0) throw failures[0];
+  }
+
+  #serialize(name: string, job: () => Promise<void>): Promise<void> {
+    const before = this.#tails.get(name) ?? Promise.resolve();
+    const result = before.catch(() => undefined).then(job); // The previous job's error belongs to its own caller.
+    this.#tails.set(name, result);
+    const cleanUp = (): void => {
+      if (this.#tails.get(name) === result) this.#tails.delete(name);
+    };
+    result.then(cleanUp, cleanUp);
+    return result;
+  }
+}

@@ -1,0 +1,39 @@
+import type { Clock } from "../../../base/clock.ts";
+import type { NodeId } from "../../../base/id.ts";
+import { isTerminal } from "../../../model/task/task.ts";
+import type { DataPlane } from "../../data-plane.ts";
+import type { Log } from "../log.ts";
+import { StateStore } from "../state/store.ts";
+import { DataPath } from "./data-plane-sync.ts";
+
+export interface RestoreDataPlaneOptions {
+  readonly nodeId: NodeId;
+  /** The state directory of the previous worker. */
+  readonly stateDir: string;
+  readonly dataplane: DataPlane;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+/**
+ * Applies the worker's last saved assignments to the data plane, without contacting the swarm. Returns the manager
+ * addresses that the worker had saved.
+ */
+export async function restoreDataPlane(
+  options: RestoreDataPlaneOptions,
+): Promise<{ readonly managers: readonly string[]; readonly stop: () => Promise<void> }> {
+  const { assignments, reports, managers } = await new StateStore(options.stateDir, options.nodeId).load();
+  const terminated = new Set(reports.filter((report) => isTerminal({ status: report })).map(({ taskId }) => taskId));
+  const active = [...assignments].filter(([, item]) => item.kind !== "task" || !terminated.has(item.id));
+  const abort = new AbortController();
+  const path = new DataPath({ ...options, signal: abort.signal, onChange: () => undefined });
+  // There is no saved state after a reboot. Applying an empty set would break containers that the engine has restarted.
+  if (assignments.size > 0) path.set(new Map(active), 1);
+  return {
+    managers,
+    stop: async () => {
+      abort.abort(new Error("the node is shutting down"));
+      await path.idle();
+    },
+  };
+}

@@ -1,0 +1,27 @@
+import { getErrorMessage } from "../../../base/error.ts";
+import { limits } from "../../../base/limit.ts";
+import type { skein } from "../../../proto/gen/skein.js";
+
+/** Handlers for the leader's requests, by topic. Each takes the request's JSON and returns the reply's JSON. */
+export type Topics = Readonly<Record<string, (body: unknown) => Promise<unknown>>>;
+
+/** A larger message would close the session, and the leader would repeat the request in the next session. */
+const replyBytesMax = limits.workerMessageBytesMax - 1_024;
+
+/** Never rejects. Errors are returned in the reply. */
+export async function replyTo(
+  request: skein.v1.Question.$Properties,
+  topics: Topics,
+): Promise<skein.v1.Reply.$Properties> {
+  const id = request.id ?? 0;
+  try {
+    const handler = topics[request.topic ?? ""];
+    if (handler === undefined) return { id, error: `this node does not support ${request.topic} requests` };
+    const body: unknown = JSON.parse(Buffer.from(request.body ?? []).toString());
+    const reply = Buffer.from(JSON.stringify((await handler(body)) ?? null));
+    if (reply.length > replyBytesMax) return { id, error: `the reply is too large: ${reply.length} bytes` };
+    return { id, body: reply };
+  } catch (error) {
+    return { id, error: getErrorMessage(error) };
+  }
+}

@@ -1,0 +1,400 @@
+import type * as grpc from "@grpc/grpc-js";
+import { assertPresent } from "../../../base/assert.ts";
+import { never, type Random } from "../../../base/clock.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import type { TaskId } from "../../../base/id.ts";
+import { abortable } from "../../../base/io/abortable.ts";
+import { waitCoalesced } from "../../../base/io/coalesced-wait.ts";
+import { wait } from "../../../base/io/wait.ts";
+import { limits } from "../../../base/limit.ts";
+import type { NodeDescription } from "../../../model/node/node.ts";
+import type { Assignments, TaskReport } from "../../../model/task/assignment.ts";
+import type { AssignmentBucket } from "../../../model/task/assignment-bucket.ts";
+import { taskStates } from "../../../model/task/task.ts";
+import { AssignmentReader } from "../../assignment-set.ts";
+import { type Dial, LeaderSearch } from "../../leader-search.ts";
+import { Outbox } from "../../outbox.ts";
+import type { Log } from "../log.ts";
+import { createLeaderClient, type LeaderListener, LeaderStream, type StreamEnd } from "./leader-stream.ts";
+
+export interface SessionOptions {
+  readonly managers: readonly string[];
+  /** The address of the last known leader, if any. It is dialed first. */
+  readonly leader?: string | undefined;
+  readonly dataPathAddress: string;
+  readonly random: Random;
+  readonly log: Log;
+  readonly signal: AbortSignal;
+  /** Called for every connection, because certificates are renewed while the process runs. */
+  credentials(): grpc.ChannelCredentials;
+  describe(): Promise<NodeDescription>;
+  /** The current assignments, to which deltas apply. */
+  assignments(): Assignments;
+  /** Returns the bucket digests of these assignments. */
+  bucketDigests(assignments: Assignments): readonly AssignmentBucket[];
+  /** The newest report of every task. */
+  currentReports(): readonly TaskReport[];
+  /** `payloadsFollow` is true if the leader has yet to send secrets or configs for these tasks. */
+  onAssignments(assignments: Assignments, complete: boolean, payloadsFollow: boolean): void;
+  onManagers(addresses: readonly string[]): void;
+  /** Called when a manager rejects this node's certificate. */
+  onCertificateRejected?(): void;
+  readonly logs: Pick<LeaderListener, "onLogRequest" | "onLogCancel">;
+  readonly tunnels: Pick<LeaderListener, "onTunnelRequest">;
+  readonly topics?: LeaderListener["topics"];
+}
+
+/** A stream to one manager. It becomes the session when the manager sends its welcome. */
+interface Attempt {
+  readonly address: string;
+  readonly client: grpc.Client;
+  readonly stream: LeaderStream;
+  /** The node description sent to the manager. Undefined if the node reported that it cannot run tasks. */
+  readonly description: NodeDescription | undefined;
+  readonly abortController: AbortController;
+}
+
+const describeMs = 20_000;
+const describeRetryMs = 500;
+const sleepMsMax = 60_000;
+/**
+ * How long reports are batched before they are sent. `awaited` applies to reports that managers wait for. Intermediate
+ * states use `all`, so they are only sent if the task stays in them, because each report costs every manager a write.
+ * Running tasks also use `all` while several others are starting, and `together` while one other is, because each
+ * message costs a Raft entry. A container that opens its ports within `started` needs one report instead of two.
+ */
+const flushMs = { awaited: 10, started: 50, together: 500, all: 2_000 } as const;
+type Flush = keyof typeof flushMs;
+
+/**
+ * Maintains this node's session with the leader, and searches for a new leader when the session is lost. While the
+ * leader is suspect, the session stays open and other managers are dialed. The first welcome wins.
+ */
+export class Session {
+  readonly #options: SessionOptions;
+  readonly #search: LeaderSearch;
+  readonly #outbox = new Outbox();
+  #commits = Promise.withResolvers<void>();
+  readonly #attempts = new Map<string, Attempt>();
+  /** Open connections to followers that rejected a session. They can be reused without another handshake. */
+  readonly #idleClients = new Map<string, grpc.Client>();
+  #current: Attempt | undefined;
+  /** The reader of the current or last session. It holds the items of an unfinished transfer. */
+  #reader: AssignmentReader | undefined;
+  #lastDescription: { readonly description: NodeDescription; readonly at: number } | undefined;
+  /** The description last sent to the leader, as JSON. */
+  #sentDescription = "";
+  /** The flushes that are scheduled. */
+  readonly #flushes = new Set<Flush>();
+  /** The `spreadMs` of the session that was lost. */
+  #spreadMs = 0;
+  /**
+   * Set while this node cannot run tasks. It then has no session, and contacts the leader only to report the reason.
+   */
+  #suspension: { readonly reason: string; readonly isReported: boolean } | undefined;
+  #wake: () => void = () => undefined;
+
+  constructor(options: SessionOptions) {
+    this.#options = options;
+    this.#search = new LeaderSearch(options.managers, options.random);
+    if (options.leader !== undefined) this.#search.confirmLeader(options.leader);
+  }
+
+  /** The address of the current session's leader. Undefined without a session. */
+  get leader(): string | undefined {
+    return this.#current?.address;
+  }
+
+  get managers(): readonly string[] {
+    return this.#search.known;
+  }
+
+  /** Moves the session to `leader` immediately. Called when this node's own Raft reports a new leader. */
+  switchLeader(leader: string): void {
+    if (this.#current?.address === leader) return;
+    // Adds the address to the list, because a hint is dialed only once, and after `swarm reconnect` no other manager
+    // can redirect to it.
+    this.#search.setManagers([...new Set([...this.#search.known, leader])]);
+    this.#search.hint(leader);
+    this.#current?.stream.close(`${leader} is the leader`);
+    this.#wake();
+  }
+
+  /**
+   * Closes the session, and reports to the leader why this node cannot run tasks. No session starts until `resume` is
+   * called.
+   */
+  suspend(reason: string): void {
+    if (this.#suspension !== undefined) return;
+    this.#suspension = { reason, isReported: this.#current !== undefined };
+    this.#options.log("error", "suspending the session with the leader until this node can run tasks again", {
+      reason,
+    });
+    this.#current?.stream.leave(reason);
+    this.#cancelAttempts([...this.#attempts.values()], reason);
+    this.#wake();
+  }
+
+  /**
+   * Notifies the leader that this process is exiting, and whether its containers keep running. Call it before aborting
+   * the signal.
+   */
+  announceShutdown({ containersStay }: { readonly containersStay: boolean }): void {
+    if (containersStay) this.#current?.stream.leave("skeind is shutting down", { restarting: {} });
+    else this.#current?.stream.leave("the node has left the swarm");
+  }
+
+  resume(): void {
+    if (this.#suspension === undefined) return;
+    this.#suspension = undefined;
+    this.#cancelAttempts([...this.#attempts.values()], "this node can run tasks again");
+    this.#wake();
+  }
+
+  /** Updates part of the node's description immediately, without waiting for the next refresh. */
+  updateDescription(part: Partial<NodeDescription>): void {
+    if (this.#lastDescription === undefined) return;
+    this.#lastDescription = {
+      ...this.#lastDescription,
+      description: { ...this.#lastDescription.description, ...part },
+    };
+    this.#sendDescription();
+  }
+
+  /**
+   * Sends the report to the leader, now or in the next session. `starting` is the number of tasks that are about to
+   * report.
+   */
+  report(report: TaskReport, { starting = 0 }: { readonly starting?: number } = {}): void {
+    if (this.#current === undefined) return; // Every session begins by sending the current report of every task.
+    this.#outbox.add(report);
+    const isStarted = report.isStarted === true;
+    if (starting > 0 && (isStarted || report.state === "running")) this.#flushSoon(starting === 1 ? "together" : "all");
+    else if (isStarted) this.#flushSoon("started");
+    else this.#flushSoon(isAwaited(report) ? "awaited" : "all");
+  }
+
+  /** Waits until the leader has committed the task's last report. Returns immediately if there is no session. */
+  async untilCommitted(id: TaskId, signal: AbortSignal): Promise<void> {
+    if (this.#outbox.has(id)) this.#flush("awaited");
+    while (this.#current !== undefined && this.#outbox.has(id)) await abortable(this.#commits.promise, signal);
+  }
+
+  /** Maintains the session until the signal aborts. */
+  async run(): Promise<void> {
+    const { signal } = this.#options;
+    const described = this.#describeFirst().then(() => this.#wake());
+    signal.addEventListener("abort", () => this.#wake(), { once: true });
+    for (let searching = false; !signal.aborted; ) {
+      const before = searching;
+      searching = this.#isSearching;
+      if (searching && !before) this.#search.begin(performance.now(), this.#spreadMs);
+      if (!searching) this.#closeIdleClients();
+      await this.#sleep(searching ? this.#dial() : never);
+    }
+    const ended = [...this.#attempts.values()].map(({ stream }) => stream.ended);
+    this.#cancelAttempts([...this.#attempts.values()], "the node is shutting down");
+    this.#closeIdleClients();
+    await Promise.all([described, ...ended]);
+  }
+
+  get #isSearching(): boolean {
+    if (this.#suspension !== undefined) return !this.#suspension.isReported;
+    return this.#lastDescription !== undefined && (this.#current === undefined || this.#current.stream.isLeaderSuspect);
+  }
+
+  /** Dials every manager that is due, and returns the time of the next check. */
+  #dial(): number {
+    for (;;) {
+      const { dial, wakeAt } = this.#search.next(performance.now());
+      if (dial === undefined) return wakeAt;
+      this.#startAttempt(dial);
+    }
+  }
+
+  #startAttempt({ address, timeoutMs: patienceMs }: Dial): void {
+    const { credentials, dataPathAddress, assignments, bucketDigests } = this.#options;
+    const client = this.#idleClients.get(address) ?? createLeaderClient(address, credentials());
+    this.#idleClients.delete(address);
+    const held = this.#reader?.withPartialSet(assignments()) ?? assignments();
+    const listener = this.#listener(() => attempt, new AssignmentReader(held));
+    const stream = new LeaderStream({ address, client, timeoutMs: patienceMs, listener });
+    const description = this.#suspension === undefined ? this.#lastDescription?.description : undefined;
+    const attempt: Attempt = { address, client, stream, description, abortController: new AbortController() };
+    this.#attempts.set(address, attempt);
+    if (description === undefined)
+      stream.helloNotReady(assertPresent(this.#suspension, "the reason why the node cannot run tasks").reason);
+    else stream.hello(description, dataPathAddress, bucketDigests(held));
+    void stream.ended.then((end) => this.#onAttemptEnded(attempt, end));
+  }
+
+  #onAttemptEnded(
+    attempt: Attempt,
+    { kind, reason, leaderAddress, isCertificateRejected: isStranger }: StreamEnd,
+  ): void {
+    const { address, client } = attempt;
+    attempt.abortController.abort();
+    if (isStranger === true) this.#options.onCertificateRejected?.();
+    const isTracked = this.#attempts.get(address) === attempt;
+    if (isTracked && kind === "refused") this.#idleClients.set(address, client);
+    else client.close();
+    if (!isTracked) return; // This worker canceled the attempt.
+    this.#attempts.delete(address);
+    if (kind === "silent") this.#search.markTimedOut(address, performance.now());
+    else this.#search.markFailed(address, performance.now());
+    if (leaderAddress !== undefined && leaderAddress !== address) this.#search.hint(leaderAddress);
+    const level = this.#current === attempt ? "warn" : "debug";
+    if (this.#current === attempt) {
+      this.#current = undefined;
+      this.#spreadMs = attempt.stream.spreadMs;
+    }
+    this.#options.log(level, "no session with the leader", { manager: address, reason });
+    this.#wake();
+  }
+
+  #cancelAttempts(attempts: readonly Attempt[], reason: string): void {
+    for (const { address, stream } of attempts) {
+      this.#attempts.delete(address);
+      this.#search.markCanceled(address, performance.now());
+      stream.close(reason);
+    }
+    if (this.#current !== undefined && attempts.includes(this.#current)) this.#current = undefined;
+  }
+
+  #listener(attempt: () => Attempt, reader: AssignmentReader): LeaderListener {
+    const { logs, tunnels, topics = {}, onManagers, onAssignments, assignments } = this.#options;
+    return {
+      ...logs,
+      ...tunnels,
+      topics,
+      onWelcome: () => this.#onWelcome(attempt(), reader),
+      onLeaderSuspect: () => this.#wake(),
+      onAssignments: (part) => {
+        const next = reader.read(assignments(), part);
+        if (next !== undefined) onAssignments(next, part.complete, part.payloadsFollow === true);
+      },
+      onReportsCommitted: (sequence) => {
+        this.#outbox.acknowledge(sequence);
+        this.#commits.resolve();
+        this.#commits = Promise.withResolvers();
+      },
+      onManagers: (addresses) => {
+        this.#search.setManagers(addresses);
+        onManagers(this.#search.known);
+      },
+    };
+  }
+
+  #onWelcome(attempt: Attempt, reader: AssignmentReader): void {
+    const { log, currentReports } = this.#options;
+    const { address, description, abortController } = attempt;
+    if (description === undefined) {
+      this.#onSuspensionReported();
+      return;
+    }
+    const others = [...this.#attempts.values()].filter((other) => other !== attempt);
+    this.#cancelAttempts(others, `${address} is the leader`);
+    this.#current = attempt;
+    this.#reader = reader;
+    this.#search.markConnected(performance.now());
+    this.#spreadMs = 0;
+    log("info", "established session with the leader", { manager: address });
+    this.#outbox.restart(currentReports());
+    this.#flush("all");
+    void this.#refreshDescription(description, abortController.signal);
+    this.#wake();
+  }
+
+  #onSuspensionReported(): void {
+    if (this.#suspension !== undefined) this.#suspension = { ...this.#suspension, isReported: true };
+    this.#cancelAttempts([...this.#attempts.values()], "reported to the leader that this node cannot run tasks");
+    this.#wake();
+  }
+
+  /** Resolves at the given time, or when `#wake` is called. */
+  async #sleep(until: number): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#wake = resolve;
+    const timer = setTimeout(resolve, Math.max(0, Math.min(until - performance.now(), sleepMsMax)));
+    await promise;
+    clearTimeout(timer);
+  }
+
+  #closeIdleClients(): void {
+    for (const client of this.#idleClients.values()) client.close();
+    this.#idleClients.clear();
+  }
+
+  /**
+   * Waits for the first node description, which a session requires. Later sessions reuse the last description, so that
+   * they never wait for the engine.
+   */
+  async #describeFirst(): Promise<void> {
+    const { signal } = this.#options;
+    while (!signal.aborted && (await this.#describe()) === undefined) {
+      await wait(describeRetryMs, signal).catch(() => undefined); // Rejects only when the worker stops.
+    }
+  }
+
+  /** Notifies the leader when the node's description changes, for example after an engine upgrade or a new label. */
+  async #refreshDescription(before: NodeDescription, signal: AbortSignal): Promise<void> {
+    this.#sentDescription = JSON.stringify(before);
+    while (!signal.aborted) {
+      this.#sendDescription();
+      const age = performance.now() - (this.#lastDescription?.at ?? 0);
+      await waitCoalesced(Math.max(0, describeMs - age), signal).catch(() => undefined); // Rejects when the session ends.
+      if (signal.aborted) return;
+      await this.#describe();
+    }
+  }
+
+  #sendDescription(): void {
+    if (this.#current === undefined || this.#lastDescription === undefined) return;
+    const text = JSON.stringify(this.#lastDescription.description);
+    if (text !== this.#sentDescription) this.#current.stream.describe(this.#lastDescription.description);
+    this.#sentDescription = text;
+  }
+
+  /**
+   * Describes the node. Falls back to the last description while the engine is unavailable, and returns undefined if
+   * there is none yet.
+   */
+  async #describe(): Promise<NodeDescription | undefined> {
+    let description: NodeDescription | undefined;
+    try {
+      description = await this.#options.describe();
+    } catch (error) {
+      description = this.#lastDescription?.description;
+      this.#options.log("debug", "failed to describe the node", { reason: getErrorMessage(error) });
+    }
+    // Also updates the time after a failure, so that the next attempt waits for the full interval.
+    if (description !== undefined) this.#lastDescription = { description, at: performance.now() };
+    return description;
+  }
+
+  #flushSoon(kind: Flush): void {
+    if (this.#flushes.has(kind)) return;
+    this.#flushes.add(kind);
+    setTimeout(() => {
+      this.#flushes.delete(kind);
+      this.#flush(kind);
+    }, flushMs[kind]);
+  }
+
+  #flush(kind: Flush): void {
+    const isDue = kind === "all" ? (): boolean => true : isAwaited;
+    while (this.#current !== undefined) {
+      const message = this.#outbox.next(limits.reportsPerMessageMax, isDue);
+      if (message === undefined) return;
+      this.#current.stream.report(message.reports, message.sequence);
+    }
+  }
+}
+
+/**
+ * Whether managers wait for this report: the task is running, has terminated, or is ready and waiting for the task that
+ * it replaces. DNS records wait for the report that a container has started.
+ */
+function isAwaited({ state, isStarted }: TaskReport): boolean {
+  return isStarted === true || state === "ready" || taskStates[state] >= taskStates.running;
+}

@@ -1,0 +1,165 @@
+import { open, readFile, rm, stat } from "node:fs/promises";
+import { isDeepStrictEqual } from "node:util";
+import { replaceFile } from "../../../base/io/replace-file.ts";
+
+type Entries = ReadonlyMap<string, unknown>;
+
+/** An entry as stored in the file. */
+interface StoredEntry {
+  readonly value: unknown;
+  readonly bytes: number;
+}
+
+/** Terminates the lines of one save. Lines that no commit line follows are ignored. */
+const commitLine = '"commit"';
+/** The space that obsolete lines may take in addition to the size of the current entries. */
+const slackBytes = 1024 * 1024;
+
+/**
+ * A map of JSON values in an append-only file. A line is `[key, value]` for a new value, or `[key]` for a removed
+ * entry. After a power loss, the file contains a complete save that is at least as new as the last one that resolved.
+ * The file is rewritten when more than half of it is obsolete, so the bytes written stay proportional to the changes.
+ * Calls must not overlap.
+ */
+export class Journal {
+  readonly #path: string;
+  #stored = new Map<string, StoredEntry>();
+  /** The length of the file up to its last commit line. Undefined if the next save must rewrite the file. */
+  #length: number | undefined;
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  /** Returns the saved entries. Later saves append to the file. A missing or corrupt file has no entries. */
+  async load(): Promise<Entries> {
+    const content = (await unlessMissing(readFile(this.#path))) ?? Buffer.alloc(0);
+    let changes: Changes[number][] = [];
+    for (const { text, start, end } of linesOf(content)) {
+      if (text === commitLine) {
+        this.#apply(changes);
+        this.#length = end;
+        changes = [];
+        continue;
+      }
+      const line = parseLine(text);
+      if (line !== undefined) {
+        changes.push([line[0], line.length > 1 ? { value: line[1], bytes: end - start } : undefined]);
+        continue;
+      }
+      // A power loss can corrupt only the last save. Earlier corruption would leave entries of unknown age.
+      const commit = content.indexOf(`\n${commitLine}\n`, start);
+      if (commit >= 0 && commit + commitLine.length + 2 < content.length) this.#reset();
+      break;
+    }
+    return new Map([...this.#stored].map(([key, { value }]) => [key, value]));
+  }
+
+  /** Resolves when these entries are on disk. The values must not be modified afterwards. */
+  async save(entries: Entries): Promise<void> {
+    const length = this.#length;
+    const size = (await unlessMissing(stat(this.#path)))?.size ?? 0;
+    if (length === undefined || size < length) return await this.#rewrite(entries);
+    const { lines, changes } = difference(this.#stored, entries);
+    if (lines.length === 0) return;
+    const appended = await this.#append(lines, length);
+    this.#apply(changes);
+    this.#length = length + appended;
+    let currentBytes = 0;
+    for (const { bytes } of this.#stored.values()) currentBytes += bytes;
+    if (this.#length > 2 * currentBytes + slackBytes) await this.#rewrite(entries);
+  }
+
+  async remove(): Promise<void> {
+    this.#reset();
+    await rm(this.#path, { force: true });
+  }
+
+  async #append(lines: readonly string[], at: number): Promise<number> {
+    const content = contentOf(lines);
+    const file = await open(this.#path, "a");
+    try {
+      await file.truncate(at); // Removes leftovers from a crash or a failed write.
+      await file.writeFile(content);
+      await file.datasync();
+    } finally {
+      await file.close();
+    }
+    return Buffer.byteLength(content);
+  }
+
+  async #rewrite(entries: Entries): Promise<void> {
+    const { lines, changes } = difference(new Map(), entries);
+    const content = contentOf(lines);
+    // After a failure, the path may refer to either the old or the new file.
+    this.#reset();
+    await replaceFile(this.#path, content);
+    this.#apply(changes);
+    this.#length = Buffer.byteLength(content);
+  }
+
+  #apply(changes: Changes): void {
+    for (const [key, stored] of changes) {
+      if (stored === undefined) this.#stored.delete(key);
+      else this.#stored.set(key, stored);
+    }
+  }
+
+  #reset(): void {
+    this.#stored = new Map();
+    this.#length = undefined;
+  }
+}
+
+type Changes = readonly (readonly [string, StoredEntry | undefined])[];
+
+function difference(
+  before: ReadonlyMap<string, StoredEntry>,
+  after: Entries,
+): { readonly lines: readonly string[]; readonly changes: Changes } {
+  const lines: string[] = [];
+  const changes: Changes[number][] = [];
+  for (const [key, value] of after) {
+    const known = before.get(key);
+    if (known !== undefined && (known.value === value || isDeepStrictEqual(known.value, value))) continue;
+    const line = JSON.stringify([key, value]);
+    lines.push(line);
+    changes.push([key, { value, bytes: Buffer.byteLength(line) + 1 }]);
+  }
+  for (const key of before.keys()) {
+    if (after.has(key)) continue;
+    lines.push(JSON.stringify([key]));
+    changes.push([key, undefined]);
+  }
+  return { lines, changes };
+}
+
+function contentOf(lines: readonly string[]): string {
+  return [...lines, commitLine, ""].join("\n");
+}
+
+/** Yields the complete lines. `end` is the offset after the newline. */
+function* linesOf(content: Buffer): Iterable<{ readonly text: string; readonly start: number; readonly end: number }> {
+  for (let start = 0, at = content.indexOf("\n"); at >= 0; start = at + 1, at = content.indexOf("\n", start)) {
+    yield { text: content.toString("utf8", start, at), start, end: at + 1 };
+  }
+}
+
+function parseLine(text: string): readonly [string, ...unknown[]] | undefined {
+  try {
+    const line: unknown = JSON.parse(text);
+    return Array.isArray(line) && typeof line[0] === "string" ? [line[0], ...line.slice(1)] : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Resolves with undefined if the file does not exist. */
+export async function unlessMissing<Result>(work: Promise<Result>): Promise<Result | undefined> {
+  try {
+    return await work;
+  } catch (error) {
+    if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
+    throw error;
+  }
+}

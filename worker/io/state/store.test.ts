@@ -1,0 +1,124 @@
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { asId } from "../../../base/id.ts";
+import { type AssignmentItem, getItemKey, type TaskReport } from "../../../model/task/assignment.ts";
+import { sampleTask } from "../../test/sample.ts";
+import { type SavedState, StateStore } from "./store.ts";
+
+let directory: string;
+let file: string;
+let journal: string;
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "skein-disk-"));
+  [file, journal] = [join(directory, "worker.json"), join(directory, "worker.journal")];
+});
+afterEach(() => rmSync(directory, { recursive: true }));
+
+const nodeId = asId<"node">("node1");
+const managers = ["192.0.2.1:2377"];
+const config = (id: string, bytes: number): AssignmentItem => ({
+  kind: "config",
+  id,
+  name: id,
+  data: "A".repeat(bytes),
+});
+
+function stateOf(items: readonly AssignmentItem[], message = "started"): SavedState {
+  const report: TaskReport = { taskId: asId("t1"), state: "running", timestamp: 1, message };
+  const assignments = new Map(items.map((item) => [getItemKey(item), item]));
+  return { assignments, reports: [report], managers, images: [["sha256:a", 1]] };
+}
+
+const load = (): Promise<SavedState> => new StateStore(directory, nodeId).load();
+
+async function openDisk(): Promise<{ readonly disk: StateStore; save(state: SavedState): Promise<void> }> {
+  const disk = new StateStore(directory, nodeId);
+  await disk.load();
+  const save = (state: SavedState): Promise<void> => {
+    disk.setSource(() => state);
+    return disk.save();
+  };
+  return { disk, save };
+}
+
+test("writes only the changes on each save, even after a crash", async () => {
+  const items = [config("c1", 2_000_000), sampleTask("t1")];
+  await (await openDisk()).save(stateOf(items));
+  const before = statSync(journal);
+  const { save } = await openDisk();
+  for (let change = 0; change < 10; change += 1) await save(stateOf(items, `change ${change}`));
+  expect(statSync(journal).ino).toBe(before.ino);
+  expect(statSync(journal).size - before.size).toBeLessThan(2_000);
+  expect(statSync(file).size).toBeLessThan(200);
+  expect(await load()).toEqual(stateOf(items, "change 9"));
+});
+
+test("recovers the previous save when the last save is truncated at any byte", async () => {
+  const { save } = await openDisk();
+  const [first, third] = [stateOf([sampleTask("t1"), config("c1", 5)]), stateOf([sampleTask("t3")])];
+  await save(first);
+  const { size } = statSync(journal);
+  await save(stateOf([sampleTask("t1"), config("c2", 5)], "größer"));
+  const whole = readFileSync(journal);
+  for (let length = size; length < whole.length; length += 1) {
+    writeFileSync(journal, whole.subarray(0, length));
+    expect(await load()).toEqual(first);
+  }
+  writeFileSync(journal, Buffer.from(whole).fill(0, size, size + 10)); // A later page has reached the disk, but an earlier page has not.
+  expect(await load()).toEqual(first);
+  await (await openDisk()).save(third);
+  expect(await load()).toEqual(third);
+});
+
+test("loads no assignments when an earlier save is corrupt", async () => {
+  const { save } = await openDisk();
+  await save(stateOf([sampleTask("t1")]));
+  const { size } = statSync(journal);
+  for (const id of ["t2", "t3"]) await save(stateOf([sampleTask(id)]));
+  writeFileSync(journal, readFileSync(journal).fill(0, size, size + 10));
+  expect(await load()).toEqual({ assignments: new Map(), reports: [], images: [], managers });
+});
+
+test("keeps the journal size proportional to the state when configs are added and removed", async () => {
+  const { save } = await openDisk();
+  for (let at = 0; at < 20; at += 1) await save(stateOf([config(`c${at}`, 500_000)]));
+  expect(statSync(journal).size).toBeLessThan(2_100_000);
+  expect(await load()).toEqual(stateOf([config("c19", 500_000)]));
+});
+
+test("recreates a deleted journal on the next save", async () => {
+  const { save } = await openDisk();
+  await save(stateOf([sampleTask("t1")]));
+  rmSync(journal);
+  await save(stateOf([sampleTask("t1"), sampleTask("t2")]));
+  expect(await load()).toEqual(stateOf([sampleTask("t1"), sampleTask("t2")]));
+});
+
+test("never writes a secret", async () => {
+  const { disk, save } = await openDisk();
+  await save(stateOf([sampleTask("t1"), { kind: "secret", id: "s1", name: "key", data: "opensesame" }]));
+  expect(readFileSync(journal, "utf8")).not.toContain("opensesame");
+  await disk.close();
+  expect(readFileSync(file, "utf8")).not.toContain("opensesame");
+});
+
+test("leaves the full state for an older version after a stop, and only the managers after a crash", async () => {
+  const { disk, save } = await openDisk();
+  const items = [sampleTask("t1"), config("c1", 5)];
+  await save(stateOf(items));
+  const read = (): unknown => JSON.parse(readFileSync(file, "utf8"));
+  expect(read()).toMatchObject({ version: 1, nodeId, assignments: [], reports: [], managers });
+  await disk.close();
+  expect(read()).toEqual({ ...stateOf(items), version: 1, nodeId, assignments: items });
+  expect(existsSync(journal)).toBe(false);
+});
+
+test("ignores the journal when an older version has written worker.json since", async () => {
+  await (await openDisk()).save(stateOf([sampleTask("t1")]));
+  writeFileSync(file, JSON.stringify({ version: 1, nodeId, assignments: [sampleTask("t2")], reports: [], managers }));
+  expect(await load()).toEqual({ ...stateOf([sampleTask("t2")]), reports: [], images: [] });
+  await (await openDisk()).save(stateOf([sampleTask("t3")]));
+  expect(await load()).toEqual(stateOf([sampleTask("t3")]));
+});

@@ -1,0 +1,152 @@
+import { mkdir, readFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { Instant } from "../../../base/clock.ts";
+import type { NodeId } from "../../../base/id.ts";
+import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
+import { replaceFile } from "../../../base/io/replace-file.ts";
+import { withoutSecret } from "../../../model/network/encryption.ts";
+import { type AssignmentItem, type Assignments, getItemKey, type TaskReport } from "../../../model/task/assignment.ts";
+import { Journal, unlessMissing } from "./journal.ts";
+
+/** The state that a worker needs after a restart and cannot get from its engine. */
+export interface SavedState {
+  readonly assignments: Assignments;
+  readonly reports: readonly TaskReport[];
+  readonly managers: readonly string[];
+  /** The IDs of images pulled for tasks, with the time that each was last needed. */
+  readonly images: readonly (readonly [string, Instant])[];
+}
+
+interface StateFile {
+  readonly version: 1;
+  /** The node that wrote the file. After leaving and rejoining, the node has a new ID and ignores the file. */
+  readonly nodeId: NodeId;
+  readonly assignments: readonly AssignmentItem[];
+  readonly reports: readonly TaskReport[];
+  readonly managers: readonly string[];
+  readonly images?: SavedState["images"];
+  /** The state is in the journal. Older versions ignore this field, and omit it when they write the file. */
+  readonly hasJournal?: true;
+}
+
+/**
+ * A larger state stays in the journal on stop, because worker.json is read as one string and strings are limited to 512
+ * MiB.
+ */
+const fileBytesMax = 256 * 1024 * 1024;
+
+/**
+ * Stores the worker's state. While the worker runs, the state is in worker.journal, and a save appends only the
+ * changes. worker.json then contains only the managers' addresses, so that an older version that starts after a crash
+ * waits for the leader instead of acting on stale assignments. A stop moves the state back into worker.json, which
+ * every version reads. Secrets are never written to disk.
+ */
+export class StateStore {
+  readonly #path: string;
+  readonly #directory: string;
+  readonly #nodeId: NodeId;
+  readonly #journal: Journal;
+  readonly #writer = new CoalescedJob(() => this.#write());
+  #collect: () => SavedState = () => emptyState;
+  /** The content of worker.json, once this process has pointed that file at the journal. */
+  #reference: string | undefined;
+  #isClosing = false;
+
+  constructor(stateDir: string, nodeId: NodeId) {
+    this.#directory = stateDir;
+    this.#nodeId = nodeId;
+    this.#path = join(stateDir, "worker.json");
+    this.#journal = new Journal(join(stateDir, "worker.journal"));
+  }
+
+  /** Loads the saved state, which is empty on a new node. */
+  async load(): Promise<SavedState> {
+    await mkdir(this.#directory, { recursive: true, mode: 0o700 });
+    const text = await unlessMissing(readFile(this.#path, "utf8"));
+    if (text === undefined) return emptyState;
+    const file = parseStateFile(text);
+    if (file?.version !== 1 || file.nodeId !== this.#nodeId) return emptyState;
+    const { assignments, reports, images = [] } = file.hasJournal ? stateOf(await this.#journal.load()) : file;
+    const byKey = new Map(assignments.map((item) => [getItemKey(item), item]));
+    return { assignments: byKey, reports, images, managers: file.managers };
+  }
+
+  /** Sets the function that returns the state to save. It is called at the time of each write. */
+  setSource(collect: () => SavedState): void {
+    this.#collect = collect;
+  }
+
+  /** Resolves when the current state is on disk. */
+  save(): Promise<void> {
+    return this.#writer.request();
+  }
+
+  /** Saves for the last time, in the format that every version reads. */
+  async close(): Promise<void> {
+    this.#isClosing = true;
+    try {
+      await this.save();
+    } catch (error) {
+      // A nearly full disk may still have space for the last changes.
+      this.#isClosing = false;
+      if (this.#reference !== undefined) await this.save();
+      throw error;
+    }
+  }
+
+  async #write(): Promise<void> {
+    const { assignments, reports, images, managers } = this.#collect();
+    const state = { assignments: [...assignments.values()].flatMap(storedItem), reports, images };
+    const header = { version: 1, nodeId: this.#nodeId, managers } as const;
+    if (this.#isClosing && configBytes(state.assignments) <= fileBytesMax) {
+      await replaceFile(this.#path, JSON.stringify({ ...header, ...state } satisfies StateFile));
+      await this.#journal.remove();
+      return;
+    }
+    // The journal is written first, because the state in worker.json is valid until that file points at the journal.
+    await this.#journal.save(entriesOf(state));
+    const reference = JSON.stringify({ ...header, assignments: [], reports: [], hasJournal: true } satisfies StateFile);
+    if (reference !== this.#reference) await replaceFile(this.#path, reference);
+    this.#reference = reference;
+  }
+}
+
+const emptyState: SavedState = { assignments: new Map(), reports: [], managers: [], images: [] };
+
+type JournalState = Required<Pick<StateFile, "assignments" | "reports" | "images">>;
+
+function storedItem(item: AssignmentItem): readonly AssignmentItem[] {
+  if (item.kind === "secret") return [];
+  return [item.kind === "self" ? withoutSecret(item) : item];
+}
+
+function configBytes(items: readonly AssignmentItem[]): number {
+  return items.reduce((sum, item) => sum + (item.kind === "config" ? item.data.length : 0), 0);
+}
+
+function entriesOf({ assignments, reports, images }: JournalState): ReadonlyMap<string, unknown> {
+  const entries = new Map<string, unknown>();
+  for (const item of assignments) entries.set(`item:${getItemKey(item)}`, item);
+  for (const report of reports) entries.set(`report:${report.taskId}`, report);
+  for (const image of images) entries.set(`image:${image[0]}`, image);
+  return entries;
+}
+
+function stateOf(entries: ReadonlyMap<string, unknown>): JournalState {
+  // The cast is safe because entriesOf stored values of this type under the prefix.
+  const values = <Value>(prefix: string): Value[] =>
+    [...entries].filter(([key]) => key.startsWith(prefix)).map(([, value]) => value as Value);
+  return { assignments: values("item:"), reports: values("report:"), images: values("image:") };
+}
+
+/**
+ * Returns undefined for a corrupt file, which is treated as missing. The state is then recovered from the engine and
+ * the leader.
+ */
+function parseStateFile(text: string): StateFile | undefined {
+  try {
+    return JSON.parse(text) as StateFile; // The cast is safe because this class writes the file atomically.
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,50 @@
+import { SkeinError } from "../../../base/error.ts";
+import type { EngineNetwork } from "../../../model/network/container-networking.ts";
+import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
+import type { DataPlane } from "../../data-plane.ts";
+
+/** A network as overlay-net would request it. */
+export const sampleNetwork: EngineNetwork = {
+  name: "blue",
+  driver: "skein",
+  ipamDriver: "skein",
+  options: {},
+  labels: {},
+  subnet: "10.0.1.0/24",
+  gateway: "10.0.1.1",
+  internal: false,
+};
+
+/**
+ * A fake data plane. It appends each `apply` call to a list, such as the engine's `calls`, so that tests can check the
+ * order.
+ */
+export class RecordingDataPlane implements DataPlane {
+  network: EngineNetwork | undefined;
+  /** The second network of every task. */
+  gateway: EngineNetwork | undefined;
+  broken = false;
+  /** The ID of a task whose network is missing from the assignments. */
+  taskWithoutNetwork: string | undefined;
+  /** Notifies the worker that the node has lost or regained connectivity. */
+  cutOff: (reason: string | undefined) => void = () => undefined;
+  readonly #calls: string[];
+
+  constructor(calls: string[]) {
+    this.#calls = calls;
+  }
+
+  async apply(assignments: Assignments): Promise<void> {
+    if (this.broken) throw new Error("no such device");
+    const tasks = [...assignments.values()].flatMap((item) => (item.kind === "task" ? [item] : []));
+    this.#calls.push(`apply ${tasks.map(({ id, desiredState }) => `${id}=${desiredState}`).join(" ")}`);
+  }
+  onCutOff(listener: (reason: string | undefined) => void): void {
+    this.cutOff = listener;
+  }
+  networkingOf(task: TaskItem): ReturnType<DataPlane["networkingOf"]> {
+    if (task.id === this.taskWithoutNetwork) throw new SkeinError("NOT_FOUND", { kind: "network", name: "red" });
+    const networks = [this.network, this.gateway].filter((network) => network !== undefined);
+    return { attachments: networks.map((network) => ({ network, address: "10.0.1.5" })), dns: [] };
+  }
+}

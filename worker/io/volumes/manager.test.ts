@@ -1,0 +1,146 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+import type { Mount } from "../../../model/service/spec.ts";
+import type { TaskItem } from "../../../model/task/assignment.ts";
+import { MemoryEngine } from "../../engine/test/memory.ts";
+import { label } from "../../naming.ts";
+import { dataPlaneTimeoutMs } from "../../step.ts";
+import { taskWith } from "../../test/sample.ts";
+import { until, WorkerHarness } from "../test/harness.ts";
+import { RecordingDataPlane } from "../test/recording-data-plane.ts";
+import type { Worker } from "../worker.ts";
+
+/* Tests volumes that already exist with different options than a task requests. */
+
+let engine: MemoryEngine;
+let harness: WorkerHarness;
+let worker: Worker;
+
+beforeEach(async () => {
+  engine = new MemoryEngine();
+  engine.images.add("busybox:latest");
+  harness = await WorkerHarness.open(engine, new RecordingDataPlane(engine.calls));
+  worker = await harness.start();
+});
+
+afterEach(() => harness.close());
+
+const nfs = (server: string) => ({ type: "nfs", device: ":/data", o: `addr=${server}` });
+
+function mounting(id: string, Options?: Record<string, string>, more: Partial<TaskItem> = {}): TaskItem {
+  const asked = Options === undefined ? {} : { VolumeOptions: { DriverConfig: { Options } } };
+  const Mounts: readonly Mount[] = [{ Type: "volume", Source: "data", Target: "/data", ...asked }];
+  return { ...taskWith(id, { Mounts }), ...more };
+}
+
+const optionsNow = async () => (await engine.volume("data"))?.options;
+
+test("applies a new server address after the old task has released the volume", async () => {
+  harness.leader.assign(mounting("t1", nfs("192.0.2.7")));
+  await harness.untilState("t1", "running");
+  harness.leader.change([mounting("t2", nfs("192.0.2.8"), { desiredState: "ready" })]);
+  await harness.untilState("t2", "ready");
+  expect(harness.leader.lastOf("t1")?.state).toBe("running");
+  expect(await optionsNow()).toEqual(nfs("192.0.2.7"));
+  harness.leader.change([mounting("t1", nfs("192.0.2.7"), { desiredState: "shutdown" })]);
+  await harness.untilState("t1", "shutdown");
+  harness.leader.change([mounting("t2", nfs("192.0.2.8"))]);
+  await harness.untilState("t2", "running");
+  expect(await optionsNow()).toEqual(nfs("192.0.2.8"));
+});
+
+test("continues recreating the volume after a worker restart", async () => {
+  harness.leader.assign(mounting("t1", nfs("192.0.2.7")));
+  await harness.untilState("t1", "running");
+  const next = mounting("t2", nfs("192.0.2.8"), { desiredState: "ready" });
+  harness.leader.change([next]);
+  await harness.untilState("t2", "ready");
+  await worker.stop();
+  await harness.start();
+  harness.leader.change([mounting("t1", nfs("192.0.2.7"), { desiredState: "shutdown" })]);
+  await harness.untilState("t1", "shutdown");
+  harness.leader.change([{ ...next, desiredState: "running" }]);
+  await harness.untilState("t2", "running");
+  expect(await optionsNow()).toEqual(nfs("192.0.2.8"));
+});
+
+test("recreates an unused volume, and reuses it for a mount without options", async () => {
+  harness.leader.assign(mounting("t1", nfs("192.0.2.7")));
+  await harness.untilState("t1", "running");
+  harness.leader.assign();
+  await until("it is gone", () => engine.containers.size === 0);
+  harness.leader.assign(mounting("t2"));
+  await harness.untilState("t2", "running");
+  expect(await optionsNow()).toEqual(nfs("192.0.2.7"));
+  harness.leader.assign();
+  await until("it is gone, too", () => engine.containers.size === 0);
+  harness.leader.assign(mounting("t3", nfs("192.0.2.8")));
+  await harness.untilState("t3", "running");
+  expect(await optionsNow()).toEqual(nfs("192.0.2.8"));
+});
+
+test("keeps a volume that other containers use, and reports the fix in the task's error", async () => {
+  harness.leader.assign(mounting("t1", nfs("192.0.2.7")));
+  await harness.untilState("t1", "running");
+  harness.leader.change([mounting("t2", nfs("192.0.2.8"), { slot: 2, desiredState: "ready" })]);
+  await harness.untilState("t2", "rejected");
+  expect(harness.leader.lastOf("t2")?.error).toBe(
+    "volume data on node alpha has driver local, device=:/data, o=addr=192.0.2.7, type=nfs, but the service requests " +
+      "device=:/data, o=addr=192.0.2.8, type=nfs. The volume cannot be recreated while containers use it (web.1.t1): remove them " +
+      "first, or use a different volume name in the service",
+  );
+  // With the start-first update order, the old task in the same slot also keeps running.
+  harness.leader.change([mounting("t3", nfs("192.0.2.8"))]);
+  await harness.untilState("t3", "rejected");
+  expect(harness.leader.lastOf("t1")?.state).toBe("running");
+});
+
+test("never recreates a volume that may hold data", async () => {
+  harness.leader.assign(mounting("t1"));
+  await harness.untilState("t1", "running");
+  harness.leader.assign();
+  await until("it is gone", () => engine.containers.size === 0);
+  harness.leader.assign(mounting("t2", nfs("192.0.2.8")));
+  await harness.untilState("t2", "rejected");
+  expect(harness.leader.lastOf("t2")?.error).toBe(
+    "volume data on node alpha has driver local, no options, but the service requests device=:/data, o=addr=192.0.2.8, " +
+      'type=nfs. The volume may hold data, so it was not recreated: use a different volume name in the service, or remove this one with "docker ' +
+      'volume rm data" on that node if the data is no longer needed',
+  );
+  expect(await optionsNow()).toEqual({});
+});
+
+test("does not remove a volume while its directory is still a mount point", async () => {
+  harness.leader.assign(mounting("t1", nfs("192.0.2.7")));
+  await harness.untilState("t1", "running");
+  harness.leader.assign();
+  await until("it is gone", () => engine.containers.size === 0);
+  engine.volumeDirectory = "/proc";
+  harness.leader.assign(mounting("t2", nfs("192.0.2.8")));
+  await harness.untilState("t2", "preparing");
+  harness.clock.passedMs += dataPlaneTimeoutMs;
+  await harness.untilState("t2", "rejected");
+  expect(harness.leader.lastOf("t2")?.error).toBe("failed to recreate volume data: /proc is still a mount point");
+  expect(await optionsNow()).toEqual(nfs("192.0.2.7"));
+});
+
+test("rejects a task, and creates no volume, when the task was placed for another volume store", async () => {
+  harness.leader.assign(mounting("t1", undefined, { volumeStoreId: "the store of the original host" }));
+  await harness.untilState("t1", "rejected");
+  expect(await engine.volume("data")).toBeUndefined();
+  harness.leader.change([mounting("t2", undefined, { volumeStoreId: await engine.volumeStore.id() })]);
+  await harness.untilState("t2", "running");
+});
+
+test("rejects a task while a container from the host's previous node ID is using its volume", async () => {
+  const volumeStoreId = await engine.volumeStore.id();
+  harness.leader.assign(mounting("t1", undefined, { volumeStoreId }));
+  await harness.untilState("t1", "running");
+  const inspectVolume = engine.volume.bind(engine);
+  engine.volume = async (name) => {
+    const found = await inspectVolume(name);
+    const users = found?.users.map((user) => ({ ...user, labels: { ...user.labels, [label.nodeId]: "previous" } }));
+    return found && { ...found, users: users ?? [] };
+  };
+  harness.leader.change([mounting("t2", undefined, { volumeStoreId })]);
+  await harness.untilState("t2", "rejected");
+});

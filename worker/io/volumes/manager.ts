@@ -1,0 +1,131 @@
+import { EngineError } from "../../../base/docker/error.ts";
+import { SkeinError } from "../../../base/error.ts";
+import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
+import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
+import type { Engine, EngineVolume, VolumeUser } from "../../engine/engine.ts";
+import type { ContainerPlan } from "../../engine/plan.ts";
+import { label } from "../../naming.ts";
+import { formatVolume, isDeviceReference, matchesRequest, requestedVolume } from "../../volume-options.ts";
+import type { Log } from "../log.ts";
+import { isMounted } from "./mount-point.ts";
+
+/** The task whose volumes are checked, and the plan for its container. */
+interface VolumeCheck {
+  readonly plan: ContainerPlan;
+  readonly task: TaskItem;
+  readonly hostname: string;
+  readonly assignments: Assignments;
+}
+
+/** The volume cannot get its new options until the previous task, which still uses it, has stopped. */
+export class VolumeInUseError extends Error {
+  override readonly name = "VolumeAwaited";
+}
+
+/** Ensures that volumes have the options that tasks request, without losing data. */
+export class VolumeManager {
+  readonly #engine: Engine;
+  readonly #log: Log;
+
+  constructor(engine: Engine, log: Log) {
+    this.#engine = engine;
+    this.#log = log;
+  }
+
+  /**
+   * Call this before creating the task's container. Removes volumes that have different options and hold no data, so
+   * that the engine recreates them as requested. Throws PRECONDITION if a volume must be kept, and VolumeInUseError if
+   * it can be removed once the previous task has stopped.
+   */
+  async reconcile({ plan, task, hostname, assignments }: VolumeCheck): Promise<void> {
+    if (task.volumeStoreId !== undefined) await this.#checkStore({ plan, task, hostname });
+    for (const mount of plan.spec.ContainerSpec.Mounts ?? []) {
+      const { Source: name = "" } = mount;
+      const requested = requestedVolume(mount);
+      const found = requested === undefined ? undefined : await this.#engine.volume(name);
+      if (requested === undefined || found === undefined || matchesRequest(found, requested)) continue;
+      const mismatch = `volume ${name} on node ${hostname} has ${formatVolume(found)}, but the service requests ${formatVolume(requested)}`;
+      if (!isDeviceReference(found))
+        throw preconditionError(`${mismatch}. The volume may hold data, so it was not recreated: ${formatHint(name)}`);
+      const users = found.users.filter((user) => !isFinished(user, assignments));
+      if (users.length > 0 && task.desiredState === "ready" && users.every((user) => isPredecessor(user, plan))) {
+        throw new VolumeInUseError(mismatch);
+      }
+      if (users.length > 0) {
+        const names = users.map((user) => user.name).join(", ");
+        throw preconditionError(
+          `${mismatch}. The volume cannot be recreated while containers use it (${names}): remove them first, or ${renameHint}`,
+        );
+      }
+      await this.#remove(name, found);
+      this.#log("info", "recreating volume with different options", { volume: name, reason: mismatch });
+    }
+  }
+
+  /**
+   * Checks a task that is pinned to its volume data. Throws PRECONDITION if the task would start without the data, or
+   * corrupt it.
+   */
+  async #checkStore({ plan, task, hostname }: Omit<VolumeCheck, "assignments">): Promise<void> {
+    if (task.volumeStoreId !== (await this.#engine.volumeStore.id())) {
+      throw preconditionError(
+        `the Docker data directory on node ${hostname} is not the one that holds the task's volume data`,
+      );
+    }
+    // A host that lost its state and rejoined still runs the containers of its previous node ID.
+    const isLeftOver = ({ state, labels }: VolumeUser): boolean =>
+      state === "running" &&
+      label.managed in labels &&
+      label.taskId in labels &&
+      labels[label.nodeId] !== plan.labels[label.nodeId];
+    for (const name of getNodeVolumeSources(plan.spec)) {
+      const user = (await this.#engine.volume(name))?.users.find(isLeftOver);
+      if (user === undefined) continue;
+      const cause = `volume ${name} on node ${hostname} is still used by a task from the host's previous node ID`;
+      throw preconditionError(`${cause}: run "docker stop ${user.name}" on that node`);
+    }
+  }
+
+  async #remove(name: string, { users, directory }: EngineVolume): Promise<void> {
+    // These containers will not run again, and were kept only for their logs.
+    for (const { id } of users) await this.#engine.remove(id);
+    // The engine deletes everything in the directory. After a restart it may have lost track of a remote mount there,
+    // and would delete the server's files.
+    if (await isMounted(directory)) {
+      throw new EngineError("conflict", `failed to recreate volume ${name}: ${directory} is still a mount point`);
+    }
+    await this.#engine.removeVolume(name);
+  }
+}
+
+const renameHint = "use a different volume name in the service";
+
+function formatHint(name: string): string {
+  return `${renameHint}, or run "docker volume rm ${name}" on that node if the data is no longer needed`;
+}
+
+/** Whether the container will never run again, because it has exited or its task was canceled before the start. */
+function isFinished({ state, labels }: VolumeUser, assignments: Assignments): boolean {
+  if (state === "running" || !(label.managed in labels) || !(label.taskId in labels)) return false;
+  const item = assignments.get(`task/${labels[label.taskId]}`);
+  const isDesired = item?.kind === "task" && item.desiredState !== "shutdown" && item.desiredState !== "remove";
+  return state === "exited" || !isDesired;
+}
+
+/**
+ * Whether the container belongs to the task that the planned task replaces: the same service, and the same slot or
+ * node.
+ */
+function isPredecessor({ labels }: VolumeUser, plan: ContainerPlan): boolean {
+  const isSameService = labels[label.serviceId] === plan.labels[label.serviceId];
+  return isSameService && withoutTaskId(labels[label.taskName]) === withoutTaskId(plan.labels[label.taskName]);
+}
+
+/** Strips the task ID from a task name: "web.1.id" becomes "web.1". */
+function withoutTaskId(taskName = ""): string {
+  return taskName.slice(0, taskName.lastIndexOf("."));
+}
+
+function preconditionError(reason: string): SkeinError {
+  return new SkeinError("PRECONDITION", { reason });
+}

@@ -1,0 +1,11 @@
+import { expect, test } from "vitest";
+import { isMounted } from "./mount-point.ts";
+
+test.each([
+  ["/proc", true],
+  ["/proc/self", false],
+  ["/absent/folder", false],
+  ["", false],
+])("detects whether '%s' is a mount point: %s", async (directory, expected) => {
+  expect(await isMounted(directory)).toBe(expected);
+});

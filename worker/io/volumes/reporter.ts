@@ -1,0 +1,122 @@
+import { isDeepStrictEqual } from "node:util";
+import { isEngineError } from "../../../base/docker/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import { wait } from "../../../base/io/wait.ts";
+import {
+  type ReportedVolume,
+  type VolumeInventory,
+  type VolumeUsage,
+  volumesPerNodeMax,
+} from "../../../model/cluster/volume.ts";
+import type { Engine } from "../../engine/engine.ts";
+import type { Log } from "../log.ts";
+import type { Topics } from "../session/reply.ts";
+
+interface VolumeReporterOptions {
+  readonly engine: Pick<Engine, "volumeStore" | "volume">;
+  readonly log: Log;
+  readonly signal: AbortSignal;
+}
+
+const retryMs = 1_000;
+/** The timeout for measuring all volumes in one request. */
+const measureMs = 8_000;
+
+/**
+ * Responds to the leader's requests about volumes. `volumes` is a long poll: the reply is sent as soon as the inventory
+ * differs from the version in the request, so an idle node sends nothing. The first request starts watching the engine.
+ */
+export class VolumeReporter {
+  readonly topics: Topics = {
+    volumes: (version) => this.#poll(version),
+    "volume-usage": (request) => this.#measure(request as UsageRequest), // The cast is safe because the leader serialized the same type.
+  };
+  readonly #options: VolumeReporterOptions;
+  /** Undefined while the engine is unavailable, because it may come back with different volumes. */
+  #inventory: VolumeInventory | undefined;
+  #version = 0;
+  #changed = Promise.withResolvers<void>();
+  #polls = 0;
+  #watching: Promise<void> | undefined;
+
+  constructor(options: VolumeReporterOptions) {
+    this.#options = options;
+  }
+
+  async #poll(known: unknown): Promise<{ version: number; inventory: VolumeInventory }> {
+    this.#watching ??= this.#watch();
+    const poll = ++this.#polls;
+    this.#notify(); // Ends any poll from an earlier session.
+    while (this.#inventory === undefined || known === this.#version) {
+      await this.#changed.promise;
+      if (poll !== this.#polls) throw new Error("superseded by a newer request");
+    }
+    return { version: this.#version, inventory: this.#inventory };
+  }
+
+  async #watch(): Promise<void> {
+    const { engine, log, signal } = this.#options;
+    let logged: string | undefined;
+    while (!signal.aborted) {
+      try {
+        for await (const volumes of engine.volumeStore.watch(signal)) {
+          this.#update(inventoryOf(await engine.volumeStore.id(), volumes));
+          logged = undefined;
+        }
+      } catch (error) {
+        const reason = getErrorMessage(error);
+        const isNew = !signal.aborted && !isEngineError(error, "away") && reason !== logged;
+        if (isNew) log("warn", "failed to list volumes", { reason });
+        logged = reason;
+      }
+      this.#inventory = undefined;
+      await wait(retryMs, signal).catch(() => undefined); // Rejects only when the worker stops, which ends the loop.
+    }
+  }
+
+  #update(inventory: VolumeInventory): void {
+    if (isDeepStrictEqual(inventory, this.#inventory)) return;
+    if (inventory.isPartial === true && this.#inventory?.isPartial !== true) {
+      this.#options.log("warn", "too many named volumes: some are not reported", { limit: `${volumesPerNodeMax}` });
+    }
+    this.#inventory = inventory;
+    this.#version += 1;
+    this.#notify();
+  }
+
+  #notify(): void {
+    this.#changed.resolve();
+    this.#changed = Promise.withResolvers();
+  }
+
+  async #measure({ names, withContainers }: UsageRequest): Promise<readonly VolumeUsage[]> {
+    const { engine } = this.#options;
+    const signal = AbortSignal.any([this.#options.signal, AbortSignal.timeout(measureMs)]);
+    const usage: VolumeUsage[] = [];
+    const pending = names.values();
+    // Measures several volumes in parallel, so that one huge volume does not use up the whole timeout.
+    const measureNext = async (): Promise<void> => {
+      for (const name of pending) {
+        const bytes = signal.aborted ? undefined : await engine.volumeStore.measure(name, signal);
+        const containers = withContainers ? (await engine.volume(name))?.users.map((user) => user.name) : undefined;
+        usage.push({ name, ...(bytes !== undefined && { bytes }), ...(containers !== undefined && { containers }) });
+      }
+    };
+    await Promise.all(Array.from({ length: 4 }, measureNext));
+    return usage;
+  }
+}
+
+interface UsageRequest {
+  readonly names: readonly string[];
+  readonly withContainers: boolean;
+}
+
+/** If there are too many volumes, the volumes with data are reported first. */
+function inventoryOf(storeId: string, all: readonly ReportedVolume[]): VolumeInventory {
+  const rank = ({ content }: ReportedVolume): number => Number(content === "empty" || content === "remote");
+  const byName = all.toSorted((left, right) => (left.name < right.name ? -1 : 1));
+  if (all.length <= volumesPerNodeMax) return { storeId, volumes: byName };
+  const volumes = byName.sort((left, right) => rank(left) - rank(right)).slice(0, volumesPerNodeMax);
+  return { storeId, volumes, isPartial: true };
+}

@@ -1,0 +1,276 @@
+import { describe, expect, test } from "vitest";
+import { LeaderSearch } from "./leader-search.ts";
+
+const randomOf = (fraction: number) => ({ fraction: () => fraction });
+
+/** Returns the addresses of all managers that are dialed at time `now`. */
+function dialedAt(candidates: LeaderSearch, now: number): string[] {
+  const addresses: string[] = [];
+  for (;;) {
+    const { dial } = candidates.next(now);
+    if (dial === undefined) return addresses;
+    addresses.push(dial.address);
+  }
+}
+
+function searching(known: readonly string[], fraction = 0): LeaderSearch {
+  const candidates = new LeaderSearch(known, randomOf(fraction));
+  candidates.begin(0);
+  return candidates;
+}
+
+describe("dial order", () => {
+  test("staggers dials from a random starting point while no manager responds", () => {
+    for (const [fraction, order] of [
+      [0, ["a", "b", "c"]],
+      [0.5, ["b", "c", "a"]],
+    ] as const) {
+      const candidates = searching(["a", "b", "c"], fraction);
+      expect([0, 199, 200, 399, 400, 900].map((now) => dialedAt(candidates, now))).toEqual([
+        [order[0]],
+        [],
+        [order[1]],
+        [],
+        [order[2]],
+        [],
+      ]);
+    }
+  });
+
+  test("delays the first dial by a random fraction of the spread period", () => {
+    for (const [fraction, from] of [
+      [0.25, 50],
+      [0.75, 150],
+    ] as const) {
+      const candidates = new LeaderSearch(["a", "b"], randomOf(fraction));
+      candidates.begin(0, 200);
+      expect(candidates.next(0)).toEqual({ wakeAt: from });
+      expect(dialedAt(candidates, from)).toHaveLength(1);
+    }
+  });
+
+  test("dials the other managers in random order after losing the leader", () => {
+    for (const [draws, first] of [
+      [[0.5, 0.3, 0.1], "c"],
+      [[0.5, 0.1, 0.3], "b"],
+    ] as const) {
+      const left: number[] = [];
+      const candidates = new LeaderSearch(["a", "b", "c"], { fraction: () => left.shift() ?? 0 });
+      candidates.markConnected(0);
+      candidates.markFailed("a", 5_000);
+      left.push(0, ...draws);
+      candidates.begin(5_000);
+      expect(dialedAt(candidates, 5_000)).toEqual([first]);
+    }
+  });
+
+  test("staggers dials further apart when thousands of workers are reconnecting", () => {
+    for (const [spreadMs, aloneMs, patienceMs] of [
+      [0, 200, 8_000],
+      [300, 200, 8_000],
+      [1_000, 500, 8_000],
+      [6_000, 3_000, 12_000],
+      [15_000, 4_000, 30_000],
+    ] as const) {
+      const candidates = new LeaderSearch(["a", "b"], randomOf(0));
+      candidates.begin(0, spreadMs);
+      expect(candidates.next(0).dial).toEqual({ address: "a", patienceMs });
+      expect([aloneMs - 1, aloneMs].map((now) => dialedAt(candidates, now))).toEqual([[], ["b"]]);
+    }
+  });
+
+  test("dials the next manager immediately when the first has responded", () => {
+    const candidates = searching(["a", "b"]);
+    expect(dialedAt(candidates, 0)).toEqual(["a"]);
+    candidates.markFailed("a", 3);
+    expect(dialedAt(candidates, 3)).toEqual(["b"]);
+  });
+
+  test("dials nothing until a manager address is known", () => {
+    const candidates = searching([], 0.9);
+    expect(candidates.next(0)).toEqual({ wakeAt: Number.POSITIVE_INFINITY });
+    candidates.hint("x");
+    expect(dialedAt(candidates, 1)).toEqual(["x"]);
+  });
+
+  test("dials a confirmed leader first, and delays the other dials", () => {
+    const candidates = new LeaderSearch(["a", "b"], randomOf(0));
+    candidates.confirmLeader("b");
+    candidates.begin(0);
+    expect([0, 1_499, 1_500, 2_000].map((now) => dialedAt(candidates, now))).toEqual([["b"], [], ["a"], []]);
+    candidates.markFailed("b", 2_000);
+    expect([2_100, 2_300, 2_500].map((now) => dialedAt(candidates, now))).toEqual([["b"], [], []]);
+  });
+
+  test("dials a hinted leader next, even if its address is new", () => {
+    const candidates = searching(["a", "b"]);
+    dialedAt(candidates, 0);
+    candidates.hint("x");
+    candidates.markFailed("a", 5);
+    expect(dialedAt(candidates, 5)).toEqual(["x"]);
+  });
+
+  test("does not dial a manager that already has an attempt or a session", () => {
+    const candidates = searching(["a"]);
+    dialedAt(candidates, 0);
+    candidates.hint("a");
+    expect(dialedAt(candidates, 5_000)).toEqual([]);
+    candidates.markConnected(5_000);
+    candidates.begin(9_000);
+    expect(dialedAt(candidates, 9_000)).toEqual([]);
+  });
+
+  test("does not loop between two managers that redirect to each other", () => {
+    const candidates = searching(["a", "b"]);
+    const other = { a: "b", b: "a" } as Readonly<Record<string, string>>;
+    let dials = 0;
+    for (let now = 0; now < 1_000; now += 1) {
+      for (const address of dialedAt(candidates, now)) {
+        dials += 1;
+        candidates.markFailed(address, now);
+        candidates.hint(other[address] ?? "");
+      }
+    }
+    expect(dials).toBeLessThanOrEqual(25);
+  });
+
+  test("dials the lost leader last", () => {
+    const candidates = searching(["a", "b", "c"]);
+    dialedAt(candidates, 0);
+    candidates.markConnected(1);
+    candidates.markFailed("a", 60_000);
+    candidates.begin(60_000);
+    expect([0, 200, 400].flatMap((later) => dialedAt(candidates, 60_000 + later))).toEqual(["b", "c", "a"]);
+  });
+
+  test("adopts the leader's manager list unless it is empty", () => {
+    const candidates = searching(["a"]);
+    candidates.setManagers([]);
+    expect(candidates.known).toEqual(["a"]);
+    candidates.setManagers(["b", "c"]);
+    expect([0, 200, 400].flatMap((now) => dialedAt(candidates, now))).toEqual(["b", "c"]);
+  });
+});
+
+describe("backoff", () => {
+  /** Returns the delays between each failure and the next attempt. */
+  function retryDelays(candidates: LeaderSearch, from: number, count: number): number[] {
+    let now = from;
+    return Array.from({ length: count }, () => {
+      candidates.markFailed("a", now);
+      const { wakeAt } = candidates.next(now);
+      const pause = wakeAt - now;
+      now = wakeAt;
+      expect(dialedAt(candidates, now)).toEqual(["a"]);
+      return pause;
+    });
+  }
+
+  test("retries quickly during a new leader's reconnect grace period, and slowly afterwards", () => {
+    const candidates = searching(["a"], 0.5);
+    expect(retryDelays(candidates, 0, 5)).toEqual([100, 200, 300, 300, 300]);
+    expect(retryDelays(candidates, 20_000, 2)).toEqual([2_000, 2_000]);
+  });
+
+  test("resets after a stable session, but not after a short-lived session", () => {
+    for (const { lasted, pause } of [
+      { lasted: 1_999, pause: 2_000 },
+      { lasted: 2_000, pause: 100 },
+    ]) {
+      const candidates = searching(["a"], 0.5);
+      retryDelays(candidates, 20_000, 6);
+      candidates.markConnected(40_000);
+      candidates.begin(40_000 + lasted);
+      expect(retryDelays(candidates, 40_000 + lasted, 1)).toEqual([pause]);
+    }
+  });
+
+  test("increases the timeout for a manager that timed out", () => {
+    const candidates = searching(["a"], 0.5);
+    const patience = [0, 10_000, 40_000, 80_000].map((now) => {
+      const { dial } = candidates.next(now);
+      candidates.markTimedOut("a", now + (dial?.timeoutMs ?? 0));
+      return dial?.timeoutMs;
+    });
+    expect(patience).toEqual([8_000, 16_000, 32_000, 32_000]);
+  });
+});
+
+/** A simulated host. Returns its response and delay when it is dialed at time `now`. */
+type Host = (now: number) => { readonly afterMs: number; readonly says: "welcome" | { readonly leader?: string } };
+
+/** Runs the search in virtual time, and returns the time at which a manager sent its welcome. */
+function search(candidates: LeaderSearch, hosts: Readonly<Record<string, Host>>, from: number): number {
+  const coming: { readonly at: number; readonly happen: () => "welcome" | undefined }[] = [];
+  const start = (address: string, patienceMs: number, now: number): void => {
+    const answer = hosts[address]?.(now);
+    const isInTime = answer !== undefined && answer.afterMs < patienceMs;
+    const at = now + (isInTime ? answer.afterMs : patienceMs);
+    const happen = (): "welcome" | undefined => {
+      if (!isInTime) candidates.markTimedOut(address, at);
+      else if (answer.says === "welcome") return "welcome";
+      else {
+        candidates.markFailed(address, at);
+        if (answer.says.leader !== undefined) candidates.hint(answer.says.leader);
+      }
+      return undefined;
+    };
+    coming.push({ at, happen });
+  };
+  candidates.begin(from);
+  for (let now = from; now < from + 3_600_000; ) {
+    const { dial, wakeAt } = candidates.next(now);
+    if (dial !== undefined) {
+      start(dial.address, dial.timeoutMs, now);
+      continue;
+    }
+    coming.sort((left, right) => left.at - right.at);
+    const first = coming[0];
+    now = Math.min(wakeAt, first?.at ?? Number.POSITIVE_INFINITY);
+    if (first === undefined || first.at > now) continue;
+    coming.shift();
+    if (first.happen() === "welcome") return now;
+  }
+  throw new Error("never found");
+}
+
+describe("when the leader's host disappears", () => {
+  const dead: Host = () => ({ afterMs: Number.POSITIVE_INFINITY, says: {} });
+  const fractions = [0, 0.1, 0.3, 0.5, 0.7, 0.9, 0.999];
+  /** Followers redirect to the old leader until a new leader is elected. Every live manager responds after 20 ms. */
+  const createHosts = (electedAt: number): Readonly<Record<string, Host>> => ({
+    old: dead,
+    follower: (now) => ({ afterMs: 20, says: { leader: now < electedAt ? "old" : "next" } }),
+    next: (now) => ({ afterMs: 20, says: now < electedAt ? { leader: "old" } : "welcome" }),
+  });
+
+  test.each(fractions)("finds the new leader within 600 ms of the election (random value %d)", (fraction) => {
+    for (const electedAt of [0, 300, 1_000, 1_900, 3_700]) {
+      for (const order of [
+        ["old", "follower", "next"],
+        ["next", "old", "follower"],
+      ]) {
+        const found = search(new LeaderSearch(order, randomOf(fraction)), createHosts(electedAt), 0);
+        expect(found - electedAt).toBeLessThanOrEqual(600);
+      }
+    }
+  });
+
+  test.each(fractions)(
+    "finds the new leader as quickly when the old session ended first (random value %d)",
+    (fraction) => {
+      const candidates = new LeaderSearch(["old", "follower", "next"], randomOf(fraction));
+      const alone: Host = () => ({ afterMs: 20, says: "welcome" });
+      candidates.markConnected(search(candidates, { old: alone, follower: alone, next: alone }, 0));
+      for (const address of ["old", "follower", "next"]) candidates.markCanceled(address, 100_000);
+      candidates.markFailed("old", 100_000);
+      expect(search(candidates, createHosts(101_500), 100_000) - 101_500).toBeLessThanOrEqual(600);
+    },
+  );
+
+  test("finds the only live manager among six dead managers within one round of dials", () => {
+    const names = ["d1", "d2", "d3", "d4", "d5", "d6"];
+    const hosts: Record<string, Host> = { live: () => ({ afterMs: 20, says: "welcome" }) };
+    expect(search(new LeaderSearch([...names, "live"], randomOf(0)), hosts, 0)).toBe(6 * 200 + 20);
+  });
+});
