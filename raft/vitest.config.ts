@@ -1,6 +1,6 @@
 import { defineConfig } from "vitest/config";
 
-// The package's tests alone: `npm test -w raft-ts`.
+// Runs only this package's tests: `npm test -w raft-ts`.
 export default defineConfig({
   test: {
     include: ["**/*.test.ts"],

@@ -4,18 +4,18 @@ import { type Certificate, makeCertificate } from "./certificate.ts";
 import type { ClientCalls } from "./client.ts";
 import { Worker } from "./ipc.ts";
 
-/** What every topic of the benchmark works with. */
+/** Shared context for all benchmarks. */
 export interface Bench {
   readonly workshop: Workshop;
   readonly certificate: Certificate;
   readonly client: Worker<ClientCalls>;
-  /** Shorter and fewer runs: to check that the benchmark works, not for figures to quote. */
+  /** Runs fewer, shorter rounds as a smoke test. The results are not fit for publishing. */
   readonly quick: boolean;
-  /** Prints a progress message to stderr; the results go to stdout. */
+  /** Prints a progress message to stderr. Results go to stdout. */
   readonly progress: (text: string) => void;
 }
 
-/** The results of a topic: its tables, and the lines that close the report. */
+/** The results of one benchmark: its tables, and summary lines for the end of the report. */
 export interface Findings {
   readonly tables: readonly string[];
   readonly conclusions: readonly string[];

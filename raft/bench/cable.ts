@@ -4,19 +4,19 @@ import { nameOf } from "./certificate.ts";
 interface Strand {
   readonly near: Socket;
   readonly far: Socket;
-  /** The name of the member that dialled, read from the first bytes of the connection. */
+  /** The name of the connecting member, parsed from the first bytes of the connection. */
   from: string;
 }
 
 /**
- * The network cables of a cluster: every connection to a member goes through here. A cut leaves connections open but
- * passes no bytes, as when a plug is pulled; both ends must notice by themselves.
+ * TCP proxies that simulate the network links of a cluster. Cutting a link keeps its connections open but stops all
+ * traffic, like unplugging a cable, so both ends must detect the failure themselves.
  */
 export class Cables {
   readonly #strands = new Map<string, Set<Strand>>();
   readonly #cut = new Set<string>();
 
-  /** Opens an address that forwards to `target`, the address of the member `name`, and returns it. */
+  /** Starts a proxy for the member `name`, which listens on `target`. Returns the proxy's address. */
   async lead(name: string, target: string): Promise<string> {
     const [host, port] = target.split(":");
     const server = createServer((near) => {
@@ -58,7 +58,7 @@ export class Cables {
         strands.delete(strand);
         other.destroy();
       });
-      // The "close" handler above closes the other end; the error itself needs no report.
+      // The "close" handler above closes the other side, so the error can be ignored.
       one.on("error", () => undefined);
     }
   }
@@ -78,7 +78,7 @@ export function memberName(id: number): string {
   return `member-${id}`;
 }
 
-/** The name of the member that dialled, which the TLS hello has in the clear: see `peerName` in member.ts. */
+/** Extracts the connecting member's name from the SNI in the TLS ClientHello (see `peerName` in member.ts). */
 function dialler(hello: Buffer): string {
   const suffix = nameOf("");
   const end = hello.indexOf(suffix);

@@ -8,13 +8,13 @@ import { type Cell, table } from "./table.ts";
 interface Disturbance {
   readonly what: string;
   readonly seconds: number;
-  /** Starts the disturbance for a run of `seconds`; returns a function that ends it. */
+  /** Starts the disturbance for a run of `seconds`. Returns a function that stops it. */
   readonly begin: (bench: Bench, system: RaftSystem, seconds: number) => Promise<() => void>;
 }
 
 const stoppedShare = 0.8;
 
-/** Counts leader changes and writes while something disturbs a cluster under load. */
+/** Measures leader changes and write throughput while a loaded cluster is disturbed. */
 export async function measureCalm(bench: Bench): Promise<Findings> {
   const rows: Cell[][] = [];
   for (const { what, seconds, begin } of disturbances(bench.quick)) {
@@ -35,7 +35,7 @@ export async function measureCalm(bench: Bench): Promise<Findings> {
     rows.push([what, String(seconds), String(after.term - before.term), outcome.writesPerSecond, outcome.maxMs]);
     await system.close();
   }
-  const columns = ["disturbance", "seconds", "leader changes", "writes/s", "longest write ms"];
+  const columns = ["disturbance", "seconds", "leader changes", "writes/s", "max write ms"];
   return {
     tables: [table("leader changes under disturbance, 32 clients writing 256 bytes", columns, rows)],
     conclusions: [],
@@ -46,9 +46,9 @@ function disturbances(quick: boolean): readonly Disturbance[] {
   return [
     { what: "none", seconds: quick ? 3 : 20, begin: () => Promise.resolve(() => undefined) },
     { what: "all cores busy", seconds: quick ? 5 : 60, begin: keepCoresBusy },
-    { what: "fdatasync takes 50 to 500 ms more on the leader", seconds: quick ? 5 : 60, begin: slowLeader },
+    { what: "fdatasync delayed by 50 to 500 ms on the leader", seconds: quick ? 5 : 60, begin: slowLeader },
     {
-      what: `a follower stopped for ${quick ? 6 : 60} s returns`,
+      what: `follower resumes after a ${quick ? 6 : 60} s pause`,
       seconds: (quick ? 6 : 60) / stoppedShare,
       begin: stopFollower,
     },
@@ -77,7 +77,7 @@ async function stopFollower(_: Bench, system: RaftSystem, seconds: number): Prom
   const leader = await system.leadingMember();
   const follower = system.members.find((member) => member !== leader);
   follower?.worker.process.kill("SIGSTOP");
-  // The follower resumes while the clients still write.
+  // Resume the follower while the clients are still writing.
   const back = setTimeout(() => follower?.worker.process.kill("SIGCONT"), stoppedShare * seconds * 1_000);
   return () => clearTimeout(back);
 }

@@ -8,14 +8,14 @@ export interface Certificate {
 }
 
 /**
- * The TLS server name that `dialer` asks for: it is sent in the clear, so that a cable can read who dials. The
- * certificate is valid for all such names.
+ * Returns the TLS server name that `dialer` requests. SNI is unencrypted, so the link proxy can identify the caller.
+ * The certificate is valid for all such names.
  */
 export function nameOf(dialer: string): string {
   return `${dialer}.raft.bench`;
 }
 
-/** Makes one self-signed certificate for all peers and clients; it is also the authority that they trust. */
+/** Creates one self-signed certificate that all peers and clients use as both identity and CA. */
 export function makeCertificate(folder: string): Certificate {
   const keyFile = join(folder, "key.pem");
   const certificateFile = join(folder, "certificate.pem");

@@ -4,11 +4,11 @@ import { serve, setupOf } from "./ipc.ts";
 import { type Load, type Outcome, runLoad } from "./load.ts";
 import { dial, put, putRequests } from "./put.ts";
 
-/* The process in which all clients run: it sends writes by gRPC over mutual TLS to the system under test. */
+/* The load generator process. It sends writes to the system under test using gRPC with mutual TLS. */
 
 export interface ClientLoad extends Load {
   readonly path: string;
-  /** The leader comes first; when a write fails, the clients go on with the next target. */
+  /** The leader is listed first. Clients fail over to the next target when a write fails. */
   readonly targets: readonly string[];
   readonly valueBytes: number;
   readonly connections: number;
@@ -32,7 +32,7 @@ const calls = {
       const connection = lanes[tried]?.[client % load.connections];
       sent += 1;
       const request = requests[sent % requests.length];
-      if (connection === undefined || request === undefined) throw new Error("nowhere to write to");
+      if (connection === undefined || request === undefined) throw new Error("no write target is available");
       try {
         await put(connection, load.path, request, deadlineMs);
       } catch (error) {
@@ -50,7 +50,7 @@ const calls = {
     ended = true;
   },
 
-  /** Writes to all targets again and again; resolves with the monotonic time of the first write that succeeded. */
+  /** Retries writes on all targets. Resolves with the monotonic time of the first successful write. */
   firstWrite: async ({ path, targets }: { path: string; targets: readonly string[] }): Promise<string> => {
     const [request = Buffer.alloc(0)] = putRequests(256);
     let found: bigint | undefined;

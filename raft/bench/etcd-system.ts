@@ -11,14 +11,14 @@ import { poll, type System } from "./system.ts";
 
 const binary = "/usr/bin/etcd";
 
-/** The installed version of etcd, or the reason why there is none. Installs Debian's package if etcd is missing. */
+/** Returns the installed etcd version, or the reason why etcd is unavailable. Installs the Debian package if needed. */
 export function provideEtcd(): { readonly version: string } | { readonly missing: string } {
   if (!existsSync(binary)) {
     if (process.getuid?.() !== 0) return { missing: "etcd-server is not installed, and only root can install it" };
     try {
       execFileSync("apt-get", ["install", "-y", "--no-install-recommends", "etcd-server"], { stdio: "ignore" });
     } catch {
-      return { missing: "etcd-server is not installed and could not be" };
+      return { missing: "failed to install etcd-server" };
     }
   }
   const [line = ""] = execFileSync(binary, ["--version"]).toString().split("\n");
@@ -61,7 +61,7 @@ export class EtcdSystem implements System {
   }
 
   leader(): Promise<string> {
-    return poll("a leader of etcd", async () => {
+    return poll("an etcd leader", async () => {
       const states = await Promise.all(this.#clients.map(({ client }) => status(client)));
       const leaders = new Set(states.map((state) => state?.leader ?? "0"));
       const at = states.findIndex((state) => state !== undefined && state.leader === state.self);
@@ -91,7 +91,7 @@ function startMember(
   { workshop, certificate }: { readonly workshop: Workshop; readonly certificate: Certificate },
 ): ChildProcess {
   const own = ports[at];
-  if (own === undefined) throw new Error("every member has its ports");
+  if (own === undefined) throw new Error("no ports are allocated for this member");
   const clientUrl = `https://127.0.0.1:${own.client}`;
   const peerUrl = `https://127.0.0.1:${own.peer}`;
   const { certificateFile, keyFile } = certificate;
@@ -121,7 +121,7 @@ function startMember(
   return child;
 }
 
-/** A member's own id and its leader's, as decimal text, because etcd's ids have 64 bits. */
+/** The IDs of a member and its leader, as decimal strings because etcd IDs have 64 bits. */
 interface Status {
   readonly self: string;
   readonly leader: string;
@@ -129,7 +129,7 @@ interface Status {
 
 const overridden = { "grpc.ssl_target_name_override": nameOf("client"), "grpc.use_local_subchannel_pool": 1 };
 
-/** Calls `Maintenance.Status`; of the answer only `header.member_id` (field 1.2) and `leader` (field 4) are read. */
+/** Calls `Maintenance.Status` and decodes only `header.member_id` (field 1.2) and `leader` (field 4). */
 function status(client: grpc.Client): Promise<Status | undefined> {
   return new Promise((resolve) => {
     const none = (): Buffer => Buffer.alloc(0);

@@ -7,7 +7,7 @@ import { type Cell, table } from "./table.ts";
 
 interface Loss {
   readonly what: string;
-  /** Whether cables lie between the members. A cable would accept connections for a member that was killed. */
+  /** Whether members connect through link proxies. A proxy would keep accepting connections for a killed member. */
   readonly cabled: boolean;
   readonly strike: (leader: Member, cables: Cables) => void;
   readonly undo: (leader: Member, cables: Cables) => void;
@@ -27,7 +27,7 @@ const losses: readonly Loss[] = [
     undo: ({ worker }) => worker.process.kill("SIGCONT"),
   },
   {
-    what: "cables cut",
+    what: "network link cut",
     cabled: true,
     strike: ({ setup }, cables) => cables.cut(memberName(setup.id)),
     undo: ({ setup }, cables) => cables.heal(memberName(setup.id)),
@@ -35,8 +35,8 @@ const losses: readonly Loss[] = [
 ];
 
 /**
- * Measures the time from the loss of a leader, with default timings, to the next successful write of a client that
- * keeps asking all other members.
+ * Measures the time from a leader failure to the next successful write, with default timings and a client that keeps
+ * retrying on all other members.
  */
 export async function measureFailover(bench: Bench): Promise<Findings> {
   const rows: Cell[][] = [];
@@ -45,7 +45,8 @@ export async function measureFailover(bench: Bench): Promise<Findings> {
     const { p50Ms, p95Ms, maxMs } = summary(times);
     rows.push([loss.what, String(times.length), p50Ms, p95Ms, maxMs]);
   }
-  const title = "leader lost until the next write succeeds, default timings (tick 100 ms, election 11 to 15 ticks)";
+  const title =
+    "time from leader failure to the next successful write, default timings (tick 100 ms, election 11 to 15 ticks)";
   return { tables: [table(title, ["loss", "times", "p50 ms", "p95 ms", "max ms"], rows)], conclusions: [] };
 }
 
@@ -61,7 +62,7 @@ async function loseLeaders(bench: Bench, loss: Loss, times: number): Promise<rea
     bench.progress(`failover: ${loss.what}, ${outagesMs.length + 1} of ${times}`);
     const leader = await system.leadingMember();
     await client.call("firstWrite", { path, targets });
-    // The leader is lost at a random moment between two heartbeats.
+    // Fail the leader at a random point between two heartbeats.
     await pause(300 + Math.random() * 200);
     const lost = process.hrtime.bigint();
     loss.strike(leader, cables);

@@ -1,7 +1,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import type { Workshop } from "../test/workshop.ts";
 
-/** The functions that a process offers to its parent: called by name, with one argument. */
+/** The functions that a child process exposes to its parent. Each is called by name with one argument. */
 export type Calls = Readonly<Record<string, (argument: never) => unknown>>;
 
 interface Request {
@@ -16,7 +16,7 @@ interface Answer {
   readonly error?: string;
 }
 
-/** A child process, and the calls that it has not answered yet. */
+/** A child process and its pending calls. */
 export class Worker<Served extends Calls> {
   readonly process: ChildProcess;
   readonly #open = new Map<number, PromiseWithResolvers<unknown>>();
@@ -25,10 +25,10 @@ export class Worker<Served extends Calls> {
   constructor(workshop: Workshop, file: string, setup: unknown) {
     this.process = fork(file, [JSON.stringify(setup)]);
     workshop.adopt(this.process);
-    // The cast holds because `serve` below sends nothing but answers.
+    // The cast is safe because `serve` only sends responses.
     this.process.on("message", (message) => this.#settle(message as Answer));
     this.process.once("exit", () => {
-      for (const open of this.#open.values()) open.reject(new Error(`a process ended: ${file}`));
+      for (const open of this.#open.values()) open.reject(new Error(`child process exited: ${file}`));
       this.#open.clear();
     });
   }
@@ -45,11 +45,11 @@ export class Worker<Served extends Calls> {
     const open = Promise.withResolvers<unknown>();
     this.#open.set(this.#lastId, open);
     this.process.send({ id: this.#lastId, name, argument } satisfies Request);
-    // The cast holds because the function of this name gave the answer.
+    // The cast is safe because the response comes from the function with this name.
     return open.promise as Promise<Awaited<ReturnType<Served[Name]>>>;
   }
 
-  /** Lets the process end by itself, so that Node writes its profiles. */
+  /** Lets the process exit normally, so that Node writes its profiles. */
   async quit(): Promise<void> {
     const gone = new Promise((resolve) => this.process.once("exit", resolve));
     this.process.kill("SIGCONT");
@@ -71,15 +71,15 @@ export class Worker<Served extends Calls> {
   }
 }
 
-/** The setup that `Worker` passed to this process; therefore the cast holds. */
+/** Returns the setup that `Worker` passed to this process. The caller vouches for its type. */
 export function setupOf<Setup>(): Setup {
   return JSON.parse(process.argv[2] ?? "") as Setup;
 }
 
-/** Answers the parent's calls until the parent goes away; then this process exits. */
+/** Serves calls from the parent process, and exits when the parent disconnects. */
 export function serve(calls: Calls): void {
   process.on("message", (message) => {
-    // The cast holds because `Worker.call` sent the request, with an argument that fits the name.
+    // The cast is safe because `Worker.call` sent the request with an argument of the right type.
     const { id, name, argument } = message as Request;
     const run = async (): Promise<unknown> => calls[name]?.(argument as never);
     run().then(
@@ -88,6 +88,6 @@ export function serve(calls: Calls): void {
     );
   });
   process.on("disconnect", () => process.exit());
-  // The parent may have gone away while this process was still starting.
+  // The parent may have disconnected while this process was starting.
   if (!process.connected) process.exit();
 }

@@ -1,4 +1,4 @@
-/** How many clients write, and for how long. Each client sends one write after the other. */
+/** The number of clients and the duration of a run. Each client sends its writes sequentially. */
 export interface Load {
   readonly clients: number;
   readonly seconds: number;
@@ -14,7 +14,10 @@ export interface Outcome {
   readonly failures: number;
 }
 
-/** Runs the clients for the given time or until `ended` returns true. Failed writes are counted, and end no client. */
+/**
+ * Runs the clients for the given time or until `ended` returns true. A failed write is counted and does not stop the
+ * client.
+ */
 export async function runLoad(
   load: Load,
   write: (client: number) => Promise<unknown>,

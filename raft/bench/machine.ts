@@ -4,15 +4,15 @@ import { join } from "node:path";
 import type { Workshop } from "../test/workshop.ts";
 import { summary } from "./load.ts";
 
-/** Describes the machine: the figures mean little without it. */
+/** Describes the host, which is needed to interpret the results. */
 export function describeMachine(workshop: Workshop): string {
   const model = /^model name\s*: (.*)$/m.exec(readFileSync("/proc/cpuinfo", "latin1"))?.[1] ?? process.arch;
   const [load = ""] = readFileSync("/proc/loadavg", "latin1").split(" ");
   const { p50Ms, p99Ms } = syncTimes(workshop.folder);
   return [
-    `machine: ${availableParallelism()} cores (${model}), Linux ${release()}, Node ${process.version}`,
-    `load before the run: ${load}`,
-    `write of 512 bytes and fdatasync here: p50 ${p50Ms.toFixed(2)} ms, p99 ${p99Ms.toFixed(2)} ms`,
+    `host: ${availableParallelism()} cores (${model}), Linux ${release()}, Node ${process.version}`,
+    `load average before the run: ${load}`,
+    `512-byte write and fdatasync: p50 ${p50Ms.toFixed(2)} ms, p99 ${p99Ms.toFixed(2)} ms`,
   ].join("\n");
 }
 

@@ -9,8 +9,8 @@ import { measureSteps } from "./steps.ts";
 import { measureInside, measureWrites } from "./writes.ts";
 
 /*
- * npm run bench:raft [-- only=writes,failover] [-- quick]: the figures of raft-ts, measured on real processes with real
- * disks and TLS, all on loopback. Ratios within one run are what counts; absolute figures depend on the machine.
+ * Usage: npm run bench:raft [-- only=writes,failover] [-- quick]. Benchmarks raft-ts on loopback with real processes,
+ * disks and TLS. Compare ratios within one run, because absolute results depend on the host.
  */
 
 const topics: Readonly<Record<string, (bench: Bench) => Promise<Findings>>> = {
@@ -33,7 +33,7 @@ const unknown = [
   ...words.filter((word) => word !== "quick" && !word.startsWith("only=")),
 ];
 if (unknown.length > 0) {
-  process.stderr.write(`unknown: ${unknown.join(" ")}; say only=${Object.keys(topics).join(",")} or quick\n`);
+  process.stderr.write(`unknown arguments: ${unknown.join(" ")}; use only=${Object.keys(topics).join(",")} or quick\n`);
   process.exit(2);
 }
 
@@ -50,7 +50,7 @@ for (const [name, measure] of Object.entries(topics)) {
     for (const text of found.tables) process.stdout.write(`${text}\n`);
     conclusions.push(...found.conclusions);
   } catch (error) {
-    // A topic that fails is reported; the results of the others are still worth having.
+    // Report the failure and continue with the remaining benchmarks.
     failed = true;
     process.stdout.write(`${name}: failed: ${error instanceof Error ? error.message : String(error)}\n\n`);
     if (error instanceof Error) bench.progress(error.stack ?? "");

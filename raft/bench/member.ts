@@ -12,23 +12,21 @@ import { putRequests, putService } from "./put.ts";
 import { Store } from "./store.ts";
 import { pause } from "./system.ts";
 
-/* One member of a raft-ts cluster in a process of its own, with a gRPC service that takes writes. */
+/* Runs one raft-ts member in a separate process, with a gRPC service that accepts writes. */
 
 export interface MemberSetup {
   readonly id: number;
   readonly directory: string;
   readonly certificate: Certificate;
-  /**
-   * The port that this member listens on. The others reach it at `address`, which is a cable's if one lies in between.
-   */
+  /** The listen port. Peers connect to `address`, which may be a link proxy. */
   readonly port: number;
   readonly address: string;
   readonly found: boolean;
-  /** In hexadecimal; without a key the log is not encrypted. */
+  /** Hex-encoded. Without a key, the log is not encrypted. */
   readonly encryptionKey?: string;
   readonly ballastBytes?: number;
   readonly snapshotEntries?: number;
-  /** A module that implements `Front`: it opens a service of its own on top of this member. */
+  /** Path of a module that implements `Frontend` and starts an additional service on top of this member. */
   readonly front?: string;
 }
 
@@ -36,7 +34,7 @@ export interface Front {
   open(node: RaftNode, directory: string): Promise<void>;
 }
 
-/** How late timers fired: this is how long other work had to wait for the event loop. */
+/** Event loop lag, measured as the delay of timers. */
 export interface Lag {
   readonly p99Ms: number;
   readonly maxMs: number;
@@ -48,7 +46,7 @@ const setup = setupOf<MemberSetup>();
 const { key, certificate } = readCertificate(setup.certificate);
 const { id, address } = setup;
 const store = new Store(setup.ballastBytes ?? 0);
-/** The range from which the extra duration of each fdatasync is drawn. */
+/** The range of the random delay that is added to each fdatasync. */
 let slowness = { fromMs: 0, toMs: 0 };
 const files: FileLayer = {
   ...realFiles,
@@ -71,7 +69,7 @@ const node = await startRaft({
   ...(setup.snapshotEntries === undefined ? {} : { snapshotEntries: setup.snapshotEntries }),
   stateMachine: store,
   channelCredentials: () => grpc.credentials.createSsl(certificate, key, certificate),
-  // Names the member that dials, so that a cable between members can tell them apart.
+  // Identifies the calling member, so that the link proxy can distinguish connections.
   peerName: () => nameOf(memberName(id)),
   log: (_level, message) => {
     if (message === "took a snapshot") snapshotsTaken += 1;
@@ -98,7 +96,7 @@ await new Promise<void>((resolve, reject) => {
 });
 
 if (setup.front !== undefined) {
-  const front = (await import(setup.front)) as Front; // The cast: `front` must name such a module.
+  const front = (await import(setup.front)) as Front; // The cast assumes that `front` names a module of this type.
   await front.open(node, setup.directory);
 }
 

@@ -4,7 +4,7 @@ import protobuf from "protobufjs/minimal.js";
 import { bufferOf } from "../io/codec.ts";
 import { nameOf, type readCertificate } from "./certificate.ts";
 
-/** raft-ts takes the same request as etcd: `PutRequest { bytes key = 1; bytes value = 2; }`. */
+/** raft-ts accepts the same request as etcd: `PutRequest { bytes key = 1; bytes value = 2; }`. */
 export const putPath = { raft: "/raft.bench.Bench/Put", etcd: "/etcdserverpb.KV/Put" } as const;
 
 export const putService = {
@@ -19,7 +19,7 @@ export const putService = {
   },
 } as const satisfies grpc.ServiceDefinition;
 
-/** Requests for a small set of keys, made in advance, so that the client spends its time on sending. */
+/** Pre-encodes requests for a small set of keys, so that encoding does not slow down the client. */
 export function putRequests(valueBytes: number): readonly Buffer[] {
   const value = randomBytes(valueBytes);
   return Array.from({ length: 64 }, (_, key) => {
@@ -28,12 +28,12 @@ export function putRequests(valueBytes: number): readonly Buffer[] {
   });
 }
 
-/** The key of a request. It is the first field, so the request's second byte is its length. */
+/** Returns the key of a request. The key is the first field, so the second byte of the request is its length. */
 export function keyOf(request: Uint8Array): string {
   return bufferOf(request).toString("latin1", 2, 2 + (request[1] ?? 0));
 }
 
-/** A client with a connection of its own, which is made at the first call. */
+/** Creates a client with a dedicated connection, which is opened on the first call. */
 export function dial(target: string, { key, certificate }: ReturnType<typeof readCertificate>): grpc.Client {
   const credentials = grpc.credentials.createSsl(certificate, key, certificate);
   return new grpc.Client(target, credentials, {
@@ -46,7 +46,7 @@ export function dial(target: string, { key, certificate }: ReturnType<typeof rea
   });
 }
 
-/** Sends one write; rejects if it was refused, failed or took longer than the deadline. */
+/** Sends one write. Rejects if the write fails or exceeds the deadline. */
 export function put(client: grpc.Client, path: string, request: Buffer, deadlineMs: number): Promise<void> {
   return new Promise((resolve, reject) => {
     const options = { deadline: Date.now() + deadlineMs };

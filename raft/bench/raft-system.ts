@@ -17,11 +17,11 @@ export interface RaftSystemOptions {
   readonly ballastBytes?: number;
   readonly snapshotEntries?: number;
   readonly front?: string;
-  /** May put a forwarder, such as a cable, in front of a member; returns the address that everybody dials instead. */
+  /** Optionally puts a proxy in front of a member. Returns the address that peers and clients should use. */
   readonly between?: (id: number, address: string) => Promise<string>;
 }
 
-/** A member and its process. The setup stays the same when the process is replaced. */
+/** A member and its process. The setup is reused when the process restarts. */
 export class Member {
   readonly setup: MemberSetup;
   readonly #workshop: Workshop;
@@ -42,7 +42,7 @@ export class Member {
   }
 }
 
-/** A cluster of raft-ts: one process per member, on loopback, each with its own directory. */
+/** A raft-ts cluster on loopback, with one process and one directory per member. */
 export class RaftSystem implements System {
   readonly path = putPath.raft;
   readonly members: Member[] = [];
@@ -59,7 +59,7 @@ export class RaftSystem implements System {
     for (let count = 1; count < 3; count += 1) {
       const { id, address } = (await system.prepare()).setup;
       await poll(
-        "the founder to lead",
+        "the first member to become leader",
         async () => (await founder.worker.call("status", {})).role === "leader" || undefined,
       );
       await founder.worker.call("add", { id, address });
@@ -67,7 +67,7 @@ export class RaftSystem implements System {
     return system;
   }
 
-  /** Starts a process that is not a member yet; only the first one founds the cluster. */
+  /** Starts a process without adding it to the cluster. Only the first process bootstraps the cluster. */
   async prepare(): Promise<Member> {
     const { workshop, certificate, encrypted, name, ballastBytes, snapshotEntries, front, between } = this.#options;
     const id = this.members.length + 1;

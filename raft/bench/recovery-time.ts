@@ -4,7 +4,7 @@ import type { Bench, Findings } from "./bench.ts";
 
 const script = join(import.meta.dirname, "recovery.ts");
 
-/** Measures how long a member needs to read back a log of a million entries. */
+/** Measures how long a member takes to replay a log of a million entries. */
 export async function measureRecovery(bench: Bench): Promise<Findings> {
   bench.progress("recovery: writing and reading a log");
   const environment = { ...process.env, TMPDIR: bench.workshop.folder };
@@ -13,5 +13,5 @@ export async function measureRecovery(bench: Bench): Promise<Findings> {
   });
   if (status !== 0) throw new Error(stderr.toString());
   const lines = stdout.toString().trimEnd().replaceAll("\n", "\n  ");
-  return { tables: [`recovery of a log\n  ${lines}\n`], conclusions: [] };
+  return { tables: [`log recovery\n  ${lines}\n`], conclusions: [] };
 }

@@ -13,8 +13,8 @@ import { startRaft } from "../io/raft-node.ts";
 import { recoverLog } from "../io/recover.ts";
 
 /*
- * Measures how long it takes to read a log back: node raft/bench/recovery.ts [ENTRIES] [BYTES]. The log is written by
- * the code that members use. Each reading runs in a process of its own, so that its memory use can be measured.
+ * Measures log replay time. Usage: node raft/bench/recovery.ts [ENTRIES] [BYTES]. The log is written by the production
+ * code. Each replay runs in a separate process, so that its memory usage can be measured.
  */
 
 const entryCount = Number(process.argv[2] ?? 1_000_000);
@@ -26,7 +26,7 @@ const key = new Uint8Array(32).fill(3);
 interface Reading {
   readonly entries: number;
   readonly seconds: number;
-  /** Processor time. The rest of `seconds` was spent waiting, or went to other processes. */
+  /** CPU time. The rest of `seconds` was spent waiting for I/O or for the scheduler. */
   readonly busySeconds: number;
   readonly peakBytes: number;
   readonly keptBytes: number;
@@ -43,7 +43,7 @@ function optionsFor(directory: string, current: Key, keepFrom: number): DiskLogO
     onError: (error) => {
       throw error;
     },
-    onFull: () => console.error("no space"),
+    onFull: () => console.error("disk is full"),
     onSpace: () => undefined,
   };
 }
@@ -55,7 +55,7 @@ async function write(directory: string, current: Key): Promise<number> {
   for (let first = 1; first <= entryCount; first += batchEntries) {
     const length = Math.min(batchEntries, entryCount - first + 1);
     const entries = Array.from({ length }, (_, at) => entryAt(first + at, data));
-    // As a founding member leaves it: the entry that makes it a member is known to be committed.
+    // As after a bootstrap, the entry that adds the first member is marked as committed.
     const hard = first === 1 ? { term: 1, vote: 0, commit: 1 } : undefined;
     await new Promise<void>((done) => log.append({ hard, mark: undefined, entries, mustSync: true, done }));
   }
@@ -64,14 +64,14 @@ async function write(directory: string, current: Key): Promise<number> {
   return seconds;
 }
 
-/** The first entry founds a cluster of one member; all others are data. */
+/** The first entry bootstraps a single-member cluster. All other entries carry data. */
 function entryAt(index: number, data: Uint8Array): Entry {
   if (index > 1) return { kind: "normal", index, term: 1, data };
   const changes = [{ kind: "add-voter", id: 1, address: "127.0.0.1:1" }] as const;
   return { kind: "change", index, term: 1, change: { transition: "auto", changes } };
 }
 
-/** Starts the only member of a cluster, and returns the seconds until it leads and has applied the whole log. */
+/** Starts a single-member cluster. Returns the seconds until the member is the leader and has applied the whole log. */
 async function start(directory: string, current: Key): Promise<number> {
   let applied = 0;
   const begin = performance.now();
@@ -102,7 +102,7 @@ async function start(directory: string, current: Key): Promise<number> {
   return seconds;
 }
 
-/** Reads the log back and measures it, in a process that `readElsewhere` started. */
+/** Replays the log and measures it. Runs in the child process that `readInChildProcess` starts. */
 async function read(directory: string, current: Key, keepFrom: number): Promise<Reading> {
   const start = performance.now();
   const busy = process.cpuUsage();
@@ -126,26 +126,26 @@ function readElsewhere(directory: string, current: Key, keepFrom: number): Readi
   };
   const { stdout, stderr } = spawnSync(process.execPath, ["--expose-gc", script], { env: environment });
   if (stdout.length === 0) throw new Error(stderr.toString());
-  // The cast holds because this script printed it, in its last lines.
+  // The cast is safe because this script printed the JSON (see its last lines).
   return JSON.parse(stdout.toString()) as Reading;
 }
 
 async function measure(current: Key): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "raft-recovery-"));
-  const name = current === undefined ? "in clear" : "encrypted";
+  const name = current === undefined ? "unencrypted" : "encrypted";
   try {
     const seconds = await write(directory, current);
     console.log(`${name}: written in ${seconds.toFixed(2)} s, ${Math.round(entryCount / seconds)} entries per second`);
     for (const keepFrom of [0, Math.max(1, entryCount - 500)]) {
       const reading = readElsewhere(directory, current, keepFrom);
       console.log(
-        `${name}: read in ${reading.seconds.toFixed(2)} s (${reading.busySeconds.toFixed(2)} s of processor), ${Math.round(entryCount / reading.seconds)} entries per ` +
+        `${name}: read in ${reading.seconds.toFixed(2)} s (${reading.busySeconds.toFixed(2)} s of CPU time), ${Math.round(entryCount / reading.seconds)} entries per ` +
           `second; kept ${reading.entries} entries in ${Math.round(reading.keptBytes / mebibyte)} MiB, ` +
           `peak ${Math.round(reading.peakBytes / mebibyte)} MiB`,
       );
     }
     const started = await start(directory, current);
-    console.log(`${name}: a member leads and has applied everything after ${started.toFixed(2)} s`);
+    console.log(`${name}: member elected and log applied after ${started.toFixed(2)} s`);
   } finally {
     rmSync(directory, { recursive: true });
   }

@@ -9,7 +9,7 @@ const snapshotEntries = 60_000;
 const clients = 32;
 const valueBytes = 256;
 
-/** Measures how a new member receives the whole state while clients keep writing. */
+/** Measures a snapshot transfer to a new member while clients keep writing. */
 export async function measureSnapshot(bench: Bench): Promise<Findings> {
   const { workshop, certificate, quick } = bench;
   const megabytes = quick ? 50 : 500;
@@ -24,11 +24,11 @@ export async function measureSnapshot(bench: Bench): Promise<Findings> {
     snapshotEntries,
   });
   const leader = await system.leadingMember();
-  bench.progress("snapshot: writing until every member has taken one");
+  bench.progress("snapshot: writing until every member has taken a snapshot");
   await fill(system, leader);
   await leader.worker.call("load", { clients, valueBytes, seconds: 2, warmUpSeconds: 0 });
   const before = await write(bench, system, leader, 3);
-  bench.progress(`snapshot: ${megabytes} MB to a new member`);
+  bench.progress(`snapshot: sending ${megabytes} MB to a new member`);
   const newcomer = await system.prepare();
   for (const { worker } of [leader, newcomer]) await worker.call("watchLag", {});
   const loading = write(bench, system, leader, 300);
@@ -37,7 +37,7 @@ export async function measureSnapshot(bench: Bench): Promise<Findings> {
   const seconds = (performance.now() - start) / 1_000;
   const lags = [await leader.worker.call("lag", {}), await newcomer.worker.call("lag", {})] as const;
   const { restores } = await newcomer.worker.call("counts", {});
-  if (restores === 0) throw new Error("the new member got everything from the log: there was no snapshot to measure");
+  if (restores === 0) throw new Error("no snapshot to measure: the new member caught up from the log");
   await bench.client.call("endLoad", {});
   const during = await loading;
   await system.close();
@@ -53,17 +53,17 @@ interface Measured {
 }
 
 function report({ megabytes, seconds, lags: [leader, newcomer], before, during }: Measured): string {
-  const title = `a snapshot of ${megabytes} MB to a new member while ${clients} clients write`;
+  const title = `sending a ${megabytes} MB snapshot to a new member while ${clients} clients write`;
   return table(
     title,
     ["what", "value"],
     [
-      ["added until it votes, s", seconds],
+      ["time until promoted to voter, s", seconds],
       ["MB/s", megabytes / seconds],
-      ["event loop late on the leader, p99 ms", leader.p99Ms],
-      ["event loop late on the leader, max ms", leader.maxMs],
-      ["event loop late on the receiver, p99 ms", newcomer.p99Ms],
-      ["event loop late on the receiver, max ms", newcomer.maxMs],
+      ["leader event loop lag, p99 ms", leader.p99Ms],
+      ["leader event loop lag, max ms", leader.maxMs],
+      ["receiver event loop lag, p99 ms", newcomer.p99Ms],
+      ["receiver event loop lag, max ms", newcomer.maxMs],
       ["writes/s before", before.writesPerSecond],
       ["writes/s during the transfer", during.writesPerSecond],
       ["write p99 before, ms", before.p99Ms],
@@ -72,7 +72,7 @@ function report({ megabytes, seconds, lags: [leader, newcomer], before, during }
   );
 }
 
-/** Writes until every member has taken a snapshot, and none is still busy with it. */
+/** Writes until every member has finished taking a snapshot. */
 async function fill(system: RaftSystem, leader: Member): Promise<void> {
   await poll(
     "a snapshot on every member",

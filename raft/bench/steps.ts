@@ -6,14 +6,17 @@ import { Store } from "./store.ts";
 import { type Cell, table } from "./table.ts";
 
 const config: ConfigState = { voters: [1, 2, 3], outgoing: [], learners: [], learnersNext: [], autoLeave: false };
-/** A core's log is compacted once it holds this many applied entries, as it is after a snapshot. */
+/** Compact a core's log once it holds this many applied entries, as a snapshot would. */
 const compactEvery = 10_000;
 
-/** Measures the core alone: three cores in memory propose, replicate, commit and apply, and saving takes no time. */
+/**
+ * Benchmarks the core without I/O: three in-memory cores propose, replicate, commit and apply, and saves complete
+ * instantly.
+ */
 export async function measureSteps(bench: Bench): Promise<Findings> {
   const rows: Cell[][] = [];
   for (const batch of [1, 32, 256]) {
-    // The first run lets Node compile the code, and is not measured.
+    // The first run warms up the JIT and is not measured.
     run(batch, 500);
     const { entries, messages, seconds } = run(batch, bench.quick ? 1_000 : 5_000);
     rows.push([batch, entries / seconds, messages / seconds]);
@@ -25,7 +28,7 @@ export async function measureSteps(bench: Bench): Promise<Findings> {
 function run(batch: number, durationMs: number): { entries: number; messages: number; seconds: number } {
   const cores = new Map([1, 2, 3].map((id) => [id, newCore(id)]));
   const leader = cores.get(1);
-  if (leader === undefined) throw new Error("there is a first member");
+  if (leader === undefined) throw new Error("member 1 is missing");
   leader.campaign();
   settle(cores);
   const proposals = Array.from({ length: batch }, (): Proposal => ({ kind: "normal", data: new Uint8Array(256) }));
@@ -44,7 +47,7 @@ function run(batch: number, durationMs: number): { entries: number; messages: nu
   return { entries: leader.appliedIndex - first, messages, seconds: (now - start) / 1_000 };
 }
 
-/** Delivers messages until no core has any left to send. Returns how many there were. */
+/** Delivers messages until no core has any left to send. Returns the number of messages delivered. */
 function settle(cores: ReadonlyMap<number, RaftCore>): number {
   let count = 0;
   for (let busy = true; busy; ) {
@@ -81,7 +84,7 @@ function newCore(id: number): RaftCore {
     directory: "nowhere",
     stateMachine: new Store(0),
     channelCredentials: () => {
-      throw new Error("nothing is dialled here");
+      throw new Error("this benchmark does not open connections");
     },
     onFatal: (error) => {
       throw error;

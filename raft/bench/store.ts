@@ -4,7 +4,9 @@ import { keyOf } from "./put.ts";
 
 const chunkBytes = 256 * 1024;
 
-/** Keeps the last value of each key. Ballast makes its snapshots as large as wanted without taking that much memory. */
+/**
+ * Stores the last value of each key. Snapshots are padded with ballast, so they can be large without using much memory.
+ */
 export class Store implements StateMachine {
   readonly #ballastBytes: number;
   #values = new Map<string, Uint8Array>();
@@ -34,7 +36,7 @@ export class Store implements StateMachine {
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    // The values come first and take a few kilobytes; the ballast after them is read and dropped.
+    // The values come first and take a few kilobytes. The ballast after them is read and discarded.
     const parts: Uint8Array[] = [];
     let bytes = 0;
     for await (const chunk of chunks) {

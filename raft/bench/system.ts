@@ -1,18 +1,18 @@
-/** Three servers that replicate what clients write to them. */
+/** A replicated three-server system under test. */
 export interface System {
   readonly name: string;
   readonly pids: readonly number[];
-  /** The path of the gRPC method that takes writes. */
+  /** The path of the gRPC method that accepts writes. */
   readonly path: string;
-  /** The address where the leader takes writes. Waits until the members agree on a leader. */
+  /** Waits until the members agree on a leader, and returns the leader's client address. */
   leader(): Promise<string>;
-  /** Stops all processes (SIGSTOP), so that they don't disturb the measurement of another system. */
+  /** Suspends all processes (SIGSTOP), so that they do not disturb the measurement of another system. */
   pause(): void;
   resume(): void;
   close(): Promise<void>;
 }
 
-/** Calls `look` again and again until it returns a value. */
+/** Polls `check` until it returns a value. */
 export async function poll<Value>(
   what: string,
   look: () => Promise<Value | undefined>,
@@ -23,7 +23,7 @@ export async function poll<Value>(
     if (found !== undefined) return found;
     await pause(20);
   }
-  throw new Error(`waited ${deadlineMs} ms in vain for ${what}`);
+  throw new Error(`timed out after ${deadlineMs} ms waiting for ${what}`);
 }
 
 export function pause(durationMs: number): Promise<void> {

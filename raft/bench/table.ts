@@ -1,6 +1,6 @@
 export type Cell = string | number;
 
-/** Formats a table as plain text: a title, the names of the columns, the rows. Numbers are aligned to the right. */
+/** Formats a plain-text table with a title and column headers. Numbers are right-aligned. */
 export function table(title: string, columns: readonly string[], rows: readonly (readonly Cell[])[]): string {
   const texts = [columns, ...rows].map((row) => row.map(text));
   const widths = columns.map((_, at) => Math.max(...texts.map((row) => row[at]?.length ?? 0)));
@@ -14,7 +14,7 @@ export function table(title: string, columns: readonly string[], rows: readonly 
   return [title, ...lines.map((line) => `  ${line}`), ""].join("\n");
 }
 
-/** Rounds a number to three digits that mean something; whole numbers from 100 on. */
+/** Formats a number with about three significant digits, or as an integer from 100 up. */
 function text(cell: Cell): string {
   if (typeof cell === "string") return cell;
   if (!Number.isFinite(cell)) return "-";

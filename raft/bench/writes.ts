@@ -16,15 +16,15 @@ interface Shape {
 }
 
 /**
- * Compares writes per second, latency and cost of raft-ts and etcd, with the same clients, requests and disk. The speed
- * of a machine changes from minute to minute, so each shape of load is measured in short rounds, in which the systems
- * take turns, and medians count.
+ * Compares throughput, latency and CPU cost of raft-ts and etcd with the same clients, requests and disk. Host speed
+ * varies from minute to minute, so each workload runs in short rounds that alternate between the systems, and medians
+ * are reported.
  */
 export async function measureWrites(bench: Bench): Promise<Findings> {
   const { workshop, certificate, quick } = bench;
   const etcd = provideEtcd();
   const raft = await RaftSystem.start({ name: "raft-ts", encrypted: true, workshop, certificate });
-  const plain = await RaftSystem.start({ name: "raft-ts, log in the clear", encrypted: false, workshop, certificate });
+  const plain = await RaftSystem.start({ name: "raft-ts, unencrypted log", encrypted: false, workshop, certificate });
   const systems: System[] = [raft, plain];
   if ("version" in etcd) systems.push(await EtcdSystem.start({ workshop, certificate }));
   for (const system of systems) system.pause();
@@ -35,13 +35,14 @@ export async function measureWrites(bench: Bench): Promise<Findings> {
   for (const shape of shapes(quick)) {
     if (shape.clients !== warmFor) await warmUp(bench, systems, shape.clients);
     warmFor = shape.clients;
-    // Etcd's log is not encrypted. Single writes feel encryption most; under load one row is enough to show its cost.
+    // etcd's log is not encrypted. Encryption affects single writes most, so one row is enough to show its cost under
+    // load.
     const isPlainShown = shape.clients === 1 || (shape.clients === 32 && shape.valueBytes === 256);
     const compared = systems.filter((system) => system !== plain || isPlainShown);
     const found = new Map<string, Measured[]>(compared.map(({ name }) => [name, []]));
     for (let round = 0; round < rounds; round += 1) {
       bench.progress(`writes: ${shape.clients} clients, ${shape.valueBytes} bytes, round ${round + 1} of ${rounds}`);
-      // The order alternates, so that no system always runs right after the same other one.
+      // Alternate the order, so that no system always runs after the same other system.
       const order = round % 2 === 0 ? compared : compared.toReversed();
       for (const system of order) found.get(system.name)?.push(await measure(bench, system, shape, seconds));
     }
@@ -56,12 +57,12 @@ export async function measureWrites(bench: Bench): Promise<Findings> {
     system.resume();
     await system.close();
   }
-  const beside = "version" in etcd ? `raft-ts beside ${etcd.version}` : "raft-ts";
-  const title = `writes over gRPC with TLS, ${beside}, medians of ${rounds} rounds of ${seconds} s in turns`;
+  const beside = "version" in etcd ? `raft-ts compared with ${etcd.version}` : "raft-ts";
+  const title = `writes over gRPC with TLS, ${beside}, medians of ${rounds} alternating rounds of ${seconds} s`;
   return { tables: [table(title, ["bytes", "clients", "system", ...columns], rows)], conclusions };
 }
 
-/** Measures clients in the leader's own process: what the library does without a service around it. */
+/** Runs the clients in the leader's process, to measure the library without a service in front of it. */
 export async function measureInside(bench: Bench): Promise<Findings> {
   const { workshop, certificate, quick } = bench;
   const system = await RaftSystem.start({ name: "inside", encrypted: true, workshop, certificate });
@@ -80,20 +81,20 @@ export async function measureInside(bench: Bench): Promise<Findings> {
     ]);
   }
   await system.close();
-  const title = `writes by clients inside the leader's process, raft-ts, ${seconds} s a row`;
-  const known = "known, not measured here: HashiCorp raft 1.1.2 on BoltDB in that shape 900, 5000 and 15000 writes/s";
+  const title = `in-process writes on the leader, raft-ts, ${seconds} s per row`;
+  const known =
+    "for reference (not measured here): HashiCorp raft 1.1.2 on BoltDB reaches 900, 5000 and 15000 writes/s with these workloads";
   return { tables: [table(title, ["bytes", "clients", ...columns], rows)], conclusions: [known] };
 }
 
 /**
- * Lets each system run before it is measured. Node compiles a function to machine code only after some ten thousand
- * calls, while etcd is compiled in advance. A single client takes other code paths than many, and needs longer for so
- * many calls.
+ * Warms up each system. Node optimizes a function only after tens of thousands of calls, whereas etcd is compiled ahead
+ * of time. A single client uses different code paths than many clients, and needs longer to make that many calls.
  */
 async function warmUp(bench: Bench, systems: readonly System[], clients: number): Promise<void> {
   const seconds = clients === 1 ? 45 : 10;
   for (const system of systems) {
-    bench.progress(`writes: ${system.name} warms up for ${clients} clients`);
+    bench.progress(`writes: warming up ${system.name} for ${clients} clients`);
     await measure(bench, system, { clients, valueBytes: 256 }, bench.quick ? seconds / 5 : seconds);
   }
 }
@@ -101,7 +102,7 @@ async function warmUp(bench: Bench, systems: readonly System[], clients: number)
 const columns = ["writes/s", "p50 ms", "p99 ms", "cpu s per 1000"];
 const connectionsMax = 8;
 
-/** Single writes come last, because they suffer most if some code is not compiled yet. */
+/** The single-client workload runs last, because it is the most sensitive to JIT warm-up. */
 function shapes(quick: boolean): readonly Shape[] {
   const sizes = quick ? [256] : [256, 4096];
   return [256, 32, 1].flatMap((clients) => sizes.map((valueBytes) => ({ clients, valueBytes })));
@@ -125,7 +126,7 @@ async function measure(bench: Bench, system: System, shape: Shape, seconds: numb
   const used = processorSeconds(system.pids) - before;
   system.pause();
   if (outcome.failures > 0)
-    throw new Error(`${outcome.failures} writes to ${system.name} failed: the row would not compare`);
+    throw new Error(`${outcome.failures} writes to ${system.name} failed, so the results are not comparable`);
   return costed(outcome, seconds, used);
 }
 
@@ -151,13 +152,15 @@ interface Pair {
   readonly theirs: readonly Measured[];
 }
 
-/** Computes the ratios of each round, then their medians: only within a round both systems had the same conditions. */
+/**
+ * Computes ratios per round and then their medians, because conditions are only equal for both systems within a round.
+ */
 function compare({ name, shape, ours, theirs }: Pair): string {
   const [rate, p50, p99, cost] = figures.map((figure) => {
     const ratios = ours.map((own, round) => figure(own) / figure(theirs[round] ?? own));
     return `${median(ratios).toFixed(2)} x`;
   });
-  const what = `${name} to etcd, ${shape.valueBytes} bytes, ${shape.clients} clients:`;
+  const what = `${name} relative to etcd, ${shape.valueBytes} bytes, ${shape.clients} clients:`;
   return `${what} writes/s ${rate}, p50 ${p50}, p99 ${p99}, cpu per write ${cost}`;
 }
 

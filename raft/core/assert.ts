@@ -1,9 +1,9 @@
-/** Crashes when something that must hold does not: a broken invariant is our own bug, never a caller's mistake. */
+/** Throws if an invariant is violated. This always indicates a bug in raft-ts, not a caller error. */
 export function assert(condition: boolean, message: string): asserts condition {
-  if (!condition) throw new Error(`raft invariant broken: ${message}`);
+  if (!condition) throw new Error(`raft invariant violated: ${message}`);
 }
 
-/** Ends a switch over a union type. A new member of the type that the switch does not handle is a type error here. */
+/** Exhaustiveness check for a switch over a union type: an unhandled case is a compile error. */
 export function unreachable(value: never): never {
-  throw new Error(`raft invariant broken: unexpected ${JSON.stringify(value)}`);
+  throw new Error(`raft invariant violated: unexpected ${JSON.stringify(value)}`);
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { coreOf, Net } from "../test/net.ts";
 
-test("a candidate asks for votes only once its own vote is on disk", () => {
+test("requests votes only after the candidate's own vote is saved", () => {
   const core = coreOf(1, { voters: [1, 2, 3] }, { preVote: false });
   core.campaign();
   const ready = core.ready();
@@ -11,10 +11,10 @@ test("a candidate asks for votes only once its own vote is on disk", () => {
   expect(ready.messagesAfterSave.map(({ kind, to }) => `${kind} ${to}`)).toEqual(["vote 2", "vote 3"]);
 });
 
-test("a candidate that learns of its own removal is no candidate any more, whatever votes still come", () => {
+test("abandons the campaign when the candidate learns of its removal, even if more votes arrive", () => {
   const net = new Net([1, 2, 3, 4], { voters: [1, 2, 3, 4] }, { preVote: false, checkQuorum: false });
   net.elect(1);
-  // Member 3 has the change, but does not hear that it is committed.
+  // Member 3 receives the change, but not the commit index that covers it.
   net.passes = ({ kind, to }) => to !== 3 || kind !== "append" || net.core(3).lastIndex < 3;
   net.change(1, { kind: "remove", id: 3, address: "" });
   expect(net.core(3).config.voters).toEqual([1, 2, 3, 4]);

@@ -36,20 +36,20 @@ test.each([
   [{ voters: [1] }, "r1", "the last voter cannot be removed"],
   [{ voters: [1] }, "v2 v3", { voters: [1, 2, 3], outgoing: [1], autoLeave: true }],
   [{ voters: [1, 2] }, "r1 l2 v3", { voters: [3], outgoing: [1, 2], learnersNext: [2], autoLeave: true }],
-  [{ voters: [1, 2], outgoing: [1] }, "v3", "a joint configuration must be left first"],
-  [{ voters: [1, 2], outgoing: [1] }, "v3 v4", "the configuration is joint already"],
+  [{ voters: [1, 2], outgoing: [1] }, "v3", "must leave the joint configuration first"],
+  [{ voters: [1, 2], outgoing: [1] }, "v3 v4", "the configuration is already joint"],
   [{ voters: [3], outgoing: [1, 2], learnersNext: [2] }, "", { voters: [3], learners: [2] }],
   [{ voters: [1] }, "", "the configuration is not joint"],
-])("%j and %s make %j", (before, words, after) => {
+])("from %j, applying %s yields %j", (before, words, after) => {
   expect(changed(before, words)).toEqual(after);
 });
 
-test("a single change can be made joint, left by hand or by itself", () => {
+test("supports joint consensus for a single change, with explicit or automatic leave", () => {
   expect(changed({ voters: [1] }, "v2", "explicit")).toEqual({ voters: [1, 2], outgoing: [1] });
   expect(changed({ voters: [1] }, "v2", "implicit")).toEqual({ voters: [1, 2], outgoing: [1], autoLeave: true });
 });
 
-test("an empty change leaves a joint configuration whatever its transition, and is nothing elsewhere", () => {
+test("leaves a joint configuration on an empty change, and rejects an empty change otherwise", () => {
   expect(changed({ voters: [1, 2], outgoing: [1] }, "", "explicit")).toEqual({ voters: [1, 2] });
   expect(changed({ voters: [1] }, "", "explicit")).toBe("the configuration is not joint");
 });

@@ -5,7 +5,7 @@ export interface Config {
   readonly incoming: ReadonlySet<number>;
   readonly outgoing: ReadonlySet<number>;
   readonly learners: ReadonlySet<number>;
-  /** Members of `outgoing` that become learners when the joint configuration is left. */
+  /** Members of `outgoing` that become learners when the cluster leaves the joint configuration. */
   readonly learnersNext: ReadonlySet<number>;
   readonly autoLeave: boolean;
 }
@@ -14,7 +14,7 @@ export type ConfigResult =
   | { readonly kind: "config"; readonly config: Config }
   | { readonly kind: "invalid"; readonly detail: string };
 
-/** The configuration after a change, or why the change is not allowed now. */
+/** Returns the configuration after a change, or the reason why the change is invalid. */
 export function changeConfig(config: Config, change: ConfigChange): ConfigResult {
   if (change.changes.length === 0) return leaveJoint(config);
   const explicit = change.transition !== "auto";
@@ -42,12 +42,12 @@ export function configState(config: Config): ConfigState {
   };
 }
 
-/** All voters and learners by rising id, so that every loop over the members has the same order everywhere. */
+/** Returns all voters and learners sorted by ID, so that iteration order is the same on every member. */
 export function participants(config: Config): readonly number[] {
   return sorted(new Set([...config.incoming, ...config.outgoing, ...config.learners]));
 }
 
-/** The voters of both halves, in the order of their ids. */
+/** Returns the incoming and outgoing voters, sorted by ID. */
 export function voters(config: Config): readonly number[] {
   return sorted(new Set([...config.incoming, ...config.outgoing]));
 }
@@ -72,19 +72,19 @@ interface Draft {
 }
 
 function changeSimply(config: Config, changes: readonly MemberChange[]): ConfigResult {
-  if (isJoint(config)) return invalid("a joint configuration must be left first");
+  if (isJoint(config)) return invalid("must leave the joint configuration first");
   const draft = draftOf(config, config.outgoing);
   for (const change of changes) applyTo(draft, change);
   if (draft.incoming.size === 0) return invalid("the last voter cannot be removed");
   const changed = [...new Set([...config.incoming, ...draft.incoming])].filter(
     (id) => config.incoming.has(id) !== draft.incoming.has(id),
   );
-  if (changed.length > 1) return invalid("more than one voter changes without joint consensus");
+  if (changed.length > 1) return invalid("cannot change more than one voter without joint consensus");
   return { kind: "config", config: { ...draft, autoLeave: false } };
 }
 
 function enterJoint(config: Config, change: ConfigChange): ConfigResult {
-  if (isJoint(config)) return invalid("the configuration is joint already");
+  if (isJoint(config)) return invalid("the configuration is already joint");
   if (config.incoming.size === 0) return invalid("a configuration without voters cannot become joint");
   const draft = draftOf(config, new Set(config.incoming));
   for (const single of change.changes) applyTo(draft, single);
@@ -115,7 +115,7 @@ function applyTo(draft: Draft, change: MemberChange): void {
     case "add-learner":
       if (draft.learners.has(change.id)) break;
       forget(draft, change.id);
-      // A voter of the outgoing half must keep voting until the joint configuration is left.
+      // An outgoing voter must keep voting until the cluster leaves the joint configuration.
       (draft.outgoing.has(change.id) ? draft.learnersNext : draft.learners).add(change.id);
       break;
     case "remove":

@@ -1,12 +1,12 @@
-/** A delay is forgotten after this many times its own length. */
+/** A recorded delay decays to zero over this many times its own duration. */
 const forgetting = 300;
 
 /**
- * How late those heartbeats and answers were that arrived lately. The second longest delay counts, because a single
- * long one may have been a broken cable. Any unit of time will do.
+ * Tracks recent delays of heartbeats and responses. It reports the second-longest delay, because a single long delay
+ * may have been a network outage. Works with any time unit.
  */
 export class Delays {
-  /** The two longest delays as of the time `#asOf`. They shrink from then on. */
+  /** The two longest delays at the time `#asOf`. They decay from then on. */
   #longest = 0;
   #second = 0;
   #asOf = 0;

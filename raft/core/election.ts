@@ -5,21 +5,23 @@ import { appendOwn, broadcastAppend } from "./replicate.ts";
 import { becomeFollower, promotable, type RaftState, reset, send } from "./state.ts";
 import { type Message, nobody, type VoteReply, type VoteRequest } from "./types.ts";
 
-/** `transfer` skips the pre-vote and overrides the lease: the old leader asked for it. */
+/** `transfer` skips the pre-vote and overrides the lease, because the old leader requested the election. */
 export type CampaignKind = "pre-election" | "election" | "transfer";
 
-/** Whether a message may leave before its sender's state is saved: no member relies on a pre-vote's answer later. */
+/** Returns true if a message may be sent before the sender's state is saved. Pre-vote responses are non-binding. */
 export function promisesNothing(message: Message): boolean {
   return message.kind === "pre-vote-reply";
 }
 
-/** Starts an election if this member may win one. */
+/** Starts an election if this member is eligible. */
 export function campaign(state: RaftState, kind: CampaignKind): void {
   if (state.role === "leader" || !promotable(state) || hasUnappliedChange(state)) return;
   startCampaign(state, kind);
 }
 
-/** The leader wants this member to succeed it: campaigns at once, or once committed membership changes are applied. */
+/**
+ * Handles TimeoutNow from the leader: campaigns immediately, or as soon as committed membership changes are applied.
+ */
 export function takeOver(state: RaftState): void {
   state.calledUpon = hasUnappliedChange(state);
   campaign(state, "transfer");
@@ -29,7 +31,7 @@ export function handleVoteRequest(state: RaftState, request: VoteRequest): void 
   const free = state.vote === nobody && state.leader === nobody;
   const future = request.kind === "pre-vote" && request.term > state.term;
   const mayVote = state.vote === request.from || free || future;
-  // Learners vote too, because a member that was just made a voter may be asked before it knows that.
+  // Learners vote too, because a newly promoted voter may receive a vote request before it learns of its promotion.
   if (mayVote && state.log.isUpToDate(request.lastIndex, request.lastTerm)) {
     grant(state, request);
     if (request.kind === "vote") {
@@ -49,16 +51,15 @@ export function refuse(state: RaftState, request: VoteRequest): void {
 }
 
 /**
- * Takes over what a refusing voter knows to be committed: that is committed whatever the terms. A candidate that has
- * not heard of a committed change may be waiting for a vote that the change made needless. That happens when a leader
- * is removed and falls before it could tell the others: its log may be longer than theirs, so it refuses them its vote,
- * but it can no longer lead them.
+ * Adopts the commit index from a vote rejection, which is valid regardless of terms. Without it, a candidate that
+ * missed the commit of a change could wait for a vote that it no longer needs. This happens when a removed leader
+ * crashes before announcing the commit: its longer log makes it reject all candidates, but it cannot be elected itself.
  */
 export function learnCommit(state: RaftState, { commit, commitTerm }: VoteReply): void {
   if (state.role !== "leader" && commitTerm > 0 && state.log.term(commit) === commitTerm) state.log.commitTo(commit);
 }
 
-/** Counts a vote in a running election. Ignores answers to pre-votes during the vote proper, and the reverse. */
+/** Counts a vote in the current election. Ignores pre-vote responses during the real vote, and vice versa. */
 export function handleVoteReply(state: RaftState, reply: VoteReply): void {
   const expected = state.role === "pre-candidate" ? "pre-vote-reply" : "vote-reply";
   if (reply.kind !== expected || (state.role !== "pre-candidate" && state.role !== "candidate")) return;
@@ -83,14 +84,14 @@ const granted = { reject: false, commit: 0, commitTerm: 0 } as const;
 
 function grant(state: RaftState, request: VoteRequest): void {
   const kind = request.kind === "vote" ? "vote-reply" : "pre-vote-reply";
-  // Answers in the term of the request: the candidate would take a pre-vote granted in an older term for outdated.
+  // Respond with the request's term, because the candidate would discard a pre-vote from an older term as stale.
   send(state, { kind, from: state.id, to: request.from, term: request.term, ...granted });
 }
 
 function startCampaign(state: RaftState, kind: CampaignKind): void {
-  assert(state.role !== "leader", "a leader does not campaign");
+  assert(state.role !== "leader", "a leader must not campaign");
   if (kind === "pre-election") {
-    // A pre-vote changes neither term nor vote, because a member that cannot win must not disturb the others.
+    // A pre-vote changes neither term nor vote, so that a member that cannot win does not disrupt the cluster.
     state.tracker.votes = new Map();
     state.leader = nobody;
     state.role = "pre-candidate";
@@ -119,16 +120,20 @@ function becomeLeader(state: RaftState): void {
   state.leader = state.id;
   state.role = "leader";
   const own = state.tracker.progress.get(state.id);
-  assert(own !== undefined, "only a member is elected");
+  assert(own !== undefined, "an elected leader must be a member");
   own.becomeReplicate();
   own.recentActive = true;
-  // The log may have configuration changes to apply. Waiting until all of it is applied is cheaper than a search.
+  // The log may contain unapplied configuration changes. Waiting until the whole log is applied is cheaper than
+  // scanning it.
   state.pendingChangeIndex = state.log.lastIndex;
-  // Entries of earlier terms are committed only together with an entry of the new leader's own term.
+  // Append a no-op, because entries from earlier terms can only be committed along with an entry from the current term.
   appendOwn(state, [{ kind: "normal", data: noData }]);
 }
 
-/** Whether a configuration change is committed but not applied yet. It may have changed who the voters are. */
+/**
+ * Returns true if a configuration change is committed but not yet applied. Such a change may have altered the voter
+ * set.
+ */
 function hasUnappliedChange(state: RaftState): boolean {
   const { log } = state;
   if (log.applied >= log.committed || log.restoring) return false;

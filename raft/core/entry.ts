@@ -1,9 +1,12 @@
 import type { Entry, Proposal } from "./types.ts";
 
-/** Roughly the bytes that an entry takes in messages and on disk beyond its payload. The limits need no more. */
+/** Approximate per-entry overhead in messages and on disk. An estimate is good enough for the size limits. */
 const entryOverheadBytes = 24;
 
-/** The bytes that count against limits. Changes and a new leader's empty entry count as 0, so that they always fit. */
+/**
+ * Returns the size that counts against limits. Configuration changes and no-op entries count as 0, so that they always
+ * fit.
+ */
 export function payloadBytes(entry: Proposal): number {
   return entry.kind === "normal" ? entry.data.byteLength : 0;
 }
@@ -16,7 +19,7 @@ export function entriesBytes(entries: readonly Entry[]): number {
   return entries.reduce((sum, entry) => sum + entryBytes(entry), 0);
 }
 
-/** The payload bytes of many entries together. */
+/** Returns the total payload size of the entries. */
 export function payloadsBytes(entries: readonly Proposal[]): number {
   return entries.reduce((sum, entry) => sum + payloadBytes(entry), 0);
 }

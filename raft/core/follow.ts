@@ -2,7 +2,7 @@ import { configFrom } from "./config.ts";
 import { becomeFollower, type RaftState, send } from "./state.ts";
 import { type Append, type Heartbeat, type InstallSnapshot, nobody, type SnapshotMark } from "./types.ts";
 
-/** Takes the entries of the leader's append, or refuses them and says where the logs may still agree. */
+/** Appends the leader's entries, or rejects them with a hint at the last index where the logs may match. */
 export function handleAppend(state: RaftState, message: Append): void {
   const { log } = state;
   if (message.previousIndex < log.committed) {
@@ -40,12 +40,15 @@ export function handleSnapshot(state: RaftState, message: InstallSnapshot): void
   acknowledge(state, message.from, restored ? state.log.lastIndex : state.log.committed);
 }
 
-/** Tells a leader of an older term that there is a newer one. The acknowledged index of 0 promises nothing. */
+/** Notifies a stale leader of the newer term. Acknowledging index 0 has no effect on replication. */
 export function answerStaleLeader(state: RaftState, to: number): void {
   acknowledge(state, to, 0);
 }
 
-/** Replaces log and configuration with the snapshot's. False when the log already holds what the snapshot covers. */
+/**
+ * Replaces the log and configuration with the snapshot's. Returns false if the log already contains the entries that
+ * the snapshot covers.
+ */
 function restore(state: RaftState, snapshot: SnapshotMark): boolean {
   const { log, tracker } = state;
   if (snapshot.index <= log.committed) return false;
@@ -53,9 +56,9 @@ function restore(state: RaftState, snapshot: SnapshotMark): boolean {
     becomeFollower(state, { term: state.term + 1, leader: nobody });
     return false;
   }
-  // The snapshot's configuration may lack this member if it joined later. Entries after the snapshot will add it.
+  // The snapshot's configuration may not include this member if it joined later. Subsequent entries will add it.
   if (log.term(snapshot.index) === snapshot.term) {
-    // This log holds the same entries. Only the knowledge that they are committed was missing.
+    // The log already has these entries, so only the commit index needs to advance.
     log.commitTo(snapshot.index);
     return false;
   }

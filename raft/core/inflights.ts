@@ -18,21 +18,21 @@ export class Inflights {
     this.#maxBytes = options.maxBytes;
   }
 
-  /** Notes a message whose last entry is `index`. Indexes must rise; the window must not be full. */
+  /** Records a message whose last entry is `index`. Indexes must increase, and the window must not be full. */
   add(index: number, bytes: number): void {
-    assert(!this.full, "the window has room for one more message");
+    assert(!this.full, "the inflight window must not be full");
     this.#flights.push({ index, bytes });
     this.#bytes += bytes;
   }
 
-  /** Forgets every message up to and including `index`. */
+  /** Frees every message up to and including `index`. */
   freeUpTo(index: number): void {
     for (let flight = this.#flights[this.#head]; flight !== undefined; flight = this.#flights[this.#head]) {
       if (flight.index > index) break;
       this.#bytes -= flight.bytes;
       this.#head += 1;
     }
-    // The array is cut only when more than half of it is freed, so that freeing stays cheap on average.
+    // Compact the array only when more than half of it is free, to keep the amortized cost low.
     if (this.#head > 64 && this.#head * 2 > this.#flights.length) {
       this.#flights = this.#flights.slice(this.#head);
       this.#head = 0;
@@ -49,7 +49,7 @@ export class Inflights {
     return this.#flights.length - this.#head;
   }
 
-  /** The limit on bytes is soft: one message may exceed it. */
+  /** The byte limit is soft: one message may exceed it. */
   get full(): boolean {
     return this.count >= this.#maxCount || this.#bytes >= this.#maxBytes;
   }

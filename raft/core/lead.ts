@@ -3,7 +3,10 @@ import { broadcastAppend, broadcastHeartbeat, maybeCommit, sendAppend } from "./
 import { becomeFollower, callUpon, type RaftState, toleratedTicks } from "./state.ts";
 import { type AppendReply, type HeartbeatReply, nobody } from "./types.ts";
 
-/** One tick of a leader: sends heartbeats, and checks once per election timeout whether a quorum still answers. */
+/**
+ * Advances a leader by one tick: sends heartbeats, and checks once per election timeout that a quorum is still
+ * responding.
+ */
 export function tickLeader(state: RaftState): void {
   state.heartbeatElapsed += 1;
   state.electionElapsed += 1;
@@ -12,7 +15,7 @@ export function tickLeader(state: RaftState): void {
   if (state.electionElapsed >= toleratedTicks(state)) {
     state.electionElapsed = 0;
     if (state.options.checkQuorum) checkQuorum(state);
-    // A transfer of the leadership that takes longer than this has failed, and this member goes on leading.
+    // Abort a leadership transfer that has not completed within an election timeout.
     state.transferee = nobody;
   }
   if (state.role === "leader" && state.heartbeatElapsed >= state.options.heartbeatTicks) {
@@ -48,27 +51,27 @@ export function handleHeartbeatReply(state: RaftState, reply: HeartbeatReply): v
   if (state.retiring) retire(state);
 }
 
-/** Asks for a read point, from which reads are linearizable. It is among the `reads` of a later Ready. */
+/** Requests a read index for a linearizable read. The result appears in the `reads` of a later Ready. */
 export function askRead(state: RaftState, id: number): void {
   if (!committedInOwnTerm(state)) {
     state.earlyReads.push(id);
     return;
   }
   state.reads.add(id, state.log.committed);
-  // A leader that is the only voter is a quorum by itself.
+  // A sole voter forms a quorum on its own.
   releaseReads(state);
   if (state.reads.waiting) broadcastHeartbeat(state);
 }
 
-/** Like `askRead`, but answered at once while a quorum has promised to vote for nobody else. */
+/** Like `requestReadIndex`, but completes immediately while the leader holds a valid lease. */
 export function askLeaseRead(state: RaftState, id: number): void {
   if (committedInOwnTerm(state) && hasLease(state)) state.readPoints.push({ id, index: state.log.committed });
   else askRead(state, id);
 }
 
 /**
- * The index from which another member may read, if that member and this leader are a quorum. When the member asked it was
- * still in this term, so no later leader had been elected, and nothing was committed that this leader lacks.
+ * Returns a read index for another member if that member and this leader form a quorum. The member was still in this
+ * term when it sent the request, so no later leader had been elected and this leader has every committed entry.
  */
 export function readIndexFor(state: RaftState, member: number, term: number): number | undefined {
   if (term !== state.term || !committedInOwnTerm(state)) return undefined;
@@ -76,12 +79,13 @@ export function readIndexFor(state: RaftState, member: number, term: number): nu
   return isQuorum ? state.log.committed : undefined;
 }
 
-/** Brings a voter up to date, then tells it to campaign; until then no proposals are accepted. */
+/** Brings a voter up to date and then sends it TimeoutNow. Proposals are rejected during the transfer. */
 export function transferLeadership(state: RaftState, to: number): void {
   const progress = state.tracker.progress.get(to);
   if (progress === undefined || progress.learner || to === state.transferee) return;
   if (to === state.id) {
-    // A transfer to the leader itself cancels one under way, though its target may already have been told to campaign.
+    // A transfer to the leader itself cancels a pending transfer, although its target may already have received
+    // TimeoutNow.
     state.transferee = nobody;
     return;
   }
@@ -94,7 +98,7 @@ export function transferLeadership(state: RaftState, to: number): void {
   }
 }
 
-/** Messages to a member could not be delivered: appends sent without waiting for answers are probably lost. */
+/** Handles a delivery failure. Pipelined appends are probably lost, so the member goes back to the probe state. */
 export function reportUnreachable(state: RaftState, id: number): void {
   const progress = state.tracker.progress.get(id);
   if (progress?.state === "replicate") progress.becomeProbe();
@@ -106,13 +110,13 @@ export function reportSnapshot(state: RaftState, id: number, delivered: boolean)
   // After a failed snapshot, the probe must not start after entries that the member does not have.
   if (!delivered) progress.pendingSnapshot = 0;
   progress.becomeProbe();
-  // The member's answer to the snapshot, or to the next heartbeat, starts the appends again.
+  // Appends resume when the member responds to the snapshot or to the next heartbeat.
   progress.flowPaused = true;
 }
 
 /**
- * Makes a leader that is no longer a voter step down, once a voter has all its entries and knows that its removal is
- * committed. If it stepped down at once, the others might still wait for votes of members that are gone.
+ * Makes a leader that is no longer a voter step down, once a successor has all entries and has seen the removal commit.
+ * If it stepped down immediately, the remaining members might still need votes from removed members.
  */
 export function retire(state: RaftState): void {
   const { incoming } = state.tracker.config;
@@ -131,7 +135,7 @@ export function retire(state: RaftState): void {
   becomeFollower(state, { term: state.term, leader: nobody });
 }
 
-/** Steps down and tells the voter with the most entries to campaign. With a log that is good enough it wins at once. */
+/** Steps down and sends TimeoutNow to the most up-to-date voter, which wins immediately if its log is recent enough. */
 export function abdicate(state: RaftState): void {
   const { incoming } = state.tracker.config;
   const heirs = [...state.tracker.progress]
@@ -142,13 +146,14 @@ export function abdicate(state: RaftState): void {
   becomeFollower(state, { term: state.term, leader: nobody });
 }
 
-/** When a quorum had last answered, as far as this leader has read the answers; 0 before the first time. */
+/** Returns the latest time by which this leader had processed responses from a quorum, or 0 if it never has. */
 function quorumAnsweredAt({ id: self, now, tracker }: RaftState): number {
   return tracker.quorumOf((id) => (id === self ? now : (tracker.progress.get(id)?.answeredAt ?? 0)));
 }
 
 function checkQuorum(state: RaftState): void {
-  // A removed leader stays until another takes over: it may be the only one that has what the others need.
+  // A removed leader stays in charge until a successor takes over, because it may be the only member with the latest
+  // entries.
   const lost = !state.retiring && !state.tracker.quorumActive();
   if (lost) becomeFollower(state, { term: state.term, leader: nobody });
   for (const [id, progress] of state.tracker.progress) {
@@ -157,7 +162,7 @@ function checkQuorum(state: RaftState): void {
 }
 
 function handleRejection(state: RaftState, progress: Progress, reply: AppendReply): void {
-  // Where this log has a higher term than the follower's hint, the logs cannot agree, so those indexes need no probe.
+  // Skip indexes where this log has a higher term than the follower's hint, because the logs cannot match there.
   const hint = reply.hintTerm > 0 ? state.log.agreementBefore(reply.hintIndex, reply.hintTerm).index : reply.hintIndex;
   if (!progress.retreatTo(reply.index, hint)) return;
   if (progress.state === "replicate") progress.becomeProbe();
@@ -172,7 +177,7 @@ function handleAcknowledgement(state: RaftState, progress: Progress, reply: Appe
   } else if (progress.state === "replicate") {
     progress.inflights.freeUpTo(reply.index);
   } else if (progress.match + 1 >= state.log.firstIndex) {
-    // Whichever snapshot the member has restored, this log has the entries after it.
+    // This log has all entries after the snapshot that the member restored.
     progress.becomeProbe();
     progress.becomeReplicate();
   }
@@ -183,14 +188,14 @@ function handleAcknowledgement(state: RaftState, progress: Progress, reply: Appe
   } else if (others && progress.canBumpCommit(state.log.committed)) {
     sendAppend(state, { to: reply.from, progress, evenIfEmpty: true });
   }
-  // The acknowledgement may have made room for several messages.
+  // The acknowledgement may have freed enough of the window for several messages.
   while (others && sendAppend(state, { to: reply.from, progress, evenIfEmpty: false })) {}
   if (reply.from === state.transferee && progress.match === state.log.lastIndex) {
     callUpon(state, reply.from);
   }
 }
 
-/** Whether a quorum has promised its votes so recently that nobody else can have been elected since. */
+/** Returns true if a quorum granted the lease so recently that no other leader can have been elected. */
 function hasLease(state: RaftState): boolean {
   const { lease, tracker, options } = state;
   if (options.leaseTicks === 0) return false;
@@ -198,11 +203,11 @@ function hasLease(state: RaftState): boolean {
   return state.now - since < options.leaseTicks;
 }
 
-/** Answers the reads that a quorum has confirmed by now. */
+/** Completes the reads that a quorum has confirmed. */
 export function releaseReads(state: RaftState): void {
   const { reads, tracker } = state;
   if (!reads.waiting) return;
-  // The leader needs no message from itself to know that it still leads.
+  // The leader implicitly confirms its own leadership.
   const confirmed = tracker.quorumOf((id) => (id === state.id ? reads.newest : reads.acknowledgedBy(id)));
   state.readPoints.push(...reads.takeUpTo(confirmed));
 }

@@ -5,7 +5,7 @@ import type { Message } from "./types.ts";
 const three = { voters: [1, 2, 3] };
 const leaseTicks = 7;
 
-/** Three members with leases, led by the first. The time after their start in which they give no vote has passed. */
+/** Creates three members with leases and member 1 as leader, past the startup period in which they do not vote. */
 function led(): Net {
   const net = new Net([1, 2, 3], three, { leaseTicks });
   for (const core of net.cores.values()) pass(core, 10);
@@ -18,7 +18,7 @@ function pass(core: { tick(patience: number): void }, ticks: number): void {
   for (let tick = 0; tick < ticks; tick += 1) core.tick(19);
 }
 
-/** Makes a lease read at `now`, in the leader's time: 10 ticks before its election, plus those that the test makes. */
+/** Requests a lease read at `now` on the leader's clock, which includes 10 ticks before the election. */
 function leaseRead(net: Net, now: number): readonly number[] {
   net.reads.length = 0;
   net.seen.length = 0;
@@ -31,7 +31,7 @@ function heartbeats(net: Net): readonly Message[] {
   return net.seen.filter((message) => message.kind === "heartbeat");
 }
 
-test("while a quorum keeps to the leader a read asks nobody", () => {
+test("serves a read without messages while the lease is valid", () => {
   const net = led();
   net.tick(1, 1);
   net.passes = () => false;
@@ -39,12 +39,12 @@ test("while a quorum keeps to the leader a read asks nobody", () => {
   expect(heartbeats(net)).toEqual([]);
 });
 
-test("a lease lasts from the sending of the heartbeat on, not from its answer", () => {
+test("measures the lease from when the heartbeat was sent, not from the response", () => {
   const net = led();
   const leader = net.core(1);
   leader.tick(19);
   const sent = leader.ready();
-  // The answers come five ticks late.
+  // The responses arrive five ticks late.
   leader.tick(19, 16);
   for (const message of sent.messages) net.core(message.to).step(message);
   net.passes = ({ kind }) => kind !== "heartbeat";
@@ -54,14 +54,14 @@ test("a lease lasts from the sending of the heartbeat on, not from its answer", 
   expect(heartbeats(net)).toHaveLength(2);
 });
 
-test("time that passed without ticks ends the lease as well", () => {
+test("expires the lease when time passes without ticks", () => {
   const net = led();
   net.tick(1, 1);
   net.passes = () => false;
   expect(leaseRead(net, 11 + leaseTicks)).toEqual([]);
 });
 
-test("a lease needs the promises of a quorum, of members that keep leases themselves", () => {
+test("grants a lease only when a quorum of members has leases enabled", () => {
   const net = led();
   net.passes = ({ kind }) => kind !== "heartbeat-reply";
   net.tick(1, 1);
@@ -74,7 +74,7 @@ test("a lease needs the promises of a quorum, of members that keep leases themse
   expect(leaseRead(net, 11)).toEqual([2]);
 });
 
-test("who was told to take over ends the lease, for the whole term", () => {
+test("revokes the lease for the rest of the term after sending TimeoutNow", () => {
   const net = led();
   net.tick(1, 1);
   net.passes = ({ kind }) => kind !== "timeout-now";
@@ -87,11 +87,11 @@ test("who was told to take over ends the lease, for the whole term", () => {
   expect(heartbeats(net)).toHaveLength(2);
 });
 
-test("a member keeps its promise though it has reached a later term", () => {
+test("honors a granted lease even after moving to a later term", () => {
   const net = led();
   net.tick(1, 1);
   const follower = net.core(2);
-  // A late answer to an old pre-vote takes the member to a later term.
+  // A late response to an old pre-vote moves the member to a later term.
   follower.step({ kind: "pre-vote-reply", from: 3, to: 2, term: 9, reject: true, commit: 0, commitTerm: 0 });
   follower.step({ kind: "vote", from: 3, to: 2, term: 10, lastIndex: 9, lastTerm: 9, forced: false });
   expect(follower.hard).toMatchObject({ term: 9, vote: 0 });
@@ -100,7 +100,7 @@ test("a member keeps its promise though it has reached a later term", () => {
   expect(follower.hard).toMatchObject({ term: 10, vote: 3 });
 });
 
-test("after a start nobody is given a vote before an election timeout has passed", () => {
+test("grants no votes for one election timeout after startup", () => {
   const core = coreOf(2, three, { leaseTicks });
   const request = { from: 3, to: 2, term: 2, lastIndex: 9, lastTerm: 1 } as const;
   pass(core, 9);
@@ -111,6 +111,6 @@ test("after a start nobody is given a vote before an election timeout has passed
   expect(core.hard.vote).toBe(3);
 });
 
-test("a lease must end before others may be elected", () => {
-  expect(() => coreOf(1, three, { leaseTicks: 10 })).toThrow("a lease ends before anybody else may be elected");
+test("rejects a lease that is not shorter than the election timeout", () => {
+  expect(() => coreOf(1, three, { leaseTicks: 10 })).toThrow("leaseTicks must be less than electionTicks");
 });

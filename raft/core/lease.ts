@@ -1,12 +1,11 @@
-/** Stands for a time later than any other, and can still be used in calculations. */
+/** A time later than any other that is still safe to use in arithmetic. */
 const always = Number.MAX_SAFE_INTEGER;
 const never = Number.MIN_SAFE_INTEGER;
 
 /**
- * The promises that members made to a leader: a member that answers a heartbeat votes for nobody else for an election
- * timeout after it received the heartbeat. Heartbeats are sent before they are received. So if the leader counts from
- * the sending, and for less than an election timeout, it knows for how long nobody can have replaced it. Times are in
- * ticks of the leader's own clock.
+ * The leader lease. A member that responds to a heartbeat promises not to vote for another candidate for one election
+ * timeout after receiving it. The leader measures from the send time, which is earlier, and for less than an election
+ * timeout, so no other leader can exist during the lease. Times are in ticks of the leader's clock.
  */
 export class Lease {
   /** When each heartbeat round was sent, oldest first. */
@@ -14,7 +13,9 @@ export class Lease {
   readonly #promisedAt = new Map<number, number>();
   #handedOver = false;
 
-  /** Notes that heartbeats with `mark` are sent at `now`. Those sent before `forgetBefore` prove nothing any more. */
+  /**
+   * Records that the heartbeat round `mark` was sent at `now`, and drops rounds that were sent before `forgetBefore`.
+   */
   sent(mark: number, now: number, forgetBefore: number): void {
     for (const [old, at] of this.#sentAt) {
       if (at >= forgetBefore) break;
@@ -23,23 +24,26 @@ export class Lease {
     this.#sentAt.set(mark, now);
   }
 
-  /** Called when a member has answered the heartbeats with this mark, and has promised its vote. */
+  /** Records a member's promise in its response to the heartbeat round `mark`. */
   promised(member: number, mark: number): void {
     const at = this.#sentAt.get(mark);
     if (at !== undefined && at > this.promisedAt(member)) this.#promisedAt.set(member, at);
   }
 
-  /** Another member was told to take over: members vote for it despite their promises, however late it asks. */
+  /**
+   * Revokes the lease after TimeoutNow, because members vote for the transfer target despite their promises, however
+   * late it campaigns.
+   */
   handOver(): void {
     this.#handedOver = true;
   }
 
-  /** The time from which the promise of `member` counts. */
+  /** Returns the start time of the member's promise. */
   promisedAt(member: number): number {
     return this.#handedOver ? never : (this.#promisedAt.get(member) ?? never);
   }
 
-  /** The same for the leader itself, which stops leading before it votes for anybody else. */
+  /** The start time of the leader's own promise. A leader always steps down before it votes for another member. */
   get ownPromiseAt(): number {
     return this.#handedOver ? never : always;
   }

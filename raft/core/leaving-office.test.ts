@@ -3,7 +3,7 @@ import { Net } from "../test/net.ts";
 
 const three = { voters: [1, 2, 3] };
 
-test("a leader that steps down calls upon the voter that is furthest along", () => {
+test("sends TimeoutNow to the most up-to-date voter when stepping down", () => {
   const net = new Net([1, 2, 3], three);
   net.elect(1);
   net.passes = ({ to }) => to !== 2;
@@ -16,7 +16,7 @@ test("a leader that steps down calls upon the voter that is furthest along", () 
   expect(net.texts(2)).toEqual(["a"]);
 });
 
-test("who steps down with nobody in sight waits like everybody else", () => {
+test("waits a normal election timeout after stepping down with no reachable voter", () => {
   const net = new Net([1], { voters: [1] });
   net.elect(1);
   net.core(1).stepDown();
@@ -26,7 +26,7 @@ test("who steps down with nobody in sight waits like everybody else", () => {
   expect(net.core(1).soft.role).toBe("leader");
 });
 
-test("who is not electable neither campaigns nor takes over, but votes", () => {
+test("votes but does not campaign or accept a transfer when not electable", () => {
   const net = new Net([1, 2, 3], three);
   net.elect(1);
   net.core(2).setElectable(false);
@@ -45,7 +45,7 @@ test("who is not electable neither campaigns nor takes over, but votes", () => {
   expect(net.core(2).soft.role).toBe("leader");
 });
 
-test("a leader whose process is gone is replaced without the long wait", () => {
+test("replaces a leader whose process has exited without waiting for the election timeout", () => {
   const net = new Net([1, 2, 3], three);
   net.elect(1);
   net.passes = ({ from, to }) => from !== 1 && to !== 1;
@@ -54,7 +54,7 @@ test("a leader whose process is gone is replaced without the long wait", () => {
   expect(net.core(2).soft.role).toBe("leader");
 });
 
-test("a leader that was suspected in vain is followed again, with the usual patience", () => {
+test("follows a wrongly suspected leader again, with the normal election timeout", () => {
   const net = new Net([1, 2, 3], three);
   net.elect(1);
   net.core(2).suspectLeader(3);
@@ -64,7 +64,7 @@ test("a leader that was suspected in vain is followed again, with the usual pati
   expect(net.core(2).soft).toEqual({ role: "follower", leader: 1 });
 });
 
-test("with leases on nobody looks for another leader on suspicion", () => {
+test("ignores a suspected leader failure when leases are enabled", () => {
   const net = new Net([1, 2, 3], three, { leaseTicks: 7 });
   for (const id of [1, 2, 3]) for (let tick = 0; tick < 10; tick += 1) net.core(id).tick(19);
   net.elect(1);

@@ -14,7 +14,7 @@ function logOf(terms: readonly number[], commit = 0): Log {
   return new Log({ base: { index: 0, term: 0 }, entries, applied: 0, snapshot: undefined, hard });
 }
 
-test("an append that does not fit is refused; one that fits replaces only what contradicts it", () => {
+test("rejects a non-matching append, and truncates only conflicting entries on a matching append", () => {
   const log = logOf([1, 1, 2, 2]);
   expect(log.appendAfter({ index: 5, term: 2 }, [], 0)).toBeUndefined();
   expect(log.appendAfter({ index: 3, term: 1 }, [], 0)).toBeUndefined();
@@ -25,18 +25,18 @@ test("an append that does not fit is refused; one that fits replaces only what c
   expect(log.term(3)).toBe(3);
 });
 
-test("an append commits only what it has shown to match", () => {
+test("commits only up to the last index that the append has matched", () => {
   const log = logOf([1, 1, 2, 2]);
   log.appendAfter({ index: 1, term: 1 }, [entry(2, 1)], 4);
   expect(log.committed).toBe(2);
 });
 
-test("what is committed is never replaced", () => {
+test("never overwrites committed entries", () => {
   const log = logOf([1, 1, 1], 2);
-  expect(() => log.appendAfter({ index: 1, term: 1 }, [entry(2, 2)], 0)).toThrow("does not contradict");
+  expect(() => log.appendAfter({ index: 1, term: 1 }, [entry(2, 2)], 0)).toThrow("must be after the commit index");
 });
 
-test("entries of an older term do not commit by themselves", () => {
+test("does not commit entries from an older term on their own", () => {
   const log = logOf([1, 2]);
   expect(log.maybeCommit(2, 3)).toBe(false);
   log.append([entry(3, 3)]);
@@ -48,11 +48,11 @@ test.each([
   { index: 9, term: 2, result: { index: 3, term: 2 } },
   { index: 2, term: 5, result: { index: 2, term: 1 } },
   { index: 5, term: 0, result: { index: 0, term: 0 } },
-])("logs may agree at $result when the other has $term at $index", ({ index, term, result }) => {
+])("finds the possible match at $result when the peer has term $term at index $index", ({ index, term, result }) => {
   expect(logOf([1, 1, 2, 4, 4]).agreementBefore(Math.min(index, 5), term)).toEqual(result);
 });
 
-test("a save under way does not make entries durable that replaced it meanwhile", () => {
+test("does not mark replacement entries as durable when an earlier save completes", () => {
   const log = logOf([1]);
   log.appendAfter({ index: 1, term: 1 }, [entry(2, 1), entry(3, 1)], 0);
   log.takeUnsaved(1);
@@ -70,7 +70,7 @@ test("a save under way does not make entries durable that replaced it meanwhile"
   expect(log.takeApplicable(false, 1_000).map(({ index }) => index)).toEqual([2, 3]);
 });
 
-test("nothing is applied while a snapshot waits to be installed", () => {
+test("applies nothing while a snapshot is waiting to be installed", () => {
   const log = logOf([1, 1], 2);
   const config = { voters: [1], outgoing: [], learners: [], learnersNext: [], autoLeave: false };
   log.restore({ index: 10, term: 3, config });
@@ -85,7 +85,7 @@ test("nothing is applied while a snapshot waits to be installed", () => {
   expect(log.takeApplicable(false, 1_000).map(({ index }) => index)).toEqual([11]);
 });
 
-test("compaction keeps the term at its edge and everything after it", () => {
+test("keeps the term at the compaction index and all later entries", () => {
   const log = logOf([1, 1, 2, 2], 4);
   log.takeApplicable(true, 1_000);
   log.appliedTo(3);

@@ -10,8 +10,8 @@ interface Handout {
 }
 
 /**
- * The part of the log that is in memory, with the indexes up to which it is handed out to be saved, saved, committed,
- * handed out to be applied, and applied. Saves complete in the order in which they were handed out.
+ * The in-memory log. It tracks five indexes: saving, saved, committed, applying and applied. Saves complete in the
+ * order in which they were issued.
  */
 export class Log {
   #entries: Entry[];
@@ -24,7 +24,7 @@ export class Log {
   #restoringHandedOut = false;
   #applyingBytes = 0;
   #maxApplyBytes = Number.POSITIVE_INFINITY;
-  /** While true, no more entries are handed out to be applied: some of those handed out must be applied first. */
+  /** While true, no more entries are returned for applying until some of the outstanding entries have been applied. */
   #applyPaused = false;
   committed: number;
   applying: number;
@@ -42,9 +42,12 @@ export class Log {
     this.#savedTo = this.lastIndex;
     this.#savingTo = this.lastIndex;
     this.#entries.forEach((entry, at) => {
-      assert(entry.index === this.#base.index + 1 + at, "saved entries follow each other");
+      assert(entry.index === this.#base.index + 1 + at, "saved entries must be contiguous");
     });
-    assert(this.committed >= this.#base.index && this.committed <= this.lastIndex, "commit lies within the saved log");
+    assert(
+      this.committed >= this.#base.index && this.committed <= this.lastIndex,
+      "the commit index must be within the saved log",
+    );
   }
 
   get firstIndex(): number {
@@ -68,15 +71,18 @@ export class Log {
     return this.#restoring !== undefined;
   }
 
-  /** The term at an index; undefined when compacted away or not there yet. */
+  /** Returns the term at an index, or undefined if the entry is compacted or does not exist yet. */
   term(index: number): number | undefined {
     if (index === this.#base.index) return this.#base.term;
     return this.#entries[index - this.#base.index - 1]?.term;
   }
 
-  /** A prefix of the entries in [from, to] of at most `maxBytes`, but at least one entry if there is any. */
+  /**
+   * Returns a prefix of the entries in [from, to] of at most `maxBytes`, but always at least one entry if the range is
+   * not empty.
+   */
   slice(from: number, to: number, maxBytes: number): readonly Entry[] {
-    assert(from > this.#base.index, "the entries asked for are not compacted away");
+    assert(from > this.#base.index, "requested entries must not be compacted");
     const start = from - this.#base.index - 1;
     const limit = Math.min(to, this.lastIndex) - this.#base.index;
     let end = start;
@@ -94,14 +100,14 @@ export class Log {
   /** Appends a leader's own new entries. */
   append(entries: readonly Entry[]): void {
     for (const entry of entries) {
-      assert(entry.index === this.lastIndex + 1, "own entries continue the log");
+      assert(entry.index === this.lastIndex + 1, "appended entries must be contiguous with the log");
       this.#entries.push(entry);
     }
   }
 
   /**
-   * Takes the entries of a leader's append, which follow `previous`. Returns undefined when `previous` is not in this
-   * log; otherwise the last index that is now known to agree with the leader's log.
+   * Appends the leader's entries after `previous`. Returns the last index that is now known to match the leader's log,
+   * or undefined if this log does not contain `previous`.
    */
   appendAfter(
     previous: { index: number; term: number },
@@ -122,25 +128,28 @@ export class Log {
 
   commitTo(index: number): void {
     if (index <= this.committed) return;
-    assert(index <= this.lastIndex, `commit ${index} lies within the log that ends at ${this.lastIndex}`);
+    assert(index <= this.lastIndex, `commit index ${index} must not exceed the last index ${this.lastIndex}`);
     this.committed = index;
   }
 
-  /** Commits up to `index` if that entry is of the leader's own term. Older terms are committed only along with it. */
+  /**
+   * Commits up to `index` if that entry is from the leader's current term. Entries from older terms are only committed
+   * indirectly.
+   */
   maybeCommit(index: number, term: number): boolean {
     if (index <= this.committed || this.term(index) !== term) return false;
     this.commitTo(index);
     return true;
   }
 
-  /** Whether a log that ends at (index, term) holds every entry of this log that may be committed. */
+  /** Returns true if a log that ends at (index, term) is at least as up to date as this log. */
   isUpToDate(index: number, term: number): boolean {
     return term > this.lastTerm || (term === this.lastTerm && index >= this.lastIndex);
   }
 
   /**
-   * The highest index, not above `index`, whose term is at most `term`: the logs may still agree there. This skips
-   * whole terms. A returned term of 0 means that the term is unknown.
+   * Finds the highest index at or below `index` whose term is at most `term`, which is where the logs may still match.
+   * This skips whole terms. A returned term of 0 means that the term is unknown.
    */
   agreementBefore(index: number, term: number): { readonly index: number; readonly term: number } {
     for (let at = index; at > 0; at -= 1) {
@@ -163,11 +172,11 @@ export class Log {
     this.committed = snapshot.index;
   }
 
-  /** Forgets entries up to `index`; they must be applied, and a snapshot must cover them. */
+  /** Discards entries up to `index`. They must be applied and covered by a snapshot. */
   compact(index: number): void {
     if (index <= this.#base.index) return;
     const term = this.term(index);
-    assert(term !== undefined && index <= this.applied, "only applied entries are compacted away");
+    assert(term !== undefined && index <= this.applied, "only applied entries may be compacted");
     this.#entries = this.#entries.slice(index - this.#base.index);
     this.#base = { index, term };
     this.#savedTo = Math.max(this.#savedTo, index);
@@ -178,7 +187,7 @@ export class Log {
     return this.#savingTo < this.lastIndex || (this.#restoring !== undefined && !this.#restoringHandedOut);
   }
 
-  /** Hands out the entries and the snapshot that must be saved now. The caller confirms them with `saved(sequence)`. */
+  /** Returns the entries and snapshot that must be saved now. The caller confirms the save with `saved(sequence)`. */
   takeUnsaved(sequence: number): { readonly entries: readonly Entry[]; readonly snapshot: SnapshotMark | undefined } {
     const entries = this.#entries.slice(this.#savingTo - this.#base.index);
     const snapshot = this.#restoringHandedOut ? undefined : this.#restoring;
@@ -188,7 +197,7 @@ export class Log {
     return { entries, snapshot };
   }
 
-  /** Everything handed out up to `sequence` is durable. Returns the snapshot that has thereby been restored. */
+  /** Marks all saves up to `sequence` as durable. Returns the snapshot that they restored, if any. */
   saved(sequence: number): SnapshotMark | undefined {
     let restored: SnapshotMark | undefined;
     for (let first = this.#handouts[0]; first !== undefined && first.sequence <= sequence; first = this.#handouts[0]) {
@@ -204,12 +213,12 @@ export class Log {
     return restored;
   }
 
-  /** Whether there are committed entries that may be handed out to be applied. */
+  /** Returns true if there are committed entries that are ready to be applied. */
   hasApplicable(applyUnsaved: boolean): boolean {
     return !this.restoring && !this.#applyPaused && this.applying < this.#applicableTo(applyUnsaved);
   }
 
-  /** Hands out entries to be applied. With those handed out before and not applied yet, they stay within `maxBytes`. */
+  /** Returns the next entries to apply, keeping the total size of outstanding entries within `maxBytes`. */
   takeApplicable(applyUnsaved: boolean, maxBytes: number): readonly Entry[] {
     if (!this.hasApplicable(applyUnsaved)) return [];
     const limit = this.#applicableTo(applyUnsaved);
@@ -222,12 +231,15 @@ export class Log {
   }
 
   appliedTo(index: number): void {
-    assert(index >= this.applied && index <= this.committed, "entries are applied in order, once committed");
+    assert(
+      index >= this.applied && index <= this.committed,
+      "entries must be applied in order and after they are committed",
+    );
     this.applied = index;
     this.applying = Math.max(this.applying, index);
   }
 
-  /** Called when entries that were handed out are applied, which makes room for more. */
+  /** Releases the apply budget that these entries used, after they have been applied. */
   roomAfter(entries: readonly Entry[]): void {
     this.#applyingBytes = Math.max(0, this.#applyingBytes - entriesBytes(entries));
     this.#applyPaused = this.#applyingBytes >= this.#maxApplyBytes;
@@ -238,12 +250,12 @@ export class Log {
   }
 
   #truncateFrom(index: number): void {
-    assert(index > this.committed, `entry ${index} does not contradict what is committed (${this.committed})`);
+    assert(index > this.committed, `conflicting entry ${index} must be after the commit index ${this.committed}`);
     if (index > this.lastIndex) return;
     this.#entries.length = index - this.#base.index - 1;
     this.#savedTo = Math.min(this.#savedTo, index - 1);
     this.#savingTo = Math.min(this.#savingTo, index - 1);
-    // A save that is under way still writes the old entries, but the new ones follow them on disk and replace them.
+    // An in-progress save still writes the old entries, but the new entries follow them on disk and supersede them.
     for (const handout of this.#handouts) handout.last = Math.min(handout.last, index - 1);
   }
 }

@@ -2,9 +2,9 @@ import { assert } from "./assert.ts";
 import { Inflights } from "./inflights.ts";
 
 /**
- * How a member is sent entries. `probe`: one message at a time, until it is known where the logs agree. `replicate`:
- * one message after the other, without waiting for answers. `snapshot`: none, because the member needs entries that are
- * gone from the leader's log, and gets a snapshot first.
+ * The replication state of a member. `probe`: one append at a time, until the match index is found. `replicate`:
+ * appends are pipelined. `snapshot`: no appends, because the member needs compacted entries and must receive a snapshot
+ * first.
  */
 export type ProgressState = "probe" | "replicate" | "snapshot";
 
@@ -13,14 +13,16 @@ export interface FlowLimits {
   readonly maxBytes: number;
 }
 
-/** What the leader knows about one member's log. Invariant: match < next. */
+/** The leader's view of one member's log. Invariant: match < next. */
 export class Progress {
   match = 0;
   next: number;
   state: ProgressState = "probe";
   pendingSnapshot = 0;
   recentActive = false;
-  /** When the member last answered, in ticks of the leader's clock; 0 if it has not answered in this term. */
+  /**
+   * The time of the member's last response, in ticks of the leader's clock, or 0 if it has not responded in this term.
+   */
   answeredAt = 0;
   flowPaused = false;
   learner: boolean;
@@ -34,7 +36,7 @@ export class Progress {
   }
 
   becomeProbe(): void {
-    // After a snapshot that has arrived, probing starts behind it; otherwise it starts behind what is known to match.
+    // Probe from the end of a delivered snapshot, or otherwise from the match index.
     const from = this.state === "snapshot" ? Math.max(this.match, this.pendingSnapshot) : this.match;
     this.#enter("probe");
     this.next = from + 1;
@@ -53,9 +55,9 @@ export class Progress {
     this.#sentCommit = index;
   }
 
-  /** Notes that a message with this many entries, starting at `next`, was sent. */
+  /** Records that a message with `count` entries, starting at `next`, was sent. */
   sentEntries(count: number, bytes: number): void {
-    assert(this.state !== "snapshot", "no appends are sent while a snapshot is under way");
+    assert(this.state !== "snapshot", "appends must not be sent during a snapshot transfer");
     if (this.state === "probe") {
       if (count > 0) this.flowPaused = true;
       return;
@@ -71,12 +73,14 @@ export class Progress {
     this.#sentCommit = commit;
   }
 
-  /** Whether sending this commit index could raise the member's own, after what it was sent before. */
+  /**
+   * Returns true if sending this commit index could advance the member's commit index beyond what it was already sent.
+   */
   canBumpCommit(commit: number): boolean {
     return commit > this.#sentCommit && this.#sentCommit < this.next - 1;
   }
 
-  /** The member acknowledged the entries up to `index`. Returns false when that is nothing new. */
+  /** Records an acknowledgement up to `index`. Returns false if the acknowledgement is stale. */
   advanceTo(index: number): boolean {
     if (index <= this.match) return false;
     this.match = index;
@@ -85,13 +89,13 @@ export class Progress {
     return true;
   }
 
-  /** The member rejected the append after the index `rejected`. Returns false when the rejection is out of date. */
+  /** Handles a rejection of the append after the index `rejected`. Returns false if the rejection is stale. */
   retreatTo(rejected: number, hint: number): boolean {
     if (this.state === "replicate") {
       if (rejected <= this.match) return false;
       this.next = this.match + 1;
     } else {
-      // In the other states only one probe is under way at a time, so any other index belongs to an older probe.
+      // In the other states only one probe is in flight, so any other index belongs to an older probe.
       if (this.next - 1 !== rejected) return false;
       this.next = Math.max(Math.min(rejected, hint + 1), this.match + 1);
       this.flowPaused = false;

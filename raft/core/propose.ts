@@ -4,20 +4,21 @@ import { appendOwn, broadcastAppend } from "./replicate.ts";
 import type { RaftState } from "./state.ts";
 import { type ConfigChange, nobody, type Proposal, type ProposalResult, type Refusal } from "./types.ts";
 
-/** Appends proposals to the leader's log, all or none, and sends them to the other members. */
+/** Atomically appends proposals to the leader's log, and replicates them to the other members. */
 export function propose(state: RaftState, proposals: readonly Proposal[]): ProposalResult {
   if (state.role !== "leader") return refused("not-leader", `the leader is ${state.leader}`);
   if (state.retiring || !state.tracker.progress.has(state.id))
     return refused("not-member", "this leader was removed from the cluster");
-  if (state.transferee !== nobody) return refused("transferring", `leadership is moving to ${state.transferee}`);
+  if (state.transferee !== nobody)
+    return refused("transferring", `leadership is being transferred to ${state.transferee}`);
   const { maxProposalBytes, maxUncommittedBytes } = state.options;
   if (proposals.some((proposal) => payloadBytes(proposal) > maxProposalBytes)) {
-    return refused("too-large", `a proposal may have ${maxProposalBytes} bytes`);
+    return refused("too-large", `the maximum proposal size is ${maxProposalBytes} bytes`);
   }
   const bytes = payloadsBytes(proposals);
-  // While nothing is uncommitted, any size is let in: proposals above the limit would otherwise be refused for ever.
+  // Accept any size while nothing is uncommitted. Otherwise a proposal above the limit could never succeed.
   if (state.uncommittedBytes > 0 && bytes > 0 && state.uncommittedBytes + bytes > maxUncommittedBytes) {
-    return refused("full", `${state.uncommittedBytes} of ${maxUncommittedBytes} bytes wait to be committed`);
+    return refused("full", `${state.uncommittedBytes} of ${maxUncommittedBytes} bytes are uncommitted`);
   }
   const firstIndex = state.log.lastIndex + 1;
   const pendingBefore = state.pendingChangeIndex;
@@ -35,14 +36,14 @@ export function propose(state: RaftState, proposals: readonly Proposal[]): Propo
   return { kind: "appended", firstIndex };
 }
 
-/** Refuses a change while another is pending, because each is checked against the configuration before it. */
+/** Rejects a change while another is pending, because each change is validated against the preceding configuration. */
 function refuseChange(state: RaftState, change: ConfigChange): ProposalResult | undefined {
   if (state.pendingChangeIndex > state.log.applied) {
-    return refused("change-pending", `a change at index ${state.pendingChangeIndex} is not applied yet`);
+    return refused("change-pending", `the change at index ${state.pendingChangeIndex} has not been applied yet`);
   }
   const { config } = state.tracker;
   if (isJoint(config) && change.changes.length > 0) {
-    return refused("change-pending", "the joint configuration must be left first");
+    return refused("change-pending", "must leave the joint configuration first");
   }
   const result = changeConfig(config, change);
   return result.kind === "invalid" ? refused("invalid", result.detail) : undefined;

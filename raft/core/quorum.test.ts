@@ -15,7 +15,7 @@ test.each([
   { voters: [1, 2, 3, 4], index: 5 },
   { voters: [3, 4, 9], index: 3 },
   { voters: [], index: Number.POSITIVE_INFINITY },
-])("a majority of $voters has reached $index", ({ voters, index }) => {
+])("computes the majority index of $voters as $index", ({ voters, index }) => {
   expect(majorityIndex(new Set(voters), (id) => indexes.get(id) ?? 0)).toBe(index);
 });
 
@@ -26,12 +26,12 @@ test.each([
   { voters: [1, 2, 3, 4], yes: [1, 2], no: [], result: "pending" },
   { voters: [1, 2, 3, 4], yes: [1, 2], no: [3, 4], result: "lost" },
   { voters: [], yes: [], no: [], result: "won" },
-])("votes $yes against $no among $voters: $result", ({ voters, yes, no, result }) => {
+])("tallies $yes for and $no against among $voters as $result", ({ voters, yes, no, result }) => {
   const votes = new Map([...yes.map((id) => [id, true] as const), ...no.map((id) => [id, false] as const)]);
   expect(majorityVote(new Set(voters), votes)).toBe(result);
 });
 
-test("both halves of a joint configuration must agree", () => {
+test("requires both majorities in a joint configuration", () => {
   expect(jointVote("won", "won")).toBe("won");
   expect(jointVote("won", "pending")).toBe("pending");
   expect(jointVote("won", "lost")).toBe("lost");

@@ -1,13 +1,19 @@
 export type VoteResult = "won" | "lost" | "pending";
 
-/** The highest index that a majority of `voters` has reached. Infinite without voters: an empty half sets no limit. */
+/**
+ * Returns the highest index that a majority of `voters` has reached. An empty set yields Infinity, so it does not
+ * constrain a joint quorum.
+ */
 export function majorityIndex(voters: ReadonlySet<number>, indexOf: (id: number) => number): number {
   if (voters.size === 0) return Number.POSITIVE_INFINITY;
   const indexes = [...voters].map(indexOf).sort((left, right) => left - right);
   return indexes[indexes.length - (Math.floor(indexes.length / 2) + 1)] ?? 0;
 }
 
-/** The result of an election among `voters`. Those not in `votes` have not answered yet. Without voters it is won. */
+/**
+ * Tallies an election among `voters`. Voters missing from `votes` have not responded yet. An empty set of voters always
+ * wins.
+ */
 export function majorityVote(voters: ReadonlySet<number>, votes: ReadonlyMap<number, boolean>): VoteResult {
   if (voters.size === 0) return "won";
   const needed = Math.floor(voters.size / 2) + 1;

@@ -16,7 +16,7 @@ function member(kind: MemberChange["kind"], id: number): MemberChange {
   return { kind, id, address: `host-${id}:1` };
 }
 
-test("a vote is promised only after it is saved", () => {
+test("grants a vote only after it is saved", () => {
   const core = coreOf(2, three);
   core.step({ kind: "vote", from: 1, to: 2, term: 2, lastIndex: 1, lastTerm: 1, forced: false });
   const ready = core.ready();
@@ -26,7 +26,7 @@ test("a vote is promised only after it is saved", () => {
   expect(ready.messagesAfterSave).toMatchObject([{ kind: "vote-reply", to: 1, reject: false }]);
 });
 
-test("entries are acknowledged only after they are saved, and not applied before", () => {
+test("acknowledges and applies entries only after they are saved", () => {
   const core = coreOf(2, three);
   const entry = { kind: "normal", index: 2, term: 2, data: new Uint8Array(1) } as const;
   const place = { previousIndex: 1, previousTerm: 1, commit: 2 };
@@ -40,7 +40,7 @@ test("entries are acknowledged only after they are saved, and not applied before
   expect(core.ready().committed).toEqual([entry]);
 });
 
-test("a leader counts its own entries only after it has saved them", () => {
+test("counts the leader's own entries toward the quorum only after they are saved", () => {
   const core = coreOf(1, { voters: [1] });
   core.campaign();
   for (let round = 0; round < 2; round += 1) core.saved(core.ready().sequence);
@@ -52,7 +52,7 @@ test("a leader counts its own entries only after it has saved them", () => {
   expect(core.hard.commit).toBe(2);
 });
 
-test("a member that is behind wins no vote", () => {
+test("denies votes to a candidate with an outdated log", () => {
   const net = new Net([1, 2, 3], three, { preVote: false, checkQuorum: false });
   net.elect(1);
   net.passes = only(1, 2);
@@ -65,7 +65,7 @@ test("a member that is behind wins no vote", () => {
   expect(net.texts(3)).toEqual(["a"]);
 });
 
-test("a member that was cut off does not disturb the others when it comes back", () => {
+test("does not disrupt the cluster when a partitioned member returns", () => {
   const net = new Net([1, 2, 3], three);
   net.elect(1);
   net.passes = only(1, 2);
@@ -77,7 +77,7 @@ test("a member that was cut off does not disturb the others when it comes back",
   expect(net.core(1).hard.term).toBe(2);
 });
 
-test("who hears a living leader gives nobody else a vote, unless the leader wants it", () => {
+test("denies votes while the leader is active, except during a leadership transfer", () => {
   const net = new Net([1, 2, 3], three, { preVote: false });
   net.elect(1);
   net.elect(2);
@@ -89,7 +89,7 @@ test("who hears a living leader gives nobody else a vote, unless the leader want
   expect(net.core(3).hard).toMatchObject({ term: 9, vote: 2 });
 });
 
-test("one vote per term, however often it is asked for", () => {
+test("grants at most one vote per term", () => {
   const core = coreOf(3, three);
   const request = { kind: "vote", to: 3, term: 2, lastIndex: 1, lastTerm: 1, forced: false } as const;
   core.step({ ...request, from: 1 });
@@ -102,7 +102,7 @@ test("one vote per term, however often it is asked for", () => {
   ]);
 });
 
-test("nobody campaigns over a committed membership change that it has not applied", () => {
+test("does not campaign while a committed membership change is unapplied", () => {
   const core = coreOf(2, three);
   const change = { transition: "auto", changes: [member("remove", 3)] } as const;
   const entry = { kind: "change", index: 2, term: 1, change } as const;
@@ -126,7 +126,7 @@ test("nobody campaigns over a committed membership change that it has not applie
   expect(core.soft.role).toBe("candidate");
 });
 
-test("a leader that hears from no quorum steps down", () => {
+test("steps down when a quorum stops responding", () => {
   const net = new Net([1, 2, 3], three);
   net.elect(1);
   net.passes = () => false;
@@ -134,7 +134,7 @@ test("a leader that hears from no quorum steps down", () => {
   expect(net.core(1).soft).toEqual({ role: "follower", leader: 0 });
 });
 
-test("a leader of an old term commits nothing by counting copies", () => {
+test("does not commit entries from an older term by counting replicas", () => {
   const net = new Net([1, 2, 3], three, { preVote: false, checkQuorum: false });
   net.elect(1);
   net.passes = () => false;
@@ -150,7 +150,7 @@ test("a leader of an old term commits nothing by counting copies", () => {
   expect(net.texts(1)).toEqual([]);
 });
 
-test("a read waits for a quorum, and for an entry of the leader's own term", () => {
+test("delays a read until a quorum responds and an entry of the current term is committed", () => {
   const net = new Net([1, 2, 3], three);
   net.passes = (message) => message.kind !== "append-reply";
   net.elect(1);
@@ -170,7 +170,7 @@ test("a read waits for a quorum, and for an entry of the leader's own term", () 
   expect(net.core(2).read(9)).toBe(false);
 });
 
-test("alone, too, a read waits for an entry of the own term: what was acknowledged before may not be known as committed", () => {
+test("delays a read on a single member until an entry of the current term is committed", () => {
   const core = coreOf(1, { voters: [1] });
   core.campaign();
   for (let round = 0; round < 2; round += 1) core.saved(core.ready().sequence);
@@ -183,7 +183,7 @@ test("alone, too, a read waits for an entry of the own term: what was acknowledg
   expect(core.ready().reads).toEqual([{ id: 2, index: 2 }]);
 });
 
-test("a read that waits for members that are removed meanwhile is answered", () => {
+test("completes a pending read when the members that it waits for are removed", () => {
   const net = new Net([1, 2], { voters: [1, 2] });
   net.elect(1);
   net.passes = ({ kind }) => kind !== "heartbeat";
@@ -192,7 +192,7 @@ test("a read that waits for members that are removed meanwhile is answered", () 
   expect(net.reads).toEqual([{ member: 1, id: 7, index: 2 }]);
 });
 
-test("leadership is transferred once the heir has everything; meanwhile nothing is accepted", () => {
+test("transfers leadership once the target has caught up, and rejects proposals until then", () => {
   const net = new Net([1, 2, 3], three);
   net.elect(1);
   net.passes = between(1, 3);
@@ -206,7 +206,7 @@ test("leadership is transferred once the heir has everything; meanwhile nothing 
   expect(net.texts(3)).toEqual(["a"]);
 });
 
-test("a transfer that goes nowhere is given up", () => {
+test("aborts a leadership transfer that times out", () => {
   const net = new Net([1, 2, 3], three, { checkQuorum: false });
   net.elect(1);
   net.passes = between(1, 3);
@@ -216,7 +216,7 @@ test("a transfer that goes nowhere is given up", () => {
   expect(net.propose(1, "b").kind).toBe("appended");
 });
 
-test("learners receive everything and decide nothing", () => {
+test("replicates to learners without counting them toward the quorum", () => {
   const net = new Net([1, 2, 3, 4], { voters: [1, 2], learners: [3, 4] });
   net.elect(1);
   net.passes = ({ from, to }) => from !== 2 && to !== 2;
@@ -229,7 +229,7 @@ test("learners receive everything and decide nothing", () => {
   expect(net.core(3).soft.role).toBe("follower");
 });
 
-test("one membership change at a time", () => {
+test("allows only one pending membership change", () => {
   const net = new Net([1, 2, 3, 4], three);
   net.elect(1);
   net.passes = () => false;
@@ -242,7 +242,7 @@ test("one membership change at a time", () => {
   expect(net.core(4).config.voters).toEqual([1, 3, 4]);
 });
 
-test("a member that may not campaign tells a leader of the past of its term, or it would be deaf to it for ever", () => {
+test("reports the newer term to a stale leader when the member cannot campaign", () => {
   const rough = { preVote: false, checkQuorum: false };
   const append = { kind: "heartbeat", from: 1, term: 2, commit: 1, read: 0 } as const;
   const answers = [2, 4].map((id) => {
@@ -255,7 +255,7 @@ test("a member that may not campaign tells a leader of the past of its term, or 
   expect(answers).toEqual([[], ["append-reply to 1 in term 9"]]);
 });
 
-test("two changes proposed together are refused together, and leave nothing pending", () => {
+test("rejects two changes in one proposal and leaves no change pending", () => {
   const net = new Net([1, 2, 3], three);
   net.elect(1);
   const changes = [4, 5].map(
@@ -265,7 +265,7 @@ test("two changes proposed together are refused together, and leave nothing pend
   expect(net.change(1, member("add-learner", 4)).kind).toBe("appended");
 });
 
-test("in a joint configuration both majorities are needed, to commit and to be elected", () => {
+test("requires both majorities of a joint configuration for commits and elections", () => {
   const config = { voters: [1, 4, 5], outgoing: [1, 2, 3] };
   const net = new Net([1, 2, 3, 4, 5], config, { checkQuorum: false, preVote: false });
   net.passes = only(1, 4, 5);
@@ -282,7 +282,7 @@ test("in a joint configuration both majorities are needed, to commit and to be e
   expect(net.texts(1)).toEqual(["a"]);
 });
 
-test("replacing two voters goes through a joint configuration and leaves it by itself", () => {
+test("enters and automatically leaves a joint configuration when replacing two voters", () => {
   const net = new Net([1, 2, 3, 4], three);
   net.elect(1);
   net.change(1, member("remove", 2), member("add-voter", 4));
@@ -291,7 +291,7 @@ test("replacing two voters goes through a joint configuration and leaves it by i
   expect(net.texts(4)).toEqual(["a"]);
 });
 
-test("a leader that is removed hands over to the best placed voter", () => {
+test("transfers leadership to the most up-to-date voter when the leader is removed", () => {
   const net = new Net([1, 2, 3], three);
   net.elect(1);
   net.change(1, member("remove", 1));
@@ -301,7 +301,7 @@ test("a leader that is removed hands over to the best placed voter", () => {
   expect(net.core(2).config.voters).toEqual([2, 3]);
 });
 
-test("limits refuse a proposal by name and write nothing", () => {
+test("rejects a proposal that exceeds a limit with the reason, and appends nothing", () => {
   const net = new Net([1, 2, 3], three, { maxProposalBytes: 10, maxUncommittedBytes: 15 });
   expect(net.propose(2, "x")).toMatchObject({ kind: "refused", refusal: "not-leader" });
   net.elect(1);
@@ -316,7 +316,7 @@ test("limits refuse a proposal by name and write nothing", () => {
   expect(net.core(1).lastIndex).toBe(before + 2);
 });
 
-test("a follower that missed entries no longer kept gets a snapshot", () => {
+test("sends a snapshot to a follower that needs compacted entries", () => {
   const net = new Net([1, 2, 3], three);
   net.elect(1);
   net.passes = only(1, 2);
@@ -332,7 +332,7 @@ test("a follower that missed entries no longer kept gets a snapshot", () => {
   expect(net.texts(3)).toEqual(["d"]);
 });
 
-test("the wait before a campaign is the one handed in", () => {
+test("campaigns after the randomized timeout passed to tick", () => {
   const core = coreOf(1, three);
   for (let tick = 0; tick < 16; tick += 1) core.tick(17);
   expect(core.soft.role).toBe("follower");
@@ -340,7 +340,7 @@ test("the wait before a campaign is the one handed in", () => {
   expect(core.soft.role).toBe("pre-candidate");
 });
 
-test("a leader may also be set to follow at once when it is removed", () => {
+test("steps down immediately on removal when configured to", () => {
   const net = new Net([1, 2, 3], three, { stepDownOnRemoval: "at-once" });
   net.elect(1);
   net.change(1, member("remove", 1));
@@ -349,7 +349,7 @@ test("a leader may also be set to follow at once when it is removed", () => {
   expect(net.core(2).config.voters).toEqual([2, 3]);
 });
 
-test("with unchecked changes a second one is taken while the first is pending", () => {
+test("accepts a second pending change when checkChanges is off", () => {
   const net = new Net([1, 2, 3], three, { checkChanges: false });
   net.elect(1);
   net.passes = () => false;
@@ -360,7 +360,7 @@ test("with unchecked changes a second one is taken while the first is pending", 
   expect(net.core(2).config.learners).toEqual([4, 5]);
 });
 
-test("a leader asked to hand over to itself calls the transfer off", () => {
+test("cancels a transfer when the target is the leader itself", () => {
   const net = new Net([1, 2, 3], three);
   net.elect(1);
   net.passes = between(1, 3);
@@ -373,7 +373,7 @@ test("a leader asked to hand over to itself calls the transfer off", () => {
   expect(net.core(1).soft.role).toBe("leader");
 });
 
-test("what is handed out to be applied and not applied yet stays within its bound", () => {
+test("limits the size of entries that are returned but not yet applied", () => {
   const core = coreOf(2, three, { applyUnsaved: true, maxApplyBytes: 100 });
   const entries = [2, 3, 4].map((index) => ({ kind: "normal", index, term: 2, data: new Uint8Array(30) }) as const);
   const place = { previousIndex: 1, previousTerm: 1, commit: 4 };
@@ -385,7 +385,7 @@ test("what is handed out to be applied and not applied yet stays within its boun
   expect(core.ready().committed.map(({ index }) => index)).toEqual([3]);
 });
 
-test("a Ready shows what its member promises itself", () => {
+test("includes self-addressed votes and acknowledgements in Ready.promises", () => {
   const core = coreOf(1, three, { preVote: false });
   core.campaign();
   const { messagesAfterSave, promises } = core.ready();
@@ -394,7 +394,7 @@ test("a Ready shows what its member promises itself", () => {
   expect(messagesAfterSave).toEqual(promises.filter(({ to }) => to !== 1));
 });
 
-test("of three members the one that reads needs no other to know from where", () => {
+test("returns a read index to a follower without contacting the third member", () => {
   const net = new Net([1, 2, 3], three);
   net.elect(1);
   net.propose(1, "x");
@@ -407,7 +407,7 @@ test("of three members the one that reads needs no other to know from where", ()
   expect(net.seen).toEqual([]);
 });
 
-test("a former leader gives no index to a member that has voted since", () => {
+test("returns no read index from a stale leader to a member in a later term", () => {
   const net = new Net([1, 2, 3], three);
   net.elect(1);
   net.passes = only(2, 3);
@@ -417,7 +417,7 @@ test("a former leader gives no index to a member that has voted since", () => {
   for (const reader of [2, 3]) expect(net.core(1).readIndexFor(reader, net.core(reader).hard.term)).toBeUndefined();
 });
 
-test("nor does a leader that has committed nothing yet, or that needs more members for a quorum", () => {
+test("returns no read index before the first commit of the term, or when two members are not a quorum", () => {
   const silent = new Net([1, 2, 3], three);
   silent.passes = ({ kind }) => kind !== "append-reply";
   silent.elect(1);

@@ -34,29 +34,28 @@ import {
 } from "./types.ts";
 
 /**
- * One member of a Raft cluster as a deterministic machine: inputs go in as method calls, effects come out of `ready()`
- * as data. It uses no clock, no random numbers, no disk and no network: the same inputs give the same effects on any
- * machine.
+ * One Raft member as a deterministic state machine. Inputs are method calls, and `ready()` returns the effects as data.
+ * It uses no clock, randomness, disk or network, so the same inputs always produce the same effects.
  */
 export class RaftCore {
   readonly #state: RaftState;
   #sequence = 0;
   #soft: SoftState;
   #hard: HardState;
-  /** This member's votes for, and acknowledgements to, itself. They count once the Ready that made them is saved. */
+  /** This member's self-addressed votes and acknowledgements. They take effect once their Ready is saved. */
   #promises: { readonly sequence: number; readonly messages: readonly Message[] }[] = [];
 
   constructor(options: CoreOptions, saved: SavedState) {
-    assert(options.leaseTicks < options.electionTicks, "a lease ends before anybody else may be elected");
+    assert(options.leaseTicks < options.electionTicks, "leaseTicks must be less than electionTicks");
     this.#state = newState(options, saved);
     this.#soft = softState(this.#state);
     this.#hard = hardState(this.#state);
   }
 
   /**
-   * Called for every tick. `patience` is a newly drawn random wait of `electionTicks` or more, which is used when a new
-   * wait begins. `now` is this member's monotonic time in ticks: ticks may be dropped when the process was held up, but
-   * the time must go on.
+   * Advances the logical clock by one tick. `randomizedTimeout` is a fresh random election timeout of at least
+   * `electionTicks`, which is used when a new wait begins. `now` is monotonic time in ticks, and must keep advancing
+   * even if ticks are dropped because the process stalled.
    */
   tick(patience: number, now = this.#state.now + 1): void {
     const state = this.#state;
@@ -70,15 +69,15 @@ export class RaftCore {
     state.electionElapsed += 1;
     if (promotable(state) && state.electionElapsed >= waitTicks(state, state.patience)) {
       state.electionElapsed = 0;
-      // A pre-vote that fails changes nothing else, so the next random wait must be requested here.
+      // A failed pre-vote does not reset the state, so request a new randomized timeout here.
       state.patience = undefined;
       this.campaign();
     }
   }
 
   /**
-   * Takes a message of another member. `now` is the time at which it was read, as for `tick`. Answers of members that
-   * are not in the configuration are refused, because those have left the cluster.
+   * Processes a message from another member. `now` is the receive time, as for `tick`. Responses from members outside
+   * the configuration are rejected, because those members have left the cluster.
    */
   step(message: Message, now = this.#state.now): "stepped" | "unknown-peer" {
     this.#state.now = Math.max(this.#state.now, now);
@@ -87,7 +86,7 @@ export class RaftCore {
     return "stepped";
   }
 
-  /** Starts an election at once, if this member may win one and is not bound by a promise to a leader. */
+  /** Starts an election immediately, if this member is eligible and not bound by a leader's lease. */
   campaign(): void {
     if (promised(this.#state) && !this.#state.tracker.singleton) return;
     campaign(this.#state, this.#state.options.preVote ? "pre-election" : "election");
@@ -99,9 +98,9 @@ export class RaftCore {
   }
 
   /**
-   * Asks for a read point, identified by `id`. Returns false, and does nothing, when this member does not lead. With
-   * `lease`, the read point is in the next Ready if the lease holds at `now`, a time as for `tick`; otherwise a quorum
-   * is asked all the same.
+   * Requests a read index, identified by `id`. Returns false and does nothing if this member is not the leader. With
+   * `lease`, the result is in the next Ready if the lease is valid at `now` (as for `tick`). Otherwise the read is
+   * confirmed by a quorum.
    */
   read(id: number, lease?: { readonly lease: true; readonly now: number }): boolean {
     const state = this.#state;
@@ -116,19 +115,19 @@ export class RaftCore {
   }
 
   /**
-   * The index from which `member` may read, when that follows from its question alone: it was in `term` when it asked.
-   * Undefined when this member does not lead, or must ask others: then use `read`.
+   * Returns a read index for `member` if its request, sent in `term`, is enough to confirm leadership. Returns
+   * undefined if this member is not the leader or needs more confirmations. Use `read` in that case.
    */
   readIndexFor(member: number, term: number): number | undefined {
     return this.#state.role === "leader" ? readIndexFor(this.#state, member, term) : undefined;
   }
 
-  /** Starts to hand the leadership over to the member `to`. Given up silently after an election timeout. */
+  /** Starts a leadership transfer to the member `to`. The transfer is silently aborted after an election timeout. */
   transferLeadership(to: number): void {
     if (this.#state.role === "leader") transferLeadership(this.#state, to);
   }
 
-  /** Makes a leader step down. It tells the voter with the most entries to campaign, if one has answered lately. */
+  /** Makes a leader step down. It sends TimeoutNow to the most up-to-date voter that has responded recently, if any. */
   stepDown(): void {
     if (this.#state.role === "leader") abdicate(this.#state);
   }
@@ -140,8 +139,8 @@ export class RaftCore {
   }
 
   /**
-   * Called when the leader's process is known to be gone. This member then campaigns after at most `ticks` + 1 ticks,
-   * again if it already does. Ignored with leases: the leader may live, and rely on this member's promise.
+   * Call this when the leader's process is known to have exited. This member then starts or restarts a campaign within
+   * `ticks` + 1 ticks. Ignored when leases are enabled, because the leader may be alive and relying on its lease.
    */
   suspectLeader(ticks: number): void {
     const state = this.#state;
@@ -151,32 +150,32 @@ export class RaftCore {
     state.electionElapsed = Math.max(state.electionElapsed, Math.ceil(waitTicks(state, state.patience)) - 1 - ticks);
   }
 
-  /** Makes a follower act as if it had no leader, without changing its term, so that it grants others its vote. */
+  /** Makes a follower forget its leader without changing its term, so that it can grant votes. */
   forgetLeader(): void {
     if (this.#state.role === "follower") this.#state.leader = nobody;
   }
 
-  /** Called when the messages that were lately sent to member `id` are probably lost. */
+  /** Reports that recent messages to member `id` were probably lost. */
   reportUnreachable(id: number): void {
     if (this.#state.role === "leader") reportUnreachable(this.#state, id);
   }
 
-  /** Called when the snapshot for member `id` has arrived, or could not be delivered. */
+  /** Reports whether the snapshot for member `id` was delivered. */
   reportSnapshot(id: number, delivered: boolean): void {
     if (this.#state.role === "leader") reportSnapshot(this.#state, id, delivered);
   }
 
-  /** Puts a committed change into effect; called for each change entry when it is applied, before `applied`. */
+  /** Applies a committed configuration change. Call this for each change entry, before `applied`. */
   applyChange(change: ConfigChange): ConfigState {
     return applyChange(this.#state, change);
   }
 
-  /** Called when a new snapshot of the applied state can be sent to members. */
+  /** Reports a new snapshot of the applied state, which can then be sent to members. */
   snapshotTaken(snapshot: SnapshotMark): void {
     this.#state.log.snapshot = snapshot;
   }
 
-  /** Forgets log entries up to `index`, which the newest snapshot covers. */
+  /** Discards log entries up to `index`. The latest snapshot must cover them. */
   compact(index: number): void {
     this.#state.log.compact(index);
   }
@@ -221,7 +220,7 @@ export class RaftCore {
     return { ...save, soft, messages, committed, reads };
   }
 
-  /** Everything in the Readys up to `sequence` is durable (and its snapshot, if any, is in the state machine). */
+  /** Reports that all Readys up to `sequence` are durable, and that any snapshot in them has been restored. */
   saved(sequence: number): void {
     for (let first = this.#promises[0]; first !== undefined && first.sequence <= sequence; first = this.#promises[0]) {
       this.#promises.shift();
@@ -231,7 +230,7 @@ export class RaftCore {
     if (restored !== undefined) appliedTo(this.#state, restored.index, 0);
   }
 
-  /** Called when these entries, which were in the `committed` of a Ready, are in the state machine. */
+  /** Reports that these entries, from the `committed` of a Ready, have been applied to the state machine. */
   applied(entries: readonly Entry[]): void {
     const last = entries.at(-1);
     this.#state.log.roomAfter(entries);
@@ -239,25 +238,25 @@ export class RaftCore {
   }
 
   /**
-   * How many ticks may be given together, at the time of the last, because the ones before it only count. A follower must
-   * campaign at its very tick, or several would do so at the same moment.
+   * The number of ticks that can be batched into one wakeup, because all but the last only increment counters. A
+   * follower needs every tick on time, or several followers would campaign simultaneously.
    */
   get ticksTogether(): number {
     const { role, options, heartbeatElapsed } = this.#state;
     return role === "leader" ? Math.max(1, options.heartbeatTicks - heartbeatElapsed) : 1;
   }
 
-  /** How many times longer than configured this member waits for heartbeats and answers at the moment. */
+  /** The factor by which this member currently extends its timeouts for heartbeats and responses. */
   get slowness(): number {
     return this.#state.slowness.factor(this.#state.now);
   }
 
-  /** Overrides the current random wait, for scenario tests. */
+  /** Overrides the current randomized election timeout, for scenario tests. */
   setPatience(ticks: number): void {
     this.#state.patience = ticks;
   }
 
-  /** The present leader and role. Like the values below, they may be newer than those in the last Ready. */
+  /** The current leader and role. Like the getters below, this may be newer than the last Ready. */
   get soft(): SoftState {
     return softState(this.#state);
   }
@@ -287,7 +286,7 @@ export class RaftCore {
     return this.#state.log.lastIndex;
   }
 
-  /** The member that is to take over from this leader; 0 for none. */
+  /** The target of the pending leadership transfer, or 0. */
   get transferee(): number {
     return this.#state.transferee;
   }
@@ -297,12 +296,12 @@ export class RaftCore {
     return this.#state.log.term(index);
   }
 
-  /** The entries from `from` on, which must still be in memory. */
+  /** Returns the entries starting at `from`, which must still be in memory. */
   entriesFrom(from: number): readonly Entry[] {
     return this.#state.log.slice(from, this.#state.log.lastIndex, Number.POSITIVE_INFINITY);
   }
 
-  /** What the leader knows about each member's log. Meaningful on the leader only. */
+  /** The replication progress of each member. Only meaningful on the leader. */
   get progress(): ReadonlyMap<number, Readonly<Progress>> {
     return this.#state.tracker.progress;
   }

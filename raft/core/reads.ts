@@ -5,8 +5,8 @@ interface WaitingRead {
 }
 
 /**
- * Linearizable reads. The commit index at the time of the request may be read once a quorum has answered a heartbeat
- * that was sent later: that confirms that this member still led.
+ * Pending ReadIndex requests. The commit index at the time of a request is safe to read once a quorum has responded to
+ * a later heartbeat, which confirms that this member was still the leader.
  */
 export class Reads {
   #sequence = 0;
@@ -14,7 +14,7 @@ export class Reads {
   #waiting: WaitingRead[] = [];
   readonly #acknowledged = new Map<number, number>();
 
-  /** The number that every heartbeat carries, of the newest waiting read or mark; 0 when there was none. */
+  /** The sequence number of the newest pending read or mark, or 0. Every heartbeat carries this number. */
   get newest(): number {
     return Math.max(this.#waiting.at(-1)?.sequence ?? 0, this.#marked);
   }
@@ -23,7 +23,10 @@ export class Reads {
     return this.#waiting.length > 0;
   }
 
-  /** A number that heartbeats carry from now on. A member that answers with it, or a higher one, has received one. */
+  /**
+   * Starts a new heartbeat round and returns its sequence number. A response with this number or higher proves that the
+   * member received a heartbeat sent after this call.
+   */
   mark(): number {
     this.#sequence += 1;
     this.#marked = this.#sequence;
@@ -35,7 +38,7 @@ export class Reads {
     this.#waiting.push({ id, sequence: this.#sequence, index });
   }
 
-  /** Notes that a member answered the heartbeat that carried `sequence`. */
+  /** Records a member's response to the heartbeat that carried `sequence`. */
   acknowledge(member: number, sequence: number): void {
     this.#acknowledged.set(member, Math.max(sequence, this.acknowledgedBy(member)));
   }

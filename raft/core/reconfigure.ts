@@ -7,27 +7,27 @@ import { broadcastAppend, maybeCommit, probeNewcomers } from "./replicate.ts";
 import { becomeFollower, promotable, type RaftState } from "./state.ts";
 import { type ConfigChange, type ConfigState, nobody } from "./types.ts";
 
-/** Puts a committed change into effect. Every member does this at the same entry. */
+/** Applies a committed configuration change. Every member does this at the same log index. */
 export function applyChange(state: RaftState, change: ConfigChange): ConfigState {
   const result = changeConfig(state.tracker.config, change);
-  assert(result.kind === "config", "a committed change fits the configuration it meets");
+  assert(result.kind === "config", "a committed change must be valid for the current configuration");
   state.tracker.switchTo(result.config, state.log.lastIndex);
   if (state.role === "leader") settle(state);
-  // A candidate may learn from a refusal that it has been removed.
+  // A candidate may learn from a vote rejection that it has been removed.
   else if (state.role !== "follower" && !promotable(state)) {
     becomeFollower(state, { term: state.term, leader: nobody });
   }
   return configState(result.config);
 }
 
-/** Called when all entries up to `index` are in the state machine. */
+/** Called when all entries up to `index` have been applied to the state machine. */
 export function appliedTo(state: RaftState, index: number, payloadBytes: number): void {
   state.log.appliedTo(Math.max(index, state.log.applied));
   state.uncommittedBytes = Math.max(0, state.uncommittedBytes - payloadBytes);
   if (state.calledUpon && state.role === "follower") takeOver(state);
   const { autoLeave } = state.tracker.config;
   if (state.role === "leader" && autoLeave && state.log.applied >= state.pendingChangeIndex) {
-    // Refused only while the leadership is being transferred; then the next applied entry leads here again.
+    // This only fails during a leadership transfer. In that case the next applied entry triggers a retry.
     propose(state, [{ kind: "change", change: { transition: "auto", changes: [] } }]);
   }
 }

@@ -10,7 +10,7 @@ export function appendOwn(state: RaftState, proposals: readonly Proposal[]): voi
   const entries = proposals.map((proposal, at): Entry => ({ ...proposal, index: first + at, term: state.term }));
   state.log.append(entries);
   state.uncommittedBytes += payloadsBytes(proposals);
-  // The leader acknowledges its own entries like everybody else: after they are saved.
+  // Like a follower, the leader acknowledges its entries only after they are saved.
   send(state, {
     kind: "append-reply",
     from: state.id,
@@ -37,7 +37,7 @@ export function probeNewcomers(state: RaftState): void {
   });
 }
 
-/** Sends one append (or snapshot) unless the flow to this member is paused. True when something was sent. */
+/** Sends one append or snapshot, unless replication to this member is paused. Returns true if a message was sent. */
 export function sendAppend(
   state: RaftState,
   target: { readonly to: number; readonly progress: Progress; readonly evenIfEmpty: boolean },
@@ -47,7 +47,7 @@ export function sendAppend(
   const previousIndex = progress.next - 1;
   const previousTerm = state.log.term(previousIndex);
   if (previousTerm === undefined) return sendSnapshot(state, to, progress);
-  // With a full window only empty appends are sent. Their answers tell whether the messages in flight were lost.
+  // When the window is full, send only empty appends. Their responses reveal whether the in-flight messages were lost.
   const full = progress.state === "replicate" && progress.inflights.full;
   const { maxMessageBytes } = state.options;
   const entries = full ? [] : state.log.slice(progress.next, state.log.lastIndex, maxMessageBytes);
@@ -63,23 +63,23 @@ export function broadcastHeartbeat(state: RaftState): void {
   const { leaseTicks } = state.options;
   if (leaseTicks > 0) state.lease.sent(state.reads.mark(), state.now, state.now - leaseTicks);
   forOthers(state, (id, progress) => {
-    // The commit index stays within what is known to match: beyond it the follower may have entries of another leader.
+    // Cap the commit index at the match index, because the follower may have entries from another leader beyond it.
     const commit = Math.min(progress.match, state.log.committed);
     send(state, { kind: "heartbeat", from: state.id, to: id, term: state.term, commit, read: state.reads.newest });
     progress.sentCommit(commit);
   });
 }
 
-/** Commits what a quorum holds. Returns true when the commit index has risen, which all members should hear of. */
+/** Commits the entries that a quorum has stored. Returns true if the commit index advanced and should be broadcast. */
 export function maybeCommit(state: RaftState): boolean {
   return state.log.maybeCommit(state.tracker.committed(), state.term);
 }
 
 function sendSnapshot(state: RaftState, to: number, progress: Progress): boolean {
-  // A member that does not answer would not receive the snapshot. Its next answer to a heartbeat leads here again.
+  // Do not send a snapshot to an unresponsive member. Its next heartbeat response triggers a retry.
   if (!progress.recentActive) return false;
   const snapshot = state.log.snapshot;
-  assert(snapshot !== undefined, "entries are compacted only after a snapshot covers them");
+  assert(snapshot !== undefined, "compacted entries must be covered by a snapshot");
   progress.becomeSnapshot(snapshot.index);
   send(state, { kind: "snapshot", from: state.id, to, term: state.term, snapshot });
   return true;

@@ -1,18 +1,18 @@
 import { Delays } from "./delays.ts";
 
-/** A heartbeat or answer counts as missing when it is this many times later than the recent ones were. */
+/** Timeouts allow for this multiple of the recently observed delay. */
 const margin = 5;
 
 export interface SlownessOptions {
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
-  /** The highest factor; with 1, no wait is ever lengthened. */
+  /** The maximum factor. A value of 1 disables adaptive timeouts. */
   readonly factorMax: number;
 }
 
 /**
- * Measures how slow the members are at the moment. On machines that are short of processor time, heartbeats and answers
- * come late. Members that took that for a loss would replace one leader after the other.
+ * Extends timeouts based on observed delays. On CPU-starved hosts, heartbeats and responses arrive late. Treating that
+ * as a failure would cause one election after another.
  */
 export class Slowness {
   readonly #options: SlownessOptions;
@@ -25,7 +25,7 @@ export class Slowness {
     this.#options = options;
   }
 
-  /** A follower has heard from the leader of this term, or the leader from a quorum. Times are in ticks. */
+  /** Records contact with the leader (on a follower) or with a quorum (on the leader). Times are in ticks. */
   heard(source: number, term: number, at: number): void {
     const delay = at - this.#heardAt - this.#options.heartbeatTicks;
     const isFirst = source !== this.#source || term !== this.#term;
@@ -35,7 +35,7 @@ export class Slowness {
     if (!isFirst && delay > 0) this.#delays.add(delay, at);
   }
 
-  /** How many times longer than configured to wait for a heartbeat or an answer: 1 or more. */
+  /** Returns the factor, at least 1, by which to extend the timeout for a heartbeat or response. */
   factor(now: number): number {
     const { electionTicks, heartbeatTicks, factorMax } = this.#options;
     const waitTicks = heartbeatTicks + margin * this.#delays.lately(now);

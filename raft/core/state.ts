@@ -15,7 +15,7 @@ import {
   type SoftState,
 } from "./types.ts";
 
-/** All that one member knows. The functions of this folder change it; all other code uses RaftCore. */
+/** The complete state of one member. Only functions in this directory modify it. All other code uses RaftCore. */
 export interface RaftState {
   readonly options: CoreOptions;
   readonly id: number;
@@ -27,29 +27,32 @@ export interface RaftState {
   role: Role;
   /** This member's own monotonic time, in ticks. */
   now: number;
-  /** False while this member must not lead, because its disk is full or because it was removed. */
+  /** False while this member must not become leader, because its disk is full or it was removed. */
   electable: boolean;
   electionElapsed: number;
   heartbeatElapsed: number;
-  /** Ticks since a leader was heard, or since the start: promises made before a crash are not remembered. */
+  /** Ticks since the last leader contact, or since startup, because lease promises are not persisted. */
   promiseElapsed: number;
-  /** Ticks to wait for a leader before campaigning; undefined until the next tick brings a freshly drawn one. */
+  /** The randomized election timeout in ticks. Undefined until the next tick supplies a fresh value. */
   patience: number | undefined;
-  /** Lengthens every wait for heartbeats and answers. It is kept when term or role change. */
+  /** Extends the timeouts for heartbeats and responses. Preserved across term and role changes. */
   readonly slowness: Slowness;
   transferee: number;
-  /** Set on a leader that is no longer a voter. It leads only until a successor knows all that it knows. */
+  /** Set on a leader that is no longer a voter. It remains leader only until a successor has caught up. */
   retiring: boolean;
-  /** A successor that answers a heartbeat with this mark knows everything; 0 while no successor has all entries. */
+  /**
+   * A successor that acknowledges this heartbeat round has the latest commit index. 0 until a successor has all
+   * entries.
+   */
   retirementMark: number;
-  /** Set when this member was told to take over, but must first apply a committed configuration change. */
+  /** Set if this member received TimeoutNow but must first apply a committed configuration change. */
   calledUpon: boolean;
   /** No further configuration change is accepted until this index is applied. */
   pendingChangeIndex: number;
   uncommittedBytes: number;
   reads: Reads;
   lease: Lease;
-  /** Reads requested before this leader committed an entry of its own term: its commit index may still be behind. */
+  /** Reads requested before this leader committed an entry in its term, while its commit index may still be stale. */
   earlyReads: number[];
   messages: Message[];
   messagesAfterSave: Message[];
@@ -94,11 +97,10 @@ export function newState(options: CoreOptions, saved: SavedState): RaftState {
 }
 
 /**
- * Queues a message. Answers that promise something (a vote, an acknowledged append) wait until what they promise is
- * durable: a vote forgotten in a crash could be given twice in one term and elect two leaders. A request for votes
- * promises something as well: the candidate's vote for itself, and the log that the request describes. A candidate that
- * forgot both could campaign for the same term again, with a shorter log, and be elected by the votes for its first
- * attempt.
+ * Queues a message. Votes and append acknowledgements are held until the state behind them is durable, because a vote
+ * lost in a crash could be cast twice in one term and elect two leaders. Vote requests are held too, because they
+ * depend on the candidate's own vote and on its log. A candidate that lost both could campaign again in the same term
+ * with a shorter log, and win with the votes from its first attempt.
  */
 export function send(state: RaftState, message: Message): void {
   switch (message.kind) {
@@ -119,7 +121,7 @@ export function becomeFollower(state: RaftState, to: { readonly term: number; re
   state.role = "follower";
 }
 
-/** Starts a term, or a new role in it: forgets votes, progress, transfer and reads from before. */
+/** Resets votes, progress, the pending transfer and pending reads for a new term or role. */
 export function reset(state: RaftState, term: number): void {
   if (state.term !== term) {
     state.term = term;
@@ -149,30 +151,35 @@ export function softState(state: RaftState): SoftState {
   return { leader: state.leader, role: state.role };
 }
 
-/** Tells a member to campaign at once. This ends the lease, because members vote for it despite their promises. */
+/**
+ * Sends TimeoutNow to a member. This revokes the lease, because members vote for a transfer target despite their
+ * promises.
+ */
 export function callUpon(state: RaftState, to: number): void {
   state.lease.handOver();
   send(state, { kind: "timeout-now", from: state.id, to, term: state.term });
 }
 
-/** Whether this member must vote for nobody but the leader: it has promised so, or may have before its last start. */
+/**
+ * Returns true if this member must deny votes because of a lease that it granted, or may have granted before a restart.
+ */
 export function promised(state: RaftState): boolean {
   const { leaseTicks, electionTicks } = state.options;
   return leaseTicks > 0 && state.promiseElapsed < electionTicks;
 }
 
-/** For how many ticks silence means nothing yet, for a follower and for the leader alike. */
+/** Returns the effective election timeout in ticks, for both followers and leaders. */
 export function toleratedTicks(state: RaftState): number {
   return state.options.electionTicks * state.slowness.factor(state.now);
 }
 
-/** Ticks to wait before campaigning, of which `patience` is the random part. */
+/** Returns the number of ticks to wait before campaigning, based on the randomized election timeout. */
 export function waitTicks(state: RaftState, patience: number): number {
-  // A member that already campaigns has no leader to wait for, so its wait is not lengthened.
+  // A candidate has no leader to wait for, so its timeout is not extended.
   return state.role === "follower" ? patience * state.slowness.factor(state.now) : patience;
 }
 
-/** Whether this member may become leader: a voter that may be elected and is not restoring a snapshot. */
+/** Returns true if this member can become leader: it is an electable voter and is not restoring a snapshot. */
 export function promotable(state: RaftState): boolean {
   if (!state.electable) return false;
   const progress = state.tracker.progress.get(state.id);

@@ -5,10 +5,11 @@ import { handleAppendReply, handleHeartbeatReply } from "./lead.ts";
 import { becomeFollower, promised, promotable, type RaftState, toleratedTicks } from "./state.ts";
 import { type Append, type Heartbeat, type InstallSnapshot, type Message, nobody } from "./types.ts";
 
-/** Takes a message from another member, or this member's own vote or acknowledgement once that is durable. */
+/** Processes a message from another member, or this member's own vote or acknowledgement once it is durable. */
 export function step(state: RaftState, message: Message): void {
   const asksVote = message.kind === "vote" || message.kind === "pre-vote";
-  // Whatever term this member has reached, the leader that has its promise may still answer reads because of it.
+  // Ignore the request regardless of term, because the leader may still be serving reads under this member's lease
+  // promise.
   if (asksVote && !message.forced && promised(state)) return;
   if (message.kind === "vote-reply" || message.kind === "pre-vote-reply") learnCommit(state, message);
   if (message.term > state.term && !enterTerm(state, message)) return;
@@ -44,12 +45,14 @@ export function step(state: RaftState, message: Message): void {
   }
 }
 
-/** Enters the message's later term if the message calls for it. False when nothing more is to be done with it. */
+/**
+ * Moves to the message's higher term if its type requires that. Returns false if the message needs no further handling.
+ */
 function enterTerm(state: RaftState, message: Message): boolean {
   switch (message.kind) {
     case "vote":
     case "pre-vote":
-      // A member that hears its leader keeps to it: one that was cut off must not depose the leader on its return.
+      // Ignore vote requests while the leader is active, so that a member returning from a partition cannot depose it.
       if (!message.forced && hasLease(state)) return false;
       if (message.kind === "vote") becomeFollower(state, { term: message.term, leader: nobody });
       else handleVoteRequest(state, message);
@@ -75,21 +78,21 @@ function hasLease(state: RaftState): boolean {
 
 function answerThePast(state: RaftState, message: Message): void {
   const { checkQuorum, preVote } = state.options;
-  // Without these options, a member that may be elected makes its higher term known by campaigning.
+  // Without these options, an electable member announces its higher term by campaigning.
   const keepsQuiet = checkQuorum || preVote || !promotable(state);
   if (keepsQuiet && (message.kind === "append" || message.kind === "heartbeat")) {
-    // The leader of the older term may be the only one that hears this member. It must learn of the higher term, or
-    // this member could never follow it again.
+    // The stale leader may be the only member that this member can reach. It must learn the higher term, or this member
+    // could never follow it again.
     answerStaleLeader(state, message.from);
   } else if (message.kind === "pre-vote") {
-    // Tells a candidate with an older term of the newer one, or the cluster could wait for that candidate for ever.
+    // Send the newer term to a stale candidate, or the cluster could wait for that candidate forever.
     refuse(state, message);
   }
 }
 
 /** Handles a message that only the leader of this term sends. */
 function obey(state: RaftState, message: Append | Heartbeat | InstallSnapshot): void {
-  // There are never two leaders in one term, so a leader does not obey a message that claims to come from another one.
+  // A term has at most one leader, so a leader ignores a message that claims to come from another leader.
   if (state.role === "leader") return;
   if (state.role !== "follower") becomeFollower(state, { term: message.term, leader: message.from });
   state.electionElapsed = 0;

@@ -2,7 +2,7 @@ import { type Config, isJoint, participants } from "./config.ts";
 import { type FlowLimits, Progress } from "./progress.ts";
 import { jointVote, majorityIndex, majorityVote, type VoteResult } from "./quorum.ts";
 
-/** The configuration, the leader's view of each member's log, and the votes of a running election. */
+/** Tracks the configuration, each member's replication progress, and the votes in the current election. */
 export class Tracker {
   config: Config;
   progress: ReadonlyMap<number, Progress> = new Map();
@@ -15,7 +15,9 @@ export class Tracker {
     this.switchTo(options.config, options.lastIndex);
   }
 
-  /** Takes a new configuration. Members that stay keep their progress; new ones start at the end of this log. */
+  /**
+   * Switches to a new configuration. Existing members keep their progress, and new members start at the end of the log.
+   */
   switchTo(config: Config, lastIndex: number): void {
     const progress = new Map<number, Progress>();
     for (const id of participants(config)) {
@@ -39,12 +41,12 @@ export class Tracker {
     this.progress = progress;
   }
 
-  /** The highest index that is on a quorum. */
+  /** Returns the highest index that a quorum has stored. */
   committed(): number {
     return this.quorumOf((id) => this.progress.get(id)?.match ?? 0);
   }
 
-  /** The highest value that a quorum has reached, where `reachedBy` tells the value of each member. */
+  /** Returns the highest value that a quorum has reached. `reachedBy` returns the value for each member. */
   quorumOf(reachedBy: (id: number) => number): number {
     const value = Math.min(
       majorityIndex(this.config.incoming, reachedBy),
@@ -53,13 +55,13 @@ export class Tracker {
     return Number.isFinite(value) ? value : 0;
   }
 
-  /** Notes a vote, of which only a member's first counts, and returns how the election stands. */
+  /** Records a member's first vote and returns the current election result. */
   recordVote(id: number, granted: boolean): VoteResult {
     if (!this.votes.has(id)) this.votes.set(id, granted);
     return this.#tally(this.votes);
   }
 
-  /** Whether a quorum was heard from since `recentActive` was last cleared. */
+  /** Returns true if a quorum has responded since `recentActive` was last cleared. */
   quorumActive(): boolean {
     const active = new Map<number, boolean>();
     for (const [id, progress] of this.progress) {
@@ -78,7 +80,7 @@ export class Tracker {
 
   #newcomer(lastIndex: number): Progress {
     const progress = new Progress({ next: Math.max(lastIndex, 1), learner: false, limits: this.#limits });
-    // Counts as active at first: the leader might otherwise step down before the new member could answer.
+    // Treat a new member as active, or the leader might step down before the member has had a chance to respond.
     progress.recentActive = true;
     return progress;
   }

@@ -1,10 +1,12 @@
-/** Stands for "no member" wherever a member id is expected. */
+/** The member ID that means "no member". */
 export const nobody = 0;
 
 /** Learners are followers that have no vote. */
 export type Role = "follower" | "pre-candidate" | "candidate" | "leader";
 
-/** One member's part of a configuration change. The core ignores the address; its caller keeps the addresses. */
+/**
+ * The part of a configuration change that affects one member. The core ignores the address, which is for the caller.
+ */
 export interface MemberChange {
   readonly kind: "add-voter" | "add-learner" | "remove" | "update";
   readonly id: number;
@@ -12,39 +14,42 @@ export interface MemberChange {
 }
 
 /**
- * `auto` uses joint consensus only for more than one change; the other two always use it. After `explicit`, the joint
- * configuration is left only by a change of its own.
+ * `auto` uses joint consensus only for multiple changes. `implicit` and `explicit` always use it. With `explicit`,
+ * leaving the joint configuration requires a separate change.
  */
 export type Transition = "auto" | "implicit" | "explicit";
 
-/** An empty list of changes means: leave the joint configuration. */
+/** An empty list of changes leaves the joint configuration. */
 export interface ConfigChange {
   readonly transition: Transition;
   readonly changes: readonly MemberChange[];
 }
 
-/** An entry as it is proposed, before it has its place in the log. */
+/** A proposed entry that has no index or term yet. */
 export type Proposal =
   | { readonly kind: "normal"; readonly data: Uint8Array }
   | { readonly kind: "change"; readonly change: ConfigChange };
 
-/** A place in the log. The same index and term mean the same entry, and the same before it, on every member. */
+/** A log entry. If two logs have an entry with the same index and term, they are identical up to that entry. */
 export type Entry = Proposal & { readonly index: number; readonly term: number };
 
-/** What must survive a crash besides the entries. Term and vote are durable before any message that relies on them. */
+/**
+ * The state that must survive a crash, in addition to the entries. Term and vote are saved before any message that
+ * depends on them is sent.
+ */
 export interface HardState {
   readonly term: number;
   readonly vote: number;
   readonly commit: number;
 }
 
-/** The part of the state that may be forgotten in a crash. */
+/** Volatile state that does not need to survive a crash. */
 export interface SoftState {
   readonly leader: number;
   readonly role: Role;
 }
 
-/** A configuration as plain sorted lists, for snapshots. `outgoing` is empty unless a joint change is under way. */
+/** A configuration as sorted arrays, for snapshots. `outgoing` is empty unless a joint change is in progress. */
 export interface ConfigState {
   readonly voters: readonly number[];
   readonly outgoing: readonly number[];
@@ -67,8 +72,8 @@ interface Addressed {
 }
 
 /**
- * Entries that follow the one at `previousIndex`, and the index up to which the receiver may commit. Without entries,
- * the message only tells the latter.
+ * AppendEntries: the entries after `previousIndex`, and the leader's commit index. An empty append only carries the
+ * commit index.
  */
 export interface Append extends Addressed {
   readonly kind: "append";
@@ -78,7 +83,9 @@ export interface Append extends Addressed {
   readonly commit: number;
 }
 
-/** In a rejection, `index` is the `previousIndex` that was rejected, and the hint is where the logs may still agree. */
+/**
+ * In a rejection, `index` is the rejected `previousIndex`, and the hint is the last position where the logs may match.
+ */
 export interface AppendReply extends Addressed {
   readonly kind: "append-reply";
   readonly index: number;
@@ -87,21 +94,23 @@ export interface AppendReply extends Addressed {
   readonly hintTerm: number;
 }
 
-/** `read` is the number of the newest read or lease round that waits for a quorum, 0 for none. The reply repeats it. */
+/** `read` is the sequence number of the newest pending read or lease round, or 0. The reply echoes it. */
 export interface Heartbeat extends Addressed {
   readonly kind: "heartbeat";
   readonly commit: number;
   readonly read: number;
 }
 
-/** With `promise`, the sender votes for nobody else for an election timeout after it received the heartbeat. */
+/**
+ * With `promise`, the sender will not vote for another member for one election timeout after receiving the heartbeat.
+ */
 export interface HeartbeatReply extends Addressed {
   readonly kind: "heartbeat-reply";
   readonly read: number;
   readonly promise: boolean;
 }
 
-/** `forced` requests belong to a leadership transfer. They count even for members that still hear from the leader. */
+/** `forced` marks a leadership transfer. Members honor such a request even if they have an active leader. */
 export interface VoteRequest extends Addressed {
   readonly kind: "vote" | "pre-vote";
   readonly lastIndex: number;
@@ -110,8 +119,8 @@ export interface VoteRequest extends Addressed {
 }
 
 /**
- * A refusal has the index and the term of the last entry that its sender knows to be committed. Both are 0 in a grant.
- * A granted pre-vote promises nothing.
+ * A rejection carries the index and term of the sender's last committed entry. Both are 0 in a granted vote. A granted
+ * pre-vote is not binding.
  */
 export interface VoteReply extends Addressed {
   readonly kind: "vote-reply" | "pre-vote-reply";
@@ -120,13 +129,13 @@ export interface VoteReply extends Addressed {
   readonly commitTerm: number;
 }
 
-/** The bytes of the snapshot are sent separately. The core gets this message once they have arrived. */
+/** The snapshot data is transferred separately. The core receives this message once the transfer is complete. */
 export interface InstallSnapshot extends Addressed {
   readonly kind: "snapshot";
   readonly snapshot: SnapshotMark;
 }
 
-/** Tells a member to campaign at once: it was chosen as the next leader. */
+/** Instructs the target of a leadership transfer to campaign immediately. */
 export interface TimeoutNow extends Addressed {
   readonly kind: "timeout-now";
 }
@@ -142,17 +151,17 @@ export type Message =
   | InstallSnapshot
   | TimeoutNow;
 
-/** The read that was requested with `id` may be answered once the state machine has applied `index`. */
+/** The read requested with `id` can be served once the state machine has applied `index`. */
 export interface ReadPoint {
   readonly id: number;
   readonly index: number;
 }
 
 /**
- * The effects of the inputs, and the order in which the caller must carry them out. `messages` may be sent at once.
- * `hard`, `snapshot` and `entries` are saved in the order of the Readys. `messagesAfterSave` are sent only after this
- * and all earlier Readys are saved (after fdatasync when `mustSync`; messages that promise nothing may be sent at
- * once), and then `saved(sequence)` is called. `committed` is applied, and then `applied(committed)` is called.
+ * The effects that the caller must perform, in this order. `messages` may be sent immediately. Save `hard`, `snapshot`
+ * and `entries` in Ready order. Once this and all earlier Readys are saved (with fdatasync if `mustSync`), send
+ * `messagesAfterSave` and call `saved(sequence)`. Non-binding messages among them may be sent immediately. Apply
+ * `committed`, and then call `applied(committed)`.
  */
 export interface Ready {
   readonly sequence: number;
@@ -166,13 +175,13 @@ export interface Ready {
   readonly committed: readonly Entry[];
   readonly reads: readonly ReadPoint[];
   /**
-   * `messagesAfterSave` and this member's votes and acknowledgements to itself, in their order. `saved` counts the
-   * latter: do not send anything from this list.
+   * `messagesAfterSave` plus this member's self-addressed votes and acknowledgements, in order. `saved` processes the
+   * self-addressed messages, so do not send anything from this list.
    */
   readonly promises: readonly Message[];
 }
 
-/** Why a proposal was not appended. Nothing was written in any of these cases. */
+/** The reason why a proposal was rejected. Nothing was written in any of these cases. */
 export type Refusal =
   | "not-leader"
   | "not-member"
@@ -182,59 +191,66 @@ export type Refusal =
   | "change-pending"
   | "invalid";
 
-/** `firstIndex` is the index of the first proposal. The others follow it. */
+/** `firstIndex` is the index of the first proposal. The remaining proposals have consecutive indexes. */
 export type ProposalResult =
   | { readonly kind: "appended"; readonly firstIndex: number }
   | { readonly kind: "refused"; readonly refusal: Refusal; readonly detail: string };
 
-/** The options of a RaftCore: its sizes, which the caller chooses, and variants of the protocol. */
+/** The options of a RaftCore: size limits and protocol variants. */
 export interface CoreOptions {
-  /** This member's id, 1 or more. */
+  /** This member's ID, at least 1. */
   readonly id: number;
-  /** A leader unheard for this many ticks counts as lost. The `patience` given to `tick` makes each wait random. */
+  /** The election timeout in ticks. The randomized timeout passed to `tick` determines the actual wait. */
   readonly electionTicks: number;
   /**
-   * While heartbeats and answers come late, because machines are short of processor time, members wait for them up to
-   * this many times longer than configured. With 1, the default, they never wait longer.
+   * The maximum factor by which timeouts are extended while heartbeats and responses are late on CPU-starved hosts. The
+   * default of 1 disables this.
    */
   readonly slownessMax?: number;
-  /** How often a leader sends heartbeats; less than `electionTicks`. */
+  /** The heartbeat interval in ticks. Must be less than `electionTicks`. */
   readonly heartbeatTicks: number;
-  /** Whether a member asks if it could win before it enters a new term, so that it disturbs nobody in vain. */
+  /**
+   * Enables pre-vote: a member checks that it could win before it increments its term, to avoid disrupting the cluster.
+   */
   readonly preVote: boolean;
-  /** Whether a leader steps down when no majority answers it, and members keep to a leader that they hear from. */
+  /**
+   * Enables CheckQuorum: a leader steps down without responses from a quorum, and members deny votes while their leader
+   * is active.
+   */
   readonly checkQuorum: boolean;
   /**
-   * How long a leader answers reads by itself after a quorum has confirmed it; 0: never. It must be shorter than
-   * `electionTicks` by more than clocks can differ in that time. With leases, a member votes for nobody else until
-   * `electionTicks` have passed since it heard from a leader, and since its own start.
+   * How long a leader serves reads locally after a quorum has confirmed it, or 0 to disable leases. Must be shorter
+   * than `electionTicks` by more than the possible clock drift. With leases, a member does not vote for another
+   * candidate until `electionTicks` after its last leader contact and after its own startup.
    */
   readonly leaseTicks: number;
   /**
-   * What a leader does when it is no longer a voter. "never": it leads until another member is elected. "at-once": it
-   * becomes a follower immediately, though the others may lack an entry that only it could give them. "after-handover":
-   * it becomes a follower once a successor knows all that it knows.
+   * When a leader steps down after it is no longer a voter. "never": only when another member is elected. "at-once":
+   * immediately, even if other members lack entries that only it has. "after-handover": once a successor has caught up.
    */
   readonly stepDownOnRemoval: "never" | "at-once" | "after-handover";
   /** False for callers that check changes when they apply them, and pass only valid ones to `applyChange`. */
   readonly checkChanges: boolean;
   /** True for callers that save a Ready before they apply it: `committed` may then have entries of the same Ready. */
   readonly applyUnsaved: boolean;
-  /** The largest size of the entries in one append. One entry is always sent, however large. */
+  /** Maximum size of the entries in one append. At least one entry is always sent, regardless of its size. */
   readonly maxMessageBytes: number;
-  /** How many appends may be on their way to one member. */
+  /** Maximum number of in-flight appends per member. */
   readonly maxInflight: number;
-  /** How many bytes of entries may be on their way to one member. */
+  /** Maximum size of in-flight entries per member. */
   readonly maxInflightBytes: number;
-  /** Bytes of proposals that may wait to be committed; more are refused. While none wait, any size is let in. */
+  /** Maximum total size of uncommitted proposals. The limit does not apply while nothing is uncommitted. */
   readonly maxUncommittedBytes: number;
-  /** Larger proposals are refused. */
+  /** Maximum size of a single proposal. */
   readonly maxProposalBytes: number;
-  /** Bytes of entries that are handed out and not applied yet. One entry is always handed out, however large. */
+  /**
+   * Maximum size of entries that are returned in `committed` but not yet applied. At least one entry is always
+   * returned, regardless of its size.
+   */
   readonly maxApplyBytes: number;
 }
 
-/** What the caller has read back from disk. `entries` follow `base` without a gap. */
+/** The state that the caller loaded from disk. `entries` must be contiguous with `base`. */
 export interface SavedState {
   readonly hard: HardState;
   /** Index and term of the entry just before the first one in `entries`. */

@@ -14,17 +14,17 @@ export interface ApplierOptions {
   readonly onChange: (change: ConfigChange, left: readonly number[]) => void;
 }
 
-/** Applies committed entries, in the order of the log, to the state machine and to the configuration. */
+/** Applies committed entries to the state machine and the configuration, in log order. */
 export class Applier {
   readonly #options: ApplierOptions;
-  /** Payload bytes applied since the last snapshot was begun. */
+  /** Payload bytes applied since the last snapshot was started. */
   bytesSinceSnapshot = 0;
 
   constructor(options: ApplierOptions) {
     this.#options = options;
   }
 
-  /** Applies the entries and returns the number of their payload bytes. */
+  /** Applies the entries and returns their total payload size. */
   apply(committed: readonly Entry[]): number {
     if (committed.length === 0) return 0;
     const { core, proposals } = this.#options;
@@ -32,7 +32,7 @@ export class Applier {
     let batch: AppliedEntry[] = [];
     for (const entry of committed) {
       if (entry.kind === "change") {
-        // Entries before the change go to the state machine before the change takes effect, as in the log.
+        // Preserve log order: apply the preceding entries before the configuration change.
         this.#hand(batch);
         batch = [];
         this.#applyChange(entry.change);

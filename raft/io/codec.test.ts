@@ -37,22 +37,22 @@ const messages: readonly Sendable[] = [
   { kind: "timeout-now", ...at },
 ];
 
-test.each(messages)("$kind survives the wire", (message) => {
+test.each(messages)("round-trips a message of kind $kind", (message) => {
   const { requestSerialize, requestDeserialize } = raftService.deliver;
   const batch = requestDeserialize(requestSerialize({ messages: [toWire(message)] }));
   const [wire = {}] = batch.messages ?? [];
   expect(fromWire(wire, { from: 3, to: 4 })).toEqual(message);
 });
 
-test("a message of a later version is passed over", () => {
+test("ignores an unknown message kind from a newer version", () => {
   expect(fromWire({ term: 3 }, { from: 1, to: 2 })).toBeUndefined();
 });
 
-test("bytes that are no message are refused, not half read", () => {
+test("throws on malformed bytes instead of decoding them partially", () => {
   const bytes = Buffer.from(raft.Batch.encode({ messages: [toWire({ kind: "timeout-now", ...at })] }).finish());
   expect(() => raftService.deliver.requestDeserialize(bytes.subarray(0, bytes.length - 1))).toThrow();
 });
 
-test("changes survive the log", () => {
+test("round-trips configuration changes through the log encoding", () => {
   expect(decodeChange(encodeChange(change))).toEqual(change);
 });

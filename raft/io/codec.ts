@@ -17,7 +17,7 @@ export interface SnapshotHeader extends SnapshotMark {
   readonly addresses: ReadonlyMap<number, string>;
 }
 
-/** Sender and receiver of a message. An encoded message lacks them, because the stream it arrives on tells them. */
+/** The sender and receiver of a message. They are not encoded, because the stream identifies both. */
 export interface Route {
   readonly from: number;
   readonly to: number;
@@ -25,7 +25,7 @@ export interface Route {
 
 /** The messages that are sent on the Deliver stream. Snapshots have their own call, Install. */
 export type Sendable = Exclude<Message, { readonly kind: "snapshot" }> & {
-  /** The sender's directory, while its disk has no space for the log. */
+  /** The sender's data directory. Set only while its disk is full. */
   readonly fullDirectory?: string;
 };
 
@@ -66,7 +66,7 @@ function bodyToWire(message: Sendable): raft.Message.$Properties {
   }
 }
 
-/** Decodes a message; undefined when this version does not know its kind. */
+/** Decodes a message. Returns undefined if this version does not support its kind. */
 export function fromWire(wire: raft.Message.$Shape, route: Route): Message | undefined {
   const at = { ...route, term: numberOf(wire.term) };
   if (wire.append) {
@@ -149,7 +149,10 @@ export function bufferOf(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** protobufjs reads absent 64-bit fields as a Long zero if the package `long` is installed, whatever the types say. */
+/**
+ * If the `long` package is installed, protobufjs decodes absent 64-bit fields as a Long zero, despite the declared
+ * types.
+ */
 export function numberOf(value: number | null | undefined): number {
   return typeof value === "number" ? value : Number(value ?? 0);
 }
@@ -186,10 +189,10 @@ function changeFromWire(wire: raft.ConfigChange.$Shape): ConfigChange {
   };
 }
 
-/** An unknown number comes from a newer version. Taking it for another name would split the cluster, so this throws. */
+/** An unknown enum value comes from a newer version. Misinterpreting it would split the cluster, so this throws. */
 function named<Name>(names: readonly Name[], number: number): Name {
   const name = names[number];
-  if (name === undefined) throw new Error(`this version of raft-ts does not know enum value ${number}`);
+  if (name === undefined) throw new Error(`enum value ${number} is not supported by this version of raft-ts`);
   return name;
 }
 

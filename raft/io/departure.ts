@@ -1,6 +1,8 @@
 import { Listeners } from "./listeners.ts";
 
-/** Tells listeners once that this member was removed. A leader that removed itself hears it after stepping down. */
+/**
+ * Notifies listeners once when this member is removed. A leader that removes itself is notified after it steps down.
+ */
 export class Departure {
   readonly #self: number;
   readonly #listeners = new Listeners<void>();
@@ -24,7 +26,7 @@ export class Departure {
     return this.#left && !this.#noticed;
   }
 
-  /** Tells the listeners. Returns false when they were told before. */
+  /** Notifies the listeners. Returns false if they were already notified. */
   notice(): boolean {
     if (this.#noticed) return false;
     this.#noticed = true;
@@ -32,7 +34,9 @@ export class Departure {
     return true;
   }
 
-  /** Also calls a listener that comes later: a restarted member may learn of its removal before anybody listens. */
+  /**
+   * Late listeners are called too, because a restarted member may learn of its removal before any listener is added.
+   */
   listen(listener: () => void): () => void {
     if (this.#noticed) queueMicrotask(listener);
     return this.#listeners.add(listener);

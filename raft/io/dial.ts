@@ -1,23 +1,23 @@
 import * as grpc from "@grpc/grpc-js";
 import { metadataKey } from "./wire.ts";
 
-/** Everything that is needed to connect to a peer. */
+/** The parameters for connecting to a peer. */
 export interface Peer {
   readonly self: { readonly id: number; readonly address: string };
   readonly id: number;
   readonly address: string;
   readonly credentials: () => grpc.ChannelCredentials;
   readonly peerName: string | undefined;
-  /** The factor, 1 or more, by which timeouts are lengthened while machines are short of processor time. */
+  /** Returns the factor, at least 1, by which timeouts are extended on CPU-starved hosts. */
   readonly slowness: () => number;
 }
 
-/** Opens a new connection that is shared with nobody, using the credentials that are valid now. */
+/** Opens a dedicated connection with the current credentials. */
 export function dial(peer: Peer): grpc.Client {
   return new grpc.Client(peer.address, peer.credentials(), channelOptions(peer));
 }
 
-/** The metadata of a call: the caller's id, the id of the member it wants to reach, and the caller's address. */
+/** Returns the call metadata: the caller's ID, the target member's ID and the caller's address. */
 export function introduction(peer: Peer): grpc.Metadata {
   const metadata = new grpc.Metadata();
   metadata.set(metadataKey.from, String(peer.self.id));
@@ -28,9 +28,9 @@ export function introduction(peer: Peer): grpc.Metadata {
 
 function channelOptions({ peerName, slowness }: Peer): grpc.ChannelOptions {
   return {
-    // Keepalive pings detect a cut cable within seconds, long before TCP gives up.
+    // Keepalive pings detect a dead link within seconds, long before TCP times out.
     "grpc.keepalive_time_ms": 2_000,
-    // A peer that is only slow gets more time, because nothing would cost it more than a new connection.
+    // Give a slow peer more time, because reconnecting would only add to its load.
     "grpc.keepalive_timeout_ms": 5_000 * slowness(),
     "grpc.initial_reconnect_backoff_ms": 100,
     "grpc.max_reconnect_backoff_ms": 1_000,
@@ -40,7 +40,7 @@ function channelOptions({ peerName, slowness }: Peer): grpc.ChannelOptions {
     "grpc.enable_retries": 0,
     // Even without retries, grpc-js confirms writes of up to a megabyte before it sends them, which hides a slow link.
     "grpc.per_rpc_retry_buffer_size": 16 * 1024,
-    // channelz keeps statistics for every message, and nobody reads them.
+    // channelz collects statistics for every message, which raft-ts does not use.
     "grpc.enable_channelz": 0,
     "grpc.service_config_disable_resolution": 1,
     ...(peerName === undefined

@@ -52,7 +52,7 @@ function entry(index: number): Entry {
   return { kind: "normal", index, term: 1, data: new Uint8Array(300).fill(index) };
 }
 
-/** The indexes of the entries in a log that was just opened again. Also checks the content of the entries. */
+/** Returns the entry indexes of a reopened log, and verifies the content of the entries. */
 function indexesOf({ recovered }: Opened): readonly number[] {
   for (const each of recovered.entries) expect(each).toEqual({ ...entry(each.index), data: expect.anything() });
   return recovered.entries.map(({ index }) => index);
@@ -62,7 +62,7 @@ function upTo(last: number): readonly number[] {
   return Array.from({ length: last }, (_, at) => at + 1);
 }
 
-/** Appends entries, each in its own save, and notes which of them are reported saved. */
+/** Appends each entry in a separate save, and records which saves have completed. */
 class Appender {
   readonly #log: DiskLog;
   readonly saved: number[] = [];
@@ -86,7 +86,7 @@ class Appender {
 
 const isLog = ({ path }: FileCall): boolean => path.startsWith(directory) && !path.endsWith("spare.tmp");
 
-test("a file system that takes and gives bytes in small parts changes nothing", async () => {
+test("handles short reads and writes", async () => {
   const files = faultyFiles(({ name }) => (name === "write" ? 7 : 61));
   const { log } = await open(files);
   await new Appender(log).appended(1, 20);
@@ -96,41 +96,44 @@ test("a file system that takes and gives bytes in small parts changes nothing", 
   await again.log.close();
 });
 
-test.each([0, 1, 39, 40, 41, 200, 350])("space that runs out %i bytes into a write is waited for", async (part) => {
-  let refusing = false;
-  let room = 0;
-  const files = faultyFiles((call) => {
-    if (!refusing || call.name !== "write" || !isLog(call)) return undefined;
-    if (room === 0) throw systemError("ENOSPC");
-    const limit = room;
-    room = 0;
-    return limit;
-  });
-  const { log, errors, told } = await open(files);
-  const appender = new Appender(log);
-  await appender.appended(1, 3);
-  refusing = true;
-  room = part;
-  for (const index of [4, 5, 6]) appender.append(index);
-  await eventually(() => log.full, "the log to be full");
-  // A crash at this point leaves part of a frame.
-  const copy = join(root, "crashed");
-  await cp(directory, copy, { recursive: true });
-  const crashed = await open(realFiles, copy);
-  expect(indexesOf(crashed).slice(0, 3)).toEqual(upTo(3));
-  await crashed.log.close();
-  expect(appender.saved).toEqual(upTo(3));
-  refusing = false;
-  await eventually(() => appender.saved.length === 6, "what waited to be saved");
-  await appender.appended(7, 9);
-  expect({ told, errors, full: log.full }).toEqual({ told: ["full", "space"], errors: [], full: false });
-  await log.close();
-  const again = await open();
-  expect(indexesOf(again)).toEqual(upTo(9));
-  await again.log.close();
-});
+test.each([0, 1, 39, 40, 41, 200, 350])(
+  "waits for free space when the disk fills up %i bytes into a write",
+  async (part) => {
+    let refusing = false;
+    let room = 0;
+    const files = faultyFiles((call) => {
+      if (!refusing || call.name !== "write" || !isLog(call)) return undefined;
+      if (room === 0) throw systemError("ENOSPC");
+      const limit = room;
+      room = 0;
+      return limit;
+    });
+    const { log, errors, told } = await open(files);
+    const appender = new Appender(log);
+    await appender.appended(1, 3);
+    refusing = true;
+    room = part;
+    for (const index of [4, 5, 6]) appender.append(index);
+    await eventually(() => log.full, "the log to be full");
+    // A crash at this point leaves part of a frame.
+    const copy = join(root, "crashed");
+    await cp(directory, copy, { recursive: true });
+    const crashed = await open(realFiles, copy);
+    expect(indexesOf(crashed).slice(0, 3)).toEqual(upTo(3));
+    await crashed.log.close();
+    expect(appender.saved).toEqual(upTo(3));
+    refusing = false;
+    await eventually(() => appender.saved.length === 6, "the pending saves to complete");
+    await appender.appended(7, 9);
+    expect({ told, errors, full: log.full }).toEqual({ told: ["full", "space"], errors: [], full: false });
+    await log.close();
+    const again = await open();
+    expect(indexesOf(again)).toEqual(upTo(9));
+    await again.log.close();
+  },
+);
 
-test("a lack of space for the next file matters only when that is needed", async () => {
+test("keeps writing when there is no space for the next segment, until that segment is needed", async () => {
   let refusing = false;
   let made = 0;
   let refused = 0;
@@ -143,9 +146,9 @@ test("a lack of space for the next file matters only when that is needed", async
   });
   const { log, told } = await open(files);
   const appender = new Appender(log);
-  await eventually(() => made === 2, "the second file to be made");
+  await eventually(() => made === 2, "the second segment to be created");
   refusing = true;
-  // These entries go into the second file. The file after it cannot be made meanwhile.
+  // These entries go into the second segment, while the third cannot be created.
   await appender.appended(1, 12);
   await eventually(() => refused > 0, "a refusal");
   await appender.appended(13, 14);
@@ -171,15 +174,19 @@ const faults: readonly Fault[] = [
   { what: "a write", code: "EIO", hits: (call) => call.name === "write" && isLog(call) },
   { what: "an fdatasync", code: "EIO", hits: ({ name }) => name === "fdatasync" },
   { what: "an fdatasync", code: "ENOSPC", hits: ({ name }) => name === "fdatasync" },
-  { what: "the name of a new file", code: "EIO", hits: ({ name }) => name === "rename" },
+  { what: "renaming a new segment", code: "EIO", hits: ({ name }) => name === "rename" },
   { what: "the directory", code: "EIO", hits: ({ name }) => name === "syncDirectory" },
   { what: "the directory", code: "ENOSPC", hits: ({ name }) => name === "syncDirectory" },
-  { what: "the next file", code: "EIO", hits: ({ name, path }) => name === "write" && path.endsWith("spare.tmp") },
-  { what: "the next file's fsync", code: "EIO", hits: ({ name, path }) => name === "fsync" && path.endsWith(".tmp") },
+  { what: "the spare segment", code: "EIO", hits: ({ name, path }) => name === "write" && path.endsWith("spare.tmp") },
+  {
+    what: "the spare segment's fsync",
+    code: "EIO",
+    hits: ({ name, path }) => name === "fsync" && path.endsWith(".tmp"),
+  },
 ];
 
 test.each(faults)(
-  "$code on $what ends it: nothing is reported saved any more, nothing saved is lost",
+  "fails on $code from $what without confirming more saves or losing confirmed saves",
   async (fault) => {
     for (const healthy of [0, 1, 2, 3, 5, 8]) {
       await rm(directory, { recursive: true, force: true });
@@ -214,7 +221,7 @@ test.each(faults)(
   },
 );
 
-test("EIO while the log is read refuses the start and names the file", async () => {
+test("fails to start and names the file when reading the log returns EIO", async () => {
   const { log } = await open();
   await new Appender(log).appended(1, 20);
   await log.close();
@@ -233,7 +240,7 @@ test("EIO while the log is read refuses the start and names the file", async () 
   await again.log.close();
 });
 
-test("the first failed fdatasync ends a leader; the others go on", async () => {
+test("stops the leader on the first failed fdatasync while the other members continue", async () => {
   const cluster = await TestCluster.create();
   try {
     let broken = false;

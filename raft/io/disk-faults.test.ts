@@ -31,7 +31,7 @@ function save(parts: Partial<Save>): Save {
   return { hard: undefined, mark: undefined, entries: [], mustSync: true, ...parts };
 }
 
-/** The saves in three files: votes, terms, entries that are overwritten, membership changes, a received snapshot. */
+/** Saves for three segments, covering votes, terms, overwritten entries, membership changes and a received snapshot. */
 const groups: readonly (readonly Save[])[] = [
   [
     save({ hard: hard(1, 2, 0) }),
@@ -58,27 +58,27 @@ interface Variant {
 }
 
 const variants: readonly Variant[] = [
-  { name: "in clear", key: undefined, idleAtEnd: false, groups },
-  { name: "in clear, after an idle moment", key: undefined, idleAtEnd: true, groups },
-  { name: "encrypted, after an idle moment", key, idleAtEnd: true, groups },
-  { name: "in clear, with a new file", key: undefined, idleAtEnd: false, groups: [...groups.slice(0, 2), []] },
+  { name: "unencrypted", key: undefined, idleAtEnd: false, groups },
+  { name: "unencrypted, after an idle period", key: undefined, idleAtEnd: true, groups },
+  { name: "encrypted, after an idle period", key, idleAtEnd: true, groups },
+  { name: "unencrypted, with a new segment", key: undefined, idleAtEnd: false, groups: [...groups.slice(0, 2), []] },
 ];
 
-/** The content of the log when its last file ends after this many whole saves. */
+/** Returns the expected log content if the last segment is truncated after this many complete saves. */
 function contentAfter(log: LogBytes, variant: Variant, saves: number): string {
   const inLastFile = variant.groups.at(-1)?.length ?? 0;
   const content = log.contents.at(-1 - inLastFile + Math.min(saves, inLastFile));
   return content === undefined ? "" : contentOf(content);
 }
 
-test.each(variants)("the sample log, $name, is read back", (variant) => {
+test.each(variants)("reads back the sample log ($name)", (variant) => {
   const log = writeLog(variant.groups, { ...variant, random: new Random(1) });
   const { replayed, cut } = replayBytes(log.segments, new KeyRing(variant.key));
   expect(contentOf(replayed)).toBe(contentAfter(log, variant, Number.POSITIVE_INFINITY));
   expect(cut?.why).toBeUndefined();
 });
 
-test.each(variants)("a log cut at any byte of its last file, $name, keeps the whole saves before it", (variant) => {
+test.each(variants)("keeps all complete saves when the last segment is truncated at any byte ($name)", (variant) => {
   const keys = new KeyRing(variant.key);
   const random = new Random(2);
   const log = writeLog(variant.groups, { ...variant, random });
@@ -90,9 +90,9 @@ test.each(variants)("a log cut at any byte of its last file, $name, keeps the wh
     const { replayed, cut } = replayBytes([...earlier, whole.subarray(0, size)], keys);
     const sound = ends.findLast((offset) => offset <= size) ?? 0;
     expect(cut?.offset, `cut at ${size}`).toBe(sound);
-    // A reason is given whenever more than the preallocated rest is cut off.
+    // A reason is reported whenever more than preallocated space is truncated.
     expect(cut?.why === undefined, `cut at ${size}`).toBe(ends.includes(size) || size > end);
-    // The first frame of a file repeats the hard state, and is no save.
+    // The first frame of a segment repeats the hard state and does not count as a save.
     const saves = Math.max(0, ends.indexOf(sound));
     expect(contentOf(replayed), `cut at ${size}`).toBe(contentAfter(log, variant, saves));
     const next = save({ hard: hard(9, 1, 0), entries: [entry((replayed.entries.at(-1)?.index ?? 10) + 1, 9)] });
@@ -102,7 +102,7 @@ test.each(variants)("a log cut at any byte of its last file, $name, keeps the wh
   }
 });
 
-test("the only file of a log whose beginning is gone is refused when it is cut before its first promise", () => {
+test("rejects the only segment of a compacted log if it is truncated before its first hard state", () => {
   const log = writeLog(groups, { key: undefined, random: new Random(2), idleAtEnd: false });
   const whole = log.segments.at(-1) ?? Buffer.alloc(0);
   const [firstFrame = 0, firstEnd = 0] = frameOffsets(whole);
@@ -128,7 +128,7 @@ function* flips(segments: readonly Buffer[]): Generator<Flip> {
   }
 }
 
-/** The files of the log, with one bit flipped. */
+/** Returns the log segments with one bit flipped. */
 function flipped(segments: readonly Buffer[], flip: Flip): readonly Buffer[] {
   const damaged = Buffer.from(segments[flip.segment] ?? []);
   damaged.writeUInt8(damaged.readUInt8(flip.byte) ^ (1 << flip.bit), flip.byte);
@@ -148,7 +148,7 @@ function outcomeOf(segments: readonly Buffer[], keys: KeyRing): Outcome {
   }
 }
 
-/** Names the outcome of one wrong bit, or says what is wrong with that outcome. */
+/** Classifies the outcome of a bit flip, or describes why that outcome is unacceptable. */
 function judge(log: LogBytes, flip: Flip, outcome: Outcome): string {
   const where = `bit ${flip.bit} of byte ${flip.byte} in file ${flip.segment + 1}`;
   const whole = log.segments.at(-1) ?? Buffer.alloc(0);
@@ -156,20 +156,20 @@ function judge(log: LogBytes, flip: Flip, outcome: Outcome): string {
   const end = offsets.at(-1) ?? 0;
   if (outcome.kind === "refused") {
     const { error } = outcome;
-    if (!(error instanceof DamagedError)) return `${where}: an unclear error, ${String(error)}`;
+    if (!(error instanceof DamagedError)) return `${where}: unexpected error, ${String(error)}`;
     if (error.file !== segmentName(flip.segment + 1)) return `${where}: blames ${error.file}`;
-    if (error.offset > flip.byte) return `${where}: blames byte ${error.offset}`;
-    return error.message.includes("let it join again") ? "refused" : `${where}: no remedy`;
+    if (error.offset > flip.byte) return `${where}: reported byte ${error.offset}`;
+    return error.message.includes("rejoin it with a new ID") ? "refused" : `${where}: no recovery advice`;
   }
-  if (flip.segment !== log.segments.length - 1) return `${where}: not noticed`;
-  if (outcome.why === undefined) return `${where}: nothing said`;
+  if (flip.segment !== log.segments.length - 1) return `${where}: not detected`;
+  if (outcome.why === undefined) return `${where}: no reason reported`;
   if (flip.byte >= end) return outcome.offset === end ? "blank" : `${where}: cut at ${outcome.offset}`;
   const frame = offsets.findLast((offset) => offset <= flip.byte) ?? 0;
   if (outcome.offset !== frame) return `${where}: cut at ${outcome.offset}`;
-  return frame >= log.provenTo ? "unproven" : `${where}: something durable was cut off`;
+  return frame >= log.provenTo ? "unproven" : `${where}: durable data was truncated`;
 }
 
-test.each(variants)("any single wrong bit, $name, is refused or harmless", (variant) => {
+test.each(variants)("detects or tolerates every single-bit flip ($name)", (variant) => {
   const keys = new KeyRing(variant.key);
   const log = writeLog(variant.groups, { ...variant, random: new Random(3) });
   const full = contentAfter(log, variant, Number.POSITIVE_INFINITY);
@@ -183,10 +183,10 @@ test.each(variants)("any single wrong bit, $name, is refused or harmless", (vari
     if (!["refused", "blank", "unproven"].includes(verdict)) wrong.push(verdict);
     if (outcome.kind === "read" && outcome.content !== full) losses.add(outcome.content);
   }
-  console.info(`wrong bits, ${variant.name}: ${JSON.stringify(Object.fromEntries(counts))}`);
+  console.info(`bit flips, ${variant.name}: ${JSON.stringify(Object.fromEntries(counts))}`);
   expect(wrong).toEqual([]);
   expect(counts.get("refused")).toBeGreaterThan(5_000);
-  // Only the last save can be mistaken for a torn write, and not even that one after an idle moment with its proof.
+  // Only the last save can be mistaken for a torn write, and only until the idle log writes a durability proof.
   const inLastFile = variant.groups.at(-1)?.length ?? 0;
   const lastIsUnproven = inLastFile > 0 && !variant.idleAtEnd;
   expect([...losses]).toEqual(lastIsUnproven ? [contentAfter(log, variant, inLastFile - 1)] : []);

@@ -24,7 +24,7 @@ afterEach(async () => {
   await cluster.close();
 });
 
-/** A member whose directory is a small file system of its own. */
+/** Creates a member whose directory is a small, separate file system. */
 async function cramped(kibibytes: number): Promise<TestMember> {
   const member = await cluster.prepare();
   await mkdir(member.directory);
@@ -47,12 +47,12 @@ interface Written {
   readonly acknowledged: readonly string[];
   /** Values that may or may not be in the log. */
   readonly unknown: readonly string[];
-  /** Values that are never in the log. */
+  /** Values that must never appear in the log. */
   readonly refused: readonly string[];
   readonly error: unknown;
 }
 
-/** Proposes one value after the other until the member refuses one. */
+/** Proposes values sequentially until the member rejects a proposal. */
 async function writeUntilRefused(member: TestMember, name: string): Promise<Written> {
   const acknowledged: string[] = [];
   const unknown: string[] = [];
@@ -77,7 +77,7 @@ function expectNothingLost(member: TestMember, { acknowledged, unknown, refused 
 }
 
 describe.runIf(isRoot)("on a tiny file system", () => {
-  test("a full leader steps down, the others go on; with space again it catches up", async () => {
+  test("steps down when the leader's disk is full, and catches up once space is freed", async () => {
     const member = await cramped(512);
     await found(member);
     const others = [await cluster.join(), await cluster.join()];
@@ -97,18 +97,18 @@ describe.runIf(isRoot)("on a tiny file system", () => {
     await expect(member.running.readIndex()).rejects.toMatchObject({ code: "NOT_LEADER", leaderId: next.id });
     resize(member, 4_096);
     await until(member.running, (status) => !status.diskFull);
-    await eventually(() => member.recorder.values.includes("during 49"), "it to catch up");
+    await eventually(() => member.recorder.values.includes("during 49"), "the member to catch up");
     expect(statuses.at(-1)?.diskFull).toBe(false);
     expect(cluster.members.flatMap(({ fatal }) => fatal)).toEqual([]);
     expectNothingLost(member, written);
     await next.running.transferLeadership(member.id);
     await member.running.propose(bytes("leads again"));
-    await eventually(() => next.recorder.values.includes("leads again"), "the others to follow");
+    await eventually(() => next.recorder.values.includes("leads again"), "the other members to follow");
     expect(next.recorder.values).toEqual(member.recorder.values);
   });
 
   test.each([undefined, new Uint8Array(32).fill(7)])(
-    "alone it answers DISK_FULL and recovers by itself",
+    "returns DISK_FULL on a single member and recovers automatically",
     async (key) => {
       const member = await cramped(512);
       const options = key === undefined ? {} : { encryptionKey: key };
@@ -128,7 +128,7 @@ describe.runIf(isRoot)("on a tiny file system", () => {
     },
   );
 
-  test("a stop while there is no space, and a start without any, lose nothing", async () => {
+  test("loses nothing when stopped and restarted on a full disk", async () => {
     const member = await cramped(512);
     await found(member);
     const written = await writeUntilRefused(member, "before");
@@ -147,7 +147,7 @@ describe.runIf(isRoot)("on a tiny file system", () => {
   });
 });
 
-/** Fails this many writes to files whose path has this ending, as a full disk would. */
+/** Simulates a full disk for this many writes to files with the given suffix. */
 function lacking(ending: string, code: "ENOSPC" | "EDQUOT", times: number): { files: FileLayer; left: () => number } {
   let left = times;
   const files = faultyFiles(({ name, path }) => {
@@ -158,27 +158,27 @@ function lacking(ending: string, code: "ENOSPC" | "EDQUOT", times: number): { fi
   return { files, left: () => left };
 }
 
-test.each(["ENOSPC", "EDQUOT"] as const)("a snapshot for which there is no space (%s) is taken later", async (code) => {
+test.each(["ENOSPC", "EDQUOT"] as const)("retries a snapshot that failed with %s", async (code) => {
   const { files, left } = lacking("taken.tmp", code, 1);
   const messages: string[] = [];
   const log = (_level: string, message: string): void => void messages.push(message);
   const member = await cluster.found({ files, snapshotEntries: 10, log });
   for (let at = 0; at < 12; at += 1) await member.running.propose(bytes(String(at)));
   await eventually(() => messages.includes("took a snapshot"), "the snapshot");
-  expect(messages).toContain("no space for a snapshot; it will be tried again");
+  expect(messages).toContain("failed to take a snapshot: no space left on device; will retry");
   expect(left()).toBe(0);
   expect(await readdir(join(member.directory, "snapshots"))).toHaveLength(1);
   expect(member.fatal).toEqual([]);
 });
 
-test("a snapshot that a newcomer has no space for is sent again", async () => {
+test("resends a snapshot when the new member's disk was full", async () => {
   const first = await cluster.found({ snapshotEntries: 10, keepEntries: 1 });
   for (let at = 0; at < 30; at += 1) await first.running.propose(bytes(String(at)));
   await eventually(() => first.lastSnapshot >= 20, "a snapshot");
   const { files, left } = lacking(".part", "ENOSPC", 2);
   const second = await cluster.join({ files });
   expect(left()).toBe(0);
-  await eventually(() => second.recorder.values.length === 30, "the newcomer to catch up");
+  await eventually(() => second.recorder.values.length === 30, "the new member to catch up");
   expect(second.recorder.restores).toBe(1);
   expect(second.fatal).toEqual([]);
 });

@@ -61,7 +61,7 @@ function append(log: DiskLog, entries: readonly Entry[], hard?: HardState): Prom
   return new Promise((done) => log.append({ hard, mark: undefined, entries, mustSync: true, done }));
 }
 
-/** Copies the files while the log is still open: that is what a power failure would leave. */
+/** Simulates a power failure by copying the files while the log is still open. */
 async function crashed(): Promise<string> {
   const copy = join(root, `crash-${randomBytes(4).toString("hex")}`);
   await cp(directory, copy, { recursive: true });
@@ -79,7 +79,7 @@ async function flip(file: string, offset: number): Promise<void> {
 }
 
 for (const key of [undefined, randomBytes(32)]) {
-  test(`what was saved is read back, across files, ${key ? "encrypted" : "in clear"}`, async () => {
+  test(`reads back saves across segments (${key ? "encrypted" : "unencrypted"})`, async () => {
     const options = key === undefined ? {} : { key };
     const first = await open(options);
     for (let index = 1; index <= 300; index += 1) await append(first.log, [entry(index)]);
@@ -97,7 +97,7 @@ for (const key of [undefined, randomBytes(32)]) {
   });
 }
 
-test("an encrypted log shows nothing in clear and opens with no other key", async () => {
+test("stores no plaintext in an encrypted log, and rejects other keys", async () => {
   const key = randomBytes(32);
   const first = await open({ key });
   const secret = Buffer.from("a secret that must not be readable");
@@ -105,11 +105,11 @@ test("an encrypted log shows nothing in clear and opens with no other key", asyn
   await first.log.close();
   const [name = ""] = await segments(directory);
   expect((await readFile(join(directory, name))).includes(secret)).toBe(false);
-  await expect(open({ key: randomBytes(32) })).rejects.toThrow("which is not among the keys given");
-  await expect(open()).rejects.toThrow("which is not among the keys given (plain)");
+  await expect(open({ key: randomBytes(32) })).rejects.toThrow("does not match any of the provided keys");
+  await expect(open()).rejects.toThrow("does not match any of the provided keys (plain)");
 });
 
-test("many saves waiting at once cost few fdatasyncs", async () => {
+test("batches concurrent saves into few fdatasync calls", async () => {
   const sync = vi.fn(realFiles.fdatasync);
   const { log } = await open({ files: { fdatasync: sync } });
   sync.mockClear();
@@ -118,7 +118,7 @@ test("many saves waiting at once cost few fdatasyncs", async () => {
   await log.close();
 });
 
-test("a tail cut at any byte loses only what was cut, and says so", async () => {
+test("loses only the truncated data and logs a warning when the tail is cut at any byte", async () => {
   const { log } = await open();
   await append(log, [entry(1), entry(2)]);
   const [name = ""] = await segments(directory);
@@ -144,7 +144,7 @@ test("a tail cut at any byte loses only what was cut, and says so", async () => 
   await log.close();
 });
 
-test("a flipped bit in anything known to be durable is refused, with file and offset", async () => {
+test("reports the file and offset of a bit flip in durable data", async () => {
   const { log } = await open();
   for (let index = 1; index <= 5; index += 1) await append(log, [entry(index)]);
   const [name = ""] = await segments(directory);
@@ -161,23 +161,23 @@ test("a flipped bit in anything known to be durable is refused, with file and of
     );
     expect(error, `bit at ${offset}`).toBeInstanceOf(DamagedError);
     expect(error).toMatchObject({ code: "DAMAGED", file: join(copy, name) });
-    expect(String(error)).toContain("let it join again");
+    expect(String(error)).toContain("rejoin it with a new ID");
   }
   await log.close();
 });
 
-test("after a clean stop even the last entry is protected", async () => {
+test("detects corruption of the last entry after a clean shutdown", async () => {
   const { log } = await open();
   await append(log, [entry(1)]);
   const [name = ""] = await segments(directory);
-  // The end of the entry. On a busy machine, the idle log may already have written its proof after it.
+  // The end of the entry. On a busy host, the idle log may already have written a durability proof after it.
   const end = frameOffsets(await readFile(join(directory, name)))[2] ?? 0;
   await log.close();
   await flip(join(directory, name), end - 20);
   await expect(open()).rejects.toBeInstanceOf(DamagedError);
 });
 
-test("an idle log proves its last write, once and without an fdatasync", async () => {
+test("writes one durability proof without an fdatasync when the log is idle", async () => {
   const sync = vi.fn(realFiles.fdatasync);
   const write = vi.fn(realFiles.write);
   const { log } = await open({ files: { fdatasync: sync, write } });
@@ -193,12 +193,12 @@ test("an idle log proves its last write, once and without an fdatasync", async (
   await flip(join(copy, name), (frames[2] ?? 0) - 20);
   await expect(open({ at: copy })).rejects.toBeInstanceOf(DamagedError);
   expect(sync).toHaveBeenCalledTimes(2);
-  // Large writes go to the spare file, which is being made at the same time.
+  // Large writes go to the spare segment, which is being preallocated concurrently.
   expect(write.mock.calls.filter(([, bytes]) => bytes.length < 1_000)).toHaveLength(3);
   await log.close();
 });
 
-test("a damaged, shortened or missing earlier file is refused", async () => {
+test("rejects a corrupt, truncated or missing earlier segment", async () => {
   const { log } = await open();
   for (let index = 1; index <= 300; index += 1) await append(log, [entry(index)]);
   await log.close();
@@ -216,7 +216,7 @@ test("a damaged, shortened or missing earlier file is refused", async () => {
   }
 });
 
-test("compaction removes whole files and keeps the hard state", async () => {
+test("removes whole segments on compaction and keeps the hard state", async () => {
   const { log } = await open();
   await append(log, [entry(1)], { term: 4, vote: 2, commit: 0 });
   for (let index = 2; index <= 300; index += 1) await append(log, [entry(index)]);
@@ -231,11 +231,11 @@ test("compaction removes whole files and keeps the hard state", async () => {
   await again.close();
 });
 
-test("a save after sending lets the event loop go round first, is not overtaken, and is not forgotten by close", async () => {
+test('defers an "after-sending" save by one event loop iteration, keeps its order, and flushes it on close', async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] }); // On a busy host the idle timer would start the write.
   const write = vi.fn(realFiles.write);
   const { log } = await open({ files: { write } });
-  // Small writes go to the log. Large ones go to the next file, which is being prepared.
+  // Small writes go to the log. Large writes go to the spare segment, which is being preallocated.
   const writes = (): number => write.mock.calls.filter(([, bytes]) => bytes.length < 1024).length;
   const before = writes();
   const order: string[] = [];
@@ -258,7 +258,7 @@ test("a save after sending lets the event loop go round first, is not overtaken,
   await again.close();
 });
 
-test("a save that nobody waits for goes along with the next one, or is done when there is none for a while", async () => {
+test('writes a "with-next" save along with the next save, or after an idle timeout', async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   const { log } = await open();
   const done: number[] = [];
@@ -283,7 +283,7 @@ test("a save that nobody waits for goes along with the next one, or is done when
   await again.close();
 });
 
-test("a failing fdatasync is fatal: nothing is reported saved any more", async () => {
+test("confirms no more saves after an fdatasync fails", async () => {
   const sync = vi.fn(realFiles.fdatasync);
   const { log, errors } = await open({ files: { fdatasync: sync } });
   sync.mockRejectedValue(new Error("EIO: i/o error"));
@@ -303,7 +303,7 @@ test("a failing fdatasync is fatal: nothing is reported saved any more", async (
   await log.close();
 });
 
-/** Where the written part of a preallocated file ends. */
+/** Returns the end offset of the written data in a preallocated file. */
 function lastByte(content: Buffer): number {
   let end = content.length;
   while (end > 0 && content[end - 1] === 0) end -= 1;

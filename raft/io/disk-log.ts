@@ -21,37 +21,37 @@ export interface DiskLogOptions {
   readonly keepFrom: number;
   readonly segmentBytes: number;
   readonly log: Log;
-  /** Called once, when the log fails. No save is reported as done after that. */
+  /** Called once if the log fails. No save completes after that. */
   readonly onError: (error: Error) => void;
-  /** Called when the disk is full. Saves wait, and are not reported as done, until there is space. */
+  /** Called when the disk is full. Saves stay pending until there is free space. */
   readonly onFull: () => void;
   /** Called when a write succeeds again after `onFull`. */
   readonly onSpace: () => void;
 }
 
-/** A save that waits to be written. */
+/** A queued save. */
 export interface QueuedSave extends Save {
   readonly done: () => void;
 }
 
 /**
- * When a save is written. "after-sending" waits for the next round of the event loop, so that messages just given to
- * streams reach the kernel before the write keeps the loop busy. "with-next" is for saves that nobody waits for: they
- * are written together with the next save, or when there is none for a while.
+ * When to write a save. "after-sending" waits for the next event loop iteration, so that queued messages reach the
+ * kernel before the write blocks the loop. "with-next" is for saves that no caller waits for: they are written with the
+ * next save, or after an idle timeout.
  */
 export type SaveStart = "now" | "after-sending" | "with-next";
 
-/** One write takes queued saves until they have this many bytes, which bounds the memory of the write. */
+/** Maximum size of the saves in one write, which bounds memory usage. */
 const writeBytesMax = 8 * 1024 * 1024;
-/** After this long without a save, `LogWriter.addProof` writes a proof that the last save was durable. */
+/** After this much idle time, `LogWriter.addProof` writes a proof that the last save was durable. */
 const idleMs = 50;
 const firstRetryMs = 100;
 const lastRetryMs = 2_000;
 
 /**
- * The log on disk. Files are appended to, never changed in place. All waiting saves are written with one write and made
- * durable with one fdatasync; saves that arrive meanwhile form the next batch. The first error ends the log, because
- * after a failed fdatasync nobody knows what is on disk. Only a full disk is waited out.
+ * The write-ahead log. Segments are append-only. All queued saves share one write and one fdatasync, and saves that
+ * arrive in the meantime form the next batch. Any error is fatal, because the disk state is unknown after a failed
+ * fdatasync. The exception is a full disk, which is retried.
  */
 export class DiskLog {
   readonly #options: DiskLogOptions;
@@ -79,11 +79,14 @@ export class DiskLog {
     this.#idle = setTimeout(() => this.#onIdle(), idleMs).unref();
   }
 
-  /** Reads the existing files and continues the log in a new one, which on a full disk is made once there is space. */
+  /**
+   * Replays the existing segments and starts a new segment. On a full disk, the new segment is created once there is
+   * space.
+   */
   static async open(options: DiskLogOptions): Promise<{ readonly log: DiskLog; readonly recovered: Replayed }> {
     const { directory, files } = options;
     await files.makeDirectory(directory);
-    // Makes the directory itself durable: if it vanished in a crash, this member would forget its vote.
+    // Sync the parent, because this member would forget its vote if the directory vanished in a crash.
     await files.syncDirectory(dirname(directory));
     await removeTemporaries(files, directory);
     const recovered = await recoverLog(options);
@@ -110,7 +113,7 @@ export class DiskLog {
     return { log, recovered };
   }
 
-  /** Whether saves wait for space on the disk. */
+  /** True while saves are waiting for free disk space. */
   get full(): boolean {
     return this.#full;
   }
@@ -120,12 +123,12 @@ export class DiskLog {
     return this.#segments.keyNames;
   }
 
-  /** The index of the last entry in files that were not written with the current key; undefined without such files. */
+  /** The last entry index in segments that were not written with the current key, or undefined if there are none. */
   get olderKeysUpTo(): number | undefined {
     return this.#segments.otherKeysUpTo(this.#options.keys.currentName);
   }
 
-  /** Queues a save. `done` is called once it and all saves before it are written, and durable where they must be. */
+  /** Queues a save. `done` is called once this and all earlier saves are written, and synced if required. */
   append(save: QueuedSave, start: SaveStart = "now"): void {
     this.#queue.push(save);
     if (start === "now") this.#wake();
@@ -133,7 +136,7 @@ export class DiskLog {
     else if (this.#queue.length === 1) this.#idle.refresh();
   }
 
-  /** Continues the log in a new file, encrypted with the key that is current when the file is begun. */
+  /** Starts a new segment, encrypted with the key that is current when the segment is created. */
   rotate(): Promise<void> {
     const rotation = Promise.withResolvers<void>();
     this.#rotations.push(rotation);
@@ -141,18 +144,18 @@ export class DiskLog {
     return rotation.promise;
   }
 
-  /** Removes files whose entries are all at or before `index`. A snapshot must cover them durably. */
+  /** Removes segments whose entries are all at or before `index`. A durable snapshot must cover them. */
   async compact(index: number): Promise<void> {
     const { directory, files } = this.#options;
     for (let file = this.#segments.removable(index); file !== undefined; file = this.#segments.removable(index)) {
       await files.unlink(join(directory, file.name));
-      // Each removal is durable before the next: if only a later file were gone after a crash, the log would have gaps.
+      // Sync after each removal. Otherwise a crash could persist only a later removal and leave a gap in the log.
       await files.syncDirectory(directory);
       this.#segments.removed();
     }
   }
 
-  /** Writes the queued saves if there is space, marks a clean end and closes the file. */
+  /** Flushes the queued saves if there is space, writes a clean-shutdown marker and closes the file. */
   async close(): Promise<void> {
     this.#closing.abort();
     clearTimeout(this.#idle);
@@ -184,7 +187,7 @@ export class DiskLog {
         else if (batch.length > 0) await this.#flush(batch);
         else if (this.#proofDue) await this.#prove();
         else break;
-        // The log may have failed meanwhile, while the spare file was being made.
+        // The log may have failed in the meantime while preallocating the spare segment.
         if (this.#failed) break;
         for (const rotation of this.#rotations.splice(0, rotations)) rotation.resolve();
         for (const save of batch) save.done();
@@ -192,12 +195,12 @@ export class DiskLog {
       this.#idle.refresh();
       this.#draining = undefined;
     } catch (cause) {
-      // Being closed while the disk is full is no failure: the waiting saves were never reported as done.
+      // Closing on a full disk is not a failure, because the pending saves were never confirmed.
       if (!this.#closing.signal.aborted || !this.#full) this.#fail(cause);
     }
   }
 
-  /** Writes one proof per idle moment, and only after a save that was made durable: otherwise it proves nothing. */
+  /** Writes one durability proof per idle period. This is only useful if the last save was synced. */
   #onIdle(): void {
     if (this.#closing.signal.aborted) return;
     this.#proofDue = this.#file !== undefined && this.#syncedTo === this.#position;
@@ -242,7 +245,7 @@ export class DiskLog {
     if (batch.some(isPromise)) await this.#sync(this.#opened());
   }
 
-  /** Writes the bytes that the LogWriter has collected. The position advances only when all of them are written. */
+  /** Writes the bytes buffered in the LogWriter. The position advances only after a complete write. */
   async #write(file: number): Promise<void> {
     const { files } = this.#options;
     const bytes = this.#writer.take();
@@ -251,7 +254,7 @@ export class DiskLog {
   }
 
   #opened(): number {
-    assert(this.#file !== undefined, "the log has a file as soon as it was opened");
+    assert(this.#file !== undefined, "an opened log must have a segment file");
     return this.#file;
   }
 
@@ -259,7 +262,7 @@ export class DiskLog {
     const position = this.#position;
     try {
       const synced = this.#options.files.fdatasync(file);
-      // Uses the time in which another thread waits for the disk.
+      // Prepare the next cipher while another thread waits for the disk.
       this.#writer.prepare();
       await synced;
     } catch (cause) {
@@ -268,7 +271,7 @@ export class DiskLog {
     this.#syncedTo = position;
   }
 
-  /** Closes the current file, if any, and continues in the next. The old one stays in use until the next one exists. */
+  /** Switches to a new segment. The current segment stays open until the new file exists. */
   async #rollOver(): Promise<void> {
     const { directory, files, keys } = this.#options;
     const file = await this.#withSpace(() => this.#spare.take());
@@ -290,7 +293,7 @@ export class DiskLog {
     this.#spare.prepare();
   }
 
-  /** Repeats the attempt until there is space for it, or until the log is closed. */
+  /** Retries the operation until there is enough disk space or the log is closed. */
   async #withSpace<Result>(attempt: () => Promise<Result>): Promise<Result> {
     for (let waitMs = firstRetryMs; ; waitMs = Math.min(2 * waitMs, lastRetryMs)) {
       try {

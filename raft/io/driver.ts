@@ -48,9 +48,9 @@ import { Turns } from "./turns.ts";
 import type { CallOptions, MembershipChange, MembershipOptions, RaftNode, RaftStatus, ReadOptions } from "./types.ts";
 
 /**
- * Runs the RaftCore: gives it ticks, messages and proposals, and carries out its effects in the order that Ready
- * demands. One turn takes all input since the last turn, so that many proposals cost one write, one fdatasync and one
- * message per follower.
+ * Drives the RaftCore: feeds it ticks, messages and proposals, and performs the effects in the order that Ready
+ * requires. Each iteration processes all input since the previous iteration, so that many proposals share one write,
+ * one fdatasync and one message per follower.
  */
 export class Driver implements RaftNode {
   readonly settings: Settings;
@@ -136,7 +136,7 @@ export class Driver implements RaftNode {
       tick: () => this.#input(tick),
       together: () => this.#core.ticksTogether,
     });
-    // Applies entries that are known to be committed before anybody can ask for them, as many as one turn takes.
+    // Apply the first batch of committed entries before any caller can read the state.
     this.#run();
     this.reconsiderLeading();
   }
@@ -233,23 +233,23 @@ export class Driver implements RaftNode {
   }
 
   /**
-   * Called when the disk is full or has space again, and when this member was removed. A member that cannot save must
-   * not lead, because nothing would be committed. Nor may a removed member, although others that have not heard of the
-   * removal would follow it.
+   * Updates whether this member is electable, after a change in disk space or after its removal. A leader that cannot
+   * save would block all commits. A removed member must not lead either, although members that missed the removal would
+   * follow it.
    */
   reconsiderLeading(): void {
     const { full } = this.#disk;
     const mayLead = !full && !this.#departure.noticed;
     this.#input(() => {
       this.#core.setElectable(mayLead);
-      // The only voter campaigns at once, because there is no other leader to wait for.
+      // A sole voter campaigns immediately, because there is no other leader to wait for.
       if (mayLead && this.#core.config.voters.join() === String(this.settings.id)) this.#core.campaign();
     });
     if (full) this.#proposals.rejectQueued(this.#refusal());
     this.#statusListeners.emit(this.status());
   }
 
-  /** Takes a batch of messages from a peer's stream. */
+  /** Processes a batch of messages from a peer's stream. */
   receive(from: number, batch: raft.Batch.$Shape): void {
     if (this.#stopped) return;
     this.#heard.note(from);
@@ -261,7 +261,7 @@ export class Driver implements RaftNode {
     this.#pace.soon();
   }
 
-  /** Notes the address at which a peer says it can be reached. */
+  /** Records the address that a peer advertises. */
   hint(from: number, address: string): void {
     this.#peers.hint(from, address);
   }
@@ -271,8 +271,8 @@ export class Driver implements RaftNode {
   }
 
   /**
-   * Whether a member that campaigns was removed while it was away. Only a leader that a quorum has just confirmed may
-   * say so: a former leader might not know a member that has joined since.
+   * Returns true if a campaigning member was removed while it was offline. Only a leader that a quorum has just
+   * confirmed can decide this, because a stale leader might not have seen a member that joined later.
    */
   async isStranger(id: number): Promise<boolean> {
     const isUnknownToLeader = (): boolean => this.#core.soft.role === "leader" && !this.#core.progress.has(id);
@@ -295,7 +295,7 @@ export class Driver implements RaftNode {
     }
   }
 
-  /** One turn: gives all waiting input to the core and carries out the effects. */
+  /** Runs one iteration: passes all pending input to the core and performs the effects. */
   #run(): void {
     if (this.#stopped) return;
     try {
@@ -323,7 +323,7 @@ export class Driver implements RaftNode {
     this.#submitProposals();
   }
 
-  /** Hands queued proposals to the core until it takes no more. */
+  /** Submits queued proposals until the core stops accepting them. */
   #submitProposals(): void {
     while (this.#proposals.waiting) {
       const batch = this.#proposals.nextBatch();
@@ -336,7 +336,7 @@ export class Driver implements RaftNode {
       switch (result.refusal) {
         case "transferring":
         case "full":
-          // The batch stays in the queue, which has its own limits, until the core takes it or another member leads.
+          // The batch stays in the bounded queue until the core accepts it or the leader changes.
           return;
         case "change-pending":
           this.#proposals.refused(batch.length, new ChangePendingError(result.detail));
@@ -350,7 +350,9 @@ export class Driver implements RaftNode {
     }
   }
 
-  /** Sends messages first, so that the followers write while this member does. Returns how many bytes were applied. */
+  /**
+   * Sends messages first, so that followers write in parallel with this member. Returns the number of bytes applied.
+   */
   #carryOut(ready: Ready): number {
     for (const message of ready.messages) this.#send(message);
     this.#peers.flush();
@@ -362,7 +364,7 @@ export class Driver implements RaftNode {
       this.settings.log("info", "role or leader changed", { ...ready.soft, term: this.#core.hard.term });
       if (ready.soft.role !== "leader") {
         // The next leader may still commit entries that this member appended.
-        this.#proposals.rejectAppended(new OutcomeUnknownError("the leadership was lost before it was committed"));
+        this.#proposals.rejectAppended(new OutcomeUnknownError("leadership was lost before the entry was committed"));
         this.#proposals.rejectQueued(this.#refusal());
         this.#reads.rejectAll(this.#notLeader());
         this.#snapshotWork.stopSending();
@@ -374,7 +376,7 @@ export class Driver implements RaftNode {
 
   #save(ready: Ready, mark?: { readonly index: number; readonly term: number }): void {
     const { hard, entries, mustSync, sequence, messagesAfterSave } = ready;
-    // Answers to pre-votes leave before the save: an election must not wait for megabytes that are being written.
+    // Send pre-vote responses before the save, so that an election does not wait for a large write.
     for (const message of messagesAfterSave) if (promisesNothing(message)) this.#send(message);
     this.#peers.flush();
     const done = (): void => {
@@ -432,7 +434,7 @@ export class Driver implements RaftNode {
           await work();
         }),
       refusal: () => this.#refusal(),
-      // A member without space cannot take over the leadership.
+      // A member with a full disk cannot become leader.
       heardFrom: (id) => this.#heard.recently(id) && this.#fullDirectoryOf(id) === undefined,
     };
   }
@@ -442,22 +444,25 @@ export class Driver implements RaftNode {
     return new NotLeaderError({ id, address: this.#peers.addressOf(id) });
   }
 
-  /** The error for callers whose proposals this member does not take. */
+  /** Returns the error for proposals that this member cannot accept. */
   #refusal(): RaftError {
     const leader = this.#notLeader();
     return this.#disk.full ? new DiskFullError(this.settings.directory, leader) : leader;
   }
 
-  /** Monotonic time in ticks. It goes on even when the Ticker drops ticks. */
+  /** Returns monotonic time in ticks. It keeps advancing even when the Ticker drops ticks. */
   #now(): number {
     return performance.now() / this.settings.tickMs;
   }
 
-  /** Stops this member after an error that it cannot recover from, and tells the process through `onFatal`. */
+  /** Stops this member after an unrecoverable error, and calls `onFatal`. */
   fail(error: unknown): void {
     if (this.#stopped) return;
     const cause = error instanceof Error ? error : new Error(String(error));
-    this.settings.log("error", "this member cannot go on", { id: this.settings.id, error: cause.message });
+    this.settings.log("error", "stopping this member after a fatal error", {
+      id: this.settings.id,
+      error: cause.message,
+    });
     this.#halt(new OutcomeUnknownError(cause.message));
     this.settings.onFatal(cause);
   }
@@ -471,7 +476,7 @@ export class Driver implements RaftNode {
     this.#proposals.rejectQueued(error);
     this.#reads.rejectAll(error);
     this.#turns.close();
-    // Ends the peers' streams with the status "no member runs here", so that they look for another leader.
+    // This closes the peers' streams with the "not running" status, so that they start an election if needed.
     this.#stopping.abort(new StoppedError());
   }
 }

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import { EntryMemory } from "./entry-memory.ts";
 
-/** A few bytes of a large buffer, as Node's own buffer pool returns them. */
+/** Returns a small slice of a large buffer, like Node's buffer pool does. */
 const sliceOf = (text: string): Uint8Array => {
   const pool = Buffer.alloc(64 * 1024);
   pool.write(text, 100);
   return pool.subarray(100, 100 + Buffer.byteLength(text));
 };
 
-test("a thousand small payloads hold little more than their own bytes", () => {
+test("stores a thousand small payloads with little memory overhead", () => {
   const memory = new EntryMemory();
   const texts = Array.from({ length: 1_000 }, (_, index) => `entry ${index} `.repeat(30));
   const kept = texts.map((text) => memory.keep(sliceOf(text)));
@@ -18,7 +18,7 @@ test("a thousand small payloads hold little more than their own bytes", () => {
   expect(held).toBeLessThan(payload * 1.5);
 });
 
-test("a large payload gets a buffer of its own, and one that has it is not copied", () => {
+test("gives a large payload a dedicated buffer, and does not copy it if it already has one", () => {
   const memory = new EntryMemory();
   const large = sliceOf("x".repeat(30_000));
   expect(memory.keep(large).buffer.byteLength).toBe(30_000);
@@ -26,7 +26,7 @@ test("a large payload gets a buffer of its own, and one that has it is not copie
   expect(memory.keep(own)).toBe(own);
 });
 
-test("what comes in a message is kept likewise, and the rest of it is as it was", () => {
+test("copies the payloads in a message and leaves the other fields unchanged", () => {
   const at = { from: 1, to: 2, term: 3, previousIndex: 6, previousTerm: 3, commit: 5 };
   const change = { kind: "change", index: 8, term: 3, change: { transition: "auto", changes: [] } } as const;
   const message = {

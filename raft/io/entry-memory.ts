@@ -3,15 +3,15 @@ import type { Message } from "../core/types.ts";
 const chunkBytes = 64 * 1024;
 
 /**
- * Memory for the payloads of entries, which are kept for thousands of turns. Most payloads arrive as small parts of
- * large buffers, and each would keep its whole buffer in memory. Here neighbours in the log share a chunk of memory,
- * which is freed when all of them are gone.
+ * An arena for entry payloads, which are long-lived. Most payloads arrive as small slices of large buffers, and each
+ * slice would keep its whole buffer alive. The arena packs adjacent entries into shared chunks, which are freed once
+ * all their entries are gone.
  */
 export class EntryMemory {
   #chunk = Buffer.alloc(0);
   #used = 0;
 
-  /** Copies the data into memory that holds little else. Data that fills half of its buffer is returned as it is. */
+  /** Copies the data into the arena. Data that fills at least half of its buffer is returned without copying. */
   keep(data: Uint8Array): Uint8Array {
     const bytes = data.byteLength;
     if (bytes * 2 >= data.buffer.byteLength) return data;

@@ -1,4 +1,4 @@
-/** Every error that a caller can act on. The code is stable; the text is for people. */
+/** The base class of all errors that a caller can handle. `code` is stable, but the message may change. */
 export class RaftError extends Error {
   readonly code: string;
 
@@ -14,12 +14,12 @@ export class OptionInvalidError extends RaftError {
   readonly option: string;
 
   constructor({ option, why }: { readonly option: string; readonly why: string }) {
-    super("OPTION_INVALID", `the option ${option} cannot be used: ${why}`);
+    super("OPTION_INVALID", `invalid option ${option}: ${why}`);
     this.option = option;
   }
 }
 
-/** This member does not lead. Nothing was written; ask the leader. */
+/** This member is not the leader. Nothing was written, so retry on the leader. */
 export class NotLeaderError extends RaftError {
   readonly leaderId: number;
   readonly leaderAddress: string | undefined;
@@ -27,21 +27,23 @@ export class NotLeaderError extends RaftError {
   constructor(leader: { readonly id: number; readonly address: string | undefined }) {
     super(
       "NOT_LEADER",
-      leader.id === 0 ? "this member does not lead, and knows no leader" : `member ${leader.id} leads`,
+      leader.id === 0
+        ? "this member is not the leader, and no leader is known"
+        : `this member is not the leader: the leader is member ${leader.id}`,
     );
     this.leaderId = leader.id;
     this.leaderAddress = leader.address;
   }
 }
 
-/** There is no space for the log on this member's disk. Nothing was written; another member may lead. */
+/** This member's disk has no space for the log. Nothing was written. Another member may be the leader. */
 export class DiskFullError extends RaftError {
   readonly directory: string;
   readonly leaderId: number;
   readonly leaderAddress: string | undefined;
 
   constructor(directory: string, leader: { readonly leaderId: number; readonly leaderAddress: string | undefined }) {
-    super("DISK_FULL", `no space in ${directory}: free some; this member goes on by itself`);
+    super("DISK_FULL", `no space left in ${directory}: free up disk space, and this member will resume automatically`);
     this.directory = directory;
     this.leaderId = leader.leaderId;
     this.leaderAddress = leader.leaderAddress;
@@ -58,42 +60,45 @@ export class OutcomeUnknownError extends RaftError {
 /** The proposal is larger than `maxProposalBytes`. Nothing was written. */
 export class ProposalTooLargeError extends RaftError {
   constructor(size: { readonly bytes: number; readonly limit: number }) {
-    super("PROPOSAL_TOO_LARGE", `the proposal has ${size.bytes} bytes; ${size.limit} are allowed`);
+    super("PROPOSAL_TOO_LARGE", `proposal is too large: ${size.bytes} bytes (limit: ${size.limit})`);
   }
 }
 
-/** The queue of proposals is full. Nothing was written; try again later. */
+/** The proposal queue is full. Nothing was written, so retry later. */
 export class QueueFullError extends RaftError {
   constructor(detail: string) {
-    super("QUEUE_FULL", `too much is waiting to be committed: ${detail}`);
+    super("QUEUE_FULL", `the proposal queue is full: ${detail}`);
   }
 }
 
-/** Another membership change is under way. Nothing was written; try again later. */
+/** Another membership change is in progress. Nothing was written, so retry later. */
 export class ChangePendingError extends RaftError {
   constructor(detail: string) {
-    super("CHANGE_PENDING", `another membership change is under way: ${detail}`);
+    super("CHANGE_PENDING", `another membership change is in progress: ${detail}`);
   }
 }
 
-/** The change contradicts itself or the membership, for example by leaving no voter. Nothing was written. */
+/** The membership change is invalid, for example because it would leave no voters. Nothing was written. */
 export class ChangeInvalidError extends RaftError {
   constructor(detail: string) {
-    super("CHANGE_INVALID", `the membership change is not possible: ${detail}`);
+    super("CHANGE_INVALID", `invalid membership change: ${detail}`);
   }
 }
 
-/** The id of the new member is in use, with another address. Nothing was written. */
+/** A member with this ID already exists at a different address. Nothing was written. */
 export class MemberExistsError extends RaftError {
   constructor(member: { readonly id: number; readonly address: string }) {
-    super("MEMBER_EXISTS", `member ${member.id} exists already, at ${member.address}; use updateMember to move it`);
+    super(
+      "MEMBER_EXISTS",
+      `member ${member.id} already exists at ${member.address}; use updateMember to change its address`,
+    );
   }
 }
 
 /** No member has this id, or the member was removed while the call waited for it. */
 export class MemberUnknownError extends RaftError {
   constructor(id: number) {
-    super("MEMBER_UNKNOWN", `there is no member ${id}`);
+    super("MEMBER_UNKNOWN", `member ${id} not found`);
   }
 }
 
@@ -104,28 +109,31 @@ export class CatchUpTimeoutError extends RaftError {
   }
 }
 
-/** `authorize` throws this error to refuse a member that was removed, and to tell it of its removal. */
+/** Throw this error from `authorize` to reject a removed member and notify it of its removal. */
 export class PeerRemovedError extends RaftError {
   constructor(id: number) {
     super("PEER_REMOVED", `member ${id} was removed from the cluster`);
   }
 }
 
-/** The chosen member did not become leader: the old leader stayed, or another member was elected. Nothing is lost. */
+/**
+ * The transfer target did not become leader: either the old leader remained or another member was elected. No data is
+ * lost.
+ */
 export class TransferFailedError extends RaftError {
   constructor(detail: string) {
-    super("TRANSFER_FAILED", `the leadership was not transferred: ${detail}`);
+    super("TRANSFER_FAILED", `failed to transfer leadership: ${detail}`);
   }
 }
 
-/** The member has stopped, because `stop` was called or because it could not go on. */
+/** The member has stopped, because `stop` was called or a fatal error occurred. */
 export class StoppedError extends RaftError {
   constructor() {
     super("STOPPED", "this member has stopped");
   }
 }
 
-/** The log or a snapshot on disk is damaged or incomplete. A member that finds this at its start refuses to run. */
+/** The log or a snapshot on disk is corrupt or incomplete. A member that detects this at startup does not start. */
 export class DamagedError extends RaftError {
   readonly file: string;
   readonly offset: number;
@@ -138,15 +146,15 @@ export class DamagedError extends RaftError {
 }
 
 /**
- * An older copy of the directory lacks votes and entries that this member has already confirmed to others. A member
- * started from it could help to elect a second leader.
+ * An older copy of the directory lacks votes and entries that this member has already acknowledged. Starting from such
+ * a copy could elect a second leader.
  */
 const replaceMember =
-  "Neither repair it by hand nor put an older copy in its place. Remove this member from the cluster, empty its " +
-  "directory and let it join again under a new id: the others have all that was acknowledged. If the others are lost for " +
-  "good, what the state machine of a copy holds can found a new cluster, in a new directory and with new ids.";
+  "Do not repair the file or restore an older copy. Remove this member from the cluster, empty its " +
+  "directory and rejoin it with a new ID; the other members have all acknowledged entries. If they are permanently " +
+  "lost, use the state machine content of a backup to bootstrap a new cluster, in a new directory and with new IDs.";
 
-/** A file was written with a key that is not among the given ones. The file itself may be intact. */
+/** A file was written with a key that was not provided. The file itself may be intact. */
 export class KeyMissingError extends RaftError {
   readonly file: string;
   readonly keyName: string;
@@ -156,15 +164,15 @@ export class KeyMissingError extends RaftError {
     const written = keyName === "plain" ? "is not encrypted" : `is encrypted with the key ${keyName}`;
     super(
       "KEY_MISSING",
-      `${file} ${written}, which is not among the keys given (${given.join(", ")}). The file is not known to be ` +
-        `damaged: name that key${keyName === "plain" ? ' ("plain")' : ""} in olderKeys, or as encryptionKey.`,
+      `${file} ${written}, which does not match any of the provided keys (${given.join(", ")}). The file may be ` +
+        `intact: pass the missing key${keyName === "plain" ? ' ("plain")' : ""} in olderKeys or as encryptionKey.`,
     );
     this.file = file;
     this.keyName = keyName;
   }
 }
 
-/** Reading or writing the disk failed. The member no longer knows what is durable and must not go on. */
+/** A disk read or write failed. The durable state is now unknown, so the member must stop. */
 export class DiskError extends RaftError {
   constructor(what: string, cause: unknown) {
     super("DISK_FAILED", `${what} failed: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });

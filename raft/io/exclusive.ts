@@ -1,4 +1,4 @@
-/** Runs pieces of work one after the other, in the order of the calls. A failure concerns only its own caller. */
+/** Runs async functions one at a time, in call order. A failure only affects its own caller. */
 export class Exclusive {
   #last: Promise<unknown> = Promise.resolve();
 

@@ -16,12 +16,12 @@ import {
 import { join } from "node:path";
 import { promisify } from "node:util";
 
-/** The file system calls that log and snapshots need. File descriptors are plain numbers. */
+/** The file system operations used by the log and snapshots. File descriptors are plain numbers. */
 export interface FileLayer {
   open(path: string, flags: "r" | "r+" | "w"): Promise<number>;
-  /** Returns how many bytes were read; 0 only at the end of the file. */
+  /** Returns the number of bytes read, which is 0 only at the end of the file. */
   read(file: number, into: Uint8Array, position: number): Promise<number>;
-  /** Returns how many bytes were written, which may be fewer than `bytes` has. */
+  /** Returns the number of bytes written, which may be less than `bytes.length`. */
   write(file: number, bytes: Uint8Array, position: number): Promise<number>;
   size(file: number): Promise<number>;
   truncate(file: number, bytes: number): Promise<void>;
@@ -30,11 +30,11 @@ export interface FileLayer {
   close(file: number): Promise<void>;
   rename(from: string, to: string): Promise<void>;
   unlink(path: string): Promise<void>;
-  /** The names in a directory. */
+  /** Lists the file names in a directory. */
   list(directory: string): Promise<readonly string[]>;
-  /** Makes a directory, and those above it. */
+  /** Creates a directory and any missing parents. */
   makeDirectory(directory: string): Promise<void>;
-  /** Makes created, renamed and removed names in a directory durable. */
+  /** Makes the creation, renaming and removal of a directory's entries durable. */
   syncDirectory(directory: string): Promise<void>;
 }
 
@@ -50,12 +50,12 @@ const system = {
 } as const;
 
 /**
- * Writes of up to this size are synchronous: copying so little into the page cache takes less time than waking another
- * thread. Making it durable takes long, and is always left to another thread.
+ * Writes up to this size are synchronous, because copying so little into the page cache is faster than waking a worker
+ * thread. Syncing is slow and always runs on a worker thread.
  */
 const writeNowBytes = 16 * 1024;
 
-/** The file system of this machine. Files are readable by their owner only. */
+/** The real file system. Files are created with mode 0600. */
 export const realFiles: FileLayer = {
   open: (path, flags) => system.open(path, flags, 0o600),
   read: async (file, into, position) => (await system.read(file, into, 0, into.length, position)).bytesRead,
@@ -84,16 +84,19 @@ export const realFiles: FileLayer = {
   },
 };
 
-/** Writes all of `bytes`, in several calls if the system takes only a part at a time. */
+/** Writes all of `bytes`, retrying after short writes. */
 export async function writeAll(files: FileLayer, file: number, bytes: Uint8Array, position: number): Promise<void> {
   for (let done = 0; done < bytes.length; ) {
     const taken = await files.write(file, done === 0 ? bytes : bytes.subarray(done), position + done);
-    if (taken === 0) throw new Error("the file system takes no bytes and gives no reason");
+    if (taken === 0) throw new Error("write returned 0 bytes without an error");
     done += taken;
   }
 }
 
-/** Fills `into` from the offset `position` on. Returns the filled part, shorter only at the end of the file. */
+/**
+ * Fills `into` starting at the file offset `position`. Returns the filled part, which is shorter only at the end of the
+ * file.
+ */
 export async function readExactly(files: FileLayer, file: number, into: Buffer, position: number): Promise<Buffer> {
   let done = 0;
   while (done < into.length) {
@@ -123,7 +126,7 @@ export async function removeTemporaries(files: FileLayer, directory: string): Pr
   }
 }
 
-/** Whether an error says that the disk, or the share of it that we may use, is full. */
+/** Returns true if the error means that the disk is full or the quota is exceeded. */
 export function isNoSpace(error: unknown): boolean {
   return error instanceof Error && "code" in error && (error.code === "ENOSPC" || error.code === "EDQUOT");
 }

@@ -2,7 +2,9 @@ import { type CipherGCM, createCipheriv, createDecipheriv, type KeyObject } from
 import { crc32 } from "node:zlib";
 import { fileKey, type Key, type KeyRing, keyIdOf, keyName } from "./keys.ts";
 
-/** The kinds of frames, and of records within a batch frame. These numbers are stored on disk: never reuse one. */
+/**
+ * The types of frames, and of records within a batch frame. These numbers are stored on disk, so never reuse a number.
+ */
 export const frameKind = {
   entry: 1,
   change: 2,
@@ -19,7 +21,10 @@ export interface Frame {
   readonly kind: number;
   readonly index: number;
   readonly term: number;
-  /** The file was durable up to this offset when the frame was written: damage before it is no torn write. */
+  /**
+   * The file was durable up to this offset when the frame was written, so bad data before it is corruption and not a
+   * torn write.
+   */
   readonly synced: number;
   readonly payload: Buffer;
   readonly offset: number;
@@ -31,7 +36,7 @@ export type FrameResult =
   | { readonly kind: "bad"; readonly why: string };
 
 export const fileHeaderBytes = 64;
-/** Header, authentication tag and padding of one frame, at most. */
+/** The maximum size of a frame's header, authentication tag and padding. */
 export const frameOverheadBytes = 40 + 16 + 8;
 
 const headerBytes = 40;
@@ -39,12 +44,14 @@ const tagBytes = 16;
 const magic = Buffer.from("RFRM");
 const encryptedFlag = 1;
 
-/** What all frames of one file share. The salt makes its checksums and its encryption key differ from other files'. */
+/**
+ * Parameters shared by all frames of a file. The salt gives each file distinct checksums and a distinct encryption key.
+ */
 export interface Sealing {
   readonly magic: string;
   readonly salt: Buffer;
   readonly sequence: number;
-  /** The end of the previous file's checksum chain, by which a missing or exchanged file is noticed. */
+  /** The final checksum chain value of the previous file, used to detect a missing or swapped file. */
   readonly previousChain: number;
   readonly keyId: Buffer;
   readonly key: KeyObject | undefined;
@@ -59,7 +66,7 @@ export interface NewFile {
 
 export const saltBytes = 16;
 
-/** The salt must be random, and never used for another file. */
+/** The salt must be random and unique to this file. */
 export function newSealing(file: NewFile, salt: Buffer): Sealing {
   return { ...file, salt, keyId: keyIdOf(file.key), key: fileKey(file.key, salt) };
 }
@@ -80,15 +87,16 @@ export type HeaderResult =
   | { readonly kind: "damaged"; readonly why: string }
   | { readonly kind: "key-missing"; readonly keyName: string };
 
-/** Reads a file header, or says what is wrong with it. */
+/** Decodes a file header, or returns the reason why it is invalid. */
 export function decodeFileHeader(
   bytes: Buffer,
   expected: { readonly magic: string; readonly keys: KeyRing },
 ): HeaderResult {
   const damaged = (why: string): HeaderResult => ({ kind: "damaged", why });
   if (bytes.length < fileHeaderBytes) return damaged("the file is shorter than its header");
-  if (bytes.toString("latin1", 0, 8) !== expected.magic) return damaged(`it does not begin with ${expected.magic}`);
-  if (bytes.readUInt32LE(60) !== crc32(bytes.subarray(0, 60))) return damaged("the checksum of its header is wrong");
+  if (bytes.toString("latin1", 0, 8) !== expected.magic)
+    return damaged(`the file does not start with ${expected.magic}`);
+  if (bytes.readUInt32LE(60) !== crc32(bytes.subarray(0, 60))) return damaged("header checksum mismatch");
   const salt = Buffer.from(bytes.subarray(16, 32));
   const keyId = Buffer.from(bytes.subarray(32, 40));
   const found = expected.keys.find(keyId);
@@ -104,13 +112,13 @@ export function decodeFileHeader(
   return { kind: "sealing", sealing };
 }
 
-/** A place between two frames: the checksum chain up to there, and the number of frames before it. */
+/** A position between two frames: the checksum chain value and the frame count up to that point. */
 export interface FramePlace {
   readonly chain: number;
   readonly count: number;
 }
 
-/** Collects frames of one file into one buffer, so that many records cost one write. */
+/** Buffers the frames of one file, so that many records need only one write. */
 export class FrameWriter {
   readonly sealing: Sealing;
   chain: number;
@@ -154,14 +162,14 @@ export class FrameWriter {
     this.#length += total;
   }
 
-  /** The bytes collected since the last call; valid until the next frame is added. */
+  /** Returns the bytes buffered since the last call. They are valid until the next frame is added. */
   take(): Buffer {
     const bytes = this.#buffer.subarray(0, this.#length);
     this.#length = 0;
     return bytes;
   }
 
-  /** Makes the cipher for the next frame ahead of time, because making a cipher takes longer than using it. */
+  /** Creates the cipher for the next frame ahead of time, because creating a cipher takes longer than using it. */
   prepare(): void {
     const { key } = this.sealing;
     if (key !== undefined) this.#cipher ??= cipherOf({ key, count: this.#count });
@@ -181,7 +189,7 @@ export class FrameWriter {
   }
 }
 
-/** Reads the frames of one file in order, and checks each of them and the checksum chain between them. */
+/** Reads the frames of one file in order, verifying each frame and the checksum chain. */
 export class FrameReader {
   readonly sealing: Sealing;
   chain: number;
@@ -202,17 +210,18 @@ export class FrameReader {
     const checked = checkFrame(bytes, at, this.sealing.salt);
     if (checked.kind === "bad") return checked;
     const { length, checksum } = checked;
-    if (claimedChain(bytes, at) !== this.chain) return { kind: "bad", why: "a frame is missing before this one" };
+    if (claimedChain(bytes, at) !== this.chain) return { kind: "bad", why: "the preceding frame is missing" };
     const flags = bytes.readUInt32LE(at + 4);
     const body = bytes.subarray(at, at + padded(headerBytes + length));
     const { key } = this.sealing;
     const encrypted = (flags & encryptedFlag) !== 0;
-    if (encrypted !== (key !== undefined)) return { kind: "bad", why: "encryption differs from the file header" };
+    if (encrypted !== (key !== undefined))
+      return { kind: "bad", why: "the frame's encryption flag does not match the file header" };
     const payload =
       key === undefined
         ? body.subarray(headerBytes, headerBytes + length)
         : decrypt(body, length, { key, count: this.#count });
-    if (payload === undefined) return { kind: "bad", why: "the frame cannot be decrypted" };
+    if (payload === undefined) return { kind: "bad", why: "failed to decrypt the frame" };
     this.chain = nextChain(this.chain, checksum);
     this.#count += 1;
     const frame: Frame = {
@@ -229,8 +238,8 @@ export class FrameReader {
 }
 
 /**
- * Whether an intact frame from `at` on proves that the file was once durable beyond `at`. Then the bad bytes at `at`
- * are damage, not a write that a crash cut short.
+ * Returns true if a later intact frame proves that the file was durable beyond `at`. In that case the bad bytes at `at`
+ * are corruption and not a torn write.
  */
 export function provesDurable(bytes: Buffer, at: number, salt: Buffer): boolean {
   for (let found = bytes.indexOf(magic, at); found >= 0; found = bytes.indexOf(magic, found + 1)) {
@@ -240,18 +249,18 @@ export function provesDurable(bytes: Buffer, at: number, salt: Buffer): boolean 
   return false;
 }
 
-/** How many bytes a frame at `at` claims to have, if its header can be read at all. */
+/** Returns the unverified length in the frame header at `at`, or undefined if there is no header. */
 export function claimedLength(bytes: Buffer, at: number): number | undefined {
   if (at + headerBytes > bytes.length || !bytes.subarray(at, at + 4).equals(magic)) return undefined;
   return padded(headerBytes + bytes.readUInt32LE(at + 8));
 }
 
-/** The checksum chain that the frame at `at` claims to continue. */
+/** Returns the unverified checksum chain value in the frame header at `at`. */
 export function claimedChain(bytes: Buffer, at: number): number {
   return bytes.readUInt32LE(at + 16);
 }
 
-/** How many bytes a frame with a payload of this size has. */
+/** Returns the on-disk size of a frame with a payload of the given size. */
 export function frameBytes(sealing: Sealing, payloadBytes: number): number {
   return padded(headerBytes + payloadBytes + (sealing.key === undefined ? 0 : tagBytes));
 }
@@ -262,21 +271,24 @@ type Checked =
 
 function checkFrame(bytes: Buffer, at: number, salt: Buffer): Checked {
   if (at + headerBytes > bytes.length) return { kind: "bad", why: "the file ends inside a frame header" };
-  if (!bytes.subarray(at, at + 4).equals(magic)) return { kind: "bad", why: "no frame begins here" };
+  if (!bytes.subarray(at, at + 4).equals(magic)) return { kind: "bad", why: "invalid frame magic number" };
   const length = bytes.readUInt32LE(at + 8);
   const total = padded(headerBytes + length);
   if (at + total > bytes.length) return { kind: "bad", why: "the file ends inside a frame" };
   const checksum = bytes.readUInt32LE(at + 12);
   const actual = frameChecksum(bytes.subarray(at, at + total), length, salt);
-  if (checksum !== actual) return { kind: "bad", why: "the checksum is wrong" };
-  // The checksum does not cover the padding, so any byte there that is not zero is a sign of damage.
+  if (checksum !== actual) return { kind: "bad", why: "checksum mismatch" };
+  // The checksum does not cover the padding, so check separately that it is all zeros.
   for (let pad = at + headerBytes + length; pad < at + total; pad += 1) {
-    if (bytes[pad] !== 0) return { kind: "bad", why: "the padding after a frame is not blank" };
+    if (bytes[pad] !== 0) return { kind: "bad", why: "non-zero padding after a frame" };
   }
   return { kind: "good", length, checksum };
 }
 
-/** Seeded with the file's salt, so that frames of another file, or a payload that looks like a frame, never pass. */
+/**
+ * The checksum is seeded with the file's salt, so that frames from another file, or a payload that resembles a frame,
+ * never pass.
+ */
 function frameChecksum(frame: Buffer, length: number, salt: Buffer): number {
   const head = crc32(frame.subarray(0, 12), crc32(salt));
   return crc32(frame.subarray(16, headerBytes + length), head);
@@ -324,20 +336,22 @@ function decrypt(frame: Buffer, length: number, secret: Secret): Buffer | undefi
     decipher.final();
     return payload;
   } catch {
-    // The authentication tag does not match. The caller reports that as damage, with the place.
+    // The authentication tag does not match. The caller reports this as corruption, with the file offset.
     return undefined;
   }
 }
 
-/** The header as the tag authenticates it: without the checksum, which is computed over the ciphertext. */
+/**
+ * Returns the additional authenticated data: the header without its checksum, which is computed over the ciphertext.
+ */
 function authenticated(frame: Buffer): Buffer {
   return Buffer.concat([frame.subarray(0, 12), frame.subarray(16, headerBytes)]);
 }
 
 /**
- * The nonce is the number of the frame in its file. It never encrypts two plaintexts under one key: every file has its
- * own key, the log never continues an old file after a restart, and a partly received snapshot is continued only with
- * the bytes that the same source file has at that place.
+ * The nonce is the frame's number within its file. It is never reused for different plaintexts under one key: every
+ * file has its own key, the log starts a new file after a restart, and a partial snapshot is only resumed with the same
+ * bytes from the same source file.
  */
 function nonceOf(count: number): Buffer {
   const nonce = Buffer.alloc(12);

@@ -1,4 +1,4 @@
-/** The peers that have reported a full disk. Every message of a peer repeats or withdraws its report. */
+/** Tracks the peers that have reported a full disk. Every message from a peer either renews or clears its report. */
 export class FullPeers {
   readonly #reports = new Map<number, { readonly directory: string; readonly at: number }>();
   readonly #validMs: number;
@@ -8,7 +8,9 @@ export class FullPeers {
     this.#validMs = validMs;
   }
 
-  /** Records the report in a message; "" means that the peer has space. Returns whether the report has changed. */
+  /**
+   * Records the report from a message, where "" means that the peer has free space. Returns true if the report changed.
+   */
   note(id: number, directory: string): boolean {
     const before = this.directoryOf(id) ?? "";
     if (directory === "") this.#reports.delete(id);

@@ -5,7 +5,7 @@ import { freePort } from "../test/free-port.ts";
 import { Hop } from "../test/hop.ts";
 import { refusesConnections } from "./gone.ts";
 
-test("only a refusal counts as an end", async () => {
+test("treats only a refused connection as a process exit", async () => {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const bound = server.address();
@@ -37,7 +37,7 @@ afterEach(async () => {
   for (const hop of hops.values()) hop.close();
 });
 
-// With these options the election timeout takes two minutes, so that it cannot be what replaces the leader.
+// These options make the election timeout two minutes, so it cannot be the cause of a leader change.
 const slow = { tickMs: 200, electionTicks: 600 } as const;
 
 async function threeMembers(): Promise<{ readonly leader: TestMember; readonly others: readonly TestMember[] }> {
@@ -53,7 +53,7 @@ async function threeMembers(): Promise<{ readonly leader: TestMember; readonly o
 }
 
 function suspicions(): readonly number[] {
-  const found = logged.filter(({ message }) => message === "the leader's process is gone");
+  const found = logged.filter(({ message }) => message === "the leader's process has exited");
   return found.map(({ member }) => member);
 }
 
@@ -68,21 +68,21 @@ async function replaced(others: readonly TestMember[]): Promise<void> {
   expect(next?.recorder.values).toEqual(["before", "after"]);
 }
 
-test("a leader whose process ends is replaced at once", async () => {
+test("replaces the leader immediately when its process exits", async () => {
   const { leader, others } = await threeMembers();
-  // Connections and ports close without a last message, as when the kernel ends a killed process.
+  // Close connections and ports without a final message, as the kernel does for a killed process.
   hops.get(leader.id)?.close();
   await leader.stop();
   await replaced(others);
 });
 
-test("a leader that stops while its server lives on is replaced at once", async () => {
+test("replaces the leader immediately when it stops but its gRPC server keeps running", async () => {
   const { leader, others } = await threeMembers();
   await leader.stop();
   await replaced(others);
 });
 
-test("connections that break, and a leader that is silent, are no reason for an election", async () => {
+test("does not start an early election on broken connections or a silent leader", async () => {
   const { leader, others } = await threeMembers();
   const { term } = leader.running.status();
   const losses = (): number => logged.filter(({ message }) => message === "lost the connection to a peer").length;
@@ -95,7 +95,7 @@ test("connections that break, and a leader that is silent, are no reason for an 
   await eventually(() => losses() >= before + 4, "both to lose the leader again");
   hops.get(leader.id)?.thaw();
   await leader.running.propose(bytes("and on"));
-  for (const other of others) await eventually(() => other.recorder.values.length === 3, "the entries everywhere");
+  for (const other of others) await eventually(() => other.recorder.values.length === 3, "the entries on all members");
   expect(suspicions()).toEqual([]);
   expect(leader.running.status()).toMatchObject({ role: "leader", term });
 });

@@ -2,15 +2,18 @@ import { connect } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 
 /**
- * The waits before each check of the port. A dying process closes its sockets one by one, so the port may still answer
- * when the stream is already broken. And the peer's last messages may be read after its end was reported, and make it
- * look alive, so its end is reported more than once.
+ * The delays before each port probe. A dying process closes its sockets one by one, so the port may still accept
+ * connections after the stream has broken. The peer's last messages may also be read after its exit was reported and
+ * make it appear alive, so the exit is reported more than once.
  */
 const looksMs = [0, 20, 100, 300, 1_000] as const;
-/** How long to wait for an answer. No answer is not a refusal: the machine may be cut off while its process lives. */
+/**
+ * The connect timeout. A timeout is not proof of an exit, because the host may be partitioned while the process is
+ * alive.
+ */
 const answerMs = 500;
 
-/** Tries to connect a few times, and calls `onRefused` each time that nobody listens at the address any more. */
+/** Probes the address a few times, and calls `onRefused` for each refused connection. */
 export async function lookForEnd(
   address: string,
   options: { readonly onRefused: () => void; readonly signal: AbortSignal },
@@ -23,7 +26,7 @@ export async function lookForEnd(
   }
 }
 
-/** Whether the machine at the address refuses connections because no process listens. False without an answer. */
+/** Returns true if connecting to the address fails with ECONNREFUSED. Returns false on a timeout. */
 export function refusesConnections(address: string): Promise<boolean> {
   const { host, port } = /^\[?(?<host>[^\]/]+)\]?:(?<port>\d{1,5})$/.exec(address)?.groups ?? {};
   if (host === undefined || port === undefined) return Promise.resolve(false);

@@ -1,4 +1,4 @@
-/** When each other member was last heard from. */
+/** Tracks the time of the last contact with each peer. */
 export class Heard {
   readonly #at = new Map<number, number>();
   readonly #withinMs: number;
@@ -11,7 +11,7 @@ export class Heard {
     this.#at.set(id, performance.now());
   }
 
-  /** A new member counts as heard from at first, so that it has time for its first message. */
+  /** Treats a new member as recently contacted, so that it has time to send its first message. */
   joined(id: number): void {
     if (!this.#at.has(id)) this.note(id);
   }

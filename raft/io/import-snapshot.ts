@@ -15,17 +15,17 @@ export interface ImportOptions extends Pick<RaftOptions, "id" | "address" | "dir
 }
 
 /**
- * Prepares an empty directory, so that `startRaft` starts the only member of a new cluster with an existing state, for
- * example from a backup. Resolves when that state is durable.
+ * Imports existing state, such as a backup, into an empty directory. `startRaft` then starts a new single-member
+ * cluster with that state. Resolves once the state is durable.
  */
 export async function importSnapshot(options: ImportOptions): Promise<void> {
   const { id, address, directory, index, stateMachine: source, files = realFiles } = options;
   if (!Number.isSafeInteger(index) || index < 1) {
-    throw new OptionInvalidError({ option: "index", why: "it must be a positive integer" });
+    throw new OptionInvalidError({ option: "index", why: "must be a positive integer" });
   }
   await files.makeDirectory(directory);
   if ((await files.list(directory)).length > 0) {
-    throw new OptionInvalidError({ option: "directory", why: "a snapshot is imported only into an empty directory" });
+    throw new OptionInvalidError({ option: "directory", why: "must be empty to import a snapshot" });
   }
   const store = { directory: join(directory, "snapshots"), files, keys: new KeyRing(options.encryptionKey) };
   await files.makeDirectory(store.directory);

@@ -26,7 +26,7 @@ function membersSeenBy(member: TestMember): readonly (readonly [id: number, lear
   return member.running.status().members.map(({ id, learner }) => [id, learner]);
 }
 
-test("two of three members are replaced in one step, and those who leave hear of it", async () => {
+test("replaces two of three members in one step and notifies the removed members", async () => {
   const [first, second, third] = [await cluster.found(), await cluster.join(), await cluster.join()];
   await first.running.propose(bytes("before"));
   const removed: number[] = [];
@@ -44,29 +44,29 @@ test("two of three members are replaced in one step, and those who leave hear of
     [4, false],
     [5, false],
   ]);
-  // 4 and 5 join as learners, one by one. Then 2 and 3 leave at once: no configuration has only one of them.
+  // 4 and 5 join as learners one at a time. Then 2 and 3 leave together, so no configuration contains only one of them.
   expect([...new Set(seen)]).toEqual(["1,2,3,4", "1,2,3,4,5", "1,4,5"]);
   expect([...addresses].sort()).toEqual(cluster.members.map(({ address }) => address).sort());
-  await eventually(() => removed.length === 2, "both to hear of their removal");
+  await eventually(() => removed.length === 2, "both members to be notified of their removal");
   await Promise.all([second.stop(), third.stop()]);
   await first.running.propose(bytes("after"));
   for (const { recorder } of [fourth, fifth]) {
-    await eventually(() => recorder.values.length === 2, "the newcomers to have everything");
+    await eventually(() => recorder.values.length === 2, "the new members to catch up");
     expect(recorder.values).toEqual(["before", "after"]);
   }
 });
 
-test("two of five members leave in one step, and the other three go on without them", async () => {
+test("removes two of five members in one step and keeps the other three running", async () => {
   const [first, second, third] = [await cluster.found(), await cluster.join(), await cluster.join()];
   const [fourth, fifth] = [await cluster.join(), await cluster.join()];
   await first.running.changeMembers([remove(fourth), remove(fifth)]);
   await Promise.all([third, fourth, fifth].map((member) => member.stop()));
   await first.running.propose(bytes("by two of three"));
-  await eventually(() => second.recorder.values.length === 1, "the other of the two");
+  await eventually(() => second.recorder.values.length === 1, "the second member to catch up");
   expect(membersSeenBy(first)).toHaveLength(3);
 });
 
-test("the leader may be among those who leave", async () => {
+test("allows the leader to be among the removed members", async () => {
   const [first, second] = [await cluster.found(), await cluster.join()];
   const newcomers = [await stranger(), await stranger()];
   await first.running.changeMembers([remove(first), ...newcomers.map(add)]);
@@ -74,7 +74,7 @@ test("the leader may be among those who leave", async () => {
   await first.stop();
   const next = await cluster.leader();
   await next.running.propose(bytes("on"));
-  await eventually(() => membersSeenBy(second).length === 3, "the change to be complete everywhere");
+  await eventually(() => membersSeenBy(second).length === 3, "the change to complete on all members");
   expect(membersSeenBy(second)).toEqual([
     [2, false],
     [3, false],
@@ -82,7 +82,7 @@ test("the leader may be among those who leave", async () => {
   ]);
 });
 
-test("repeating it is harmless, and what is done already is not done again", async () => {
+test("is idempotent and skips changes that are already applied", async () => {
   const [first, second] = [await cluster.found(), await cluster.join()];
   const third = await stranger();
   const changes = [add(third), remove(second), add(first)];
@@ -96,7 +96,7 @@ test("repeating it is harmless, and what is done already is not done again", asy
   ]);
 });
 
-test("a newcomer that never comes is taken out again, and with it those who came for this change", async () => {
+test("removes all learners added for the change when one of them never catches up", async () => {
   const [first, second] = [await cluster.found(), await cluster.join()];
   const changes = [add(await stranger()), add(await cluster.prepare()), remove(second)];
   const outcome = first.running.changeMembers(changes, { catchUpMs: 500 });
@@ -107,14 +107,14 @@ test("a newcomer that never comes is taken out again, and with it those who came
   ]);
 });
 
-test("aborted while the newcomers learn, nothing else has changed", async () => {
+test("makes no other changes when aborted while learners are catching up", async () => {
   const [first, second] = [await cluster.found(), await cluster.join()];
   const controller = new AbortController();
   const changes = [add(await cluster.prepare()), remove(second)];
   const outcome = first.running.changeMembers(changes, { signal: controller.signal });
-  const rejected = expect(outcome).rejects.toThrow("changed my mind");
+  const rejected = expect(outcome).rejects.toThrow("cancelled by the caller");
   await until(first.running, ({ members }) => members.length === 3);
-  controller.abort(new Error("changed my mind"));
+  controller.abort(new Error("cancelled by the caller"));
   await rejected;
   expect(membersSeenBy(first)).toEqual([
     [1, false],
@@ -123,7 +123,7 @@ test("aborted while the newcomers learn, nothing else has changed", async () => 
   ]);
 });
 
-test("what makes no sense is refused before anything is written", async () => {
+test("rejects invalid changes before writing anything", async () => {
   const [first, second] = [await cluster.found(), await cluster.join()];
   const third = await stranger();
   const { commitIndex } = first.running.status();

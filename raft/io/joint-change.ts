@@ -12,8 +12,8 @@ import type { MembershipChange, MembershipOptions } from "./types.ts";
 type Newcomer = Extract<MembershipChange, { kind: "add" }>;
 
 /**
- * Makes several changes as one. New members first catch up as learners. Then a single joint change makes them voters
- * and removes the leaving members, so that no majority ever decides with only some of the changes in effect.
+ * Applies several membership changes atomically. New members first catch up as learners. A single joint change then
+ * promotes them and removes the departing members, so that no quorum ever operates with only some of the changes.
  */
 export async function changeMembers(
   port: MembershipPort,
@@ -35,7 +35,7 @@ export async function changeMembers(
   try {
     await Promise.all(newcomers.map(({ id }) => catchUp(port, id, options)));
   } catch (error) {
-    // All or nothing: if a new member does not catch up, learners that were added for this change are removed again.
+    // If any new member fails to catch up, roll back by removing the learners that were added for this change.
     const failed = error instanceof CatchUpTimeoutError || error instanceof MemberUnknownError;
     for (const { id } of failed ? broughtIn : []) await removeMember(port, id, signal);
     throw error;
@@ -43,7 +43,7 @@ export async function changeMembers(
   await port.exclusive(() => decide(port, changes, signal));
 }
 
-/** Proposes the joint change and waits until the joint configuration is left. */
+/** Proposes the joint change and waits until the cluster has left the joint configuration. */
 async function decide(
   port: MembershipPort,
   changes: readonly MembershipChange[],
@@ -60,15 +60,15 @@ async function decide(
   const { core } = port;
   const joint = (): boolean => core.config.outgoing.length > 0;
   await port.until(() => !joint() || core.soft.role !== "leader", signal);
-  if (joint()) throw new OutcomeUnknownError("the leadership was lost; the next leader completes the change");
-  // A leader that removes itself is needed until another member leads.
+  if (joint()) throw new OutcomeUnknownError("leadership was lost; the next leader will complete the change");
+  // A leader that removes itself must keep running until it has transferred leadership.
   const leaves = needed.some(({ kind, id }) => kind === "remove" && id === port.self);
   if (leaves) await port.until(() => core.soft.role !== "leader", signal);
 }
 
 function requireSense(changes: readonly MembershipChange[]): void {
   const ids = new Set(changes.map(({ id }) => id));
-  if (ids.size !== changes.length) throw new ChangeInvalidError("a member is named twice");
+  if (ids.size !== changes.length) throw new ChangeInvalidError("a member is listed more than once");
   for (const single of changes) if (single.kind === "add") requireValid(single);
 }
 

@@ -19,33 +19,33 @@ test("keeps at most 32 MiB of large entries, unless a reachable member needs the
 });
 
 test.each([
-  { what: "without anybody to wait for", change: {}, index: 80 },
-  { what: "with everybody close behind", change: { matches: [99, 85] }, index: 80 },
-  { what: "for somebody who lacks what may be kept", change: { matches: [99, 72] }, index: 72 },
-  { what: "for somebody who lacks exactly what may be kept", change: { matches: [70] }, index: 70 },
-  { what: "for somebody who lacks more", change: { matches: [69] }, index: 80 },
-  { what: "for the slowest that can be helped", change: { matches: [0, 75, 71, 69] }, index: 71 },
+  { what: "without followers", change: {}, index: 80 },
+  { what: "when all followers are nearly up to date", change: { matches: [99, 85] }, index: 80 },
+  { what: "for a follower that is within keepBytes", change: { matches: [99, 72] }, index: 72 },
+  { what: "for a follower that is exactly at keepBytes", change: { matches: [70] }, index: 70 },
+  { what: "for a follower that is beyond keepBytes", change: { matches: [69] }, index: 80 },
+  { what: "for the slowest follower within keepBytes", change: { matches: [0, 75, 71, 69] }, index: 71 },
   {
-    what: "without a limit, from the beginning",
+    what: "from the start of the log when there is no limit",
     change: { matches: [0], keepBytes: Number.POSITIVE_INFINITY },
     index: 0,
   },
-  { what: "when the log begins later", change: { matches: [0, 75], entries: entries.slice(70) }, index: 75 },
+  { what: "when the log starts later", change: { matches: [0, 75], entries: entries.slice(70) }, index: 75 },
   {
-    what: "when the log begins after what is lacking",
+    what: "when the missing entries are already compacted",
     change: { matches: [69], entries: entries.slice(70) },
     index: 80,
   },
-  { what: "when there are hardly any entries", change: { snapshotIndex: 5 }, index: 0 },
+  { what: "when the log is very short", change: { snapshotIndex: 5 }, index: 0 },
   { what: "when a snapshot has just replaced the log", change: { entries: [], matches: [80] }, index: 80 },
-])("the log is forgotten up to the right entry $what", ({ change, index }) => {
+])("computes the compaction index $what", ({ change, index }) => {
   expect(compactionIndex({ ...usual, ...change })).toBe(index);
 });
 
-/** So large that one message, which may wait until the connection is back, cannot hold all the missing entries. */
+/** Large enough that a single message, which may be queued until reconnection, cannot hold all missing entries. */
 const large = Buffer.alloc(100_000, "x");
 
-/** Cuts the third of three members off until it lacks 60 entries. Returns how often it restored a snapshot. */
+/** Partitions member 3 until it is 60 entries behind. Returns the number of snapshots that it restored. */
 async function catchUp(options: { readonly keepBytes: number }): Promise<number> {
   const hops: Hop[] = [];
   let snapshotIndex = 0;
@@ -60,15 +60,15 @@ async function catchUp(options: { readonly keepBytes: number }): Promise<number>
     if (message === "lost the connection to a peer" && fields["peer"] === 3) losses += 1;
   };
   try {
-    // With this election timeout, the follower counts as reachable for as long as the test takes.
+    // With this election timeout, the follower is considered reachable for the whole test.
     const all = { snapshotEntries: 20, keepEntries: 5, tickMs: 50, electionTicks: 600, ...options };
     const leader = await cluster.found({ ...all, log });
     await cluster.join(all);
     const slow = await cluster.join(all);
     hops[2]?.freeze();
     hops[2]?.cut();
-    // Messages wait until an attempt to reconnect has failed. After that, the leader knows that they are lost.
-    await eventually(() => losses >= 2, "the connection to be given up");
+    // Messages stay queued until a reconnect attempt fails. Only then does the leader consider them lost.
+    await eventually(() => losses >= 2, "the reconnect attempt to fail");
     for (let at = 0; at < 60; at += 1) await leader.running.propose(large);
     await eventually(() => snapshotIndex >= 40, "snapshots to be taken");
     hops[2]?.cut();
@@ -82,15 +82,15 @@ async function catchUp(options: { readonly keepBytes: number }): Promise<number>
   }
 }
 
-test("a follower that is slow but alive gets entries, however many snapshots are taken meanwhile", async () => {
+test("keeps entries for a slow but reachable follower across several snapshots", async () => {
   expect(await catchUp({ keepBytes: 100_000_000 })).toBe(0);
 });
 
-test("a follower that lacks more than the limit gets a snapshot", async () => {
+test("sends a snapshot to a follower that is further behind than the limit", async () => {
   expect(await catchUp({ keepBytes: 1_000_000 })).toBe(1);
 });
 
-test("a member that cannot be reached holds nothing back", async () => {
+test("does not keep entries for an unreachable member", async () => {
   const cluster = await TestCluster.create();
   try {
     const options = { snapshotEntries: 20, keepEntries: 5, keepBytes: 1_000_000 };

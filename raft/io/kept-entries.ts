@@ -8,16 +8,16 @@ export interface Keeping {
   readonly keepEntries: number;
   /** At most this many bytes of entries are kept for slow members. */
   readonly keepBytes: number;
-  /** The highest index that matches the leader's log, for each member that may still need entries. */
+  /** The match index of each member that may still need entries. */
   readonly matches: readonly number[];
   /** The entries in memory, up to `snapshotIndex` or beyond. */
   readonly entries: readonly Entry[];
 }
 
 /**
- * The index up to which the log may be removed. Entries that a slow but reachable member lacks are kept up to
- * `keepBytes`, above which a snapshot costs less. If a member lacks more than that, keeping a part of it would be of no
- * use.
+ * Returns the index up to which the log can be compacted. Entries that a slow but reachable member needs are kept up to
+ * `keepBytes`, beyond which a snapshot is cheaper. Nothing is kept for a member that is further behind, because part of
+ * the entries would not help.
  */
 export function compactionIndex(keeping: Keeping): number {
   const { snapshotIndex, keepEntries, keepBytes, matches } = keeping;
@@ -31,7 +31,9 @@ export function compactionIndex(keeping: Keeping): number {
 /** Kept entries stay in memory, and 500 entries of a megabyte each would exhaust a small host. */
 const keptBytesMax = 32 * 1024 * 1024;
 
-/** The lowest index, down to `lowest`, after which the entries up to the snapshot's end have at most `bytes`. */
+/**
+ * Returns the lowest index, at least `lowest`, such that the entries from there to the snapshot index fit in `bytes`.
+ */
 function lowestIndexWithin(
   { snapshotIndex, entries }: Keeping,
   limit: { readonly lowest: number; readonly bytes: number },

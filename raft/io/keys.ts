@@ -1,19 +1,21 @@
 import { createHash, createSecretKey, hkdfSync, type KeyObject } from "node:crypto";
 import { OptionInvalidError } from "./errors.ts";
 
-/** The length of an encryption key. */
+/** The length of an encryption key in bytes. */
 export const keyBytes = 32;
 
 /** An encryption key of 32 bytes; undefined for files that are not encrypted. */
 export type Key = Uint8Array | undefined;
 
-/** Stands for the name of the key where a file is not encrypted. */
+/** The key name used for unencrypted files. */
 export const plain = "plain";
 
-/** A key with which older files may have been written; "plain" if some of them are not encrypted. */
+/** A key that older files may be encrypted with, or "plain" if some files are unencrypted. */
 export type OlderKey = Uint8Array | typeof plain;
 
-/** The keys of one directory. New files are encrypted with the current one; existing files name the key they need. */
+/**
+ * The keys for one data directory. New files use the current key, and each existing file names its key in its header.
+ */
 export class KeyRing {
   #current: Key;
   #currentName: string;
@@ -38,13 +40,13 @@ export class KeyRing {
     return [...this.#known.keys()];
   }
 
-  /** The key with this id, which a file header names, if the key is known. */
+  /** Finds a key by the ID in a file header. */
   find(id: Buffer): { readonly key: Key } | undefined {
     const name = keyName(id);
     return this.#known.has(name) ? { key: this.#known.get(name) } : undefined;
   }
 
-  /** Makes `key` the current key. The one before it is still used to read older files. */
+  /** Makes `key` the current key. The previous key is kept for reading older files. */
   rotate(key: Uint8Array): void {
     this.#current = key;
     this.#currentName = this.#add(key);
@@ -57,14 +59,17 @@ export class KeyRing {
   }
 }
 
-/** A key's id in the headers of files, from which the key cannot be derived. Eight zeros: the file is not encrypted. */
+/**
+ * Returns the key ID stored in file headers, which does not reveal the key. Eight zero bytes mean that the file is
+ * unencrypted.
+ */
 export function keyIdOf(key: Key): Buffer {
   if (key === undefined) return Buffer.alloc(8);
   requireKey(key);
   return createHash("sha256").update("raft-ts key id").update(key).digest().subarray(0, 8);
 }
 
-/** The name of a key in the results of `keysInUse` and in errors. The key cannot be derived from it. */
+/** Returns the name of a key as it appears in `keysInUse` and in errors. The name does not reveal the key. */
 export function nameOfKey(key: Uint8Array): string {
   return keyName(keyIdOf(key));
 }
@@ -72,18 +77,18 @@ export function nameOfKey(key: Uint8Array): string {
 /** Throws OptionInvalidError unless the key has the right length. */
 export function requireKey(key: Uint8Array): void {
   if (key.byteLength === keyBytes) return;
-  throw new OptionInvalidError({ option: "newKey", why: `it must have ${keyBytes} bytes, not ${key.byteLength}` });
+  throw new OptionInvalidError({ option: "newKey", why: `must be ${keyBytes} bytes long, got ${key.byteLength}` });
 }
 
-/** A key's id as readable text. */
+/** Formats a key ID as a string. */
 export function keyName(id: Buffer): string {
   return id.equals(Buffer.alloc(8)) ? plain : id.toString("hex");
 }
 
 /**
- * Derives the file's own key from an encryption key and the file's salt. With a key for each file, the number of a
- * frame in its file can be its nonce. The result is a KeyObject: from plain bytes every cipher would make one anew,
- * which takes three times as long as encrypting a small record.
+ * Derives a per-file key from the encryption key and the file's salt, which makes it safe to use the frame number as
+ * the nonce. Returns a KeyObject, because with raw bytes each cipher would create its own, which takes three times as
+ * long as encrypting a small record.
  */
 export function fileKey(key: Key, salt: Buffer): KeyObject | undefined {
   if (key === undefined) return undefined;

@@ -1,9 +1,9 @@
-/** A set of listeners. Each call of `add` returns the function that removes the listener again. */
+/** A set of listeners. `add` returns a function that removes the listener. */
 export class Listeners<Value> {
   readonly #listeners = new Set<(value: Value) => void>();
 
   add(listener: (value: Value) => void): () => void {
-    // Wrapped, so that one function added twice is two listeners.
+    // Wrap the function, so that adding it twice registers two listeners.
     const own = (value: Value): void => listener(value);
     this.#listeners.add(own);
     return () => this.#listeners.delete(own);

@@ -1,4 +1,4 @@
-/** One record of the log, such as an entry, a hard state or the mark of a snapshot. */
+/** A log record, such as an entry, a hard state or a snapshot marker. */
 export interface LogRecord {
   readonly kind: number;
   readonly index: number;
@@ -6,7 +6,7 @@ export interface LogRecord {
   readonly payload: Uint8Array;
 }
 
-/** The bytes that a record takes besides its payload. */
+/** The size of a record's header. */
 export const recordOverheadBytes = 17;
 
 /** Collects records that are written together, with one checksum and one encryption for all of them. */
@@ -30,7 +30,7 @@ export class RecordBuffer {
     this.#length = at + byteLength;
   }
 
-  /** The records collected since the last call, as bytes that are valid until the next record is added. */
+  /** Returns the records buffered since the last call. The bytes are valid until the next record is added. */
   take(): Buffer {
     const bytes = this.#bytes.subarray(0, this.#length);
     this.#length = 0;

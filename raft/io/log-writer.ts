@@ -7,16 +7,16 @@ import { RecordBuffer, recordOverheadBytes } from "./log-records.ts";
 
 export const segmentMagic = "RAFTLOG1";
 
-/** What one Ready needs to have saved, in this order: hard state, snapshot mark, entries. */
+/** The data to persist for one Ready, in this order: hard state, snapshot marker, entries. */
 export interface Save {
   readonly hard: HardState | undefined;
   readonly mark: { readonly index: number; readonly term: number } | undefined;
   readonly entries: readonly Entry[];
-  /** False when a crash may lose this save without harm, for example because it has only a new commit index. */
+  /** False if losing this save in a crash is harmless, for example because it only updates the commit index. */
   readonly mustSync: boolean;
 }
 
-/** Where a new file continues the log, as replaying the existing files has found it. */
+/** The state from which a new segment continues the log, as determined by replay. */
 export interface LogStart {
   readonly hard: HardState;
   readonly chain: number;
@@ -36,13 +36,13 @@ export interface BegunSegment {
 
 const noBytes = new Uint8Array(0);
 
-/** Turns saves into the bytes of the log's files, one file after the other. The caller writes those bytes to disk. */
+/** Encodes saves into log segments. The caller writes the resulting bytes to disk. */
 export class LogWriter {
   #frames: FrameWriter | undefined;
   #chain: number;
   #nextSequence: number;
   #hard: HardState;
-  /** Set while a new commit index is unwritten. It is written together with the next save that must be durable. */
+  /** Set while a new commit index is unwritten. It is written with the next save that requires a sync. */
   #hardPending = false;
   #synced = 0;
   readonly #records = new RecordBuffer();
@@ -54,8 +54,8 @@ export class LogWriter {
   }
 
   /**
-   * Begins the next file. Its first bytes repeat the hard state, so that the file does not depend on older ones. They
-   * must be durable before the file gets its name.
+   * Starts the next segment. Its first frame repeats the hard state, so that the segment does not depend on older
+   * segments. The returned bytes must be durable before the file gets its final name.
    */
   next({ key, salt }: NewSegment): BegunSegment {
     const sequence = this.#nextSequence;
@@ -77,8 +77,8 @@ export class LogWriter {
   }
 
   /**
-   * Adds a frame that repeats the hard state and that nobody waits for. If the frame survives a crash, it proves that
-   * the file was durable up to `synced`: damage before that offset is then no torn write.
+   * Adds a durability proof: a frame that repeats the hard state and is not synced. If the frame survives a crash, it
+   * proves that the file was durable up to `synced`, so bad data before that offset is not a torn write.
    */
   addProof(synced: number): void {
     this.#synced = synced;
@@ -86,23 +86,26 @@ export class LogWriter {
     this.#addHard();
   }
 
-  /** Adds the mark of a clean stop. Once the mark is durable, it proves that the file was durable up to `synced`. */
+  /** Adds a clean-shutdown marker, which proves that the file was durable up to `synced`. */
   addStop(synced: number): void {
     this.#synced = synced;
     this.#addHard();
     this.#records.add({ kind: frameKind.cleanStop, index: 0, term: 0, payload: noBytes });
   }
 
-  /** The bytes to write next: one frame, so that a crash leaves all records or none. Valid until more is added. */
+  /**
+   * Returns the next bytes to write as a single frame, so that a crash keeps either all records or none. The bytes are
+   * valid until more data is added.
+   */
   take(): Buffer {
-    assert(this.#frames !== undefined, "a file is begun before anything is added");
+    assert(this.#frames !== undefined, "a segment must be started before records are added");
     if (!this.#records.empty) {
       this.#frames.add({ kind: frameKind.batch, index: 0, term: 0, synced: this.#synced }, this.#records.take());
     }
     return this.#frames.take();
   }
 
-  /** Makes the cipher for the next frame. Call this in a moment in which there is nothing else to do. */
+  /** Creates the cipher for the next frame. Call this while otherwise idle. */
   prepare(): void {
     this.#frames?.prepare();
   }
@@ -112,7 +115,8 @@ export class LogWriter {
       const promised = save.hard.term !== this.#hard.term || save.hard.vote !== this.#hard.vote;
       this.#hard = save.hard;
       this.#hardPending = true;
-      // Before the entries of its term: the log must not end with an entry of a later term than the hard state has.
+      // Write the hard state first, so that the log never ends with an entry whose term is higher than the hard
+      // state's.
       if (promised) this.#addHard();
     }
     if (save.mark !== undefined) this.#records.add({ kind: frameKind.snapshotMark, ...save.mark, payload: noBytes });
@@ -130,12 +134,12 @@ export class LogWriter {
   }
 }
 
-/** Whether other members will rely on a save, so that it must be durable before it counts as done. */
+/** Returns true if other members will rely on this save, so it must be synced before it completes. */
 export function isPromise(save: Save): boolean {
   return save.mustSync || save.mark !== undefined;
 }
 
-/** How many bytes of the log a save takes, at most. */
+/** Returns an upper bound for the encoded size of a save. */
 export function bytesOf(save: Save): number {
   const fixed = 3 * (recordOverheadBytes + 24);
   return save.entries.reduce((sum, entry) => sum + recordOverheadBytes + payloadOf(entry), fixed);
@@ -157,7 +161,7 @@ function encodeHardState(hard: HardState): Buffer {
   return bytes;
 }
 
-/** The size of a configuration change is overestimated: encoding it twice only to know its size is not worth it. */
+/** Overestimates the size of a configuration change, to avoid encoding it twice. */
 function payloadOf(entry: Entry): number {
   return entry.kind === "normal" ? entry.data.byteLength : 64 + entry.change.changes.length * 512;
 }

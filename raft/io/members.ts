@@ -1,7 +1,7 @@
 import type { ConfigChange, ConfigState } from "../core/types.ts";
 import type { Member } from "./types.ts";
 
-/** The members' addresses, as the applied configuration changes have set them. */
+/** The member addresses according to the applied configuration changes. */
 export class Members {
   #addresses: ReadonlyMap<number, string>;
 
@@ -9,22 +9,22 @@ export class Members {
     this.#addresses = addresses;
   }
 
-  /** The map is replaced, never changed, so that a snapshot that is being taken keeps the addresses as they were. */
+  /** The map is copy-on-write, so that an in-progress snapshot keeps the addresses from when it started. */
   get addresses(): ReadonlyMap<number, string> {
     return this.#addresses;
   }
 
   /**
-   * Takes over the addresses that the change contains. Forgets the members that are no longer in `config`, the
-   * configuration after the change, and returns their ids.
+   * Stores the addresses in the change. Removes the members that are not in the resulting `config`, and returns their
+   * IDs.
    */
   apply(change: ConfigChange, config: ConfigState): readonly number[] {
     const addresses = new Map(this.#addresses);
     for (const { kind, id, address } of change.changes) {
-      // A change that makes a learner a voter may leave the address empty.
+      // A change that promotes a learner may omit the address.
       if (kind !== "remove" && address !== "") addresses.set(id, address);
     }
-    // Members that a joint change removes still take part until the joint configuration is left.
+    // Members removed by a joint change keep participating until the cluster leaves the joint configuration.
     const remaining = participantsOf(config);
     const left = [...addresses.keys()].filter((id) => !remaining.has(id));
     for (const id of left) addresses.delete(id);

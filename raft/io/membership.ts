@@ -11,24 +11,27 @@ import {
 import { isMemberId } from "./settings.ts";
 import type { Member, MembershipOptions } from "./types.ts";
 
-/** What membership changes need from the member that makes them. */
+/** The driver operations that membership changes depend on. */
 export interface MembershipPort {
   readonly core: RaftCore;
   readonly self: number;
   members(): readonly Member[];
   propose(change: ConfigChange, signal: AbortSignal | undefined): Promise<number>;
-  /** Waits until the condition holds, checked after every turn. Rejects when the member stops or the signal fires. */
+  /**
+   * Waits for a condition, which is checked after every driver iteration. Rejects if the member stops or the signal
+   * aborts.
+   */
   until(condition: () => boolean, signal: AbortSignal | undefined): Promise<void>;
-  /** Runs membership changes one after the other, so that each one sees the result of the one before. */
+  /** Serializes membership changes, so that each change sees the result of the previous change. */
   exclusive(work: () => Promise<void>): Promise<void>;
-  /** The error for callers whose changes this member does not take. */
+  /** Returns the error for changes that this member cannot accept. */
   refusal(): RaftError;
   heardFrom(id: number): boolean;
 }
 
 /**
- * A learner that lacks at most this many entries becomes a voter: it will have the rest before anybody notices. It must also have all
- * entries from before the wait, because even a few large entries take minutes on a slow link.
+ * A learner is promoted once it is at most this many entries behind. It must also have every entry that existed when
+ * the wait began, because even a few large entries take minutes on a slow link.
  */
 const promotionGap = 64;
 const catchUpDefaultMs = 60_000;
@@ -40,8 +43,8 @@ export interface MemberAddress {
 }
 
 /**
- * Adds a member as a learner and makes it a voter once it has caught up. A voter with an empty log would only make the
- * quorum harder to reach.
+ * Adds a member as a learner and promotes it once it has caught up. A voter with an empty log would make the quorum
+ * harder to reach.
  */
 export async function addMember(
   port: MembershipPort,
@@ -59,7 +62,7 @@ export async function addMember(
   });
   if (complete) return;
   try {
-    // Not within `exclusive`: catching up can take long, and other membership changes need not wait for it.
+    // This runs outside `exclusive`, because catching up can be slow and should not block other membership changes.
     await catchUp(port, member.id, options);
   } catch (error) {
     if (error instanceof CatchUpTimeoutError) await removeMember(port, member.id, signal);
@@ -79,7 +82,7 @@ export function removeMember(port: MembershipPort, id: number, signal?: AbortSig
     const voters = port.members().filter((member) => !member.learner);
     if (!existing.learner && voters.length === 1) throw new ChangeInvalidError("the last voter cannot be removed");
     await change(port, [{ kind: "remove", id, address: "" }], signal);
-    // A leader that removes itself is needed until another member leads.
+    // A leader that removes itself must keep running until it has transferred leadership.
     if (id === port.self) await port.until(() => port.core.soft.role !== "leader", signal);
   });
 }
@@ -93,7 +96,7 @@ export function updateMember(port: MembershipPort, member: MemberAddress, signal
   });
 }
 
-/** Resolves once `to` leads, which is by default the reachable voter that has the most entries. */
+/** Resolves once `to` is the leader. The default target is the most up-to-date reachable voter. */
 export async function transferLeadership(port: MembershipPort, to?: number, signal?: AbortSignal): Promise<void> {
   requireLeader(port);
   const { core } = port;
@@ -108,10 +111,10 @@ export async function transferLeadership(port: MembershipPort, to?: number, sign
     const givenUp = role === "leader" && core.transferee !== heir;
     return givenUp || core.hard.term > term + 1 || (role !== "leader" && leader !== 0);
   }, signal);
-  if (core.soft.leader !== heir) throw new TransferFailedError(`member ${heir} did not take over in time`);
+  if (core.soft.leader !== heir) throw new TransferFailedError(`member ${heir} did not become leader in time`);
 }
 
-/** Waits until a learner has nearly all entries, for at most `catchUpMs`. */
+/** Waits up to `catchUpMs` for a learner to catch up. */
 export async function catchUp(port: MembershipPort, id: number, options: MembershipOptions): Promise<void> {
   const { signal, catchUpMs = catchUpDefaultMs } = options;
   const timeout = AbortSignal.timeout(catchUpMs);
@@ -133,8 +136,8 @@ export async function catchUp(port: MembershipPort, id: number, options: Members
 }
 
 /**
- * Proposes changes that belong together, and waits until they are in effect on this member. If an earlier change is
- * still under way, waits for that one and tries again.
+ * Proposes the changes as one entry and waits until this member has applied it. Retries if an earlier change is still
+ * pending.
  */
 export async function change(
   port: MembershipPort,
@@ -165,14 +168,14 @@ function matchOf(core: RaftCore, id: number): number {
   return core.progress.get(id)?.match ?? 0;
 }
 
-/** Finds a member by its id. Throws on any member but the leader, which alone knows the members for certain. */
+/** Finds a member by ID. Throws unless this member is the leader, because only the leader's view is authoritative. */
 export function known(port: MembershipPort, id: number): Member | undefined {
   requireLeader(port);
   return port.members().find((member) => member.id === id);
 }
 
 export function requireValid({ id, address }: MemberAddress): void {
-  if (!isMemberId(id)) throw new ChangeInvalidError(`${id} is no member id`);
+  if (!isMemberId(id)) throw new ChangeInvalidError(`${id} is not a valid member ID`);
   if (address === "") throw new ChangeInvalidError(`member ${id} has no address`);
 }
 

@@ -17,7 +17,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-test("an append without entries is held, and sent when nothing else goes there", () => {
+test("delays an empty append, and sends it if no other append follows", () => {
   expect(notices.holds(append(2, 7))).toBe(true);
   expect(sent).toEqual([]);
   vi.runAllTimers();
@@ -25,7 +25,7 @@ test("an append without entries is held, and sent when nothing else goes there",
   expect(due).toHaveBeenCalledTimes(1);
 });
 
-test("a later notice takes the place of an earlier one to the same member", () => {
+test("replaces a delayed notice with a later notice to the same member", () => {
   notices.holds(append(2, 7));
   notices.holds(append(3, 7));
   notices.holds(append(2, 8));
@@ -34,7 +34,7 @@ test("a later notice takes the place of an earlier one to the same member", () =
   expect(due).toHaveBeenCalledTimes(1);
 });
 
-test("entries to a member make the notice held for it needless, and are never held", () => {
+test("sends entries immediately and drops the delayed notice for that member", () => {
   notices.holds(append(2, 7));
   notices.holds(append(3, 7));
   expect(notices.holds(append(2, 8, [{ kind: "normal", index: 9, term: 1, data: new Uint8Array(1) }]))).toBe(false);
@@ -42,7 +42,7 @@ test("entries to a member make the notice held for it needless, and are never he
   expect(sent).toEqual([append(3, 7)]);
 });
 
-test("a notice is held for its whole time, however long others were held before it", () => {
+test("delays a notice for the full period, regardless of earlier notices", () => {
   notices.holds(append(2, 7));
   vi.advanceTimersByTime(4);
   notices.holds(append(2, 8, [{ kind: "normal", index: 9, term: 1, data: new Uint8Array(1) }]));
@@ -53,12 +53,12 @@ test("a notice is held for its whole time, however long others were held before 
   expect(sent).toEqual([append(2, 9)]);
 });
 
-test("other messages pass", () => {
+test("does not delay other message kinds", () => {
   const heartbeat: Heartbeat = { kind: "heartbeat", from: 1, to: 2, term: 1, commit: 0, read: 0 };
   expect(notices.holds(heartbeat)).toBe(false);
 });
 
-test("what is released is sent once", () => {
+test("sends a released notice only once", () => {
   notices.holds(append(2, 7));
   notices.release();
   expect(sent).toEqual([append(2, 7)]);

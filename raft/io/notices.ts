@@ -1,17 +1,17 @@
 import type { Append, Message } from "../core/types.ts";
 
-/** How long a notice is held back. Under load the next entries come first, and no caller waits for a notice. */
+/** How long a notice is delayed. Under load, more entries arrive within this time, and no caller waits for a notice. */
 const holdMs = 5;
 
 export interface NoticesOptions {
   readonly send: (notice: Append) => void;
-  /** Called after notices that were held for long enough have been sent. */
+  /** Called after the delay has expired and the notices have been sent. */
   readonly due: () => void;
 }
 
 /**
- * Holds back appends without entries, here called notices. They tell a follower the commit index, which the next append
- * with entries tells as well. Under load, sending them at once would double the messages and their answers.
+ * Delays commit notices, which are appends without entries. A notice only carries the commit index, which the next
+ * regular append carries too. Sending notices immediately would double the number of messages under load.
  */
 export class Notices {
   readonly #options: NoticesOptions;
@@ -23,8 +23,8 @@ export class Notices {
   }
 
   /**
-   * Keeps the message, in place of an older one to the same member, and returns true if it is a notice. An append with
-   * entries makes a held notice needless.
+   * Returns true if the message is a notice, and stores it in place of any older notice to that member. An append with
+   * entries discards the stored notice.
    */
   holds(message: Message): boolean {
     if (message.kind !== "append") return false;
@@ -41,14 +41,14 @@ export class Notices {
     return true;
   }
 
-  /** Sends all held notices. */
+  /** Sends all delayed notices. */
   release(): void {
     this.#rest();
     for (const notice of this.#held.values()) this.#options.send(notice);
     this.#held.clear();
   }
 
-  /** Stops the timer, so that the next notice is held for its whole time. */
+  /** Stops the timer, so that the next notice is delayed for the full period. */
   #rest(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;

@@ -28,14 +28,14 @@ function everything(outbox: Outbox): readonly (readonly string[])[] {
   return batches;
 }
 
-test("what is small goes together", () => {
+test("batches small messages together", () => {
   const outbox = new Outbox();
   for (const message of [append(1, 10), heartbeat(1), append(2, 10)]) outbox.add(message);
   expect(everything(outbox)).toEqual([["heartbeat 1"], ["append 1", "append 2"]]);
   expect(outbox.bytes).toBe(0);
 });
 
-test("heartbeats overtake entries, appends keep their order", () => {
+test("sends heartbeats ahead of entries, and keeps appends in order", () => {
   const outbox = new Outbox();
   for (let index = 1; index <= 5; index += 1) outbox.add(append(index, 400_000));
   outbox.add(heartbeat(1));
@@ -48,14 +48,14 @@ test("heartbeats overtake entries, appends keep their order", () => {
   ]);
 });
 
-test("an append larger than a batch goes alone", () => {
+test("sends an append that exceeds the batch size in its own batch", () => {
   const outbox = new Outbox();
   outbox.add(append(1, 3 * mebibyte));
   outbox.add(append(2, 10));
   expect(everything(outbox)).toEqual([["append 1"], ["append 2"]]);
 });
 
-test("appends that pile up are dropped together, and what is urgent stays", () => {
+test("drops all queued appends on overflow, but keeps control messages", () => {
   const outbox = new Outbox();
   outbox.add(heartbeat(1));
   const kept = Array.from({ length: 31 }, (_, at) => outbox.add(append(at + 1, mebibyte)));
@@ -65,7 +65,7 @@ test("appends that pile up are dropped together, and what is urgent stays", () =
   expect(everything(outbox)).toEqual([["heartbeat 1"]]);
 });
 
-test("the number of messages has a limit too", () => {
+test("limits the number of queued messages", () => {
   const outbox = new Outbox();
   const appends = Array.from({ length: outboxLimits.appends + 1 }, (_, at) => outbox.add(append(at + 1, 0)));
   const others = Array.from({ length: outboxLimits.others + 1 }, (_, at) => outbox.add(heartbeat(at + 1)));

@@ -1,20 +1,19 @@
 import { payloadsBytes } from "../core/entry.ts";
 import type { Sendable } from "./codec.ts";
 
-/** The size at which a batch ends, well below the 4 MiB that gRPC servers accept by default. */
+/** The maximum batch size, well below the 4 MiB that gRPC servers accept by default. */
 const batchBytes = 1024 * 1024;
-/** The most that is kept for a peer that does not read. Raft sends dropped messages again if they matter. */
+/** Queue limits for a peer that is not reading. Raft retransmits dropped messages when needed. */
 export const outboxLimits = { appendBytes: 32 * 1024 * 1024, appends: 4096, others: 4096 } as const;
 
 /**
- * The messages that wait to be sent to one peer. Those that do not fit are lost, as on a network. Appends keep their
- * order, and so do those without entries: each begins where the one before ended, and the peer would refuse it out of
- * order.
+ * The send queue for one peer. Messages that do not fit are dropped, as on a network. Appends, including empty appends,
+ * stay in order, because the peer would reject an append that arrives out of order.
  */
 export class Outbox {
   #appends: Sendable[] = [];
   #appendBytes = 0;
-  /** Heartbeats, votes and all answers. */
+  /** Control messages: heartbeats, votes and all responses. */
   #others: Sendable[] = [];
 
   get hasAppends(): boolean {
@@ -29,10 +28,11 @@ export class Outbox {
     return this.#appendBytes + this.#others.length * fixedBytes;
   }
 
-  /** Queues a message. Returns false when messages were lost because there was no room. */
+  /** Queues a message. Returns false if messages were dropped because the queue was full. */
   add(message: Sendable): boolean {
     if (message.kind !== "append") {
-      // Only a peer that reads nothing at all lets this queue fill up. The new message tells it more than old ones.
+      // This queue only fills up if the peer reads nothing at all. The new message is more useful than the old
+      // messages.
       const full = this.#others.length >= outboxLimits.others;
       if (full) this.#others = [];
       this.#others.push(message);
@@ -41,7 +41,7 @@ export class Outbox {
     const bytes = bytesOf(message);
     const full = this.#appendBytes + bytes > outboxLimits.appendBytes || this.#appends.length >= outboxLimits.appends;
     if (full && this.#appends.length > 0) {
-      // The new append is dropped as well: after a gap the peer could only refuse it.
+      // Drop the new append too, because the peer would reject it after the gap.
       this.#appends = [];
       this.#appendBytes = 0;
       return false;
@@ -51,7 +51,7 @@ export class Outbox {
     return true;
   }
 
-  /** Drops all waiting appends. Returns true when there were some. */
+  /** Drops all queued appends. Returns true if there were any. */
   clearAppends(): boolean {
     const lost = this.hasAppends;
     this.#appends = [];
@@ -59,7 +59,7 @@ export class Outbox {
     return lost;
   }
 
-  /** The next appends to send together. */
+  /** Removes and returns the next batch of appends. */
   takeAppends(): Batch {
     let bytes = 0;
     let count = 0;
@@ -73,7 +73,7 @@ export class Outbox {
     return { messages: this.#appends.splice(0, count), bytes };
   }
 
-  /** All waiting messages that are not appends. */
+  /** Removes and returns all queued control messages. */
   takeOthers(): Batch {
     const messages = this.#others;
     this.#others = [];

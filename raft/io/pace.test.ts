@@ -3,9 +3,9 @@ import { Pace } from "./pace.ts";
 
 interface Watched {
   readonly pace: Pace;
-  /** What happened, in order. */
+  /** The recorded events, in order. */
   readonly seen: string[];
-  /** Resolves after one round of the event loop. */
+  /** Resolves after one event loop iteration. */
   round(): Promise<void>;
 }
 
@@ -15,7 +15,7 @@ function paceWith(underWay: () => number): Watched {
   return { pace, seen, round: () => new Promise((resolve) => setImmediate(resolve)) };
 }
 
-test("with at most one proposal under way the turn comes before the event loop goes on", async () => {
+test("runs in a microtask when at most one proposal is pending", async () => {
   for (const underWay of [0, 1]) {
     const { pace, seen, round } = paceWith(() => underWay);
     setImmediate(() => seen.push("round"));
@@ -27,7 +27,7 @@ test("with at most one proposal under way the turn comes before the event loop g
   }
 });
 
-test("with more under way one turn gathers what a round of the event loop brings", async () => {
+test("batches one event loop iteration of input when several proposals are pending", async () => {
   const { pace, seen, round } = paceWith(() => 2);
   setImmediate(() => {
     seen.push("round");
@@ -39,7 +39,7 @@ test("with more under way one turn gathers what a round of the event loop brings
   expect(seen).toEqual(["round", "turn"]);
 });
 
-test("a turn that brings the next one at once lets the event loop go on in between", async () => {
+test("yields to the event loop when a run immediately requests another run", async () => {
   const seen: string[] = [];
   const pace: Pace = new Pace(
     () => {
@@ -55,7 +55,7 @@ test("a turn that brings the next one at once lets the event loop go on in betwe
   expect(seen.slice(0, 3)).toEqual(["turn", "round", "turn"]);
 });
 
-test("what can come again at once waits for the event loop, so that nobody starves", async () => {
+test("defers immediately repeated requests to the event loop to prevent starvation", async () => {
   const { pace, seen, round } = paceWith(() => 0);
   setImmediate(() => seen.push("round"));
   pace.next();
@@ -64,7 +64,7 @@ test("what can come again at once waits for the event loop, so that nobody starv
   expect(seen).toEqual(["round", "turn"]);
 });
 
-test("there is no turn after the stop", async () => {
+test("does not run after stop", async () => {
   const { pace, seen, round } = paceWith(() => 0);
   pace.soon();
   pace.stop();

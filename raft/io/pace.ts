@@ -1,32 +1,31 @@
 /**
- * Decides when the driver takes its next turn. A turn costs a write, an fdatasync and a message per follower, whatever
- * it carries. Under load there is one turn per round of the event loop, for all input of that round. With at most one
- * proposal under way there is nothing to gather, and the turn follows as soon as the current callback ends: waiting for
- * another round on every hop would be felt.
+ * Schedules the driver's next iteration. Each iteration costs a write, an fdatasync and a message per follower,
+ * regardless of batch size. Under load, the driver runs once per event loop iteration and batches all input. With at
+ * most one pending proposal there is nothing to batch, so it runs in a microtask to avoid adding latency at every hop.
  */
 export class Pace {
   readonly #turn: () => void;
   readonly #underWay: () => number;
   #immediate: NodeJS.Immediate | undefined;
   #soon = false;
-  /** Set from a turn that `soon` caused until the next round of the event loop. */
+  /** True from a run that `soon` triggered until the next event loop iteration. */
   #wasSoon = false;
   #stopped = false;
 
-  /** `underWay` returns the number of proposals that are not answered yet. */
+  /** `countPending` returns the number of pending proposals. */
   constructor(turn: () => void, underWay: () => number) {
     this.#turn = turn;
     this.#underWay = underWay;
   }
 
-  /** Whether at most one proposal is under way on this member. A follower has none. */
+  /** True if at most one proposal is pending on this member. A follower has no pending proposals. */
   get quiet(): boolean {
     return this.#underWay() <= 1;
   }
 
   /**
-   * Asks for a turn because somebody waits for its result. At most one such turn comes ahead of each round of the event
-   * loop: a caller that is answered may at once make the next request, and nothing else would get a chance to run.
+   * Requests a run that a caller is waiting for. At most one such run happens per event loop iteration, because a
+   * caller that immediately sends its next request could otherwise starve the event loop.
    */
   soon(): void {
     if (this.#stopped || this.#soon || this.#immediate !== undefined) return;
@@ -45,7 +44,7 @@ export class Pace {
     });
   }
 
-  /** Asks for a turn in the next round of the event loop at the latest. */
+  /** Requests a run no later than the next event loop iteration. */
   next(): void {
     if (this.#stopped || this.#soon) return;
     this.#immediate ??= setImmediate(() => {

@@ -20,12 +20,12 @@ afterEach(async () => {
   for (const hop of hops.values()) hop.close();
 });
 
-test("a leader that cannot hear anybody is replaced, and follows when it hears again", async () => {
+test("replaces a leader that receives no messages, which then rejoins as a follower", async () => {
   for (const start of [() => cluster.found(), () => cluster.join(), () => cluster.join()]) await start();
   const deaf = await cluster.leader();
   await deaf.running.propose(bytes("before"));
   hops.get(deaf.id)?.freeze();
-  await eventually(() => deaf.running.status().role !== "leader", "the deaf leader to step down");
+  await eventually(() => deaf.running.status().role !== "leader", "the isolated leader to step down");
   const others = cluster.members.filter((member) => member !== deaf);
   await eventually(() => others.some((member) => member.running.status().role === "leader"), "another leader");
   const next = others.find((member) => member.running.status().role === "leader");
@@ -36,7 +36,7 @@ test("a leader that cannot hear anybody is replaced, and follows when it hears a
   expect(deaf.running.status().role).toBe("follower");
 });
 
-test("when nobody hears anybody nothing is acknowledged, and afterwards all goes on", async () => {
+test("acknowledges nothing during a total partition, and recovers afterwards", async () => {
   for (const start of [() => cluster.found(), () => cluster.join(), () => cluster.join()]) await start();
   const leader = await cluster.leader();
   for (const hop of hops.values()) hop.freeze();
@@ -51,14 +51,14 @@ test("when nobody hears anybody nothing is acknowledged, and afterwards all goes
   expect(next.recorder.values.at(-1)).toBe("on");
 });
 
-test("a read by lease needs nobody while the lease holds", async () => {
+test("serves lease reads without contacting peers while the lease is valid", async () => {
   const patient = { tickMs: 2_000, leaseReads: true };
   for (const start of [() => cluster.found(patient), () => cluster.join(patient), () => cluster.join(patient)]) {
     await start();
   }
   const leader = await cluster.leader();
   const written = await leader.running.propose(bytes("before"));
-  // The first lease read finds no lease, so it asks a quorum, whose answers promise the leader its lease.
+  // The first lease read has no lease yet, so it contacts a quorum, whose responses establish the lease.
   await leader.running.readIndex({ consistency: "lease" });
   for (const hop of hops.values()) hop.freeze();
   await expect(leader.running.readIndex({ consistency: "lease" })).resolves.toBe(written);

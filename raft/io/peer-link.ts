@@ -12,22 +12,24 @@ export interface LinkOptions extends Peer {
   readonly log: Log;
   /** Called when messages to this peer were lost. */
   readonly onLost: () => void;
-  /** Called when the peer's process has ended, or runs no member any more. */
+  /** Called when the peer's process has exited or no longer runs a member. */
   readonly onGone: () => void;
-  /** Called when the peer says that this member was removed from the cluster. */
+  /** Called when the peer reports that this member was removed from the cluster. */
   readonly onRemoved: () => void;
 }
 
 /** When a stream holds this many unsent bytes, further messages wait in the outbox, which is bounded. */
 const streamBytesMax = 512 * 1024;
-/** The status codes of a broken connection. A peer sends other codes on purpose, so they are logged as warnings. */
+/**
+ * Status codes that indicate a connection failure. Other codes are deliberate rejections and are logged as warnings.
+ */
 const ordinary = new Set([grpc.status.UNAVAILABLE, grpc.status.CANCELLED, grpc.status.DEADLINE_EXCEEDED]);
 
 /**
- * Sends messages to one peer, and drops them rather than let them pile up. Appends have their own connection: a
- * megabyte of entries takes some twenty round trips, which are seconds where processors are busy, and must not make the
- * peer miss a heartbeat, a vote or an answer. Raft allows any order between the two connections: a heartbeat names no
- * commit index beyond what the peer has acknowledged, and votes and answers do not depend on appends.
+ * Sends messages to one peer, and drops them instead of queueing without bound. Appends use a separate connection,
+ * because a megabyte of entries takes about twenty round trips (seconds on busy hosts) and must not delay heartbeats,
+ * votes or responses. Raft tolerates reordering between the two connections: a heartbeat's commit index never exceeds
+ * the peer's match index, and votes and responses do not depend on appends.
  */
 export class PeerLink {
   readonly options: LinkOptions;
@@ -35,7 +37,7 @@ export class PeerLink {
   readonly #probes = new ProbeFilter();
   readonly #appends: PeerStream;
   readonly #others: PeerStream;
-  /** Ends the search for the end of the peer's process, when the peer is connected again or this link is closed. */
+  /** Cancels the probe for the peer's exit when the peer reconnects or this link is closed. */
   #looking: AbortController | undefined;
   #lastRefusal = "";
 
@@ -51,7 +53,7 @@ export class PeerLink {
       onSent: () => this.flush(),
       onFailed: (failure) => {
         this.#outbox.takeOthers();
-        // Both connections break when the peer's process ends; watching one of them is enough.
+        // Both connections break when the peer exits, so watching this connection is enough.
         if (failure.broken) this.#lookForEnd(failure.error);
         this.#report(failure);
       },
@@ -65,19 +67,19 @@ export class PeerLink {
       },
       onFailed: (failure) => {
         this.#probes.reset();
-        // Appends that a broken stream still held in its buffers are lost as well.
+        // Appends that were still buffered in a broken stream are lost too.
         if (this.#outbox.clearAppends() || failure.broken) options.onLost();
         if (isRefusal(failure.error)) this.#report(failure);
       },
     });
   }
 
-  /** The bytes that wait to be sent to this peer. The limits of outbox and streams bound them. */
+  /** The number of bytes queued for this peer, bounded by the outbox and stream limits. */
   get backlogBytes(): number {
     return this.#outbox.bytes + this.#appends.pendingBytes + this.#others.pendingBytes;
   }
 
-  /** Queues a message; `flush` sends all that is queued. */
+  /** Queues a message until the next `flush`. */
   send(message: Sendable): void {
     if (!this.#probes.admits(message, performance.now()) || this.#outbox.add(message)) return;
     this.#probes.reset();
@@ -89,7 +91,7 @@ export class PeerLink {
     while (this.#outbox.hasAppends && hasRoom(this.#appends)) this.#appends.write(this.#outbox.takeAppends());
   }
 
-  /** Sends the queued messages, if they can be sent, and ends the streams. */
+  /** Sends the queued messages if possible, and closes the streams. */
   close(): void {
     this.flush();
     this.#looking?.abort();
@@ -97,7 +99,7 @@ export class PeerLink {
     this.#appends.close();
   }
 
-  /** A broken stream can mean anything. If nobody listens at the address any more, the peer's process has ended. */
+  /** A broken stream is inconclusive, but a refused connection shows that the peer's process has exited. */
   #lookForEnd(error: Failure["error"]): void {
     const { address, onGone } = this.options;
     if ("details" in error && error.details === notRunningDetails) {
@@ -107,7 +109,7 @@ export class PeerLink {
     this.#looking?.abort();
     const looking = new AbortController();
     this.#looking = looking;
-    // Ends early when the peer is connected again. If the search fails, the election timeout will do.
+    // The probe is aborted if the peer reconnects. If it fails, the election timeout serves as the fallback.
     lookForEnd(address, { onRefused: onGone, signal: looking.signal }).catch(() => undefined);
   }
 
@@ -120,7 +122,7 @@ export class PeerLink {
       return;
     }
     this.#lastRefusal = error.message;
-    log("warn", "a peer cannot be talked to", fields);
+    log("warn", "failed to communicate with a peer", fields);
   }
 }
 

@@ -7,18 +7,21 @@ import { raftService, removedDetails } from "./wire.ts";
 
 export interface StreamOptions extends Peer {
   readonly onOpen: () => void;
-  /** Called when a batch has left the stream, so that there is room for more. */
+  /** Called when a batch has been flushed, so that the stream can accept more data. */
   readonly onSent: () => void;
   readonly onFailed: (failure: Failure) => void;
-  /** Called when the peer says that this member was removed from the cluster. */
+  /** Called when the peer reports that this member was removed from the cluster. */
   readonly onRemoved: () => void;
 }
 
 export interface Failure {
   readonly error: Error | grpc.ServiceError;
-  /** True when an open stream broke, so that messages may be lost; false when no connection could be made. */
+  /** True if an open stream broke, so that messages may be lost. False if connecting failed. */
   readonly broken: boolean;
-  /** True when the stream had been open for a while: its failure is then worth a warning, even one given before. */
+  /**
+   * True if the stream had been open for a while. Its failure is then logged even if the same warning was logged
+   * before.
+   */
   readonly worked: boolean;
 }
 
@@ -27,7 +30,7 @@ type Outgoing = grpc.ClientWritableStream<raft.Batch.$Properties>;
 const connectMs = 2_000;
 const retryMs = { first: 50, most: 1_000 } as const;
 
-/** One stream to a peer, on its own connection. It is opened again whenever it breaks. */
+/** A stream to a peer on a dedicated connection. It reconnects automatically. */
 export class PeerStream {
   readonly #options: StreamOptions;
   #client: grpc.Client | undefined;
@@ -47,7 +50,7 @@ export class PeerStream {
     return this.#stream !== undefined;
   }
 
-  /** The bytes that were given to the stream, but not yet to the network. */
+  /** The number of bytes written to the stream but not yet flushed to the network. */
   get pendingBytes(): number {
     return this.#pendingBytes;
   }
@@ -63,13 +66,13 @@ export class PeerStream {
     });
   }
 
-  /** Ends the stream. Messages that were already written still arrive, if the peer can be reached. */
+  /** Closes the stream. Messages that were already written are still delivered if the peer is reachable. */
   close(): void {
     this.#closing = true;
     clearTimeout(this.#retry);
     this.#stream?.end();
     const client = this.#client;
-    // One second is enough for the last messages, such as the commit index that tells a member of its own removal.
+    // Allow one second for the last messages, such as the commit index that informs a member of its removal.
     if (client !== undefined) setTimeout(() => client.close(), 1_000).unref();
     this.#stream = undefined;
     this.#client = undefined;
@@ -80,7 +83,7 @@ export class PeerStream {
     try {
       client = dial(this.#options);
     } catch (error) {
-      // The credentials cannot be read at the moment, for instance because they are being renewed.
+      // The credentials are temporarily unavailable, for example during renewal.
       this.#retryLater(error instanceof Error ? error : new Error(String(error)));
       return;
     }
@@ -101,7 +104,7 @@ export class PeerStream {
       introduction(this.#options),
       (error) => {
         if (error?.details === removedDetails) this.#options.onRemoved();
-        if (this.#stream === stream) this.#retryLater(error ?? new Error("the peer ended the stream"));
+        if (this.#stream === stream) this.#retryLater(error ?? new Error("the peer closed the stream"));
       },
     );
     // The callback above gets the same error with more detail. Without a listener, the event would be thrown.

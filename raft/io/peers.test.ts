@@ -17,7 +17,7 @@ function peers(): Peers {
   });
 }
 
-test("a member that left can still be answered, at the address it had", () => {
+test("still responds to a removed member at its last known address", () => {
   const book = peers();
   book.setMembers(new Map([[2, "127.0.0.1:2"]]));
   book.setMembers(new Map());
@@ -27,7 +27,7 @@ test("a member that left can still be answered, at the address it had", () => {
   book.close();
 });
 
-test("what a member says of its own address counts until the cluster decides", () => {
+test("uses a member's advertised address until the configuration changes it", () => {
   const book = peers();
   book.setMembers(new Map([[2, "127.0.0.1:2"]]));
   book.hint(2, "127.0.0.1:3");

@@ -9,39 +9,46 @@ export interface PeersOptions {
   readonly self: { readonly id: number; readonly address: string };
   readonly credentials: () => grpc.ChannelCredentials;
   readonly peerName: (id: number) => string | undefined;
-  /** The factor, 1 or more, by which timeouts are lengthened while machines are short of processor time. */
+  /** Returns the factor, at least 1, by which timeouts are extended on CPU-starved hosts. */
   readonly slowness: () => number;
   readonly log: Log;
   readonly onLost: (id: number) => void;
-  /** Called when the peer's process has ended, or runs no member any more. */
+  /** Called when the peer's process has exited or no longer runs a member. */
   readonly onGone: (id: number) => void;
   readonly onRemoved: (id: number) => void;
 }
 
-/** The members' addresses and one link per peer. The address that a peer tells counts until the cluster decides. */
+/**
+ * Holds the member addresses and one link per peer. A peer's advertised address applies until a configuration change
+ * overrides it.
+ */
 export class Peers {
   readonly #options: PeersOptions;
   readonly #links = new Map<number, PeerLink>();
   readonly #notices = new Notices({ send: (notice) => this.#link(notice.to)?.send(notice), due: () => this.flush() });
-  /** The addresses that the configuration changes have set. */
+  /** The addresses from configuration changes. */
   #members: ReadonlyMap<number, string> = new Map();
-  /** The addresses that peers told when they called. They let this member answer before it knows the configuration. */
+  /**
+   * The addresses that peers advertised when they connected. They let this member respond before it has the
+   * configuration.
+   */
   readonly #hints = new Map<number, string>();
 
   constructor(options: PeersOptions) {
     this.#options = options;
   }
 
-  /** Takes the addresses from the configuration. Links to removed members are closed after their last messages. */
+  /** Updates the addresses from the configuration. Links to removed members are flushed and closed. */
   setMembers(members: ReadonlyMap<number, string>): void {
     for (const [id, address] of this.#members) {
-      // Keeps the addresses of removed members: a leader that removed itself needs this member's answers to hand over.
+      // Keep the addresses of removed members, because a leader that removed itself needs responses to transfer
+      // leadership.
       if (!members.has(id) && !this.#hints.has(id)) this.#hints.set(id, address);
     }
     for (const [id, address] of members) {
       if (this.#members.get(id) !== address) this.#hints.delete(id);
     }
-    // Sends held notices first: a removed member must learn that its removal is committed, and what follows from it.
+    // Send delayed notices first, so that a removed member learns that its removal is committed.
     this.#notices.release();
     this.#members = members;
     for (const [id, link] of this.#links) {
@@ -59,7 +66,7 @@ export class Peers {
     return this.#hints.get(id) ?? this.#members.get(id);
   }
 
-  /** Queues a message; `flush` sends what is queued, one batch per peer. */
+  /** Queues a message until the next `flush`, which sends one batch per peer. */
   send(message: Sendable): void {
     if (!this.#notices.holds(message)) this.#link(message.to)?.send(message);
   }
@@ -68,7 +75,7 @@ export class Peers {
     for (const link of this.#links.values()) link.flush();
   }
 
-  /** What is needed to connect to a member; undefined if its address is unknown or if it is this member. */
+  /** Returns the connection parameters for a member, or undefined for this member or an unknown address. */
   peer(id: number): Peer | undefined {
     const { self, credentials, peerName, slowness } = this.#options;
     const address = this.addressOf(id);

@@ -7,24 +7,24 @@ interface Waiter {
   readonly proposal: Proposal;
   readonly resolve: (index: number) => void;
   readonly reject: (error: unknown) => void;
-  /** Set once the caller's signal has fired. If the entry was appended, it may still be committed. */
+  /** Set once the caller's signal has aborted. An entry that was already appended may still be committed. */
   gone: boolean;
 }
 
-/** Limits for the proposals that wait to be appended to the log. */
+/** Limits for proposals that are waiting to be appended to the log. */
 const queueMax = 16_384;
 const queueBytesMax = 64 * 1024 * 1024;
-/** The most proposals, and payload bytes, that are handed to the core at once. */
+/** Maximum number and payload size of proposals that are submitted to the core in one batch. */
 const batchMax = 1_024;
 const batchBytesMax = 4 * 1024 * 1024;
 
-/** The proposals that callers wait for: queued until they are appended, then kept by index until they are applied. */
+/** Pending proposals. They are queued until they are appended, and then tracked by index until they are applied. */
 export class Proposals {
   #queue: Waiter[] = [];
   #queueBytes = 0;
   #appended = new Map<number, { readonly waiter: Waiter; readonly term: number }>();
 
-  /** Queues data. Rejects with the signal's reason when the signal fires first. */
+  /** Queues a proposal. Rejects with the signal's reason if the signal aborts first. */
   add(data: Uint8Array, signal: AbortSignal | undefined): Promise<number> {
     return this.#enqueue({ kind: "normal", data }, signal);
   }
@@ -37,12 +37,15 @@ export class Proposals {
     return this.#queue.length > 0;
   }
 
-  /** How many proposals are queued, or appended but not applied yet. */
+  /** The number of proposals that are queued, or appended but not yet applied. */
   get unanswered(): number {
     return this.#queue.length + this.#appended.size;
   }
 
-  /** The next proposals to append together. A membership change goes alone, so that its refusal affects no others. */
+  /**
+   * Returns the next batch to append. A membership change is always alone in its batch, so that its rejection affects
+   * no other proposals.
+   */
   nextBatch(): readonly Proposal[] {
     if (this.#queue.some((waiter) => waiter.gone)) {
       this.#queue = this.#queue.filter((waiter) => !waiter.gone);
@@ -59,28 +62,28 @@ export class Proposals {
     return batch;
   }
 
-  /** Called when the core has appended the batch, the first proposal of it at `firstIndex`. */
+  /** Called when the core has appended the batch, starting at `firstIndex`. */
   appended(count: number, firstIndex: number, term: number): void {
     for (const [at, waiter] of this.#take(count).entries()) {
       this.#appended.set(firstIndex + at, { waiter, term });
     }
   }
 
-  /** Called when the core has refused the batch. Nothing of it was written. */
+  /** Called when the core has rejected the batch. None of it was written. */
   refused(count: number, error: Error): void {
     for (const waiter of this.#take(count)) waiter.reject(error);
   }
 
-  /** Called when entries are in the state machine. Answers the callers that wait for them. */
+  /** Settles the pending proposals for entries that have been applied. */
   applied(entries: readonly Entry[], unknown: (why: string) => Error): void {
     if (this.#appended.size === 0) return;
     for (const entry of entries) {
       const found = this.#appended.get(entry.index);
       if (found === undefined) continue;
       this.#appended.delete(entry.index);
-      // An entry of another term at this index has overwritten the one that was proposed here.
+      // A different term at this index means that another leader overwrote the proposed entry.
       if (found.term === entry.term) found.waiter.resolve(entry.index);
-      else found.waiter.reject(unknown("the entry was replaced by another leader's"));
+      else found.waiter.reject(unknown("the entry was overwritten by another leader"));
     }
   }
 

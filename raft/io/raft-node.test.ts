@@ -22,7 +22,7 @@ async function followers(): Promise<readonly TestMember[]> {
   return cluster.members.filter((member) => member !== leader && member.node !== undefined);
 }
 
-test("a single member leads at once and applies what is proposed", async () => {
+test("elects a single member immediately and applies its proposals", async () => {
   const member = await cluster.found();
   const first = await member.running.propose(bytes("a"));
   const second = await member.running.propose(bytes("b"));
@@ -31,12 +31,12 @@ test("a single member leads at once and applies what is proposed", async () => {
   expect(await member.running.readIndex()).toBeGreaterThanOrEqual(second);
 });
 
-test("three members agree, and followers know leader and members", async () => {
+test("replicates to three members and reports the leader and members on followers", async () => {
   const members = await threeMembers();
   const leader = await cluster.leader();
   await Promise.all(Array.from({ length: 50 }, (_, at) => leader.running.propose(bytes(String(at)))));
   for (const member of members) {
-    await eventually(() => member.recorder.values.length === 50, "all entries everywhere");
+    await eventually(() => member.recorder.values.length === 50, "all entries on all members");
     expect(member.recorder.values).toEqual(leader.recorder.values);
     const status = member.running.status();
     expect(status.leaderAddress).toBe(leader.address);
@@ -47,7 +47,7 @@ test("three members agree, and followers know leader and members", async () => {
   expect(leader.running.status().members.every((member) => member.reachable === true)).toBe(true);
 });
 
-test("a follower refuses proposals and reads and names the leader", async () => {
+test("rejects proposals and reads on a follower, and names the leader", async () => {
   await threeMembers();
   const leader = await cluster.leader();
   const [follower] = await followers();
@@ -55,7 +55,7 @@ test("a follower refuses proposals and reads and names the leader", async () => 
   await expect(follower?.running.readIndex()).rejects.toBeInstanceOf(NotLeaderError);
 });
 
-test("a follower that has applied the leader's read index has all that was written before", async () => {
+test("sees all earlier writes on a follower that has applied the leader's read index", async () => {
   await threeMembers();
   const leader = await cluster.leader();
   const [follower] = await followers();
@@ -71,7 +71,7 @@ test("a follower that has applied the leader's read index has all that was writt
   await refused;
 });
 
-test("who is refused and asks again at once keeps nobody else from running", async () => {
+test("does not starve the event loop when a rejected caller retries immediately", async () => {
   await threeMembers();
   const leader = await cluster.leader();
   const follower = cluster.members.find(({ id }) => id !== leader.id);
@@ -85,14 +85,14 @@ test("who is refused and asks again at once keeps nobody else from running", asy
   }
 });
 
-test("limits and signals end a proposal with their own error", async () => {
+test("rejects a proposal with a specific error when it exceeds a limit or is aborted", async () => {
   const member = await cluster.found({ maxProposalBytes: 10 });
   await expect(member.running.propose(new Uint8Array(11))).rejects.toBeInstanceOf(ProposalTooLargeError);
-  const signal = AbortSignal.abort(new Error("changed my mind"));
-  await expect(member.running.propose(bytes("x"), { signal })).rejects.toThrow("changed my mind");
+  const signal = AbortSignal.abort(new Error("cancelled by the caller"));
+  await expect(member.running.propose(bytes("x"), { signal })).rejects.toThrow("cancelled by the caller");
 });
 
-test("a lost leader is replaced within two seconds at default timing, and nothing is lost", async () => {
+test("replaces a failed leader within two seconds at default timings without losing entries", async () => {
   const [first] = [
     await cluster.found({ tickMs: 100 }),
     await cluster.join({ tickMs: 100 }),
@@ -108,7 +108,7 @@ test("a lost leader is replaced within two seconds at default timing, and nothin
   expect(next.recorder.values).toEqual(["before", "after"]);
 });
 
-test("a restarted cluster remembers everything", async () => {
+test("keeps all entries across a cluster restart", async () => {
   const members = await threeMembers();
   const leader = await cluster.leader();
   await leader.running.propose(bytes("a"));
@@ -118,13 +118,13 @@ test("a restarted cluster remembers everything", async () => {
   const next = await cluster.leader();
   await next.running.propose(bytes("c"));
   for (const member of members) {
-    await eventually(() => member.recorder.values.length === 3, "all entries everywhere");
+    await eventually(() => member.recorder.values.length === 3, "all entries on all members");
     expect(member.recorder.values).toEqual(["a", "b", "c"]);
     expect(member.running.status().members).toHaveLength(3);
   }
 });
 
-test("snapshots replace the log, at restart and for a new member", async () => {
+test("restores from a snapshot on restart and on a new member", async () => {
   const options = { snapshotEntries: 20, keepEntries: 5, encryptionKey: randomBytes(32) };
   const first = await cluster.found(options);
   for (let at = 0; at < 100; at += 1) await first.running.propose(bytes(`value ${at}`));
@@ -146,7 +146,7 @@ test("snapshots replace the log, at restart and for a new member", async () => {
   });
 });
 
-test("when snapshots are due may change while a member runs", async () => {
+test("applies changed snapshot limits at run time", async () => {
   const limits = { snapshotEntries: 1_000, keepEntries: 5 };
   const first = await cluster.found({ snapshotEntries: 1, logLimits: () => limits });
   const propose = async (count: number): Promise<void> => {
@@ -159,7 +159,7 @@ test("when snapshots are due may change while a member runs", async () => {
   await eventually(() => first.lastSnapshot >= 30, "a snapshot to be taken");
 });
 
-test("a follower that was away for long gets a snapshot", async () => {
+test("sends a snapshot to a follower that was offline for a long time", async () => {
   const options = { snapshotEntries: 20, keepEntries: 5, keepBytes: 0 };
   const members = [await cluster.found(options), await cluster.join(options), await cluster.join(options)];
   const [away] = await followers();
@@ -173,25 +173,25 @@ test("a follower that was away for long gets a snapshot", async () => {
   expect(members.every((member) => member.fatal.length === 0)).toBe(true);
 });
 
-test("adding a member twice is harmless; removing one tells it", async () => {
+test("ignores a repeated addMember, and notifies a removed member", async () => {
   const [, , third] = await threeMembers();
   const leader = await cluster.leader();
   const victim = leader === third ? cluster.members[0] : third;
   if (victim === undefined) throw new Error("there are three members");
   await leader.running.addMember({ id: victim.id, address: victim.address });
-  await expect(leader.running.addMember({ id: victim.id, address: "elsewhere:1" })).rejects.toThrow("exists already");
+  await expect(leader.running.addMember({ id: victim.id, address: "elsewhere:1" })).rejects.toThrow("already exists");
   let removed = false;
   victim.running.on("removed", () => {
     removed = true;
   });
   await leader.running.removeMember(victim.id);
   await leader.running.removeMember(victim.id);
-  await eventually(() => removed, "the member to hear of its removal");
+  await eventually(() => removed, "the member to be notified of its removal");
   expect(leader.running.status().members).toHaveLength(2);
   await leader.running.propose(bytes("still two"));
 });
 
-test("a member that was removed while it was away is told when it returns", async () => {
+test("notifies a member that was removed while offline when it reconnects", async () => {
   await threeMembers();
   const [victim] = await followers();
   if (victim === undefined) throw new Error("there are followers");
@@ -202,10 +202,10 @@ test("a member that was removed while it was away is told when it returns", asyn
   node.on("removed", () => {
     removed = true;
   });
-  await eventually(() => removed, "the member to hear of its removal");
+  await eventually(() => removed, "the member to be notified of its removal");
 });
 
-test("a leader that removes itself hands over", async () => {
+test("transfers leadership when the leader removes itself", async () => {
   await threeMembers();
   const old = await cluster.leader();
   await old.running.removeMember(old.id);
@@ -216,7 +216,7 @@ test("a leader that removes itself hands over", async () => {
   await next.running.propose(bytes("on"));
 });
 
-test("leadership moves to whom it is given", async () => {
+test("transfers leadership to the requested member", async () => {
   await threeMembers();
   const old = await cluster.leader();
   const [heir] = await followers();
@@ -229,7 +229,7 @@ test("leadership moves to whom it is given", async () => {
   expect(heir.running.status().role).toBe("follower");
 });
 
-test("an address changes without ceremony", async () => {
+test("updates the address of a member", async () => {
   await threeMembers();
   const leader = await cluster.leader();
   const [moved] = await followers();
@@ -245,7 +245,7 @@ test("an address changes without ceremony", async () => {
   await eventually(() => moved.recorder.values.length === 1, "the entry at the new address");
 });
 
-test("two members can be added at the same time", async () => {
+test("adds two members concurrently", async () => {
   const first = await cluster.found();
   const others = [await cluster.prepare(), await cluster.prepare()];
   await Promise.all(others.map((member) => member.start()));
@@ -257,7 +257,7 @@ test("two members can be added at the same time", async () => {
   ]);
 });
 
-test("a joiner that never comes can be taken out while it is waited for", async () => {
+test("removes an unreachable learner while addMember is still waiting for it", async () => {
   const first = await cluster.found();
   const joining = first.running.addMember({ id: 9, address: "127.0.0.1:1" });
   const outcome = expect(joining).rejects.toMatchObject({ code: "MEMBER_UNKNOWN" });
@@ -267,26 +267,26 @@ test("a joiner that never comes can be taken out while it is waited for", async 
   expect(first.running.status().members).toHaveLength(1);
 });
 
-test("a peer that is not authorized is not heard", async () => {
+test("ignores messages from an unauthorized peer", async () => {
   const refused: number[] = [];
   const first = await cluster.found({
     authorize: (_call, from) => {
       refused.push(from);
-      throw new Error("you have no certificate of ours");
+      throw new Error("untrusted certificate");
     },
   });
   const stranger = await cluster.prepare();
   await stranger.start();
   const controller = new AbortController();
   const joining = first.running.addMember(stranger, { signal: controller.signal });
-  const outcome = expect(joining).rejects.toThrow("gave up");
-  await eventually(() => refused.includes(stranger.id), "the stranger to be refused");
-  controller.abort(new Error("gave up"));
+  const outcome = expect(joining).rejects.toThrow("cancelled");
+  await eventually(() => refused.includes(stranger.id), "the unauthorized peer to be rejected");
+  controller.abort(new Error("cancelled"));
   await outcome;
   expect(first.running.status().members.find(({ id }) => id === stranger.id)?.learner).toBe(true);
 });
 
-test("a peer that `authorize` knows to be removed is not heard, and is told", async () => {
+test("rejects and notifies a peer that `authorize` reports as removed", async () => {
   const members = await threeMembers();
   const [victim] = await followers();
   if (victim === undefined) throw new Error("two of three follow");
@@ -301,10 +301,10 @@ test("a peer that `authorize` knows to be removed is not heard, and is told", as
   victim.running.on("removed", () => {
     removed = true;
   });
-  await eventually(() => removed, "the member to hear of its removal");
+  await eventually(() => removed, "the member to be notified of its removal");
 });
 
-test("a state machine that throws ends the member", async () => {
+test("stops the member when the state machine throws", async () => {
   const member = await cluster.found();
   member.recorder.apply = () => {
     throw new Error("cannot apply");
@@ -314,7 +314,7 @@ test("a state machine that throws ends the member", async () => {
   await expect(member.running.propose(bytes("y"))).rejects.toMatchObject({ code: "STOPPED" });
 });
 
-test("stopping answers everybody who still waits", async () => {
+test("rejects all pending calls on stop", async () => {
   await threeMembers();
   const leader = await cluster.leader();
   await Promise.all(cluster.members.filter((member) => member !== leader).map((member) => member.stop()));
@@ -323,7 +323,7 @@ test("stopping answers everybody who still waits", async () => {
   expect((await outcomes).map(({ status }) => status)).toEqual(["rejected", "rejected"]);
 });
 
-test("of two members the leader can remove itself under load and leave at once", async () => {
+test("lets the leader of a two-member cluster remove itself under load and stop immediately", async () => {
   const first = await cluster.found();
   const second = await cluster.join();
   const load = Promise.allSettled(Array.from({ length: 200 }, (_, at) => first.running.propose(bytes(String(at)))));
@@ -335,12 +335,12 @@ test("of two members the leader can remove itself under load and leave at once",
   expect(second.recorder.values.at(-1)).toBe("alone");
 });
 
-test("a leader that removes itself under load hands over although the others have let go of it already", async () => {
+test("transfers leadership from a self-removing leader under load after the followers have applied its removal", async () => {
   await threeMembers();
   const old = await cluster.leader();
   let over = false;
   const load = async (): Promise<void> => {
-    // It does not matter whether proposals are refused. The test needs entries that follow the removal closely.
+    // Rejected proposals do not matter. The test only needs entries that closely follow the removal.
     while (!over) await old.running.propose(bytes("x")).catch(() => undefined);
   };
   const loads = Array.from({ length: 20 }, load);

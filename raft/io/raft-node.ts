@@ -8,8 +8,8 @@ import { load } from "./startup.ts";
 import type { RaftNode, RaftOptions } from "./types.ts";
 
 /**
- * Starts a member: reads its log and its snapshot, applies the entries that are known to be committed, and takes part
- * in the cluster. Rejects with DamagedError rather than start from a log that has lost something.
+ * Starts a member: loads its log and snapshot, applies the entries that are known to be committed, and begins
+ * participating in the cluster. Rejects with DamagedError if the log has lost data.
  */
 export async function startRaft(options: RaftOptions): Promise<RaftNode> {
   const settings = withDefaults(options);
@@ -23,11 +23,11 @@ export async function startRaft(options: RaftOptions): Promise<RaftNode> {
     log: settings.log,
     onError: (error) => (driver === undefined ? options.onFatal(error) : driver.fail(error)),
     onFull: () => {
-      settings.log("warn", "no space for the log", { directory: options.directory });
+      settings.log("warn", "no space left for the log", { directory: options.directory });
       driver?.reconsiderLeading();
     },
     onSpace: () => {
-      settings.log("info", "there is space for the log again", { directory: options.directory });
+      settings.log("info", "disk space for the log is available again", { directory: options.directory });
       driver?.reconsiderLeading();
     },
     self: { id: options.id, address: options.address, formerIds: options.formerIds ?? [] },
@@ -46,7 +46,9 @@ export async function startRaft(options: RaftOptions): Promise<RaftNode> {
   return driver;
 }
 
-/** Adds the service that peers call to a gRPC server. Without a member from `current`, it answers "unavailable". */
+/**
+ * Registers the peer service on a gRPC server. The service responds with UNAVAILABLE while `current` returns no member.
+ */
 export function addRaftService(server: grpc.Server, current: () => RaftNode | undefined): void {
   server.addService(
     servedRaft,

@@ -6,8 +6,8 @@ interface Waiting {
 }
 
 /**
- * The linearizable reads that callers wait for. A read is first unasked, then asked (the core gets one request for all
- * reads of a turn that want the same consistency), then confirmed, until its index is applied.
+ * Pending linearizable reads. A read is first queued, then requested from the core (one request per iteration and
+ * consistency level), and then confirmed. It completes when its index is applied.
  */
 export class ReadQueue {
   #unasked: Record<Consistency, Waiting[]> = { quorum: [], lease: [] };
@@ -25,7 +25,7 @@ export class ReadQueue {
     return promise.finally(() => signal.removeEventListener("abort", abort));
   }
 
-  /** Makes one request for all callers that want the same consistency. `ask` is false if this member does not lead. */
+  /** Submits one request per consistency level. The callback returns false if this member is not the leader. */
   ask(ask: (id: number, consistency: Consistency) => boolean, refusal: () => Error): void {
     for (const consistency of ["lease", "quorum"] as const) {
       const readers = this.#unasked[consistency];
@@ -53,7 +53,7 @@ export class ReadQueue {
     for (const read of due) for (const reader of read.readers) reader.resolve(read.index);
   }
 
-  /** Rejects all reads. A read changes nothing, so callers can simply repeat it on another member. */
+  /** Rejects all reads. Reads have no side effects, so callers can retry on another member. */
   rejectAll(error: Error): void {
     const readers = [
       ...this.#unasked.lease,

@@ -13,7 +13,7 @@ export interface RecoverOptions {
   readonly log: Log;
 }
 
-/** Reads the whole log and cuts off a half-written end. New records are written to a new file. */
+/** Replays the whole log and truncates a torn write at its end. New records go into a new segment. */
 export async function recoverLog(options: RecoverOptions): Promise<Replayed> {
   const { directory, files } = options;
   const names = (await files.list(directory)).filter((name) => /^log-\d{10}\.seg$/.test(name)).sort();
@@ -26,8 +26,8 @@ export async function recoverLog(options: RecoverOptions): Promise<Replayed> {
       throw new DiskError(`reading ${file}`, error);
     });
     const cut = replay.take({ file, sequence: Number(name.slice(4, 14)), bytes, last });
-    // Entries are views into these bytes, so the buffer is reused only when no entry is kept. Copying each entry would
-    // cost more than the little memory that is kept too long.
+    // Entries are views into these bytes, so reuse the buffer only if no entry was kept. Copying each entry would cost
+    // more than briefly retaining the buffer.
     reuse = replay.keepsBytes ? Buffer.alloc(0) : bytes;
     if (cut !== undefined) await carryOut(cut, file, options);
   }
@@ -35,8 +35,7 @@ export async function recoverLog(options: RecoverOptions): Promise<Replayed> {
 }
 
 async function carryOut({ offset, why }: Cut, file: string, { directory, files, log }: RecoverOptions): Promise<void> {
-  if (why !== undefined)
-    log("warn", "cut off the end of the log that a crash left half-written", { file, offset, why });
+  if (why !== undefined) log("warn", "truncated a torn write at the end of the log", { file, offset, why });
   if (offset === 0) {
     await files.unlink(file);
     await files.syncDirectory(directory);

@@ -1,6 +1,6 @@
 /**
- * Returns a promise that rejects in the next round of the event loop. A caller that repeats a refused call at once must
- * not keep everything else from running.
+ * Returns a promise that rejects in the next event loop iteration, so that a caller that retries immediately cannot
+ * starve the event loop.
  */
 export function refuse(error: unknown): Promise<never> {
   return new Promise((_, reject) => {

@@ -16,24 +16,26 @@ import { recordsIn } from "./log-records.ts";
 import { decodeHardState, segmentMagic, segmentName } from "./log-writer.ts";
 import { Segments } from "./segments.ts";
 
-/** One file of the log, as it was read. */
+/** The raw content of one log segment. */
 export interface SegmentBytes {
   /** The path, for error messages. */
   readonly file: string;
   readonly sequence: number;
   readonly bytes: Buffer;
-  /** True for the newest file. Only that one may end in a write that a crash cut short. */
+  /** True for the newest segment, which is the only segment that may end in a torn write. */
   readonly last: boolean;
 }
 
-/** Where the caller must truncate the newest file before the log continues. At offset 0 it must remove the file. */
+/**
+ * The offset at which the caller must truncate the newest segment. If the offset is 0, the caller must remove the file.
+ */
 export interface Cut {
   readonly offset: number;
-  /** What is wrong at that offset; undefined when only the preallocated rest of the file is cut off. */
+  /** The problem at that offset, or undefined if only preallocated space is truncated. */
   readonly why: string | undefined;
 }
 
-/** The content of the log. Entries follow each other; `mark` is the last snapshot that replaced what was before it. */
+/** The replayed log. The entries are contiguous, and `mark` is the last snapshot that replaced earlier entries. */
 export interface Replayed {
   readonly hard: HardState;
   readonly entries: readonly Entry[];
@@ -50,8 +52,8 @@ export interface ReplayOptions {
 }
 
 /**
- * Puts the log back together from the bytes of its files, oldest first. An end that a crash left half-written is cut
- * off. Anything else that is wrong is refused: forgetting durable entries could undo what this member has acknowledged.
+ * Rebuilds the log from its segments, oldest first. A torn write at the end is truncated. Any other corruption is an
+ * error, because dropping durable entries could revoke this member's acknowledgements.
  */
 export class LogReplay {
   readonly #options: ReplayOptions;
@@ -64,15 +66,15 @@ export class LogReplay {
     this.#content = new Content(options.keepFrom);
   }
 
-  /** Reads the next file. For the newest one, returns where it must be cut off. */
+  /** Replays the next segment. For the newest segment, returns where to truncate it. */
   take(read: SegmentBytes): Cut | undefined {
     const { file, sequence, bytes, last } = read;
     const previous = this.#segments.newest;
     if (previous !== undefined && sequence !== previous.sequence + 1) {
-      throw damaged(file, 0, `${segmentName(previous.sequence + 1)}, the file before it, is missing`);
+      throw damaged(file, 0, `the previous segment ${segmentName(previous.sequence + 1)} is missing`);
     }
-    // The newest file can be removed if not even its first frame is complete: that only repeats the hard state of the
-    // file before it, or the file is the very first.
+    // The newest segment can be removed if even its first frame is incomplete, because that frame only repeats the
+    // previous segment's hard state, or the log is brand new.
     const dispensable = last && (previous !== undefined || sequence === 1);
     if (dispensable && bytes.length < fileHeaderBytes) return { offset: 0, why: "the file ends inside its header" };
     const sealing = this.#sealing(read);
@@ -85,7 +87,7 @@ export class LogReplay {
     return end;
   }
 
-  /** Whether kept entries still refer to the bytes that were read so far. */
+  /** True if retained entries still reference the bytes that were read so far. */
   get keepsBytes(): boolean {
     return this.#content.entries.length > 0;
   }
@@ -102,9 +104,10 @@ export class LogReplay {
     if (header.kind === "damaged") throw damaged(file, 0, header.why);
     if (header.kind === "key-missing") throw new KeyMissingError({ file, keyName: header.keyName, given: keys.names });
     const { sealing } = header;
-    if (sealing.sequence !== sequence) throw damaged(file, 0, `its header says that it is file ${sealing.sequence}`);
+    if (sealing.sequence !== sequence)
+      throw damaged(file, 0, `unexpected sequence number ${sealing.sequence} in the header`);
     if (this.#chain !== undefined && sealing.previousChain !== this.#chain) {
-      throw damaged(file, 0, "the file before it lost or changed something that was durable");
+      throw damaged(file, 0, "durable data in the previous segment is missing or modified");
     }
     return sealing;
   }
@@ -130,7 +133,7 @@ export class LogReplay {
       if (!rest) throw damaged(file, at, result.why);
       return undefined;
     }
-    // A file gets its name only when its first frame is durable, so a bad first frame is damage.
+    // A segment gets its final name only after its first frame is durable, so a bad first frame is corruption.
     const first = at === fileHeaderBytes;
     if (first || provesDurable(bytes, at, sealing.salt)) throw damaged(file, at, result.why);
     return { offset: at, why: rest ? undefined : result.why };
@@ -139,20 +142,20 @@ export class LogReplay {
 
 const hardStateBytes = 24;
 
-/** The state that the records of all files add up to. */
+/** The state accumulated from the records of all segments. */
 class Content {
   readonly #keepFrom: number;
   hard: HardState = { term: 0, vote: 0, commit: 0 };
   entries: Entry[] = [];
   mark: { readonly index: number; readonly term: number } | undefined;
-  /** The index of the entry that would continue the log; undefined before the first record that has one. */
+  /** The expected index of the next entry. Undefined until a record with an index has been read. */
   #next: number | undefined;
 
   constructor(keepFrom: number) {
     this.#keepFrom = keepFrom;
   }
 
-  /** Takes the next record. Returns what is wrong with it, or undefined. */
+  /** Applies the next record. Returns an error message if the record is invalid. */
   take({ kind, index, term, payload }: Pick<Frame, "kind" | "index" | "term" | "payload">): string | undefined {
     switch (kind) {
       case frameKind.entry:
@@ -172,7 +175,7 @@ class Content {
       case frameKind.cleanStop:
         return undefined;
       default:
-        return `a record of kind ${kind} does not belong into a log`;
+        return `unexpected record kind ${kind} in the log`;
     }
   }
 
@@ -182,7 +185,7 @@ class Content {
     if (surplus > 0) this.entries = this.entries.slice(surplus);
   }
 
-  /** Adds an entry. If there is already one with its index, that one and all after it are replaced. */
+  /** Adds an entry. An existing entry with the same index is discarded, along with all later entries. */
   #add(entry: Entry): string | undefined {
     const next = this.#next ?? entry.index;
     if (entry.index > next) return `entry ${entry.index} follows entry ${next - 1}`;

@@ -38,7 +38,7 @@ async function restarted(overrides: Overrides): Promise<void> {
   await until(member.running, (status) => status.role === "leader");
 }
 
-/** The ids of the keys that the headers of the member's files name. */
+/** Returns the key IDs in the headers of the member's files. */
 async function keyNamesOnDisk(): Promise<readonly string[]> {
   const names = await readdir(member.directory, { recursive: true });
   const files = names.filter((name) => name.endsWith(".seg") || name.endsWith(".snap"));
@@ -48,20 +48,20 @@ async function keyNamesOnDisk(): Promise<readonly string[]> {
   return [...new Set(ids)];
 }
 
-test("a new key replaces the old one everywhere while the member goes on", async () => {
+test("re-encrypts all files with the new key while the member keeps running", async () => {
   await founded({ encryptionKey: first });
   const before = member.recorder.values;
   await member.running.rotateKey(second);
   expect(member.running.keysInUse()[0]).toBe(nameOfKey(second));
   await member.running.propose(bytes("after"));
-  await eventually(() => member.running.keysInUse().length === 1, "the old key to be of no use");
+  await eventually(() => member.running.keysInUse().length === 1, "the old key to be unused");
   expect(await keyNamesOnDisk()).toEqual([nameOfKey(second)]);
   await restarted({ encryptionKey: second });
   await eventually(() => member.recorder.values.at(-1) === "after", "everything to be applied");
   expect(member.recorder.values).toEqual([...before]);
 });
 
-test("before all is replaced a restart without the old key is refused, with it the change is completed", async () => {
+test("requires the old key for a restart during rotation, and then completes the rotation", async () => {
   await founded({ encryptionKey: first });
   const values = [...member.recorder.values];
   await member.stop();
@@ -71,27 +71,27 @@ test("before all is replaced a restart without the old key is refused, with it t
   );
   expect(refusal).toBeInstanceOf(KeyMissingError);
   expect(refusal).toMatchObject({ code: "KEY_MISSING", keyName: nameOfKey(first) });
-  expect(String(refusal)).toContain("not known to be damaged");
+  expect(String(refusal)).toContain("may be intact");
   expect(String(refusal)).toContain(join(member.directory, "log-0000000001.seg"));
   await member.start({ ...small, encryptionKey: second, olderKeys: [first] });
-  await eventually(() => member.running.keysInUse().length === 1, "the old key to be of no use");
+  await eventually(() => member.running.keysInUse().length === 1, "the old key to be unused");
   await restarted({ encryptionKey: second });
   expect(member.recorder.values).toEqual(values);
 });
 
-test("files in clear are read only by who says so, and encrypted from then on", async () => {
+test('reads unencrypted files only when "plain" is allowed, and then encrypts them', async () => {
   await founded({});
   expect(member.running.keysInUse()).toEqual([plain]);
   const values = [...member.recorder.values];
   await member.stop();
   await expect(member.start({ ...small, encryptionKey: first })).rejects.toMatchObject({ keyName: plain });
   await member.start({ ...small, encryptionKey: first, olderKeys: [plain] });
-  await eventually(() => member.running.keysInUse().length === 1, "nothing to be in clear");
+  await eventually(() => member.running.keysInUse().length === 1, "all files to be encrypted");
   await restarted({ encryptionKey: first });
   expect(member.recorder.values).toEqual(values);
 });
 
-test("entries that wait for other members keep their file, and with it its key", async () => {
+test("keeps the segment and key of entries that are not yet committed", async () => {
   let syncs = 0;
   const files = faultyFiles(({ name }) => {
     syncs += name === "fdatasync" ? 1 : 0;
@@ -108,18 +108,18 @@ test("entries that wait for other members keep their file, and with it its key",
   expect(member.running.keysInUse()).toEqual([nameOfKey(second), nameOfKey(first)]);
   expect(await waiting).toMatchObject({ code: "OUTCOME_UNKNOWN" });
   await other.start();
-  await eventually(() => member.running.keysInUse().length === 1, "the old key to be of no use");
+  await eventually(() => member.running.keysInUse().length === 1, "the old key to be unused");
 });
 
-test("a key must have 32 bytes, and a signal ends the wait", async () => {
+test("rejects a key that is not 32 bytes long, and honors the abort signal", async () => {
   await founded({ encryptionKey: first });
   await expect(member.running.rotateKey(new Uint8Array(16))).rejects.toThrow("32 bytes");
-  const signal = AbortSignal.abort(new Error("changed my mind"));
-  await expect(member.running.rotateKey(second, { signal })).rejects.toThrow("changed my mind");
+  const signal = AbortSignal.abort(new Error("cancelled by the caller"));
+  await expect(member.running.rotateKey(second, { signal })).rejects.toThrow("cancelled by the caller");
   expect(member.running.keysInUse()).toEqual([nameOfKey(first)]);
 });
 
-/** Once armed, lets `limit` calls that change something succeed, and then none, as if the process were killed. */
+/** Simulates a killed process: once armed, it allows `limit` modifying calls and blocks all later calls. */
 class Guillotine {
   armed = false;
   calls = 0;
@@ -136,7 +136,7 @@ class Guillotine {
   }
 }
 
-test("a crash between any two steps of a change loses nothing, whichever key is then the current one", async () => {
+test("loses nothing after a crash at any step of a rotation, whichever key is current on restart", async () => {
   await founded({ encryptionKey: first });
   const values = [...member.recorder.values];
   await member.stop();
@@ -153,7 +153,10 @@ test("a crash between any two steps of a change loses nothing, whichever key is 
     await until(member.running, (status) => status.role === "leader");
     guillotine.armed = true;
     member.running.rotateKey(second).catch(() => undefined);
-    await eventually(() => member.fatal.length > 0 || member.running.keysInUse().length === 1, "an end");
+    await eventually(
+      () => member.fatal.length > 0 || member.running.keysInUse().length === 1,
+      "the rotation to finish or crash",
+    );
     completed = member.fatal.length === 0;
     guillotine.armed = !completed;
     const rings: readonly Overrides[] = [

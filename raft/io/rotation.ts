@@ -2,7 +2,7 @@ import type { DiskLog } from "./disk-log.ts";
 import { requireKey } from "./keys.ts";
 import type { Snapshots } from "./snapshots.ts";
 
-/** The parts of a member that write encrypted files. */
+/** The components that write encrypted files. */
 export interface Keyed {
   readonly disk: DiskLog;
   readonly snapshots: Snapshots;
@@ -27,8 +27,8 @@ export function keysInUse({ disk, snapshots }: Keyed): readonly string[] {
 }
 
 /**
- * What gets rid of files with older keys: "replace" means taking a new snapshot, "remove" means removing files of the
- * log that the snapshot already covers. "none" means that there is nothing to do, or not yet.
+ * Returns the next step toward removing files with older keys. "replace": take a new snapshot. "remove": delete log
+ * segments that the snapshot already covers. "none": nothing can be done right now.
  */
 export function staleFiles({ disk, snapshots }: Keyed, appliedIndex: number): "replace" | "remove" | "none" {
   const { current, store } = snapshots;

@@ -5,7 +5,7 @@ export interface SegmentFile {
   readonly keyName: string;
 }
 
-/** The files of the log, oldest first. The newest one is being written. */
+/** The log segments, oldest first. The newest segment is the one being written. */
 export class Segments {
   /** `maxIndex` is the highest valid entry in the file or in any before it, so it never decreases along the list. */
   readonly #list: (SegmentFile & { maxIndex: number })[] = [];
@@ -14,12 +14,15 @@ export class Segments {
     return this.#list.at(-1);
   }
 
-  /** The log continues in this file. */
+  /** Adds a segment to the end of the log. */
   add(file: SegmentFile): void {
     this.#list.push({ ...file, maxIndex: this.#list.at(-1)?.maxIndex ?? 0 });
   }
 
-  /** The newest file got entries from `first` to `last`. They replace all older entries from `first` on. */
+  /**
+   * Records that entries `first` to `last` were written to the newest segment. They supersede all older entries from
+   * `first` on.
+   */
   wrote(first: number, last: number): void {
     for (let at = this.#list.length - 1; at >= 0; at -= 1) {
       const older = this.#list[at];
@@ -29,22 +32,22 @@ export class Segments {
     this.marked(last);
   }
 
-  /** The newest file got the mark of a snapshot. */
+  /** Records that a snapshot marker was written to the newest segment. */
   marked(index: number): void {
     const newest = this.#list.at(-1);
     if (newest !== undefined) newest.maxIndex = Math.max(newest.maxIndex, index);
   }
 
   /**
-   * The oldest file, if all its entries are at or before `index`. Only the oldest may be removed, because the remaining
-   * files must follow each other, and never the newest.
+   * Returns the oldest segment if all its entries are at or before `index`. Only the oldest segment can be removed, to
+   * keep the log contiguous. The newest segment is never removed.
    */
   removable(index: number): SegmentFile | undefined {
     const [oldest] = this.#list;
     return this.#list.length > 1 && oldest !== undefined && oldest.maxIndex <= index ? oldest : undefined;
   }
 
-  /** The oldest file was removed. */
+  /** Records that the oldest segment was removed. */
   removed(): void {
     this.#list.shift();
   }
@@ -53,7 +56,7 @@ export class Segments {
     return this.#list.map(({ keyName }) => keyName);
   }
 
-  /** The index of the last entry in files that were written with another key; undefined without such files. */
+  /** Returns the last entry index in segments that were written with another key, or undefined if there are none. */
   otherKeysUpTo(keyName: string): number | undefined {
     return this.#list.findLast((segment) => segment.keyName !== keyName)?.maxIndex;
   }

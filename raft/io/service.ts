@@ -5,12 +5,12 @@ import type { Incoming } from "./snapshot-receiver.ts";
 import type { PeerCall, RaftOptions } from "./types.ts";
 import { metadataKey, notRunningDetails, raftService, removedDetails } from "./wire.ts";
 
-/** What the gRPC service needs from the member that it serves. */
+/** The member operations that the gRPC service depends on. */
 export interface Receiver {
   readonly settings: Pick<RaftOptions, "id" | "formerIds" | "authorize"> & Required<Pick<RaftOptions, "log">>;
   /** Aborted when the member stops. */
   readonly stopping: AbortSignal;
-  /** Throws when a message makes no sense. */
+  /** Throws if a message is invalid. */
   receive(from: number, batch: raft.Batch.$Shape): void;
   /** Resolves once the snapshot is durable and the core has received it. */
   receiveSnapshot(from: number, incoming: Incoming): Promise<void>;
@@ -27,7 +27,7 @@ export interface RaftHandlers extends grpc.UntypedServiceImplementation {
   install: (call: InstallCall) => void;
 }
 
-/** The service as a server offers it. It turns bytes that are no message into Garbage. */
+/** The server-side service definition. Undecodable bytes are deserialized to a MalformedMessageError. */
 export const servedRaft = {
   ...raftService,
   deliver: { ...raftService.deliver, requestDeserialize: orGarbage(raftService.deliver.requestDeserialize) },
@@ -41,7 +41,7 @@ export function raftHandlers(current: () => Receiver | undefined): RaftHandlers 
     },
     install: (call) => {
       const fail = (error: grpc.ServerErrorResponse): void => {
-        // grpc-js takes the status of a call that streams both ways from an error event.
+        // For a bidirectional stream, grpc-js takes the status from an error event.
         call.emit("error", error);
       };
       guarded(fail, () => install(call, fail, admit(call, current())));
@@ -54,7 +54,7 @@ interface Admitted {
   readonly from: number;
 }
 
-/** Bytes that are no message. Thrown only where it can be logged: inside grpc-js it would go unnoticed. */
+/** Represents undecodable bytes. It is thrown later, where it can be logged, because grpc-js would swallow it. */
 class Garbage extends Error {}
 
 class Refused extends Error {
@@ -66,19 +66,20 @@ class Refused extends Error {
   }
 }
 
-/** Accepts a call only when it is meant for this member and `authorize` does not refuse it. */
+/** Accepts a call only if it is addressed to this member and `authorize` allows it. */
 function admit(call: PeerCall, receiver: Receiver | undefined): Admitted {
   if (receiver === undefined || receiver.stopping.aborted)
     throw new Refused(grpc.status.UNAVAILABLE, notRunningDetails);
   const from = Number(call.metadata.get(metadataKey.from)[0]);
   const to = Number(call.metadata.get(metadataKey.to)[0]);
-  if (!Number.isSafeInteger(from) || from < 1) throw new Refused(grpc.status.INVALID_ARGUMENT, "who calls is not said");
+  if (!Number.isSafeInteger(from) || from < 1)
+    throw new Refused(grpc.status.INVALID_ARGUMENT, "the caller's member ID is missing or invalid");
   const { id, formerIds = [], authorize } = receiver.settings;
-  // Only former members are told that they were removed. A new member that reads the log also calls the ids of the
-  // former cluster, but it was never a member of that.
+  // Only report a removal to members of the old cluster. A new member also calls the old IDs while it replays the log,
+  // but it never belonged to that cluster.
   const isLeftBehind = formerIds.includes(to) && formerIds.includes(from);
   if (to !== id && !isLeftBehind) {
-    throw new Refused(grpc.status.NOT_FOUND, `member ${to} is not here; this is ${id}`);
+    throw new Refused(grpc.status.NOT_FOUND, `wrong member: expected ${to}, but reached ${id}`);
   }
   try {
     authorize?.(call, from);
@@ -95,7 +96,8 @@ function deliver(call: DeliverCall, reply: Reply, { receiver, from }: Admitted):
   const { log } = receiver.settings;
   let over = false;
   let asked = false;
-  // Until the caller has the headers, its gRPC library keeps all that it sends, to repeat it on another connection.
+  // Send headers now. Until the caller receives them, its gRPC library buffers everything it sends for a possible
+  // retry.
   call.sendMetadata(new grpc.Metadata());
   const leave = (): void => {
     over = true;
@@ -119,7 +121,7 @@ function deliver(call: DeliverCall, reply: Reply, { receiver, from }: Admitted):
         asked = false;
         if (stranger) end(problem(grpc.status.FAILED_PRECONDITION, removedDetails));
       },
-      // This member does not lead any more. The present leader will tell the caller.
+      // This member is no longer the leader. The current leader will notify the caller.
       () => {
         asked = false;
       },
@@ -130,15 +132,15 @@ function deliver(call: DeliverCall, reply: Reply, { receiver, from }: Admitted):
     try {
       take(batch);
     } catch (error) {
-      // The caller runs another version, or is no member: nobody knows what the rest of its stream would mean.
-      log("warn", "a peer sent what makes no sense; its stream is ended", { from, error: textOf(error) });
+      // The caller runs an incompatible version or is not a Raft member, so the rest of its stream cannot be trusted.
+      log("warn", "closing a peer's stream after an invalid message", { from, error: textOf(error) });
       end(problem(grpc.status.INVALID_ARGUMENT, textOf(error)));
     }
   });
   call.on("end", () => end(null));
   call.on("cancelled", () => {
-    // If the stream had not ended, the connection broke, or the peer sent a larger message than the server takes.
-    if (!over) log("info", "the stream of a peer broke off", { from });
+    // If the stream was still open, either the connection broke or the peer exceeded the server's message size limit.
+    if (!over) log("info", "a peer's stream was interrupted", { from });
     leave();
   });
   call.on("error", leave);
@@ -150,10 +152,10 @@ function install(
   { receiver, from }: Admitted,
 ): void {
   const over = new AbortController();
-  call.on("cancelled", () => over.abort(new Error("the call was broken off")));
+  call.on("cancelled", () => over.abort(new Error("the call was cancelled")));
   let bytes = 0;
   const incoming: Incoming = {
-    // Keeps the call open when reading stops early: otherwise no status could be sent any more.
+    // Keep the call open if reading stops early, so that a status can still be sent.
     parts: call.iterator({ destroyOnReturn: false }),
     progress: (received) => {
       bytes = received;
@@ -167,7 +169,7 @@ function install(
       call.end();
     },
     (error: unknown) => {
-      receiver.settings.log("warn", "could not take a snapshot", { from, error: textOf(error) });
+      receiver.settings.log("warn", "failed to receive a snapshot", { from, error: textOf(error) });
       fail(problem(grpc.status.ABORTED, textOf(error)));
     },
   );

@@ -10,7 +10,7 @@ const sensible: RaftOptions = {
   directory: "/nowhere",
   stateMachine: { apply: () => undefined, snapshot: async function* () {}, restore: async () => undefined },
   channelCredentials: () => {
-    throw new Error("nobody connects");
+    throw new Error("this test opens no connections");
   },
   onFatal: () => undefined,
 };
@@ -38,13 +38,13 @@ const nonsense: readonly Partial<RaftOptions>[] = [
   { segmentBytes: 2 ** 31 },
 ];
 
-test.each(nonsense)("refused with the option's name: %o", async (wrong) => {
-  // The first option of each case is the wrong one.
+test.each(nonsense)("rejects %o and names the invalid option", async (wrong) => {
+  // In each case, the first option is the invalid one.
   const [option] = Object.keys(wrong);
   await expect(startRaft({ ...sensible, ...wrong })).rejects.toMatchObject({ code: "OPTION_INVALID", option });
 });
 
-test("what is sensible is taken, down to the limits", () => {
+test("accepts valid options, including boundary values", () => {
   expect(() => withDefaults(sensible)).not.toThrow(OptionInvalidError);
   const least = { tickMs: 1, electionTicks: 2, heartbeatTicks: 1, keepEntries: 0, segmentBytes: 4096, id: 2 ** 48 - 1 };
   expect(withDefaults({ ...sensible, ...least })).toMatchObject(least);

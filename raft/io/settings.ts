@@ -21,18 +21,18 @@ type Defaulted =
 /** The options with every default filled in. */
 export type Settings = RaftOptions & Required<Pick<RaftOptions, Defaulted>>;
 
-/** One turn applies committed entries until their payloads add up to this many bytes. */
+/** Each driver iteration applies committed entries until their payloads reach this size. */
 export const applyBytesPerTurn = 4 * 1024 * 1024;
 
 /**
- * Members wait up to this many times longer for heartbeats and answers while these come seconds late, because machines
- * are short of processor time.
+ * The maximum factor by which timeouts are extended while heartbeats and responses are seconds late on CPU-starved
+ * hosts.
  */
 export const slownessMax = 10;
 
 const mebibyte = 1024 * 1024;
 
-/** Throws OptionInvalidError when an option makes no sense. */
+/** Throws OptionInvalidError if an option is invalid. */
 export function withDefaults(options: RaftOptions): Settings {
   const settings = filledIn(options);
   const check = (option: keyof RaftOptions, sensible: boolean, why: string): void => {
@@ -41,23 +41,27 @@ export function withDefaults(options: RaftOptions): Settings {
   const whole = (option: keyof typeof leastOf): void => {
     const least = leastOf[option];
     const sensible = Number.isSafeInteger(settings[option]) && settings[option] >= least;
-    check(option, sensible, `it is ${settings[option]}, and must be a whole number of at least ${least}`);
+    check(option, sensible, `must be an integer of at least ${least}, got ${settings[option]}`);
   };
-  check("id", isMemberId(options.id), `it is ${options.id}, and must be a whole number from 1 to 2^48 - 1`);
-  check("address", options.address !== "", "it is empty");
-  check("directory", options.directory !== "", "it is empty");
+  check("id", isMemberId(options.id), `must be an integer from 1 to 2^48 - 1, got ${options.id}`);
+  check("address", options.address !== "", "must not be empty");
+  check("directory", options.directory !== "", "must not be empty");
   const key = options.encryptionKey;
-  check("encryptionKey", key === undefined || key.byteLength === keyBytes, `it must have ${keyBytes} bytes`);
+  check("encryptionKey", key === undefined || key.byteLength === keyBytes, `must be ${keyBytes} bytes long`);
   const older = options.olderKeys ?? [];
   const olderFit = older.every((one) => one === "plain" || one.byteLength === keyBytes);
-  check("olderKeys", olderFit, `each must have ${keyBytes} bytes, or be "plain"`);
-  check("tickMs", settings.tickMs > 0 && settings.tickMs < 2 ** 31, `it is ${settings.tickMs}`);
-  // The cast holds, because the keys of `leastOf` are exactly these options.
+  check("olderKeys", olderFit, `each key must be ${keyBytes} bytes long, or "plain"`);
+  check(
+    "tickMs",
+    settings.tickMs > 0 && settings.tickMs < 2 ** 31,
+    `must be greater than 0 and less than 2^31, got ${settings.tickMs}`,
+  );
+  // The cast is safe because the keys of `minimums` are exactly these options.
   for (const option of Object.keys(leastOf) as (keyof typeof leastOf)[]) whole(option);
   const { electionTicks, heartbeatTicks, leaseReads, segmentBytes } = settings;
-  check("electionTicks", electionTicks > heartbeatTicks, "it must be more than heartbeatTicks");
-  check("leaseReads", !leaseReads || leaseTicks(electionTicks) > 0, "a lease needs at least 4 electionTicks");
-  check("segmentBytes", segmentBytes <= segmentBytesMax, `it must be at most ${segmentBytesMax}`);
+  check("electionTicks", electionTicks > heartbeatTicks, "must be greater than heartbeatTicks");
+  check("leaseReads", !leaseReads || leaseTicks(electionTicks) > 0, "requires electionTicks to be at least 4");
+  check("segmentBytes", segmentBytes <= segmentBytesMax, `must be at most ${segmentBytesMax}`);
   return settings;
 }
 
@@ -72,7 +76,7 @@ const leastOf = {
   segmentBytes: 4 * 1024,
 } as const;
 
-/** Log files are written as a whole when they are prepared, and read as a whole at the start. */
+/** A segment is written in full when it is preallocated, and read in full at startup. */
 const segmentBytesMax = 1024 * mebibyte;
 
 function filledIn(options: RaftOptions): Settings {
@@ -93,7 +97,7 @@ function filledIn(options: RaftOptions): Settings {
   };
 }
 
-/** Ids have at most 48 bits, and 0 stands for nobody. */
+/** IDs have at most 48 bits, and 0 means "no member". */
 export function isMemberId(id: number): boolean {
   return Number.isSafeInteger(id) && id >= 1 && id < 2 ** 48;
 }
@@ -120,17 +124,16 @@ export function coreOptions(settings: Settings): CoreOptions {
 }
 
 /**
- * The length of a lease: shorter than an election timeout by a tenth, because clocks run at different speeds, and by
- * two ticks, because a follower's ticks may come early or in pairs.
+ * Returns the lease duration: the election timeout minus 10% for clock drift, and minus two ticks because a follower's
+ * ticks may fire early or in pairs.
  */
 function leaseTicks(electionTicks: number): number {
   return Math.max(0, Math.floor(electionTicks * 0.9) - 2);
 }
 
 /**
- * Draws the number of ticks to wait for a leader. The wait is random, so that one member campaigns before the others
- * do. It is at least one tick longer than the others keep to the old leader, because they would refuse an earlier
- * campaign.
+ * Returns a randomized election timeout in ticks, so that one member campaigns before the others. It exceeds
+ * `electionTicks` by at least one tick, because other members deny votes until then.
  */
 export function drawPatience({ electionTicks }: Settings): number {
   return electionTicks + 1 + Math.floor(Math.random() * (electionTicks / 2));

@@ -9,7 +9,7 @@ test.each([
   { by: "appends", overrides: {} },
   { by: "a snapshot", overrides: { snapshotEntries: entries, keepEntries: 0, keepBytes: 0 } },
 ] satisfies { by: string; overrides: Overrides }[])(
-  "a new member at 1 Mbit/s catches up by $by, gets the data once, and votes only afterwards",
+  "catches up a new member by $by at 1 Mbit/s without resending data, and promotes it only afterwards",
   { timeout: 60_000 },
   async ({ overrides }) => {
     const links: SlowLink[] = [];

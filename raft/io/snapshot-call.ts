@@ -7,28 +7,31 @@ import { type Patience, patient } from "./waiting.ts";
 import { raftService } from "./wire.ts";
 
 /**
- * At most this many bytes are sent and not yet acknowledged. This bounds the memory of both sides, and how much is sent
- * again after a broken call.
+ * Maximum number of unacknowledged bytes. This bounds memory usage on both sides, and the amount resent after a failed
+ * call.
  */
 export const windowBytes = 4 * 1024 * 1024;
-/** How long the first and last answer may take: the receiver may check a long file first, and sync one at the end. */
+/**
+ * Timeout for the first and last response. The receiver may need to verify a large partial file at the start, and sync
+ * the file at the end.
+ */
 const answerMs = 60_000;
 
 export interface Transfer {
   readonly term: number;
   readonly snapshot: Pick<SnapshotReader, "header" | "id" | "totalBytes" | "digest" | "pieces">;
-  /** Called with the number of bytes that the receiver has. */
+  /** Called with the number of bytes that the receiver has acknowledged. */
   readonly onProgress: (bytes: number) => void;
   readonly signal: AbortSignal;
-  /** The attempt ends when the receiver makes no progress for this long. */
+  /** The attempt fails if the receiver makes no progress for this long. */
   readonly stallMs?: number;
 }
 
 type Call = grpc.ClientDuplexStream<raft.SnapshotPart.$Properties, raft.SnapshotProgress.$Shape>;
 
 /**
- * Makes one attempt to send a snapshot to a peer, beginning where the receiver's partial file ends. The call has its
- * own connection: on a shared one, every heartbeat would wait behind megabytes of snapshot.
+ * Makes one attempt to send a snapshot, resuming at the end of the receiver's partial file. It uses a dedicated
+ * connection, so that heartbeats do not queue behind megabytes of snapshot data.
  */
 export async function sendSnapshot(peer: Peer, transfer: Transfer): Promise<void> {
   const client = dial(peer);
@@ -59,7 +62,7 @@ async function converse(call: Call, { term, snapshot, onProgress, signal, stallM
   await answers.until(() => answers.complete, { ms: answerMs, signal });
 }
 
-/** The receiver's answers so far. */
+/** Tracks the receiver's progress responses. */
 class Answers {
   bytes: number | undefined;
   complete = false;
@@ -74,10 +77,10 @@ class Answers {
       this.#wake();
     });
     call.on("error", (error: Error) => this.#end(error));
-    call.on("end", () => this.#end(new Error("the peer ended the call")));
+    call.on("end", () => this.#end(new Error("the peer closed the call")));
   }
 
-  /** Waits until the condition holds. Rejects when no answer comes for too long. */
+  /** Waits for the condition. Rejects if no response arrives within the timeout. */
   async until(condition: () => boolean, patience: Patience): Promise<void> {
     while (!condition()) {
       patience.signal.throwIfAborted();

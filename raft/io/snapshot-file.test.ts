@@ -45,7 +45,7 @@ test.each([
   { bytes: 0, size: 1, encrypted: false },
   { bytes: 700_000, size: 1_000, encrypted: false },
   { bytes: 3_000_000, size: 1_500_000, encrypted: true },
-])("$bytes bytes in parts of $size come back, encrypted: $encrypted", async ({ bytes, size, encrypted }) => {
+])("round-trips $bytes bytes in chunks of $size (encrypted: $encrypted)", async ({ bytes, size, encrypted }) => {
   const store = { directory, files: realFiles, keys: new KeyRing(encrypted ? randomBytes(32) : undefined) };
   const content = randomBytes(bytes);
   const path = await published(store, content, 7, size);
@@ -53,7 +53,7 @@ test.each([
   expect((await newestSnapshot(store))?.header).toEqual(header(7));
 });
 
-test("a newer snapshot takes the place of the older ones", async () => {
+test("replaces older snapshots with a newer snapshot", async () => {
   const store = { directory, files: realFiles, keys: new KeyRing(undefined) };
   await published(store, Buffer.from("old"), 7);
   const path = await published(store, Buffer.from("new"), 12);
@@ -61,7 +61,7 @@ test("a newer snapshot takes the place of the older ones", async () => {
   expect((await newestSnapshot(store))?.path).toBe(path);
 });
 
-test("a source that fails leaves nothing behind", async () => {
+test("leaves no file behind when the source fails", async () => {
   const store = { directory, files: realFiles, keys: new KeyRing(undefined) };
   const failing = async function* (): AsyncGenerator<Uint8Array> {
     yield Buffer.from("a part");
@@ -72,7 +72,7 @@ test("a source that fails leaves nothing behind", async () => {
   expect(await readdir(directory)).toEqual([]);
 });
 
-test("any damage is found while reading, wherever it is", async () => {
+test("detects corruption at any offset while reading", async () => {
   const store = { directory, files: realFiles, keys: new KeyRing(undefined) };
   const path = await published(store, randomBytes(600_000));
   const good = await readFile(path);

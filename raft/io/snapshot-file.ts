@@ -15,8 +15,8 @@ export interface SnapshotFile {
 }
 
 /**
- * Writes a snapshot under a temporary name and makes it durable. It is not used before `publishSnapshot`. Rejects with
- * the error of `chunks`, with the system's error when the disk is full, or with DiskError; then no file is left behind.
+ * Writes and syncs a snapshot under a temporary name. It is not used until `publishSnapshot`. Rejects with the error
+ * from `chunks`, with the system error on a full disk, or with DiskError, and removes the file on failure.
  */
 export async function writeSnapshot(
   store: SnapshotStore,
@@ -40,7 +40,10 @@ export async function writeSnapshot(
   return { header, path, keyName: writer.keyName, bytes: writer.bytes };
 }
 
-/** Gives a written snapshot its final name. Removes all but `keep` older snapshots, and partly received ones that are not newer. */
+/**
+ * Renames a snapshot to its final name. Removes all but `keep` older snapshots, and any partial snapshots that are not
+ * newer.
+ */
 export async function publishSnapshot(store: SnapshotStore, written: SnapshotFile, keep = 0): Promise<SnapshotFile> {
   const { files, directory } = store;
   const name = snapshotName(written.header);
@@ -58,14 +61,18 @@ export async function publishSnapshot(store: SnapshotStore, written: SnapshotFil
   return { ...written, path };
 }
 
-/** A key is rotated because it may be known, so no file may keep it. False for an unreadable file too. */
+/**
+ * A rotated key may be compromised, so files that use it must not be kept. Also returns false for an unreadable file.
+ */
 async function hasCurrentKey(store: SnapshotStore, path: string): Promise<boolean> {
   const reader = await SnapshotReader.open(store, path).catch(() => undefined);
   await reader?.close();
   return reader?.keyName === store.keys.currentName;
 }
 
-/** The newest snapshot. Its beginning and its end are checked here, the bytes between them when they are read. */
+/**
+ * Returns the newest snapshot. Only its first and last frames are verified here. The rest is verified when it is read.
+ */
 export async function newestSnapshot(store: SnapshotStore): Promise<SnapshotFile | undefined> {
   const name = (await snapshotNames(store)).at(-1);
   if (name === undefined) return undefined;
@@ -75,7 +82,7 @@ export async function newestSnapshot(store: SnapshotStore): Promise<SnapshotFile
   return { header: reader.header, path, keyName: reader.keyName, bytes: reader.totalBytes };
 }
 
-/** The bytes of a snapshot, in pieces. Throws when the file is damaged or the signal fires. */
+/** Streams a snapshot in chunks. Throws if the file is corrupt or the signal aborts. */
 export async function* readSnapshot(
   store: SnapshotStore,
   path: string,
@@ -93,8 +100,8 @@ export async function* readSnapshot(
 }
 
 /**
- * The path of a snapshot while it is being received. The name contains the snapshot's id, by which the next attempt
- * finds what a broken one has left.
+ * Returns the path of a partially received snapshot. The name includes the snapshot ID, so that the next attempt can
+ * resume.
  */
 export function partialPath(
   store: SnapshotStore,
@@ -103,7 +110,7 @@ export function partialPath(
   return join(store.directory, `partial-${digits(of.header.index)}-${Buffer.from(of.id).toString("hex")}.part`);
 }
 
-/** Removes all partly received snapshots but the one at the path `except`. */
+/** Removes all partial snapshots except the file at `except`. */
 export async function removePartials(store: SnapshotStore, except: string | undefined): Promise<void> {
   for (const name of await partialNames(store)) {
     const path = join(store.directory, name);
@@ -112,8 +119,8 @@ export async function removePartials(store: SnapshotStore, except: string | unde
 }
 
 /**
- * Cuts a byte stream into pieces of equal size, because state machines may yield rows of ten bytes or of ten megabytes.
- * Each piece is valid until the next one is requested.
+ * Splits a byte stream into fixed-size chunks, because a state machine may yield anything from ten bytes to ten
+ * megabytes at a time. Each chunk is valid until the next chunk is requested.
  */
 async function* pieces(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const piece = Buffer.allocUnsafe(pieceBytes);
@@ -132,7 +139,7 @@ async function* pieces(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8A
   if (filled > 0) yield piece.subarray(0, filled);
 }
 
-/** Removes a file that may have gone already. */
+/** Removes a file if it exists. */
 export async function removeFile(store: SnapshotStore, path: string): Promise<void> {
   try {
     await store.files.unlink(path);

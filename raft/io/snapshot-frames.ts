@@ -19,8 +19,8 @@ export interface SnapshotStore {
 
 export const snapshotMagic = "RAFTSNP1";
 /**
- * Every piece of a snapshot but the last has exactly this size. So any byte is found without reading those before it, a
- * piece fits into one message, and both sides need little memory.
+ * The size of every snapshot chunk except the last. A fixed size allows seeking to any offset, fits in one message, and
+ * keeps memory usage low on both sides.
  */
 export const pieceBytes = 256 * 1024;
 const frameBytesMax = pieceBytes + 1024 * 1024;
@@ -54,14 +54,14 @@ export async function openSealed(store: SnapshotStore, path: string, flags: "r" 
 }
 
 /**
- * A buffer that can be used again for every frame, because decrypting copies the payload out of it. Undefined without
- * encryption: then the payload stays in the buffer into which it was read.
+ * Returns a buffer that can be reused for every frame, because decryption copies the payload. Returns undefined for an
+ * unencrypted file, whose payloads reference the read buffer.
  */
 export function roomForFrames({ sealing }: OpenSnapshot): Buffer | undefined {
   return sealing.key === undefined ? undefined : Buffer.allocUnsafe(frameBytes(sealing, pieceBytes));
 }
 
-/** Reads the frame at `at`, into the buffer `room` if there is one that is large enough. */
+/** Reads the frame at `at`, reusing the `room` buffer if it is large enough. */
 export async function readFrame(
   open: OpenSnapshot,
   reader: FrameReader,
@@ -70,7 +70,7 @@ export async function readFrame(
   const { at, room } = place;
   const head = await read(open, at, 40);
   const length = Math.max(claimedLength(head, 0) ?? 0, head.length);
-  if (length > frameBytesMax) return { kind: "bad", why: "a frame claims an impossible length" };
+  if (length > frameBytesMax) return { kind: "bad", why: "invalid frame length" };
   const into = room !== undefined && length <= room.length ? room.subarray(0, length) : Buffer.allocUnsafe(length);
   return reader.read(await readInto(open, at, into), 0, at);
 }
@@ -88,7 +88,7 @@ function readInto(open: Reading, at: number, into: Buffer): Promise<Buffer> {
   });
 }
 
-/** Turns errors into DiskErrors, except for that of a full disk, which may have space again later. */
+/** Wraps errors in DiskError, except for disk-full errors, which are recoverable. */
 export async function ofDisk<Result>(work: Promise<Result>): Promise<Result> {
   try {
     return await work;
@@ -97,7 +97,7 @@ export async function ofDisk<Result>(work: Promise<Result>): Promise<Result> {
   }
 }
 
-/** The error for a snapshot that was complete once, and has changed or lost bytes since. */
+/** Creates the error for a snapshot that was corrupted or truncated after it was completed. */
 export function damaged(file: string, offset: number, why: string): DamagedError {
   return new DamagedError({ file, offset, why });
 }

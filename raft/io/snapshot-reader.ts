@@ -30,10 +30,13 @@ interface Ends {
   readonly digest: Buffer;
 }
 
-/** Reads a complete snapshot, from any piece on. An open one stays readable when a newer snapshot replaces it. */
+/**
+ * Reads a complete snapshot, starting at any chunk. An open reader keeps working after a newer snapshot replaces the
+ * file.
+ */
 export class SnapshotReader {
   readonly path: string;
-  /** Identifies this very file: no other file has the same id, even if its content is the same. */
+  /** Uniquely identifies this file, even among files with the same content. */
   readonly id: Buffer;
   readonly keyName: string;
   readonly header: SnapshotHeader;
@@ -56,7 +59,7 @@ export class SnapshotReader {
     this.#firstPlace = ends.firstPlace;
   }
 
-  /** Opens a snapshot. Rejects with DamagedError unless it begins and ends as a complete snapshot does. */
+  /** Opens a snapshot. Rejects with DamagedError if its first or last frame is invalid. */
   static async open(store: SnapshotStore, path: string): Promise<SnapshotReader> {
     const open = await openSealed(store, path, "r");
     try {
@@ -67,7 +70,7 @@ export class SnapshotReader {
     }
   }
 
-  /** The bytes from `from` on, which must be the start of a piece or the end. Throws when they are damaged. */
+  /** Streams the bytes starting at `from`, which must be a chunk boundary or the end. Throws on corruption. */
   async *pieces(from: number): AsyncGenerator<Buffer> {
     if (from >= this.totalBytes) return;
     const full = Math.floor(from / pieceBytes);
@@ -88,14 +91,14 @@ export class SnapshotReader {
   }
 
   /**
-   * A reader for the frames from `at` on. In the middle of a file it takes the checksum chain from the frame there, and
-   * all later frames must continue that chain.
+   * Returns a frame reader positioned at `at`. In the middle of a file, it adopts the checksum chain of that frame, and
+   * verifies all later frames against it.
    */
   async #readerAt(pieces: number, at: number): Promise<FrameReader> {
     const { sealing, path } = this.#open;
     if (pieces === 0) return new FrameReader(sealing, this.#firstPlace);
     const head = await read(this.#open, at, 40);
-    if (head.length < 40) throw damaged(path, at, "it breaks off before its end");
+    if (head.length < 40) throw damaged(path, at, "the snapshot is truncated");
     return new FrameReader(sealing, { chain: claimedChain(head, 0), count: this.#firstPlace.count + pieces });
   }
 
@@ -106,7 +109,7 @@ export class SnapshotReader {
     const { at, kind } = expected;
     const result = await readFrame(this.#open, reader, expected);
     if (result.kind === "bad") throw damaged(this.path, at, result.why);
-    if (result.frame.kind !== kind) throw damaged(this.path, at, `there is a frame of kind ${result.frame.kind}`);
+    if (result.frame.kind !== kind) throw damaged(this.path, at, `unexpected frame kind ${result.frame.kind}`);
     return result.frame;
   }
 }
@@ -117,25 +120,25 @@ async function readEnds(open: OpenSnapshot): Promise<Ends> {
   const first = await readFrame(open, reader, { at: fileHeaderBytes });
   if (first.kind === "bad") throw damaged(path, fileHeaderBytes, first.why);
   if (first.frame.kind !== frameKind.snapshotHeader) {
-    throw damaged(path, fileHeaderBytes, "it does not begin with its header");
+    throw damaged(path, fileHeaderBytes, "the snapshot header is missing");
   }
   const piecesAt = first.frame.next;
   const size = await open.files.size(open.file);
   const endAt = size - frameBytes(sealing, endPayloadBytes);
   const pieces = Math.ceil((endAt - piecesAt) / frameBytes(sealing, pieceBytes));
   const head = await read(open, Math.max(endAt, piecesAt), 40);
-  if (endAt < piecesAt || head.length < 40) throw damaged(path, size, "it breaks off before its end");
+  if (endAt < piecesAt || head.length < 40) throw damaged(path, size, "the snapshot is truncated");
   const atEnd = new FrameReader(sealing, { chain: claimedChain(head, 0), count: reader.place.count + pieces });
   const end = await readFrame(open, atEnd, { at: endAt });
   if (end.kind === "bad" || end.frame.kind !== frameKind.snapshotEnd) {
-    throw damaged(path, endAt, "it breaks off before its end");
+    throw damaged(path, endAt, "the snapshot is truncated");
   }
   const totalBytes = end.frame.payload.readUIntLE(0, 6);
   const short = totalBytes % pieceBytes;
   const full = Math.floor(totalBytes / pieceBytes) * frameBytes(sealing, pieceBytes);
   const length = full + (short === 0 ? 0 : frameBytes(sealing, short));
   if (piecesAt + length !== endAt)
-    throw damaged(path, endAt, `it does not hold the ${totalBytes} bytes that it should`);
+    throw damaged(path, endAt, `the file size does not match the recorded length of ${totalBytes} bytes`);
   const digest = Buffer.from(end.frame.payload.subarray(8));
   return { header: decodeHeader(first.frame.payload), piecesAt, firstPlace: reader.place, totalBytes, digest };
 }

@@ -7,16 +7,19 @@ import { patient } from "./waiting.ts";
 
 type Part = raft.SnapshotPart.$Shape;
 
-/** A call in which a peer sends a snapshot. */
+/** An incoming snapshot transfer. */
 export interface Incoming {
   readonly parts: AsyncIterator<Part>;
-  /** Tells the sender how many bytes have arrived: at first from where to go on, later that it may send more. */
+  /**
+   * Reports the received byte count to the sender. The first report sets the resume offset, and later reports advance
+   * the send window.
+   */
   readonly progress: (bytes: number) => void;
-  /** Fires when the call is over, or the member stops. */
+  /** Aborts when the call closes or the member stops. */
   readonly signal: AbortSignal;
 }
 
-/** A snapshot that has arrived completely. The core has yet to say whether it needs it. */
+/** A fully received snapshot that the core has not yet accepted or rejected. */
 export interface Received {
   readonly term: number;
   readonly file: SnapshotFile;
@@ -29,10 +32,12 @@ interface Offer {
   readonly totalBytes: number;
 }
 
-/** When nothing arrives for this long, the sender counts as gone, and another one may send. */
+/** After this long without data, the transfer fails and another sender may start. */
 const stallMs = 10_000;
 
-/** Receives snapshots, one at a time. What a broken call has received stays on disk for the next call with the file. */
+/**
+ * Receives one snapshot at a time. Data from an interrupted transfer stays on disk, so that the transfer can resume.
+ */
 export class SnapshotReceiver {
   readonly #store: SnapshotStore;
   #active: { readonly term: number; readonly abort: AbortController; readonly ended: Promise<void> } | undefined;
@@ -47,7 +52,9 @@ export class SnapshotReceiver {
     this.#store = store;
   }
 
-  /** Resolves once the whole snapshot is durable; with undefined if the core has already accepted that very file. */
+  /**
+   * Resolves once the whole snapshot is durable. Resolves with undefined if the core has already accepted this file.
+   */
   async receive(incoming: Incoming): Promise<Received | undefined> {
     const offer = offerOf(await patient(incoming.parts.next(), { ms: stallMs, signal: incoming.signal }));
     if (this.#claimedId?.equals(offer.id)) {
@@ -69,7 +76,7 @@ export class SnapshotReceiver {
     }
   }
 
-  /** The core accepts the received snapshot. From here on, `discardReceived` does not remove it. */
+  /** Marks the received snapshot as accepted by the core, so that `discardReceived` does not remove it. */
   claim(index: number): SnapshotFile | undefined {
     const received = this.#received;
     if (received?.file.header.index !== index) return undefined;
@@ -79,7 +86,7 @@ export class SnapshotReceiver {
     return received.file;
   }
 
-  /** The accepted snapshot has its final name and is in the state machine. Now another one may be received. */
+  /** Called once the accepted snapshot is published and restored, which allows receiving the next snapshot. */
   installed(): void {
     this.#claimed = undefined;
   }
@@ -97,19 +104,19 @@ export class SnapshotReceiver {
     if (received !== undefined) await removeFile(this.#store, received.file.path);
   }
 
-  /** Resolves when no snapshot is being received any more. */
+  /** Resolves when no transfer is in progress. */
   async idle(): Promise<void> {
     await this.#active?.ended;
   }
 
   /**
-   * Ends the call that is under way, unless it comes from a later leader. The sender of the new call knows that the one
-   * before is dead, even if this member has not noticed.
+   * Aborts the active transfer unless it is from a leader of a later term. A new call implies that the previous call is
+   * dead, even if this member has not noticed yet.
    */
   async #waitForTurn(term: number): Promise<void> {
     for (let active = this.#active; active !== undefined; active = this.#active) {
-      if (term < active.term) throw new Error("a later leader is sending a snapshot");
-      active.abort.abort(new Error("the sender began another call"));
+      if (term < active.term) throw new Error("a leader with a higher term is already sending a snapshot");
+      active.abort.abort(new Error("superseded by a new snapshot transfer"));
       await active.ended;
     }
     if (this.#received ?? this.#claimed) throw new Error("another snapshot is being installed");
@@ -128,7 +135,7 @@ export class SnapshotReceiver {
       }
     } finally {
       this.#writer = undefined;
-      // An incomplete file need not be durable: the next attempt checks its content before it adds anything.
+      // A partial file does not need a sync, because the next attempt verifies it before appending.
       await writer.close();
     }
   }
@@ -149,10 +156,11 @@ async function finish(
   expected: { readonly totalBytes: number; readonly digest: Uint8Array },
 ): Promise<SnapshotFile> {
   const { header, path, bytes, keyName } = writer;
-  if (bytes !== expected.totalBytes) throw new Error(`a snapshot ended after ${bytes} of ${expected.totalBytes} bytes`);
+  if (bytes !== expected.totalBytes)
+    throw new Error(`snapshot is truncated: received ${bytes} of ${expected.totalBytes} bytes`);
   if (!writer.digest().equals(expected.digest)) {
     await removeFile(store, path);
-    throw new Error("a snapshot is not what was sent: the digests differ");
+    throw new Error("snapshot digest mismatch");
   }
   await writer.finish();
   return { header, path, keyName, bytes };
@@ -161,13 +169,14 @@ async function finish(
 const noBytes = new Uint8Array(0);
 
 function partOf(step: IteratorResult<Part>): Part {
-  if (step.done === true) throw new Error("the call ended before the snapshot did");
+  if (step.done === true) throw new Error("the call closed before the snapshot was complete");
   return step.value;
 }
 
 function offerOf(step: IteratorResult<Part>): Offer {
   const { offer } = partOf(step);
-  if (!offer?.header || offer.file?.byteLength !== 16) throw new Error("a snapshot begins with its offer");
+  if (!offer?.header || offer.file?.byteLength !== 16)
+    throw new Error("the first message of a snapshot transfer must be a valid offer");
   return {
     term: numberOf(offer.term),
     header: headerFromWire(offer.header),
@@ -177,14 +186,14 @@ function offerOf(step: IteratorResult<Part>): Offer {
 }
 
 /**
- * Returns the next piece. Throws unless it has the same offset and size as in the sender's file: otherwise it does not
- * belong to the file that was offered.
+ * Returns the next chunk. Throws if its offset or size is unexpected, because it then cannot belong to the offered
+ * file.
  */
 function nextPiece(part: Part, expected: { readonly at: number; readonly totalBytes: number }): Uint8Array {
   const data = part.chunk?.data ?? noBytes;
   const bytes = Math.min(pieceBytes, expected.totalBytes - expected.at);
   if (!part.chunk || numberOf(part.chunk.offset) !== expected.at || data.byteLength !== bytes || bytes === 0) {
-    throw new Error(`a snapshot does not go on at byte ${expected.at}`);
+    throw new Error(`invalid snapshot chunk at byte ${expected.at}`);
   }
   return data;
 }

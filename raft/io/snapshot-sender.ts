@@ -5,21 +5,21 @@ import { sendSnapshot } from "./snapshot-call.ts";
 import type { SnapshotReader } from "./snapshot-reader.ts";
 import type { Log } from "./types.ts";
 
-/** How many snapshots are sent at the same time. More would take disk and network from the log. */
+/** Maximum number of concurrent snapshot transfers. More would compete with the log for disk and network bandwidth. */
 const sendsMax = 2;
-/** After this many attempts in a row without progress, the member gets no snapshot until it is heard from again. */
+/** After this many consecutive attempts without progress, stop sending until the member responds again. */
 const vainAttemptsMax = 5;
 const retryMs = { first: 50, most: 1_000 } as const;
 
 export interface SenderOptions {
-  /** How to connect to the member; called for every attempt, because its address may change between two of them. */
+  /** Returns the connection parameters for a member. Called for every attempt, because the address may change. */
   readonly peer: (id: number) => Peer | undefined;
   /** Opens the newest snapshot. */
   readonly open: () => Promise<SnapshotReader>;
   readonly log: Log;
 }
 
-/** Sends snapshots to members that need one: a few at the same time, each with as many attempts as it takes. */
+/** Sends snapshots to members, with limited concurrency and automatic retries. */
 export class SnapshotSender {
   readonly #options: SenderOptions;
   readonly #waiting: (() => void)[] = [];
@@ -70,7 +70,7 @@ export class SnapshotSender {
         vain = best > before ? 0 : vain + 1;
         if (signal.aborted || error instanceof DamagedError || vain >= vainAttemptsMax) throw error;
         const reason = error instanceof Error ? error.message : String(error);
-        this.#options.log("info", "a snapshot on its way broke off; going on", { to, bytes: best, error: reason });
+        this.#options.log("info", "snapshot transfer interrupted; retrying", { to, bytes: best, error: reason });
       }
       if (vain === 0) delayMs = retryMs.first;
       await delay(delayMs * (0.5 + Math.random()), undefined, { signal });
@@ -86,7 +86,7 @@ export class SnapshotSender {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
-  /** Lets the next waiting snapshot start, if there is one. */
+  /** Starts the next queued transfer, if any. */
   #leave(): void {
     const next = this.#waiting.shift();
     if (next === undefined) this.#running -= 1;

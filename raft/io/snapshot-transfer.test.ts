@@ -29,7 +29,7 @@ let receiver: SnapshotReceiver;
 let stopping: AbortController;
 let installed: SnapshotFile[];
 let logged: string[];
-/** The readers that a test has opened. They are closed after it. */
+/** The readers opened by the current test, which are closed afterwards. */
 let readers: SnapshotReader[];
 const rings = { sender: new KeyRing(randomBytes(32)), receiver: new KeyRing(randomBytes(32)) };
 
@@ -94,7 +94,7 @@ function startReceiver(): void {
   receiver = new SnapshotReceiver(storeOf("receiver"));
 }
 
-/** Does what a restart of the receiver's process does: the call breaks, memory is lost, the files stay. */
+/** Simulates a restart of the receiver: the call breaks and in-memory state is lost, but the files remain. */
 async function restartReceiver(): Promise<void> {
   stopping.abort(new Error("the receiver stops"));
   await receiver.idle();
@@ -118,7 +118,7 @@ async function snapshotOf(content: Buffer, index = 7): Promise<SnapshotReader> {
   return reader;
 }
 
-/** Sends the snapshot until it has arrived, however often the connection breaks. */
+/** Sends the snapshot, retrying until it is delivered. */
 function deliver(snapshot: SnapshotReader): Promise<void> {
   const sender = new SnapshotSender({
     peer: () => peer,
@@ -149,7 +149,7 @@ async function partials(): Promise<readonly string[]> {
 }
 
 test.each([0, 1, pieceBytes - 1, pieceBytes, pieceBytes + 1, 3 * pieceBytes, 64 * mebibyte])(
-  "%d bytes arrive as they were",
+  "transfers %d bytes intact",
   async (size) => {
     const content = randomBytes(size);
     await deliver(await snapshotOf(content));
@@ -159,7 +159,7 @@ test.each([0, 1, pieceBytes - 1, pieceBytes, pieceBytes + 1, 3 * pieceBytes, 64 
   },
 );
 
-test("a connection that breaks at many points costs no more than what was on its way", async () => {
+test("resends only in-flight data when the connection breaks repeatedly", async () => {
   const content = randomBytes(32 * mebibyte);
   const snapshot = await snapshotOf(content);
   const cuts = [0, 1, 100, 20_000, 8 * mebibyte, 8 * mebibyte + 1, 9 * mebibyte];
@@ -169,12 +169,12 @@ test("a connection that breaks at many points costs no more than what was on its
   expect(left).toEqual([]);
   expect(await installedDigest()).toBe(digestOf(content));
   const lost = cuts.reduce((sum, cut) => sum + Math.min(cut, windowBytes), 0);
-  // One percent is for the bytes that set up each call and surround each message.
+  // Allow one percent for call setup and message framing.
   expect(hop.forwardedBytes).toBeLessThan(content.length * 1.01 + lost);
   expect(hop.forwardedBytes).toBeGreaterThan(content.length);
 });
 
-test("one break in the middle does not start over", async () => {
+test("resumes after an interruption instead of starting over", async () => {
   const content = randomBytes(12 * mebibyte);
   hop.cutAfter([10 * mebibyte]);
   await deliver(await snapshotOf(content));
@@ -191,11 +191,11 @@ async function attemptUpTo(snapshot: SnapshotReader, enough: number): Promise<vo
     hop.cut();
   };
   await expect(attempt(snapshot, onProgress)).rejects.toThrow();
-  await eventually(() => logged.includes("could not take a snapshot"), "the receiver to notice");
+  await eventually(() => logged.includes("failed to receive a snapshot"), "the receiver to notice");
   logged = [];
 }
 
-test("a receiver that restarts goes on where its file ends", async () => {
+test("resumes from the end of the partial file after the receiver restarts", async () => {
   const content = randomBytes(12 * mebibyte);
   const snapshot = await snapshotOf(content);
   await attemptUpTo(snapshot, 3 * mebibyte);
@@ -208,7 +208,7 @@ test("a receiver that restarts goes on where its file ends", async () => {
   expect(await installedDigest()).toBe(digestOf(content));
 });
 
-test("another file is received from its beginning, and what was there of the first one is gone", async () => {
+test("starts over and removes the partial file when a different file is offered", async () => {
   const content = randomBytes(10 * mebibyte);
   const first = await snapshotOf(content, 7);
   await attemptUpTo(first, 3 * mebibyte);
@@ -223,7 +223,7 @@ test("another file is received from its beginning, and what was there of the fir
   expect(await partials()).toEqual([]);
 });
 
-/** A partly received snapshot: the receiver has its first 3 MiB or more, but not all of it. */
+/** Creates a partial snapshot on the receiver, with at least the first 3 MiB. */
 async function halfReceived(content: Buffer): Promise<{ readonly snapshot: SnapshotReader; readonly path: string }> {
   const snapshot = await snapshotOf(content);
   await attemptUpTo(snapshot, 3 * mebibyte);
@@ -235,9 +235,9 @@ async function halfReceived(content: Buffer): Promise<{ readonly snapshot: Snaps
 test.each([
   { what: "in its file header", at: 20, kept: 0 },
   { what: "in its snapshot header", at: 110, kept: 0 },
-  { what: "in its first piece", at: 2_000, kept: 0 },
-  { what: "in its fifth piece", at: 4 * pieceBytes + 5_000, kept: 4 },
-])("a bit that flipped in a partial file, $what, is received anew", async ({ at, kept }) => {
+  { what: "in its first chunk", at: 2_000, kept: 0 },
+  { what: "in its fifth chunk", at: 4 * pieceBytes + 5_000, kept: 4 },
+])("resends the data after a bit flip in the partial file ($what)", async ({ at, kept }) => {
   const content = randomBytes(10 * mebibyte);
   const { snapshot, path } = await halfReceived(content);
   const file = await open(path, "r+");
@@ -252,28 +252,31 @@ test.each([
   expect(await installedDigest()).toBe(digestOf(content));
 });
 
-test.each([0, 30, 64, 90, 64 * 1024, 2 * mebibyte - 1])("a partial file cut to %d bytes is continued", async (size) => {
-  const content = randomBytes(10 * mebibyte);
-  const { snapshot, path } = await halfReceived(content);
-  await truncate(path, size);
-  const from: number[] = [];
-  await attempt(snapshot, (bytes) => from.push(bytes));
-  expect(from[0]).toBe(Math.max(0, Math.floor((size - 200) / pieceBytes)) * pieceBytes);
-  expect(await installedDigest()).toBe(digestOf(content));
-});
+test.each([0, 30, 64, 90, 64 * 1024, 2 * mebibyte - 1])(
+  "resumes a partial file that was truncated to %d bytes",
+  async (size) => {
+    const content = randomBytes(10 * mebibyte);
+    const { snapshot, path } = await halfReceived(content);
+    await truncate(path, size);
+    const from: number[] = [];
+    await attempt(snapshot, (bytes) => from.push(bytes));
+    expect(from[0]).toBe(Math.max(0, Math.floor((size - 200) / pieceBytes)) * pieceBytes);
+    expect(await installedDigest()).toBe(digestOf(content));
+  },
+);
 
-test("a file that is not what its digest says is never installed", async () => {
+test("never installs a file whose digest does not match", async () => {
   const snapshot = await snapshotOf(randomBytes(3 * mebibyte));
   const { header, id, totalBytes } = snapshot;
   const lying = { header, id, totalBytes, digest: Buffer.alloc(32), pieces: (from: number) => snapshot.pieces(from) };
-  await expect(attempt(lying)).rejects.toThrow("the digests differ");
+  await expect(attempt(lying)).rejects.toThrow("digest mismatch");
   expect(installed).toEqual([]);
   expect(await partials()).toEqual([]);
   await attempt(snapshot);
   expect(installed).toHaveLength(1);
 });
 
-test("a receiver that does not read bounds what is sent, and is noticed", async () => {
+test("limits unacknowledged data and times out when the receiver stalls", async () => {
   const snapshot = await snapshotOf(randomBytes(24 * mebibyte));
   let sent = 0;
   const { header, id, totalBytes, digest } = snapshot;
@@ -288,11 +291,11 @@ test("a receiver that does not read bounds what is sent, and is noticed", async 
     if (bytes >= 4 * mebibyte) hop.freeze();
   };
   const sending = sendSnapshot(peer, { term: 5, snapshot: counted, onProgress, signal: never, stallMs: 300 });
-  await expect(sending).rejects.toThrow("nothing came");
+  await expect(sending).rejects.toThrow("timed out after");
   expect(sent).toBeLessThan(4 * mebibyte + 2 * windowBytes + 2 * pieceBytes);
 });
 
-test("a second call of the same sender takes the place of the first", async () => {
+test("replaces an active transfer when the same sender calls again", async () => {
   const content = randomBytes(12 * mebibyte);
   const snapshot = await snapshotOf(content);
   let stuck = false;
@@ -313,7 +316,7 @@ test("a second call of the same sender takes the place of the first", async () =
   await failed;
 });
 
-test("two snapshots are sent at a time, others wait", async () => {
+test("sends two snapshots concurrently and queues the rest", async () => {
   const snapshot = await snapshotOf(randomBytes(100));
   let opened = 0;
   const gate = Promise.withResolvers<void>();
@@ -328,13 +331,13 @@ test("two snapshots are sent at a time, others wait", async () => {
   });
   const order = { term: 5, onStart: () => undefined, signal: never };
   const sends = Promise.all([2, 3, 4].map((to) => sender.send(to, order)));
-  await eventually(() => opened === 2, "two to begin");
+  await eventually(() => opened === 2, "two transfers to start");
   gate.resolve();
   await sends;
   expect(opened).toBe(3);
 });
 
-test("a file that was taken is not sent again when only the answer was lost", async () => {
+test("does not resend an accepted file when only the response was lost", async () => {
   const snapshot = await snapshotOf(randomBytes(2 * mebibyte));
   await attempt(snapshot);
   const before = hop.forwardedBytes;
@@ -343,7 +346,7 @@ test("a file that was taken is not sent again when only the answer was lost", as
   expect(installed).toHaveLength(1);
 });
 
-test("a damaged file of the sender is not sent over and over", async () => {
+test("does not retry when the sender's file is corrupt", async () => {
   const snapshot = await snapshotOf(randomBytes(3 * mebibyte));
   const { size } = await stat(snapshot.path);
   const file = await open(snapshot.path, "r+");
@@ -353,7 +356,7 @@ test("a damaged file of the sender is not sent over and over", async () => {
   expect(installed).toEqual([]);
 });
 
-test("what is left of an older snapshot goes when a newer one takes its place", async () => {
+test("removes an older partial snapshot when a newer snapshot is published", async () => {
   await halfReceived(randomBytes(10 * mebibyte));
   const newer = await snapshotOf(randomBytes(10), 9);
   await attempt(newer);

@@ -6,12 +6,12 @@ import { patient } from "./waiting.ts";
 
 export type SnapshotSource = Pick<StateMachine, "snapshot" | "verifySnapshot">;
 
-/** A snapshot that was just written is damaged, or the state machine has rejected its content. */
+/** Thrown if a newly written snapshot is corrupt or the state machine rejects its content. */
 export class VerificationFailure extends Error {}
 
 /**
- * Reads an unpublished snapshot back: every frame's checksum is checked, and the state machine checks the content.
- * Rejects with VerificationFailure or DiskError, after removing the file.
+ * Verifies an unpublished snapshot by checking every frame's checksum and passing the content to the state machine. On
+ * failure, removes the file and rejects with VerificationFailure or DiskError.
  */
 export async function verifySnapshot(
   store: SnapshotStore,
@@ -19,7 +19,8 @@ export async function verifySnapshot(
   { source, signal }: { readonly source: SnapshotSource; readonly signal: AbortSignal },
 ): Promise<void> {
   const pieces = readSnapshot(store, path, signal);
-  // Has no `return`, so that the rest of the file is still checked if the state machine stops reading early.
+  // This iterator has no `return`, so that the rest of the file is still verified if the state machine stops reading
+  // early.
   const chunks = { [Symbol.asyncIterator]: () => ({ next: () => pieces.next() }) };
   try {
     await patient(source.verifySnapshot?.(chunks, header.index) ?? Promise.resolve(), { signal });

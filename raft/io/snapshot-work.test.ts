@@ -10,7 +10,7 @@ const mebibyte = 1024 * 1024;
 let cluster: TestCluster;
 let hops: Map<number, Hop>;
 let logged: { readonly member: number; readonly level: string; readonly message: string }[];
-/** Resolved after each test, so that snapshots that still hang can end. */
+/** Resolved after each test to unblock hanging snapshots. */
 let release: PromiseWithResolvers<void>;
 
 beforeEach(async () => {
@@ -31,7 +31,7 @@ afterEach(async () => {
   for (const hop of hops.values()) hop.close();
 });
 
-/** A state machine with ballast, which makes its snapshots large. */
+/** A state machine that pads its snapshots to make them large. */
 class Heavy extends Recorder {
   ballastBytes = 16 * mebibyte;
 
@@ -48,32 +48,32 @@ class Heavy extends Recorder {
     for await (const chunk of chunks) parts.push(chunk);
     const all = Buffer.concat(parts);
     const end = 4 + all.readUInt32LE(0);
-    // The cast holds, because `snapshot` above has written these bytes.
+    // The cast is safe because `snapshot` above wrote these bytes.
     this.values = JSON.parse(all.toString("utf8", 4, end)) as string[];
     this.ballastBytes = all.length - end;
     this.restores += 1;
   }
 }
 
-/** A state machine whose snapshots fail or hang, as `mode` says. */
+/** A state machine whose snapshots fail or hang, depending on `mode`. */
 class Stubborn extends Recorder {
-  mode: "hangs" | "throws at once" | "throws later" | "obeys" = "obeys";
+  mode: "hangs" | "throws immediately" | "throws later" | "obeys" = "obeys";
   attempts = 0;
 
   override snapshot(): AsyncGenerator<Uint8Array> {
     this.attempts += 1;
-    if (this.mode === "throws at once") throw new Error("no snapshot today");
+    if (this.mode === "throws immediately") throw new Error("injected snapshot failure");
     const { mode } = this;
     const inner = super.snapshot();
     return (async function* (): AsyncGenerator<Uint8Array> {
       yield* inner;
-      if (mode === "throws later") throw new Error("no end of it today");
+      if (mode === "throws later") throw new Error("injected failure during the snapshot");
       if (mode === "hangs") await release.promise;
     })();
   }
 
   override restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    if (this.mode === "throws at once") return Promise.reject(new Error("cannot restore"));
+    if (this.mode === "throws immediately") return Promise.reject(new Error("cannot restore"));
     return super.restore(chunks);
   }
 }
@@ -114,23 +114,23 @@ function filesOf(member: TestMember): Promise<readonly string[]> {
   return readdir(join(member.directory, "snapshots"));
 }
 
-test("a snapshot resumes after a cut, and after a restart of the receiver, while writes go on", async () => {
+test("resumes a transfer after a disconnect and a receiver restart while writes continue", async () => {
   const { leader, newcomer } = await sendingLeader();
   const hop = hops.get(newcomer.id);
   hop?.cutAfter([6 * mebibyte, 4 * mebibyte]);
   const joining = leader.running.addMember({ id: newcomer.id, address: newcomer.address });
-  await eventually(() => saw(1, "a snapshot on its way broke off; going on"), "the first cut");
+  await eventually(() => saw(1, "snapshot transfer interrupted; retrying"), "the first cut");
   await leader.running.propose(bytes("meanwhile"));
   await newcomer.stop();
   await newcomer.start(optionsOf(2));
   await joining;
-  await eventually(() => newcomer.recorder.values.length === 26, "the newcomer to have all");
+  await eventually(() => newcomer.recorder.values.length === 26, "the new member to catch up");
   expect(newcomer.recorder.values).toEqual(leader.recorder.values);
   expect(newcomer.recorder.restores).toBe(1);
   expect(hop?.forwardedBytes).toBeLessThan(16 * mebibyte + 3 * 4 * mebibyte + mebibyte);
 });
 
-test("a new leader's snapshot takes the place of what the old one had begun to send", async () => {
+test("replaces the old leader's partial snapshot with the new leader's snapshot", async () => {
   const { leader, newcomer } = await sendingLeader();
   const heir = await cluster.prepare();
   heir.makeRecorder = () => new Heavy();
@@ -148,24 +148,24 @@ test("a new leader's snapshot takes the place of what the old one had begun to s
   hop?.thaw();
   await heir.running.addMember({ id: newcomer.id, address: newcomer.address });
   await heir.running.propose(bytes("new times"));
-  await eventually(() => newcomer.recorder.values.at(-1) === "new times", "the newcomer to have all");
+  await eventually(() => newcomer.recorder.values.at(-1) === "new times", "the new member to catch up");
   expect(newcomer.recorder.values).toEqual(heir.recorder.values);
   expect((await filesOf(newcomer)).filter((name) => name.endsWith(".part"))).toEqual([]);
 });
 
-test("a leader whose snapshot was damaged on disk takes another one, and sends that", async () => {
+test("takes and sends a new snapshot when the leader's snapshot is corrupt", async () => {
   const { leader, newcomer } = await sendingLeader();
   const [name = ""] = await filesOf(leader);
   const file = await open(join(leader.directory, "snapshots", name), "r+");
   await file.write(Buffer.from("damage"), 0, 6, 5 * mebibyte);
   await file.close();
   await leader.running.addMember({ id: newcomer.id, address: newcomer.address });
-  await eventually(() => newcomer.recorder.values.length === 25, "the newcomer to have all");
+  await eventually(() => newcomer.recorder.values.length === 25, "the new member to catch up");
   expect(await filesOf(leader)).not.toContain(name);
   expect(leader.fatal).toEqual([]);
 });
 
-test("a leader that stops while it sends ends at once", async () => {
+test("stops immediately while sending a snapshot", async () => {
   const { leader, newcomer } = await sendingLeader();
   const joining = leader.running.addMember({ id: newcomer.id, address: newcomer.address });
   const outcome = expect(joining).rejects.toMatchObject({ code: "STOPPED" });
@@ -177,7 +177,7 @@ test("a leader that stops while it sends ends at once", async () => {
   expect(leader.fatal).toEqual([]);
 });
 
-test("a member that stops while it receives ends at once, and its file is closed", async () => {
+test("stops immediately and closes the file while receiving a snapshot", async () => {
   const { leader, newcomer } = await sendingLeader();
   const joining = leader.running.addMember({ id: newcomer.id, address: newcomer.address }).catch(() => undefined);
   await eventually(() => (hops.get(newcomer.id)?.forwardedBytes ?? 0) > 4 * mebibyte, "a part to arrive");
@@ -189,7 +189,7 @@ test("a member that stops while it receives ends at once, and its file is closed
   await joining;
 });
 
-test("a member that stops while it takes a snapshot ends at once, even when its state machine hangs", async () => {
+test("stops immediately while taking a snapshot, even if the state machine hangs", async () => {
   const member = await cluster.prepare();
   const machine = new Stubborn();
   machine.mode = "hangs";
@@ -204,7 +204,7 @@ test("a member that stops while it takes a snapshot ends at once, even when its 
   expect(member.fatal).toEqual([]);
 });
 
-test("a member that stops while it installs a snapshot ends, and installs it at the next start", async () => {
+test("stops while installing a snapshot, and installs it on the next start", async () => {
   const { leader, newcomer } = await sendingLeader();
   await newcomer.stop();
   let begun = false;
@@ -212,7 +212,7 @@ test("a member that stops while it installs a snapshot ends, and installs it at 
     override async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
       for await (const _ of chunks) {
         begun = true;
-        // Takes its time like a busy state machine, until the member stops and the chunks end.
+        // Simulates a slow restore that lasts until the member stops and the stream closes.
         await new Promise(setImmediate);
       }
       this.restores += 1;
@@ -233,8 +233,8 @@ test("a member that stops while it installs a snapshot ends, and installs it at 
   await eventually(() => newcomer.recorder.values.length === 25, "all entries");
 });
 
-test.each(["throws at once", "throws later"] as const)(
-  "a state machine whose snapshot %s is asked again later, and nothing is lost",
+test.each(["throws immediately", "throws later"] as const)(
+  "retries later without losing data when the state machine's snapshot %s",
   async (mode) => {
     const member = await cluster.prepare();
     const machine = new Stubborn();
@@ -245,12 +245,12 @@ test.each(["throws at once", "throws later"] as const)(
     await proposeMany(member, 30);
     await eventually(() => machine.attempts >= 2, "another attempt");
     expect(logged.filter(({ level }) => level === "error").map(({ message }) => message)).toContain(
-      "the state machine gave no snapshot; it will be asked again",
+      "the state machine failed to produce a snapshot; will retry",
     );
     expect(saw(1, "took a snapshot")).toBe(false);
     machine.mode = "obeys";
     await proposeMany(member, 10);
-    await eventually(() => saw(1, "took a snapshot"), "a snapshot in the end");
+    await eventually(() => saw(1, "took a snapshot"), "a successful snapshot");
     expect(member.fatal).toEqual([]);
     expect(await filesOf(member)).toHaveLength(1);
     expect(machine.attempts).toBeLessThan(20);
@@ -290,7 +290,7 @@ test.each(["is damaged on disk", "is rejected by the state machine"] as const)(
     const before = await filesOf(member);
     isFaulty = true;
     await proposeMany(member, 25);
-    const failure = "a new snapshot failed verification; the log is kept, and another snapshot will be taken";
+    const failure = "a new snapshot failed verification; keeping the log and retrying later";
     await eventually(() => saw(1, failure), "the failed verification");
     await member.stop();
     expect(await filesOf(member)).toEqual(before);
@@ -300,21 +300,21 @@ test.each(["is damaged on disk", "is rejected by the state machine"] as const)(
   },
 );
 
-test("a state machine that cannot restore ends the member", async () => {
+test("stops the member when the state machine fails to restore", async () => {
   const { leader, newcomer } = await sendingLeader();
   await newcomer.stop();
   const machine = new Stubborn();
-  machine.mode = "throws at once";
+  machine.mode = "throws immediately";
   newcomer.makeRecorder = () => machine;
   await newcomer.start(optionsOf(2));
   const joining = leader.running.addMember({ id: newcomer.id, address: newcomer.address }).catch(() => undefined);
-  await eventually(() => newcomer.fatal.length > 0, "the member to give up");
+  await eventually(() => newcomer.fatal.length > 0, "the member to stop");
   expect(newcomer.fatal.map(({ message }) => message)).toEqual(["cannot restore"]);
   await leader.stop();
   await joining;
 });
 
-/** The files below a directory that this process has open. */
+/** Returns this process's open files under a directory. */
 async function openFilesIn(directory: string): Promise<readonly string[]> {
   const found: string[] = [];
   for (const descriptor of await readdir("/proc/self/fd")) {

@@ -16,7 +16,7 @@ import { VerificationFailure } from "./snapshot-verification.ts";
 import type { Snapshots } from "./snapshots.ts";
 import type { LogLimits } from "./types.ts";
 
-/** What taking, sending and installing snapshots needs from the member. */
+/** The driver components that snapshot handling depends on. */
 export interface SnapshotPort {
   readonly settings: Settings;
   readonly core: RaftCore;
@@ -28,23 +28,23 @@ export interface SnapshotPort {
   readonly stopping: AbortSignal;
   readonly heardFrom: (id: number) => boolean;
   readonly input: (take: () => void) => void;
-  /** Gives a message to the core and carries out the effects. */
+  /** Passes a message to the core and performs the effects. */
   readonly deliver: (message: InstallSnapshot) => void;
   readonly fail: (error: unknown) => void;
   readonly save: (ready: Ready, mark?: { readonly index: number; readonly term: number }) => void;
   readonly onInstalled: () => void;
 }
 
-/** A snapshot is due after this many applied bytes, even when few entries carried them. */
+/** Take a snapshot after this many applied bytes, regardless of the entry count. */
 const snapshotBytes = 64 * 1024 * 1024;
 
 /**
- * At most this many bytes of entries are kept for a member while it is being sent a snapshot. If it lacks more, it will
- * need another snapshot.
+ * Maximum size of the entries kept for a member during a snapshot transfer. A member that falls further behind needs
+ * another snapshot.
  */
 const sendingBytesMax = 256 * 1024 * 1024;
 
-/** How long to wait after the disk was too full for a snapshot. */
+/** The retry delay after a snapshot failed because the disk was full. */
 const retryMs = 1_000;
 
 interface Sending {
@@ -54,20 +54,20 @@ interface Sending {
   index: number | undefined;
 }
 
-/** Takes, sends, receives and installs snapshots. Taking and installing happen one after the other. */
+/** Takes, sends, receives and installs snapshots. Taking and installing are serialized. */
 export class SnapshotWork {
   readonly #port: SnapshotPort;
   readonly #sender: SnapshotSender;
-  /** The Readys that are saved only after the snapshot that is being installed; undefined when none is. */
+  /** Readys that are held back until the current snapshot is installed. Undefined if no installation is in progress. */
   #held: Ready[] | undefined;
   #work: Promise<void> = Promise.resolve();
   readonly #sending = new Map<number, Sending>();
-  /** After a full disk: no snapshot is taken before this time. */
+  /** After a disk-full error, no snapshot is taken before this time. */
   #retryAt = 0;
-  /** After the state machine failed to give a snapshot: it is not asked again before this index is applied. */
+  /** After the state machine fails to produce a snapshot, no snapshot is taken until this index is applied. */
   #retryAtIndex = 0;
   #removing = false;
-  /** The newest snapshot is damaged, so another one is due. */
+  /** True if the newest snapshot is corrupt and must be replaced. */
   #spoiled = false;
 
   constructor(port: SnapshotPort) {
@@ -80,23 +80,26 @@ export class SnapshotWork {
     });
   }
 
-  /** Resolves when no snapshot is being received, sent, taken or installed, which is soon once the member stops. */
+  /**
+   * Resolves when no snapshot is being received, sent, taken or installed. This happens promptly after the member
+   * stops.
+   */
   async idle(): Promise<void> {
     await this.#port.snapshots.receiver.idle();
     await Promise.all([...this.#sending.values()].map(({ ended }) => ended));
     await this.#work;
   }
 
-  /** Saves Readys in order. One with a snapshot must wait until that is published and in the state machine. */
+  /** Saves Readys in order. A Ready with a snapshot is saved only after the snapshot is published and restored. */
   save(ready: Ready): void {
     if (ready.snapshot !== undefined) this.#install(ready, ready.snapshot);
     else if (this.#held !== undefined) this.#held.push(ready);
     else this.#port.save(ready);
   }
 
-  /** Sends this member's newest snapshot to another member. It may be newer than the one that the core named. */
+  /** Sends the newest snapshot to a member. It may be newer than the snapshot that the core requested. */
   send(to: number, term: number): void {
-    this.#sending.get(to)?.abort.abort(new Error("the snapshot is asked for anew"));
+    this.#sending.get(to)?.abort.abort(new Error("superseded by a new snapshot request"));
     const { core, settings, input, stopping } = this.#port;
     const abort = new AbortController();
     const onStart = (index: number): void => {
@@ -109,7 +112,7 @@ export class SnapshotWork {
       (error: unknown) => {
         this.#spoiled ||= error instanceof DamagedError;
         const level = this.#spoiled ? "error" : "warn";
-        if (!signal.aborted) settings.log(level, "could not deliver a snapshot", { to, error: String(error) });
+        if (!signal.aborted) settings.log(level, "failed to send a snapshot", { to, error: String(error) });
         return false;
       },
     );
@@ -117,7 +120,7 @@ export class SnapshotWork {
       abort,
       index: undefined,
       ended: ended.then((delivered) => {
-        // Another call of `send` has replaced this one, so the core does not wait for this one any more.
+        // A later `send` has superseded this transfer, so the core no longer expects its result.
         if (this.#sending.get(to) !== sending) return;
         this.#sending.delete(to);
         input(() => core.reportSnapshot(to, delivered));
@@ -126,9 +129,9 @@ export class SnapshotWork {
     this.#sending.set(to, sending);
   }
 
-  /** Called when this member stops leading, because only the leader sends snapshots. */
+  /** Aborts all transfers. Called when this member loses leadership, because only the leader sends snapshots. */
   stopSending(): void {
-    for (const { abort } of this.#sending.values()) abort.abort(new Error("this member does not lead any more"));
+    for (const { abort } of this.#sending.values()) abort.abort(new Error("this member is no longer the leader"));
   }
 
   /** Receives a snapshot from the leader. Resolves once it is on disk and the core has received it. */
@@ -144,11 +147,11 @@ export class SnapshotWork {
     const { term, file } = received;
     settings.log("info", "received a snapshot", { from, index: file.header.index });
     if (!stopping.aborted) deliver({ kind: "snapshot", from, to: settings.id, term, snapshot: file.header });
-    // If the core needs the snapshot, it has accepted it by now, and this removes nothing.
+    // This is a no-op if the core has accepted the snapshot.
     await receiver.discardReceived();
   }
 
-  /** Takes a snapshot when one is due, and then removes the entries that no member is likely to need. */
+  /** Takes a snapshot if it is due, and then compacts the entries that no member is likely to need. */
   takeIfDue(): void {
     const { core, snapshots } = this.#port;
     if (snapshots.busy || this.#held !== undefined || performance.now() < this.#retryAt) return;
@@ -166,7 +169,7 @@ export class SnapshotWork {
   #isDue(index: number): boolean {
     const { snapshots, applier } = this.#port;
     const last = snapshots.current?.header.index ?? 0;
-    // A larger state waits for more bytes. Otherwise the cost of each write would grow with the size of the state.
+    // The threshold grows with the state. Otherwise the amortized cost per write would grow with the state size.
     const large = applier.bytesSinceSnapshot >= Math.max(snapshotBytes, snapshots.current?.bytes ?? 0);
     return index - last >= this.#limits.snapshotEntries || ((large || this.#spoiled) && index > last);
   }
@@ -178,7 +181,7 @@ export class SnapshotWork {
     this.#spoiled = false;
     const header = { index, term: core.termAt(index) ?? 0, config: core.config, addresses: members.addresses };
     const taking = snapshots.take(header, settings.stateMachine);
-    // The queued work below handles a failure when its turn comes. Until then the failure must not count as unhandled.
+    // The queued task below handles a failure later. Prevent an unhandled rejection until then.
     taking.catch(() => undefined);
     this.#queue(async () => {
       const taken = await taking.catch((error: unknown) => {
@@ -196,25 +199,24 @@ export class SnapshotWork {
     });
   }
 
-  /** Plans another attempt. There is no harm in a later one, because the log still has all entries. */
+  /** Schedules a retry. The delay is harmless, because the log still has all entries. */
   #couldNotTake(index: number, error: unknown): void {
     const { settings } = this.#port;
     if (isNoSpace(error)) {
       this.#retryAt = performance.now() + retryMs;
-      settings.log("warn", "no space for a snapshot; it will be tried again", { index });
+      settings.log("warn", "failed to take a snapshot: no space left on device; will retry", { index });
     } else {
       this.#retryAtIndex = index + Math.ceil(this.#limits.snapshotEntries / 10);
       const message =
         error instanceof VerificationFailure
-          ? "a new snapshot failed verification; the log is kept, and another snapshot will be taken"
-          : "the state machine gave no snapshot; it will be asked again";
+          ? "a new snapshot failed verification; keeping the log and retrying later"
+          : "the state machine failed to produce a snapshot; will retry";
       settings.log("error", message, { index, error: String(error) });
     }
   }
 
   /**
-   * Removes files of the log that need an older key, even if they hold entries that a slow member may ask for: those
-   * are still in memory.
+   * Removes log segments that use an older key. A slow member may still need their entries, but those remain in memory.
    */
   #removeStale(): void {
     const { disk } = this.#port;
@@ -230,7 +232,7 @@ export class SnapshotWork {
     const { core, settings, heardFrom } = this.#port;
     const { keepEntries } = this.#limits;
     const { keepBytes } = settings;
-    // Members that are being sent a snapshot, or cannot be reached, lack more entries than the log could give them.
+    // Skip members that are unreachable or receiving a snapshot, because the log cannot catch them up.
     const served = [...core.progress].filter(
       ([id, { state }]) => id !== settings.id && state !== "snapshot" && heardFrom(id),
     );
@@ -247,7 +249,7 @@ export class SnapshotWork {
     const { snapshots, settings, members, peers, disk, stopping } = this.#port;
     this.#held = [];
     const claimed = this.#port.snapshots.receiver.claim(mark.index);
-    assert(claimed !== undefined, "the core takes only snapshots that were received");
+    assert(claimed !== undefined, "a snapshot that the core accepts must have been received");
     this.#queue(async () => {
       const file = await snapshots.publish(claimed);
       await settings.stateMachine.restore(snapshots.read(file), mark.index);

@@ -24,7 +24,7 @@ import {
   snapshotMagic,
 } from "./snapshot-frames.ts";
 
-/** The file is synced this often: one large fsync at the end would make the log's fdatasync wait for all of it. */
+/** Sync after this many bytes, because one large fsync at the end would stall the log's fdatasync. */
 const syncBytes = 2 * 1024 * 1024;
 
 interface Target {
@@ -40,7 +40,7 @@ interface Start {
   readonly hash: Hash;
 }
 
-/** Writes one snapshot, piece by piece. After an error, only `close` may be called. */
+/** Writes a snapshot chunk by chunk. After an error, only `close` may be called. */
 export class SnapshotWriter {
   readonly header: SnapshotHeader;
   readonly path: string;
@@ -82,7 +82,7 @@ export class SnapshotWriter {
     return writer;
   }
 
-  /** Continues an unfinished file after its last good piece; undefined when nothing in the file can be used. */
+  /** Reopens a partial file after its last valid chunk. Returns undefined if the file is unusable. */
   static async reopen(store: SnapshotStore, { header, path }: Target): Promise<SnapshotWriter | undefined> {
     const open = await openSealed(store, path, "r+").catch(unusable);
     if (open === undefined) return undefined;
@@ -105,9 +105,9 @@ export class SnapshotWriter {
     return this.#bytes;
   }
 
-  /** Adds a piece: exactly `pieceBytes`, unless it is the last one. */
+  /** Adds a chunk. Every chunk except the last must have exactly `snapshotChunkBytes`. */
   async add(piece: Uint8Array): Promise<void> {
-    assert(piece.byteLength <= pieceBytes && this.#bytes % pieceBytes === 0, "only the last piece is a short one");
+    assert(piece.byteLength <= pieceBytes && this.#bytes % pieceBytes === 0, "only the last chunk may be short");
     this.#hash.update(piece);
     await this.#frame(frameKind.snapshotChunk, piece);
     this.#bytes += piece.byteLength;
@@ -116,12 +116,12 @@ export class SnapshotWriter {
     this.#syncedTo = this.#at;
   }
 
-  /** SHA-256 of all pieces so far. */
+  /** Returns the SHA-256 of all chunks so far. */
   digest(): Buffer {
     return this.#hash.copy().digest();
   }
 
-  /** Writes the last frame, which marks the end, and makes the whole file durable. */
+  /** Writes the end frame and syncs the file. */
   async finish(): Promise<void> {
     const end = Buffer.alloc(8);
     end.writeUIntLE(this.#bytes, 0, 6);
@@ -145,7 +145,7 @@ export class SnapshotWriter {
   }
 }
 
-/** Finds the end of the last good piece; undefined when the file does not begin with this snapshot's header. */
+/** Finds the end of the last valid chunk. Returns undefined if the file does not start with this snapshot's header. */
 async function resume(open: OpenSnapshot, header: SnapshotHeader): Promise<Start | undefined> {
   const reader = new FrameReader(open.sealing);
   const hash = createHash("sha256");
@@ -155,7 +155,7 @@ async function resume(open: OpenSnapshot, header: SnapshotHeader): Promise<Start
   let place = reader.place;
   let bytes = 0;
   const room = roomForFrames(open);
-  // Only the last piece may be a short one.
+  // Only the last chunk may be short.
   while (bytes % pieceBytes === 0) {
     const result = await readFrame(open, reader, { at, room });
     if (result.kind === "bad" || result.frame.kind !== frameKind.snapshotChunk) break;
@@ -168,8 +168,8 @@ async function resume(open: OpenSnapshot, header: SnapshotHeader): Promise<Start
 }
 
 /**
- * Ignores a partial file that is missing, damaged or written with an unknown key, because the snapshot can be received
- * from its beginning. Throws any other error.
+ * Ignores a partial file that is missing, corrupt or encrypted with an unknown key, because the transfer can start
+ * over. Rethrows any other error.
  */
 function unusable(error: unknown): undefined {
   const missing = error instanceof Error && "code" in error && error.code === "ENOENT";

@@ -14,7 +14,7 @@ export class Snapshots {
   /** Returns the number of older snapshots to keep. */
   readonly #keep: () => number;
   current: SnapshotFile | undefined;
-  /** The name of the key with which a snapshot is being taken; undefined when none is. */
+  /** The key name of the snapshot that is being taken, if any. */
   #takingWith: string | undefined;
 
   constructor(
@@ -40,8 +40,8 @@ export class Snapshots {
   }
 
   /**
-   * Writes a snapshot of the present state. The first step of `source` runs before this returns, so that even a lazy
-   * generator captures the state of this moment. Resolves with undefined when a newer snapshot was installed meanwhile.
+   * Writes a snapshot of the current state. `source` is started synchronously, so that even a lazy generator captures
+   * the state at the time of the call. Resolves with undefined if a newer snapshot was installed in the meantime.
    */
   take(header: SnapshotHeader, source: SnapshotSource): Promise<SnapshotFile | undefined> {
     this.#takingWith = this.store.keys.currentName;
@@ -51,13 +51,13 @@ export class Snapshots {
     });
   }
 
-  /** Gives a written or received snapshot its final name and makes it the newest one. */
+  /** Renames a written or received snapshot to its final name and makes it the current snapshot. */
   async publish(file: SnapshotFile): Promise<SnapshotFile> {
     this.current = await publishSnapshot(this.store, file, this.#keep());
     return this.current;
   }
 
-  /** The bytes of a snapshot, in pieces. Throws once the member stops. */
+  /** Streams a snapshot in chunks. Throws once the member stops. */
   read(file: SnapshotFile): AsyncIterable<Uint8Array> {
     return readSnapshot(this.store, file.path, this.#stopping);
   }
@@ -66,11 +66,11 @@ export class Snapshots {
   async open(): Promise<SnapshotReader> {
     for (;;) {
       const file = this.current;
-      if (file === undefined) throw new Error("there is no snapshot");
+      if (file === undefined) throw new Error("no snapshot is available");
       try {
         return await SnapshotReader.open(this.store, file.path);
       } catch (error) {
-        // Tries again if a newer snapshot has just replaced this one.
+        // Retry if a newer snapshot has just replaced this file.
         if (file === this.current) throw error;
       }
     }
@@ -82,10 +82,10 @@ export class Snapshots {
     source: SnapshotSource,
   ): Promise<SnapshotFile | undefined> {
     const written = await writeSnapshot(this.store, { header, chunks, name: "taken" });
-    // Publishing removes the previous snapshot, and the log is compacted afterwards.
+    // Verify first, because publishing removes the previous snapshot and the log is compacted afterwards.
     await verifySnapshot(this.store, written, { source, signal: this.#stopping });
     const index = this.current?.header.index ?? 0;
-    // A snapshot with the same index may only replace one that was written with another key.
+    // A snapshot may replace another at the same index only if their keys differ.
     if (index > header.index || (index === header.index && this.current?.keyName === written.keyName)) {
       await removeFile(this.store, written.path);
       return undefined;
@@ -95,8 +95,8 @@ export class Snapshots {
 }
 
 /**
- * The chunks of `source`, the first of which is requested at once. Each wait for a chunk ends when the signal fires,
- * whatever the state machine does.
+ * Wraps `source` and requests its first chunk immediately. Waiting for a chunk is abortable even if the state machine
+ * hangs.
  */
 function started(source: () => AsyncIterable<Uint8Array>, signal: AbortSignal): AsyncIterable<Uint8Array> {
   let first: Promise<IteratorResult<Uint8Array>>;
@@ -107,7 +107,7 @@ function started(source: () => AsyncIterable<Uint8Array>, signal: AbortSignal): 
   } catch (error) {
     first = Promise.reject(error instanceof Error ? error : new Error(String(error)));
   }
-  // The generator below awaits `first`. A failure before that must not count as unhandled.
+  // The generator below awaits `first`. Prevent an unhandled rejection until then.
   first.catch(() => undefined);
   return (async function* (): AsyncGenerator<Uint8Array> {
     try {
@@ -117,7 +117,7 @@ function started(source: () => AsyncIterable<Uint8Array>, signal: AbortSignal): 
         step = await patient(iterator.next(), { signal });
       }
     } finally {
-      // `return` is not awaited: a source that hangs would keep the member from stopping.
+      // Do not await `return`, because a hanging source would prevent the member from stopping.
       iterator?.return?.().catch(() => undefined);
     }
   })();

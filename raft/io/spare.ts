@@ -5,7 +5,7 @@ export interface SpareOptions {
   readonly directory: string;
   readonly files: FileLayer;
   readonly bytes: number;
-  /** Called with any error but that of a full disk. */
+  /** Called for any error except a full disk. */
   readonly onError: (error: unknown) => void;
 }
 
@@ -13,8 +13,8 @@ const retryMs = 2_000;
 const blanks = Buffer.alloc(1024 * 1024);
 
 /**
- * The next file of the log, made ahead of time. Because its blocks are allocated before they are needed, fdatasync need
- * not record a new file size each time, and a full disk is noticed while the current file still has room.
+ * Preallocates the next log segment. With its blocks already allocated, fdatasync does not need to update the file size
+ * each time, and a full disk is detected while the current segment still has space.
  */
 export class Spare {
   readonly path: string;
@@ -28,7 +28,7 @@ export class Spare {
     this.path = join(options.directory, "spare.tmp");
   }
 
-  /** Begins to make the file, unless there is one. On a full disk, tries again later. */
+  /** Starts preallocating the file unless it already exists. Retries later if the disk is full. */
   prepare(): void {
     clearTimeout(this.#retry);
     if (this.#closed || this.#ready !== undefined) return;
@@ -40,11 +40,11 @@ export class Spare {
     });
   }
 
-  /** Gives the file to the caller, open and at `path`. Rejects when there is no space for it. */
+  /** Returns the open file at `path` and transfers ownership to the caller. Rejects if the disk is full. */
   async take(): Promise<number> {
     this.prepare();
     const file = await this.#ready;
-    if (file === undefined) throw new Error("no file is prepared any more");
+    if (file === undefined) throw new Error("the spare segment has been closed");
     this.#ready = undefined;
     return file;
   }
@@ -69,7 +69,7 @@ export class Spare {
       await files.fsync(file);
       return file;
     } catch (error) {
-      // Removes the incomplete file, because others need the space as well.
+      // Remove the incomplete file to free its space.
       await files.close(file);
       await files.unlink(this.path);
       throw error;

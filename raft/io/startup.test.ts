@@ -32,47 +32,52 @@ const hard = { term: 3, vote: 2, commit: 4 };
 
 const cases: readonly Case[] = [
   {
-    what: "an empty directory",
+    what: "loads an empty directory",
     hard: { term: 0, vote: 0, commit: 0 },
     log: [],
     result: { base: 0, last: 0, hard: { term: 0, vote: 0, commit: 0 }, applied: 0 },
   },
-  { what: "a log alone", hard, log: entries(1, [1, 1, 2, 3, 3]), result: { base: 0, last: 5, hard, applied: 0 } },
   {
-    what: "a commit index beyond what the crash left of the log",
+    what: "loads a log without a snapshot",
+    hard,
+    log: entries(1, [1, 1, 2, 3, 3]),
+    result: { base: 0, last: 5, hard, applied: 0 },
+  },
+  {
+    what: "caps a commit index that is beyond the recovered log",
     hard,
     log: entries(1, [1, 1]),
     result: { base: 0, last: 2, hard: { ...hard, commit: 2 }, applied: 0 },
   },
   {
-    what: "an entry written before the hard state of its term",
+    what: "takes the term from an entry that was saved before its hard state",
     hard,
     log: entries(1, [1, 1, 2, 3, 4]),
     result: { base: 0, last: 5, hard: { term: 4, vote: 0, commit: 4 }, applied: 0 },
   },
   {
-    what: "a snapshot within the log: some entries before it are kept",
+    what: "keeps some earlier entries when the snapshot is within the log",
     hard: { ...hard, commit: 8 },
     log: entries(1, [1, 1, 1, 1, 2, 2, 2, 3]),
     snapshot: snapshot(6, 2),
     result: { base: 4, last: 8, hard: { ...hard, commit: 8 }, applied: 6 },
   },
   {
-    what: "a snapshot just before the log",
+    what: "keeps a log that starts right after the snapshot",
     hard: { ...hard, commit: 0 },
     log: entries(7, [3, 3]),
     snapshot: snapshot(6, 2),
     result: { base: 6, last: 8, hard: { ...hard, commit: 6 }, applied: 6 },
   },
   {
-    what: "a snapshot newer than the log",
+    what: "discards a log that is older than the snapshot",
     hard,
     log: entries(1, [1, 1, 1]),
     snapshot: snapshot(6, 5),
     result: { base: 6, last: 6, hard: { term: 5, vote: 0, commit: 6 }, applied: 6 },
   },
   {
-    what: "a snapshot of another history than the log's end",
+    what: "discards a log that conflicts with the snapshot",
     hard: { ...hard, commit: 2 },
     log: entries(1, [1, 1, 1, 1, 1, 1]),
     snapshot: snapshot(4, 2),
@@ -86,9 +91,9 @@ test.each(cases)("$what", ({ hard: saved, log, snapshot: file, result }) => {
   expect({ base: state.base.index, last, hard: state.hard, applied: state.applied }).toEqual(result);
 });
 
-test("a log whose beginning is gone without a snapshot is refused", () => {
+test("rejects a log whose first entries are missing and not covered by a snapshot", () => {
   const recovered = { hard, entries: entries(9, [3]), mark: undefined };
-  expect(() => combine(recovered, snapshot(6, 2), { directory: "d", keepEntries: 2 })).toThrow("begins at entry 9");
+  expect(() => combine(recovered, snapshot(6, 2), { directory: "d", keepEntries: 2 })).toThrow("starts at entry 9");
 });
 
 interface MarkCase {
@@ -100,27 +105,27 @@ interface MarkCase {
 }
 
 const markCases: readonly MarkCase[] = [
-  { what: "a log alone lacks no mark", log: entries(1, [1, 1]), missing: undefined },
+  { what: "needs no marker without a snapshot", log: entries(1, [1, 1]), missing: undefined },
   {
-    what: "a log that ends before the snapshot lacks its mark",
+    what: "adds a marker when the log ends before the snapshot",
     log: entries(1, [1, 1]),
     snapshot: snapshot(6, 5),
     missing: { index: 6, term: 5 },
   },
   {
-    what: "a log of another history than the snapshot's lacks its mark",
+    what: "adds a marker when the log conflicts with the snapshot",
     log: entries(1, [1, 1, 1, 1, 1, 1]),
     snapshot: snapshot(4, 2),
     missing: { index: 4, term: 2 },
   },
   {
-    what: "a log that goes on after the snapshot lacks nothing",
+    what: "needs no marker when the log continues after the snapshot",
     log: entries(1, [1, 1, 1, 2]),
     snapshot: snapshot(3, 1),
     missing: undefined,
   },
   {
-    what: "a mark is not repeated",
+    what: "does not repeat an existing marker",
     log: [],
     mark: { index: 6, term: 5 },
     snapshot: snapshot(6, 5),
@@ -168,10 +173,10 @@ function append(log: DiskLog, added: readonly Entry[], term: number): Promise<vo
 }
 
 test.each([
-  { what: "newer than the log", log: [1, 1, 1], index: 6, next: [2, 2] },
-  { what: "of another history than the log", log: [1, 1, 1, 1, 1, 1], index: 4, next: [2] },
+  { what: "that is newer than the log", log: [1, 1, 1], index: 6, next: [2, 2] },
+  { what: "that conflicts with the log", log: [1, 1, 1, 1, 1, 1], index: 4, next: [2] },
   { what: "in an empty log", log: [], index: 4, next: [2] },
-])("entries after a snapshot $what survive, though a crash came before its mark", async ({ log, index, next }) => {
+])("keeps entries after a snapshot $what when a crash lost the snapshot marker", async ({ log, index, next }) => {
   const before = await start();
   await append(before.log, entries(1, log), 1);
   await before.log.close();

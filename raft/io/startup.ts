@@ -23,10 +23,7 @@ export interface LoadOptions extends Omit<DiskLogOptions, "keepFrom"> {
   readonly keepEntries: number;
 }
 
-/**
- * Reads the log and the newest snapshot of a member. The founder of a new cluster also writes the cluster's first
- * entry, at its first start.
- */
+/** Loads a member's log and newest snapshot. When bootstrapping a new cluster, also writes the first entry. */
 export async function load(options: LoadOptions): Promise<Loaded> {
   const { files, keys } = options;
   const store = { directory: join(options.directory, "snapshots"), files, keys };
@@ -39,7 +36,7 @@ export async function load(options: LoadOptions): Promise<Loaded> {
     const saved = combine(recovered, snapshot, options);
     const empty = saved.hard.term === 0 && saved.entries.length === 0 && snapshot === undefined;
     const founds = empty && options.bootstrap !== undefined;
-    // Otherwise the start would wait for space without a reason that the caller could show.
+    // Fail here, or startup would wait for disk space without an error that the caller could report.
     if (founds && log.full)
       throw new DiskFullError(options.directory, new NotLeaderError({ id: 0, address: undefined }));
     const mark = missingMark(recovered, saved);
@@ -66,8 +63,8 @@ export function combine(
   const behind = hard.term < lastTerm;
   return {
     hard: {
-      // A crash came after a snapshot or an entry was saved, and before the hard state of its term was. This member has
-      // not voted in that term yet.
+      // The member crashed after saving a snapshot or entry, but before saving the hard state for that term. It has not
+      // voted in that term yet.
       term: behind ? lastTerm : hard.term,
       vote: behind ? 0 : hard.vote,
       commit: Math.min(Math.max(hard.commit, header.index), lastIndex),
@@ -81,9 +78,9 @@ export function combine(
 }
 
 /**
- * The snapshot mark that the log lacks if a crash came after a snapshot got its final name, and before its mark was
- * written to the log. Without the mark, the entries after the snapshot would seem to follow older ones, and the next
- * start would refuse or forget them.
+ * Returns the snapshot marker that the log lacks if the member crashed between publishing a snapshot and logging its
+ * marker. Without the marker, entries after the snapshot would appear to follow older entries, and the next startup
+ * would reject or drop them.
  */
 export function missingMark(
   recovered: Pick<Replayed, "entries" | "mark">,
@@ -114,12 +111,12 @@ function keptEntries(
     throw new DamagedError({
       file: options.directory,
       offset: 0,
-      why: `the log begins at entry ${first.index}, but the newest snapshot ends at ${snapshot.index}: a file is gone`,
+      why: `a segment is missing: the log starts at entry ${first.index}, but the newest snapshot ends at ${snapshot.index}`,
     });
   }
   if (first.index === snapshot.index + 1) return { base: onlySnapshot.base, entries };
   const atSnapshot = entries[snapshot.index - first.index];
-  // Entries that contradict the snapshot were never committed.
+  // Entries that conflict with the snapshot were never committed.
   if (snapshot.index > 0 && atSnapshot?.term !== snapshot.term) return onlySnapshot;
   const baseAt = Math.max(0, snapshot.index - options.keepEntries - first.index);
   const base = entries[baseAt];
@@ -131,7 +128,7 @@ function keptEntries(
 async function found(log: DiskLog, bootstrap: readonly Member[], self: number): Promise<SavedState> {
   const [founder] = bootstrap;
   if (bootstrap.length !== 1 || founder?.id !== self) {
-    const why = "a cluster is founded by exactly one member, itself; the others join it";
+    const why = "must list only this member; other members join the cluster afterwards";
     throw new OptionInvalidError({ option: "bootstrap", why });
   }
   const change = { kind: "add-voter", id: founder.id, address: founder.address } as const;
@@ -142,7 +139,7 @@ async function found(log: DiskLog, bootstrap: readonly Member[], self: number): 
   return { hard, base, entries: [entry], applied: 0, config: emptyConfigState, snapshot: undefined };
 }
 
-/** Makes the survivor of a lost majority the only member of its cluster, once (see `formerIds`). */
+/** Forces a new single-member cluster after a loss of quorum. This happens only once (see `formerIds`). */
 async function goOnAlone(log: DiskLog, saved: SavedState, { self }: Pick<LoadOptions, "self">): Promise<SavedState> {
   const last = survive(saved, self);
   if (last === undefined) return saved;

@@ -22,13 +22,13 @@ async function lostMajority(snapshotEntries = 10_000): Promise<readonly [TestMem
   const leader = await cluster.leader();
   for (const value of ["a", "b", "c"]) await leader.running.propose(bytes(value));
   const [survivor, ...lost] = members;
-  await eventually(() => survivor.recorder.values.length === 3, "the survivor to know it");
+  await eventually(() => survivor.recorder.values.length === 3, "the survivor to apply the entries");
   for (const member of lost) await member.stop();
   return members;
 }
 
 test.each([10_000, 2])(
-  "a survivor goes on alone with all that was acknowledged (snapshots every %i)",
+  "continues as a single member with all acknowledged entries (snapshots every %i)",
   async (every) => {
     const [survivor] = await lostMajority(every);
     await survivor.stop();
@@ -41,14 +41,14 @@ test.each([10_000, 2])(
     const newcomer = await cluster.prepare();
     await newcomer.start();
     await node.addMember({ id: newcomer.id, address: newcomer.address });
-    await eventually(() => newcomer.recorder.values.length === 4, "the newcomer to have everything");
-    // The newcomer finds the former members in its log and calls them. It must not be told that it was removed itself.
+    await eventually(() => newcomer.recorder.values.length === 4, "the new member to catch up");
+    // The new member finds the old members in its log and calls them. That must not be reported as its own removal.
     await node.transferLeadership(newcomer.id);
     await newcomer.running.propose(bytes("e"));
   },
 );
 
-test("the second start throws out nobody who has joined since", async () => {
+test("keeps newly joined members on the second start", async () => {
   const [survivor] = await lostMajority();
   await survivor.stop();
   const node = await survivor.start({ id: newId, formerIds });
@@ -63,15 +63,18 @@ test("the second start throws out nobody who has joined since", async () => {
   expect(again.status().members.map(({ id }) => id)).toEqual([newcomer.id, newId]);
 });
 
-test("those who come back after all hear that they were removed, and lead nobody", async () => {
+test("notifies returning members of their removal and prevents them from becoming leader", async () => {
   const [survivor, ...lost] = await lostMajority();
   await survivor.stop();
   const node = await survivor.start({ id: newId, formerIds });
   await until(node, ({ role }) => role === "leader");
   const removed: number[] = [];
   for (const member of lost) (await member.start()).on("removed", () => removed.push(member.id));
-  await eventually(() => removed.length === lost.length, "both to hear of it");
-  await eventually(() => lost.every(({ running }) => running.status().role !== "leader"), "none of them to lead");
+  await eventually(() => removed.length === lost.length, "both members to be notified of their removal");
+  await eventually(
+    () => lost.every(({ running }) => running.status().role !== "leader"),
+    "both old members to be non-leaders",
+  );
   await expect(lost[0]?.running.propose(bytes("x"))).rejects.toMatchObject({ code: "NOT_LEADER" });
   await node.propose(bytes("d"));
   expect(survivor.recorder.values).toEqual(["a", "b", "c", "d"]);
@@ -89,13 +92,13 @@ const saved = (changes: readonly ConfigChange[]) => ({
 });
 const self = { id: newId, address: "here", formerIds: [1] };
 
-test("nothing is written for who is a member already, nor for one who never was", () => {
+test("writes nothing if the ID is already a member or formerIds matches no member", () => {
   expect(survive(saved([change({ changes: [add(newId)] })]), self)).toBeUndefined();
   expect(survive(saved([]), { ...self, formerIds: [7] })).toBeUndefined();
   expect(survive(saved([]), { ...self, formerIds: [] })).toBeUndefined();
 });
 
-test("a joint change that the majority left half done is ended first", () => {
+test("first completes a joint change that the old cluster left unfinished", () => {
   const last = survive(saved([change({ transition: "explicit", changes: [add(2), add(3)] })]), self);
   expect(last?.hard).toEqual({ term: 5, vote: 0, commit: 14 });
   expect(last?.entries.map(({ index, term }) => [index, term])).toEqual([

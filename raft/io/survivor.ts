@@ -5,14 +5,14 @@ import { DamagedError } from "./errors.ts";
 export interface Survivor {
   readonly id: number;
   readonly address: string;
-  /** The ids of all members of the cluster that lost its majority, the survivor's former id among them. */
+  /** The IDs of all members of the cluster that lost quorum, including the survivor's previous ID. */
   readonly formerIds: readonly number[];
 }
 
 /**
- * What a survivor writes to become the only member of its cluster: a hard state that commits everything in its log, and
- * entries that remove all other members. Undefined when the survivor is a member already, or when `formerIds` names
- * none of the members.
+ * Returns the records that make a survivor the only member of its cluster: a hard state that commits its whole log, and
+ * entries that remove all other members. Returns undefined if the survivor is already a member, or if `formerIds`
+ * matches no member.
  */
 export function survive(
   saved: SavedState,

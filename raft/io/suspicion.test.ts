@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Role } from "../core/types.ts";
 import { Suspicion } from "./suspicion.ts";
 
-/** How a member reacts in each of these states when it hears that the process of member 3 is gone. */
+/** Returns a member's reaction to the exit of member 3 in each of the given states. */
 function reactions(states: readonly (readonly [leader: number, role: Role])[]): readonly string[] {
   const suspicion = new Suspicion();
   return states.map(([leader, role]) => {
@@ -17,14 +17,14 @@ function reactions(states: readonly (readonly [leader: number, role: Role])[]): 
   });
 }
 
-test("only the process of the leader matters", () => {
+test("reacts only to the exit of the leader", () => {
   expect(reactions([[2, "follower"]])).toEqual(["waits"]);
   expect(reactions([[0, "follower"]])).toEqual(["waits"]);
   expect(reactions([[1, "leader"]])).toEqual(["waits"]);
   expect(reactions([[3, "follower"]])).toEqual(["asks"]);
 });
 
-test("who waits already goes on waiting, and who asked in vain asks again", () => {
+test("keeps a running wait, and retries a failed campaign", () => {
   const states = [
     [3, "follower"],
     [0, "follower"],
@@ -35,7 +35,7 @@ test("who waits already goes on waiting, and who asked in vain asks again", () =
   expect(reactions(states)).toEqual(["asks", "waits", "asks later", "asks later", "waits"]);
 });
 
-test("the last words of the dead are no reason to believe it alive, and another leader ends the search", () => {
+test("suspects an exited leader again after its late messages, and stops once there is a new leader", () => {
   const states = [
     [3, "follower"],
     [3, "follower"],

@@ -1,19 +1,19 @@
 import type { RaftCore } from "../core/raft-core.ts";
 import type { Log } from "./types.ts";
 
-/** A member whose leader's process is gone campaigns within this many ticks. */
+/** A member campaigns within this many ticks after the leader's process exits. */
 const spreadTicks = 4;
-/** How many ticks a campaign that is under way may need on slow disks. */
+/** The number of ticks that a campaign may take on slow disks. */
 const campaignTicks = 2;
 
-/** Makes a member campaign soon after its leader's process was found gone. */
+/** Triggers an early election when the leader's process has exited. */
 export class Suspicion {
-  /** The leader whose process was found gone, until there is another leader; 0 for none. */
+  /** The ID of the exited leader until a new leader is known, otherwise 0. */
   #suspected = 0;
 
   /**
-   * Called each time that the process of member `id` is found gone. Draws a new random wait each time, so that members
-   * that campaigned at the same moment do not do so for ever.
+   * Called each time that member `id` is found to have exited. Picks a new random delay each time, so that simultaneous
+   * campaigns do not repeat forever.
    */
   gone(id: number, core: Pick<RaftCore, "soft" | "suspectLeader">, log: Log): void {
     const { leader, role } = core.soft;
@@ -21,10 +21,10 @@ export class Suspicion {
     const draw = Math.floor(Math.random() * spreadTicks);
     if (id === leader) {
       this.#suspected = id;
-      log("info", "the leader's process is gone", { leader: id });
+      log("info", "the leader's process has exited", { leader: id });
       core.suspectLeader(draw);
     } else if (id === this.#suspected && (role === "pre-candidate" || role === "candidate")) {
-      // No majority so far: the others did not know yet that the leader is gone, or campaigned at the same time.
+      // No quorum yet, because the other members had not detected the exit or campaigned at the same time.
       core.suspectLeader(campaignTicks + draw);
     }
   }

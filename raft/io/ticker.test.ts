@@ -20,13 +20,13 @@ function pass(ms: number): void {
   }
 }
 
-/** When ticks were given. */
+/** Records the time of each tick. */
 function ticksOf(together: number): { readonly times: readonly number[]; readonly ticker: Ticker } {
   const times: number[] = [];
   return { times, ticker: new Ticker({ tickMs: 100, tick: () => times.push(now), together: () => together }) };
 }
 
-test("ticks keep their pace, one by one or together", () => {
+test("ticks at a steady rate, individually or in batches", () => {
   const [single, triple] = [ticksOf(1), ticksOf(3)];
   pass(650);
   expect(single.times).toEqual([100, 200, 300, 400, 500, 600]);
@@ -37,10 +37,10 @@ test("ticks keep their pace, one by one or together", () => {
   expect([single.times.length, triple.times.length]).toEqual([6, 6]);
 });
 
-test("of the ticks that a busy process misses, a single one is made up for, and several are dropped", () => {
+test("makes up for one missed tick, but drops several missed ticks", () => {
   const { times, ticker } = ticksOf(1);
   pass(99);
-  now += 120; // Nothing runs meanwhile.
+  now += 120; // Simulate a blocked event loop.
   pass(90);
   expect(times).toEqual([220, 220, 300]);
   now += 500;
@@ -49,7 +49,7 @@ test("of the ticks that a busy process misses, a single one is made up for, and 
   ticker.stop();
 });
 
-test("a leader is woken up for its heartbeats alone, a follower for each tick", () => {
+test("wakes a leader only for heartbeats, and a follower for every tick", () => {
   const net = new Net([1, 2, 3], { voters: [1, 2, 3] }, { heartbeatTicks: 3 });
   expect(net.core(1).ticksTogether).toBe(1);
   net.elect(1);

@@ -1,13 +1,16 @@
 export interface TickerOptions {
   readonly tickMs: number;
   readonly tick: () => void;
-  /** How many ticks to give at once, when the last of them is due. Each time that an idle process wakes up costs more than its ticks. */
+  /**
+   * Returns the number of ticks to batch into one wakeup. For an idle process, a wakeup costs more than the ticks
+   * themselves.
+   */
   readonly together: () => number;
 }
 
 /**
- * Calls `tick` at a steady pace. After the event loop was blocked, most of the missed ticks are dropped: they would
- * start elections although messages of a living leader wait to be read.
+ * Calls `tick` at a steady rate. After the event loop was blocked, most missed ticks are dropped, because they would
+ * trigger an election while messages from a healthy leader are waiting to be read.
  */
 export class Ticker {
   readonly #options: TickerOptions;
@@ -24,7 +27,7 @@ export class Ticker {
     clearTimeout(this.#timer);
   }
 
-  /** `last` is when the last tick was due. */
+  /** `last` is the time at which the previous tick was due. */
   #wait(last: number): void {
     const { tickMs, tick, together } = this.#options;
     const ticks = together();
@@ -32,7 +35,7 @@ export class Ticker {
     this.#timer = setTimeout(
       () => {
         const now = performance.now();
-        // A timer that fires a little late is made up for by one more tick. If more ticks were missed, they are dropped.
+        // Make up for a single missed tick. If more ticks were missed, drop them.
         const missed = Math.floor((now - due) / tickMs);
         for (let given = missed === 1 ? -1 : 0; given < ticks; given += 1) tick();
         if (this.#stopped) return;

@@ -17,9 +17,9 @@ let authority: Authority;
 let stranger: Authority;
 let cluster: TestCluster;
 let hops: Map<number, Hop>;
-/** The certificate that each member shows when it calls others, by member. */
+/** The client certificate of each member, by member ID. */
 let shown: Map<number, Certificate>;
-/** The serial numbers of the certificates that member 1 saw, by member. */
+/** The certificate serial numbers that member 1 has seen, by member ID. */
 let seen: Map<number, string[]>;
 let refused: (from: number) => boolean;
 
@@ -57,7 +57,7 @@ function serialOf(certificate: Buffer): string {
   return new X509Certificate(certificate).serialNumber;
 }
 
-/** The options of a member. Each connection uses the certificate that the member has at that time. */
+/** Returns a member's options. Each new connection uses the member's current certificate. */
 function secure(id: number): object {
   if (!shown.has(id)) shown.set(id, authority.issue(peerName));
   return {
@@ -69,7 +69,7 @@ function secure(id: number): object {
     },
     authorize: (call: PeerCall, from: number) => {
       const serial = call.getAuthContext().sslPeerCertificate?.serialNumber;
-      if (serial === undefined || refused(from)) throw new Error("not one of ours");
+      if (serial === undefined || refused(from)) throw new Error("untrusted certificate");
       if (id === 1) seen.set(from, [...(seen.get(from) ?? []), serial]);
     },
   };
@@ -79,7 +79,7 @@ async function threeMembers(): Promise<readonly TestMember[]> {
   return [await cluster.found(secure(1)), await cluster.join(secure(2)), await cluster.join(secure(3))];
 }
 
-/** Commits a value, whoever leads: on a busy machine a cut connection can cost a leader its office. */
+/** Commits a value on the current leader. On a busy host, a cut connection can cause a leader change. */
 async function commit(value: string): Promise<void> {
   for (;;) {
     const { running } = await cluster.leader();
@@ -92,16 +92,16 @@ async function commit(value: string): Promise<void> {
   }
 }
 
-test("members talk over mutual TLS, and each shows who it is", async () => {
+test("connects members with mutual TLS and presents each member's certificate", async () => {
   const [leader] = await threeMembers();
   await leader?.running.propose(bytes("secret"));
   for (const member of cluster.members) {
-    await eventually(() => member.recorder.values.length === 1, "the entry everywhere");
+    await eventually(() => member.recorder.values.length === 1, "the entry on all members");
   }
   for (const id of [2, 3]) expect(seen.get(id)?.[0]).toBe(serialOf(shown.get(id)?.certificate ?? Buffer.alloc(0)));
 });
 
-test("a renewed certificate is shown from the next connection on, without a restart", async () => {
+test("uses a renewed certificate for the next connection without a restart", async () => {
   await threeMembers();
   const renewed = authority.issue(peerName);
   shown.set(2, renewed);
@@ -111,36 +111,39 @@ test("a renewed certificate is shown from the next connection on, without a rest
   await eventually(() => cluster.members[1]?.recorder.values.length !== 0, "the entry at the renewed member");
 });
 
-test("a member with a foreign certificate is heard by nobody, and the others do not mind", async () => {
+test("rejects a member with a certificate from another CA without affecting the cluster", async () => {
   const [leader, , third] = await threeMembers();
   await leader?.running.propose(bytes("before"));
   await third?.stop();
   const foreign = stranger.issue(peerName);
   shown.set(3, foreign);
   await third?.start(secure(3));
-  // The third member listens with a certificate of our authority, so it hears the others. Its own calls are refused.
+  // Member 3 has a trusted server certificate, so it receives messages. Only its outgoing calls are rejected.
   await leader?.running.propose(bytes("without it"));
-  await eventually(() => third?.running.status().leaderId === leader?.id, "the member to hear the leader");
+  await eventually(
+    () => third?.running.status().leaderId === leader?.id,
+    "the member to receive messages from the leader",
+  );
   expect(leader?.running.status().role).toBe("leader");
   shown.set(3, authority.issue(peerName));
-  await eventually(() => third?.recorder.values.length === 2, "the member to catch up with a certificate of ours");
+  await eventually(() => third?.recorder.values.length === 2, "the member to catch up with a trusted certificate");
   expect(seen.get(3)).toContain(serialOf(shown.get(3)?.certificate ?? Buffer.alloc(0)));
   expect(seen.get(3)).not.toContain(serialOf(foreign.certificate));
 });
 
-test("a peer that is refused at run time is let in again when it may", async () => {
+test("accepts a rejected peer again once it is authorized", async () => {
   await threeMembers();
   const leading = () => cluster.members.map(({ running }) => running.status()).find(({ role }) => role === "leader");
   refused = (from) => from === 3;
   hops.get(1)?.cut();
   await eventually(
     () => leading()?.members.every(({ id, reachable }) => reachable === (id !== 3)) ?? false,
-    "the leader to hear all others",
+    "the leader to reach all other members",
   );
   await commit("two are enough");
   refused = () => false;
   await eventually(
     () => leading()?.members.every(({ reachable }) => reachable === true) ?? false,
-    "the leader to hear it again",
+    "the leader to reach the member again",
   );
 });

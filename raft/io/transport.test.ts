@@ -13,7 +13,7 @@ import { raftService } from "./wire.ts";
 
 const mebibyte = 1024 * 1024;
 
-/** Steps that undo what a test did. The last one runs first. */
+/** Cleanup functions, which run in reverse order. */
 let undo: (() => unknown)[];
 let logged: { readonly level: string; readonly message: string; readonly fields: Record<string, unknown> }[];
 
@@ -42,7 +42,7 @@ function listen(server: grpc.Server): Promise<string> {
   });
 }
 
-/** A member that notes which messages it gets, and sends none. */
+/** Starts a fake member that records incoming messages and sends none. */
 async function listener(
   id: number,
   formerIds: readonly number[] = [],
@@ -112,7 +112,7 @@ function heartbeat(read: number): Sendable {
   return { kind: "heartbeat", from: 1, to: 2, term: 1, commit: 0, read };
 }
 
-test("a heartbeat does not wait behind entries", async () => {
+test("does not queue heartbeats behind entries", async () => {
   const { hop, address, heard } = await listener(2);
   const { link } = linkTo(2, address);
   link.send(heartbeat(1));
@@ -127,13 +127,13 @@ test("a heartbeat does not wait behind entries", async () => {
   link.flush();
   hop.thaw();
   await eventually(() => heard.length === 18, "all messages");
-  // The heartbeat has its own connection, so it overtakes even the appends that the network had already taken.
+  // Heartbeats use a separate connection, so they overtake even appends that are already in transit.
   expect(heard.findIndex((message) => message.heartbeat === 2)).toBeLessThan(2);
   const appends = heard.flatMap((message) => message.append ?? []);
   expect(appends).toEqual(appends.toSorted((left, right) => left - right));
 });
 
-test("a peer that does not read costs a bounded amount of memory, is told to the core, and delays nobody", async () => {
+test("bounds memory for a stalled peer, reports it to the core, and does not delay other peers", async () => {
   const [frozen, fast] = [await listener(2), await listener(3)];
   const [slowLink, fastLink] = [linkTo(2, frozen.address), linkTo(3, fast.address)];
   for (const { link } of [slowLink, fastLink]) {
@@ -149,13 +149,13 @@ test("a peer that does not read costs a bounded amount of memory, is told to the
     most = Math.max(most, slowLink.link.backlogBytes);
     fastLink.link.send(append(index, 1_000));
     fastLink.link.flush();
-    await eventually(() => fast.heard.length === index + 1, "the other peer to hear all");
+    await eventually(() => fast.heard.length === index + 1, "the other peer to receive all messages");
   }
   expect(most).toBeLessThan(outboxLimits.appendBytes + 2 * mebibyte);
   expect(slowLink.lost()).toBeGreaterThan(0);
 });
 
-test("writes go on while one of three members is frozen behind a backlog", async () => {
+test("keeps committing while one of three members is stalled with a backlog", async () => {
   const hops: Hop[] = [];
   const cluster = await TestCluster.create(async (_id, address) => {
     const { hop, address: own } = await Hop.to(address);
@@ -175,29 +175,29 @@ test("writes go on while one of three members is frozen behind a backlog", async
   await eventually(() => frozen.recorder.values.length === 24, "the frozen member to catch up", 30_000);
 });
 
-test("another member at an address is told so, once, and tried again", async () => {
+test("warns once and keeps retrying when a different member responds at the address", async () => {
   const { address } = await listener(2);
   linkTo(9, address);
   await eventually(() => logOf("lost the connection to a peer").length >= 2, "further attempts");
-  expect(logOf("a peer cannot be talked to").map(({ fields }) => fields["error"])).toEqual([
-    "5 NOT_FOUND: member 9 is not here; this is 2",
+  expect(logOf("failed to communicate with a peer").map(({ fields }) => fields["error"])).toEqual([
+    "5 NOT_FOUND: wrong member: expected 9, but reached 2",
   ]);
 });
 
-test("only who was left behind with a lost majority is told that it was removed", async () => {
+test("reports a removal only to members of the cluster that lost quorum", async () => {
   const { address } = await listener(2, [1, 9]);
   linkTo(9, address);
-  await eventually(() => logOf("a peer cannot be talked to").length === 1, "the answer to a former member");
+  await eventually(() => logOf("failed to communicate with a peer").length === 1, "the response to an old member");
   const { address: other } = await listener(2, [8, 9]);
   linkTo(9, other);
-  await eventually(() => logOf("a peer cannot be talked to").length === 2, "the answer to a new one");
-  expect(logOf("a peer cannot be talked to").map(({ fields }) => fields["error"])).toEqual([
+  await eventually(() => logOf("failed to communicate with a peer").length === 2, "the response to a new member");
+  expect(logOf("failed to communicate with a peer").map(({ fields }) => fields["error"])).toEqual([
     "9 FAILED_PRECONDITION: raft: this member was removed from the cluster",
-    "5 NOT_FOUND: member 9 is not here; this is 2",
+    "5 NOT_FOUND: wrong member: expected 9, but reached 2",
   ]);
 });
 
-test("a peer that answers with garbage is dropped and tried again", async () => {
+test("reconnects to a peer that sends a malformed response", async () => {
   const server = new grpc.Server();
   const garbage = { ...raftService.deliver, responseSerialize: () => Buffer.from([0xff, 0xff, 0xff]) };
   let calls = 0;
@@ -212,10 +212,10 @@ test("a peer that answers with garbage is dropped and tried again", async () => 
   );
   linkTo(2, await listen(server));
   await eventually(() => calls >= 3, "further attempts");
-  expect(logOf("a peer cannot be talked to").length).toBeGreaterThan(0);
+  expect(logOf("failed to communicate with a peer").length).toBeGreaterThan(0);
 });
 
-test("a port that speaks something else is tried again", async () => {
+test("keeps retrying a port that speaks another protocol", async () => {
   let connections = 0;
   const server = createServer((socket) => {
     connections += 1;
@@ -234,7 +234,7 @@ test("a port that speaks something else is tried again", async () => {
   await eventually(() => connections >= 3, "further attempts");
 });
 
-test("credentials that cannot be had just now are asked for again", async () => {
+test("retries when credentials are temporarily unavailable", async () => {
   const { address, heard } = await listener(2);
   let asked = 0;
   const link = new PeerLink({
@@ -256,7 +256,7 @@ test("credentials that cannot be had just now are asked for again", async () => 
   await eventually(() => heard.length === 1, "the message");
 });
 
-/** Sends these bytes to a member as one message of member 2. Resolves with the error that ended the stream, or null. */
+/** Sends raw bytes to a member as a message from member 2. Resolves with the error that closed the stream, or null. */
 function sendRaw(address: string, message: Buffer): Promise<grpc.ServiceError | null> {
   const client = new grpc.Client(address, grpc.credentials.createInsecure());
   undo.push(() => client.close());
@@ -270,7 +270,7 @@ function sendRaw(address: string, message: Buffer): Promise<grpc.ServiceError | 
   });
 }
 
-test("a stream is answered with headers at once, so that the caller need not keep what it has sent", async () => {
+test("sends response headers immediately, so that the caller can release its retry buffer", async () => {
   const { address } = await listener(2);
   const client = new grpc.Client(address, grpc.credentials.createInsecure());
   undo.push(() => client.close());
@@ -285,33 +285,43 @@ test("a stream is answered with headers at once, so that the caller need not kee
   await eventually(() => answered, "the headers, while the stream is open");
 });
 
-// An enum value that this version does not know.
+// An enum value that this version does not support.
 const transition = 7 as raft.ConfigChange.Transition;
 const entries = [{ term: 1, change: { transition, changes: [] } }];
 const nonsense = raft.Batch.encode({ messages: [{ term: 1, append: { previousIndex: 1, entries } }] }).finish();
 
 test.each([
-  { what: "garbage", message: Buffer.alloc(64, 0xff), code: grpc.status.INVALID_ARGUMENT, line: "makes no sense" },
-  { what: "half a message", message: Buffer.from([10, 20, 1]), code: grpc.status.INVALID_ARGUMENT, line: "makes no" },
+  { what: "garbage", message: Buffer.alloc(64, 0xff), code: grpc.status.INVALID_ARGUMENT, line: "invalid message" },
   {
-    what: "a later version",
+    what: "a truncated message",
+    message: Buffer.from([10, 20, 1]),
+    code: grpc.status.INVALID_ARGUMENT,
+    line: "invalid message",
+  },
+  {
+    what: "an unsupported enum value",
     message: Buffer.from(nonsense),
     code: grpc.status.INVALID_ARGUMENT,
-    line: "makes no sense",
+    line: "invalid message",
   },
-  { what: "too much", message: Buffer.alloc(5 * mebibyte), code: grpc.status.RESOURCE_EXHAUSTED, line: "broke off" },
-])("a peer that sends $what loses its stream, and the member lives on", async ({ message, code, line }) => {
+  {
+    what: "an oversized message",
+    message: Buffer.alloc(5 * mebibyte),
+    code: grpc.status.RESOURCE_EXHAUSTED,
+    line: "was interrupted",
+  },
+])("closes the stream and keeps running when a peer sends $what", async ({ message, code, line }) => {
   const cluster = await TestCluster.create();
   undo.push(() => cluster.close());
   const member = await cluster.found({ log });
   const error = await sendRaw(member.address, message);
   expect(error?.code).toBe(code);
-  await eventually(() => logged.some((entry) => entry.message.includes(line)), "a line in the log");
+  await eventually(() => logged.some((entry) => entry.message.includes(line)), "a log message");
   await member.running.propose(bytes("alive"));
   expect(member.fatal).toEqual([]);
 });
 
-test("a member that moves while all run is found at its new address", async () => {
+test("reaches a member at its new address after it moves at run time", async () => {
   const targets = new Map<number, string>();
   const hops = new Map<number, Hop>();
   const cluster = await TestCluster.create(async (id, address) => {

@@ -1,17 +1,17 @@
 import { StoppedError } from "./errors.ts";
 import { Listeners } from "./listeners.ts";
 
-/** Lets callers wait for a condition that only a turn of the driver can make true. */
+/** Lets callers wait for a condition that only a driver iteration can change. */
 export class Turns {
   readonly #listeners = new Listeners<void>();
   #over = false;
 
-  /** Called after every turn. All waiting callers check their conditions again. */
+  /** Called after every driver iteration to re-evaluate all pending conditions. */
   ended(): void {
     this.#listeners.emit();
   }
 
-  /** Called when the member stops. All waiting callers are rejected. */
+  /** Rejects all waiting callers. Called when the member stops. */
   close(): void {
     this.#over = true;
     this.#listeners.emit();

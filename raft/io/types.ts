@@ -3,7 +3,7 @@ import type { Role } from "../core/types.ts";
 import type { FileLayer } from "./files.ts";
 import type { OlderKey } from "./keys.ts";
 
-/** A member of the cluster, as all members agree on it. Its id never changes; its address may. */
+/** A member in the cluster configuration. Its ID never changes, but its address may. */
 export interface Member {
   /** From 1 to 2^48 - 1. */
   readonly id: number;
@@ -14,97 +14,103 @@ export interface Member {
 }
 
 /**
- * One committed proposal. Its index is the one that `propose` resolved with. Indexes may have gaps, because the log
- * also holds entries of its own.
+ * A committed proposal, with the index that `propose` resolved with. Indexes may have gaps, because the log also
+ * contains internal entries.
  */
 export interface AppliedEntry {
-  /** Grows from entry to entry, and is the same on every member. */
+  /** Strictly increasing, and the same on every member. */
   readonly index: number;
   /** The term of the leader that wrote it. */
   readonly term: number;
-  /** The data that was given to `propose`. It must not be changed. */
+  /** The data that was passed to `propose`. Do not modify it. */
   readonly data: Uint8Array;
 }
 
-/** The state that the members replicate. It gets committed entries only, each once per process, in the same order. */
+/**
+ * The replicated state machine. It receives each committed entry once per process, in the same order on every member.
+ */
 export interface StateMachine {
   /**
-   * Applies committed entries in order, synchronously. Throwing ends the member: members that differ are worse than a
-   * member that stops.
+   * Applies committed entries synchronously and in order. Throwing stops the member, because stopping is safer than
+   * diverging.
    */
   apply(entries: readonly AppliedEntry[]): void;
   /**
-   * Captures the state as of the last entry applied before the call, and then streams it. When it throws, an error is
-   * logged, the log keeps the entries that the snapshot would have replaced, and `snapshot` is called again after some
-   * more entries.
+   * Captures the state as of the last applied entry, and then streams it. If this throws, the error is logged, the log
+   * is not compacted, and `snapshot` is retried after some more entries.
    */
   snapshot(): AsyncIterable<Uint8Array>;
   /**
-   * Receives the snapshot that was just written, read back from disk and cut as `restore` would receive it. Must not
-   * change the state. When it throws, the new snapshot is discarded, and the previous snapshot and the log are kept.
+   * Verifies a newly written snapshot, which is read back from disk in the same chunks as for `restore`. Must not
+   * modify the state. If this throws, the new snapshot is discarded, and the previous snapshot and the log are kept.
    */
   verifySnapshot?(chunks: AsyncIterable<Uint8Array>, index: number): Promise<void>;
   /**
-   * Replaces the state with a snapshot that includes all entries up to `index`. Throwing ends the member, because half
-   * a state is of no use. If the member stops meanwhile, reading the chunks throws; `stop()` waits until `restore` has
-   * returned.
+   * Replaces the state with a snapshot that includes all entries up to `index`. Throwing stops the member, because a
+   * partially restored state is unusable. If the member stops during a restore, reading the chunks throws, and `stop()`
+   * waits for `restore` to return.
    */
   restore(chunks: AsyncIterable<Uint8Array>, index: number): Promise<void>;
 }
 
-/** "warn" and "error" deserve a look, "info" is for elections and snapshots, "debug" for connections. */
+/** "warn" and "error" need attention, "info" covers elections and snapshots, and "debug" covers connections. */
 export type LogLevel = "debug" | "info" | "warn" | "error";
 /** Receives the log messages of a member. Must not throw. */
 export type Log = (level: LogLevel, message: string, fields: Record<string, unknown>) => void;
 
-/** A peer's call as the server sees it, with the certificate and the metadata that `authorize` needs. */
+/** The server side of a peer's call, with the certificate and metadata that `authorize` needs. */
 export type PeerCall = Pick<grpc.ServerReadableStream<unknown, unknown>, "metadata" | "getPeer" | "getAuthContext">;
 
 /** The options of `startRaft`. The defaults suit a local network. */
 export interface RaftOptions {
-  /** From 1 to 2^48 - 1. Never use the id of one member again for another. */
+  /** From 1 to 2^48 - 1. Never reuse an ID for another member. */
   readonly id: number;
   /** The address that peers connect to, "host:port". */
   readonly address: string;
-  /** For this member alone; created if it does not exist. It holds everything that the member must not forget. */
+  /** The data directory for this member's persistent state. It is created if needed and must not be shared. */
   readonly directory: string;
   /** 32 bytes. Log and snapshots are encrypted with keys derived from it. */
   readonly encryptionKey?: Uint8Array;
   /**
-   * Keys with which existing files may have been written; "plain" allows files that are not encrypted. A file that
-   * needs any other key is refused with KeyMissingError. `keysInUse` tells which keys are still needed.
+   * Keys that existing files may be encrypted with. "plain" allows unencrypted files. A file that needs any other key
+   * causes a KeyMissingError. `keysInUse` reports which keys are still needed.
    */
   readonly olderKeys?: readonly OlderKey[];
-  /** For the first start of a new cluster: a list of exactly this member. Ignored when the directory holds state. */
+  /**
+   * Bootstraps a new cluster on the first start. Must list only this member. Ignored if the directory already holds
+   * state.
+   */
   readonly bootstrap?: readonly Member[];
   /**
-   * For the survivor of a cluster whose majority will never come back. Start it with a new `id`, and list here the ids
-   * of all members that the cluster had, the survivor's former id among them. It becomes the only member of its
-   * cluster, with everything that its log holds, acknowledged or not. Keep the ids here for as long as the other
-   * members may return, because they are then told that they were removed. Ignored once `id` is a member.
+   * Forces a new cluster after a permanent loss of quorum. Start the surviving member with a new `id`, and list the IDs
+   * of all previous members here, including its own previous ID. It becomes the only member and commits its whole log,
+   * including unacknowledged entries. Keep this option while old members may still return, so that they are notified of
+   * their removal. Ignored once `id` is a member.
    */
   readonly formerIds?: readonly number[];
-  /** A new state machine, to which nothing was applied. The member restores it from what is on disk. */
+  /** An empty state machine. The member restores it from disk. */
   readonly stateMachine: StateMachine;
   /** Called for every connection to a peer, because certificates are renewed while the process runs. */
   readonly channelCredentials: () => grpc.ChannelCredentials;
   /** The name expected in a peer's certificate, if it is not the host in the peer's address. */
   readonly peerName?: (id: number) => string | undefined;
-  /** Must throw to refuse a peer's call. `from` is the member id that the peer claims to have. */
+  /** Throw to reject a peer's call. `from` is the member ID that the peer claims. */
   readonly authorize?: (call: PeerCall, from: number) => void;
-  /** The length of a tick, in which elections and heartbeats are counted. It must be the same on all members. */
+  /**
+   * The duration of a tick, which is the unit for election timeouts and heartbeats. Must be the same on all members.
+   */
   readonly tickMs?: number;
   /**
-   * When members have not heard from the leader for this long, and for a random wait of up to half as much again, they
-   * elect another.
+   * The election timeout in ticks. Members start an election after this long without leader contact, plus up to 50%
+   * random jitter.
    */
   readonly electionTicks?: number;
-  /** How often a leader sends heartbeats. Must be less than `electionTicks`. */
+  /** The heartbeat interval in ticks. Must be less than `electionTicks`. */
   readonly heartbeatTicks?: number;
   /**
-   * Lets `readIndex` answer from the leader's lease, without asking a quorum. Only members with this option count for
-   * the lease. The price: such a member votes only when an election timeout has passed since it heard from a leader,
-   * and since its own start.
+   * Lets `readIndex` use the leader's lease instead of contacting a quorum. Only members with this option count toward
+   * the lease. In exchange, such a member does not vote until an election timeout after its last leader contact and
+   * after its own startup.
    */
   readonly leaseReads?: boolean;
   /** A snapshot is taken after this many entries, or after 64 MiB of them (or the size of the last snapshot, if that is larger). */
@@ -112,26 +118,28 @@ export interface RaftOptions {
   /** This many entries before a snapshot stay in the log, up to 32 MiB. */
   readonly keepEntries?: number;
   /**
-   * Called before every snapshot, for limits that change while the member runs. The result replaces `snapshotEntries`
-   * and `keepEntries`; with undefined, these two count.
+   * Called before every snapshot, to support changing limits at run time. The result overrides `snapshotEntries` and
+   * `keepEntries`, unless it is undefined.
    */
   readonly logLimits?: () => LogLimits | undefined;
-  /** For a slow member that it can reach, a leader keeps more than `keepEntries`, up to this many bytes of entries. */
+  /** The maximum size of the entries that a leader keeps beyond `keepEntries` for a slow but reachable member. */
   readonly keepBytes?: number;
   /**
-   * The largest size of a proposal. Entries are sent whole, so the peers' gRPC servers must take messages of this size
-   * and 64 KiB more. Without `grpc.max_receive_message_length` a server takes 4 MiB.
+   * The maximum size of a proposal. Entries are never split, so the peers' gRPC servers must accept messages of this
+   * size plus 64 KiB. The default for `grpc.max_receive_message_length` is 4 MiB.
    */
   readonly maxProposalBytes?: number;
   /** When this many bytes are written but not committed, later proposals wait in a queue. */
   readonly maxUncommittedBytes?: number;
-  /** The size of one preallocated file of the log. */
+  /** The size of a preallocated log segment. */
   readonly segmentBytes?: number;
-  /** Receives log messages. By default there is no log. */
+  /** Receives log messages. By default, nothing is logged. */
   readonly log?: Log;
-  /** Replaces the file system of this machine, for tests and measurements. */
+  /** Overrides the file system, for tests and benchmarks. */
   readonly files?: FileLayer;
-  /** Called when the disk failed or the state machine threw, so that the member cannot go on. End the process then. */
+  /**
+   * Called when the member must stop because the disk failed or the state machine threw. The process should then exit.
+   */
   readonly onFatal: (error: Error) => void;
 }
 
@@ -146,13 +154,13 @@ export interface LogLimits {
 }
 
 /**
- * What a member knows at one moment, which may be out of date. Only a leader that `readIndex` has just confirmed knows
- * the present state.
+ * A member's current view of the cluster, which may be stale. It is only authoritative on a leader that `readIndex` has
+ * just confirmed.
  */
 export interface RaftStatus {
   /** This member's id. */
   readonly id: number;
-  /** Grows with every election. */
+  /** Increases with every election. */
   readonly term: number;
   /** "leader" or "follower"; "pre-candidate" and "candidate" during an election. Learners are followers. */
   readonly role: Role;
@@ -160,33 +168,36 @@ export interface RaftStatus {
   readonly leaderId: number;
   /** The leader's address, if it is known. */
   readonly leaderAddress?: string;
-  /** All entries up to this index are durable on a majority, as far as this member knows. */
+  /** The highest index that this member has seen committed on a quorum. */
   readonly commitIndex: number;
   /** All entries up to this index are in this member's state machine. */
   readonly appliedIndex: number;
   /**
-   * `reachable` is set on the leader only: whether it has heard from the member within the last election timeout.
-   * `fullDirectory` is the directory of a member that has no space for the log. Such a member is reachable, but does
-   * not help to commit. The leader and candidates learn this of every member, a follower only of itself.
+   * `reachable` is set only on the leader, and is true if the member has responded within the last election timeout.
+   * `fullDirectory` is the data directory of a member whose disk is full. Such a member is reachable but does not help
+   * to commit entries. Leaders and candidates report this for every member, and followers only for themselves.
    */
   readonly members: readonly (Member & { readonly reachable?: boolean; readonly fullDirectory?: string })[];
-  /** The disk has no space for the log. Until it has, this member neither leads nor takes proposals. */
+  /** True while the disk has no space for the log. This member then cannot be leader or accept proposals. */
   readonly diskFull: boolean;
 }
 
-/** The options of every call that waits. */
+/** Options for all asynchronous calls. */
 export interface CallOptions {
-  /** Ends the wait: the call rejects with the signal's reason. What was written already may still take effect. */
+  /**
+   * Aborts the wait, so that the call rejects with the signal's reason. An entry that was already written may still
+   * take effect.
+   */
   readonly signal?: AbortSignal;
 }
 
 /** The options of calls that wait for a new member. */
 export interface MembershipOptions extends CallOptions {
-  /** How long a new member may take to catch up before it is removed again, in milliseconds. 60,000 by default. */
+  /** How long a new member may take to catch up before it is removed again, in milliseconds. The default is 60,000. */
   readonly catchUpMs?: number;
 }
 
-/** One of several membership changes that `changeMembers` makes as one. */
+/** One of the membership changes that `changeMembers` applies atomically. */
 export type MembershipChange =
   | { readonly kind: "add"; readonly id: number; readonly address: string }
   | { readonly kind: "remove"; readonly id: number };
@@ -194,22 +205,22 @@ export type MembershipChange =
 /** The options of `readIndex`. */
 export interface ReadOptions extends CallOptions {
   /**
-   * "quorum", the default, asks a majority and is correct whatever the clocks do. "lease" needs no round trip while the
-   * leader's lease holds, and is correct as long as the speeds of the members' monotonic clocks differ by less than a
-   * tenth. Without `leaseReads` it is the same as "quorum".
+   * "quorum" (the default) confirms leadership with a majority and does not depend on clocks. "lease" avoids the round
+   * trip while the leader's lease is valid, and is correct if the members' monotonic clocks drift by less than 10%.
+   * Without `leaseReads`, it behaves like "quorum".
    */
   readonly consistency?: "quorum" | "lease";
   /**
-   * For a follower that reads its own state machine: its id, and the term in its status when it asked. Its question
-   * counts as its answer to the leader, so that of three members nobody else is asked. The index may not be applied on
-   * the leader yet.
+   * For a follower read: the follower's ID and its term at the time of the request. The request counts as the
+   * follower's confirmation of the leader, so a three-member cluster needs no further round trip. The returned index
+   * may not be applied on the leader yet.
    */
   readonly reader?: { readonly id: number; readonly term: number };
 }
 
-/** One running member. */
+/** A running Raft member. */
 export interface RaftNode {
-  /** What this member knows now. The call costs next to nothing. */
+  /** Returns this member's current status. This call is cheap. */
   status(): RaftStatus;
   /**
    * Proposes an entry. Resolves with its index once it is committed and applied on this member. Rejects with
@@ -217,45 +228,55 @@ export interface RaftNode {
    * StoppedError, or the signal's reason.
    */
   propose(data: Uint8Array, options?: CallOptions): Promise<number>;
-  /** For linearizable reads. Resolves once all that was committed before the call is applied here. Leader only. */
+  /**
+   * For linearizable reads. Resolves once every entry committed before the call has been applied on this member. Leader
+   * only.
+   */
   readIndex(options?: ReadOptions): Promise<number>;
   /**
-   * Resolves once all entries up to `index` are in this member's state machine. With an index that a leader's
-   * `readIndex` has just resolved with, a follower can answer linearizable reads itself.
+   * Resolves once this member has applied all entries up to `index`. A follower can serve a linearizable read after
+   * waiting for an index from the leader's `readIndex`.
    */
   applied(index: number, options?: CallOptions): Promise<void>;
-  /** Adds a learner, waits until it has caught up, makes it a voter. Repeating it with the same address is harmless. */
+  /** Adds a learner, waits until it has caught up, and promotes it to voter. Idempotent for the same address. */
   addMember(member: { readonly id: number; readonly address: string }, options?: MembershipOptions): Promise<void>;
-  /** Resolves at once if there is no such member. If a leader removes itself: once it no longer leads. */
+  /**
+   * Removes a member. Resolves immediately if it does not exist. A leader that removes itself resolves after stepping
+   * down.
+   */
   removeMember(id: number, options?: CallOptions): Promise<void>;
   /**
-   * Tells all members the new address of a member. That member may listen at both addresses for a while, or move before
-   * this call: it tells its address to each peer that it connects to.
+   * Updates a member's address in the configuration. The member may listen on both addresses for a while, or move
+   * before this call, because it advertises its address to each peer that it connects to.
    */
   updateMember(member: { readonly id: number; readonly address: string }, options?: CallOptions): Promise<void>;
   /**
-   * Makes several changes as one: all new members catch up as learners, then one joint change makes them voters and
-   * removes the leaving members. Resolves once that is complete. All or nothing, except that learners stay when the
-   * signal fires early.
+   * Applies several changes atomically: new members catch up as learners, and then one joint change promotes them and
+   * removes the departing members. Resolves once that is complete. If the signal aborts early, the added learners
+   * remain.
    */
   changeMembers(changes: readonly MembershipChange[], options?: MembershipOptions): Promise<void>;
-  /** Hands the leadership to `to`, or to the reachable voter with the most entries. Resolves once that member leads. */
+  /**
+   * Transfers leadership to `to`, or to the most up-to-date reachable voter. Resolves once that member is the leader.
+   */
   transferLeadership(to?: number, options?: CallOptions): Promise<void>;
   /**
-   * Changes the encryption key. Before you call this, make sure that the next start of the member will get the new key:
-   * once this resolves, every new file is encrypted with it. Files with older keys are replaced as soon as their
-   * entries are applied.
+   * Rotates the encryption key. Persist the new key before calling this, because every new file is encrypted with it
+   * once the call resolves. Files with older keys are replaced as soon as their entries are applied.
    */
   rotateKey(newKey: Uint8Array, options?: CallOptions): Promise<void>;
   /**
-   * Names of the keys that a restart would need, the current one first; "plain" stands for no encryption. `nameOfKey`
-   * of "raft-ts/keys" tells the name of a key.
+   * Returns the names of the keys that a restart would need, with the current key first. "plain" means unencrypted. Use
+   * `nameOfKey` from "raft-ts/keys" to get the name of a key.
    */
   keysInUse(): readonly string[];
   /** "status": role, term, leader, members or diskFull changed. "removed": this member is no longer in the cluster. */
   on(event: "status", listener: (status: RaftStatus) => void): () => void;
   /** Returns a function that removes the listener. Listeners must not throw. */
   on(event: "removed", listener: () => void): () => void;
-  /** Stops this member, with a clean mark in its log. Waiting calls reject. Closing the gRPC server is left to you. */
+  /**
+   * Stops this member and writes a clean-shutdown marker to its log. Pending calls reject. The caller must close the
+   * gRPC server.
+   */
   stop(): Promise<void>;
 }

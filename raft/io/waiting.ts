@@ -1,13 +1,16 @@
 export interface Patience {
-  /** The longest time to wait. Without it there is no limit. */
+  /** The timeout. If omitted, the wait is unlimited. */
   readonly ms?: number;
   readonly signal: AbortSignal;
 }
 
-/** Settles as the promise does, or rejects when the signal fires or `ms` have passed. The promise itself goes on. */
+/**
+ * Settles like the promise, or rejects if the signal aborts or `ms` elapse first. The underlying operation is not
+ * cancelled.
+ */
 export function patient<Value>(promise: Promise<Value>, { ms, signal }: Patience): Promise<Value> {
   return new Promise((resolve, reject) => {
-    const silence = (): void => fail(new Error(`nothing came for ${ms} ms`));
+    const silence = (): void => fail(new Error(`timed out after ${ms} ms`));
     const timer = ms === undefined ? undefined : setTimeout(silence, ms);
     const abort = (): void => fail(signal.reason);
     const leave = (): void => {

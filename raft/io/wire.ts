@@ -28,16 +28,16 @@ export const raftService = {
   },
 } as const satisfies grpc.ServiceDefinition;
 
-/**
- * The metadata of every call, known before the first message: the caller's id, the id of the member that it wants to
- * reach, and the caller's address.
- */
+/** The metadata keys of every call: the caller's ID, the target member's ID and the caller's address. */
 export const metadataKey = { from: "raft-from", to: "raft-to", address: "raft-address" } as const;
 
-/** The details of the gRPC status that tells a member that it was removed from the cluster. */
+/** The gRPC status details that notify a member of its removal. Peers match this text, so it must not change. */
 export const removedDetails = "raft: this member was removed from the cluster";
 
-/** The details of the gRPC status that says that the process lives, but runs no member yet, or no longer. */
+/**
+ * The gRPC status details for a live process that is not running a member. Peers match this text, so it must not
+ * change.
+ */
 export const notRunningDetails = "raft: no member runs here";
 
 function serializeDone(done: raft.Done.$Shape): Buffer {

@@ -7,7 +7,7 @@ export interface Certificate {
   readonly certificate: Buffer;
 }
 
-/** A certificate authority for tests, which makes certificates as an operator would. */
+/** A test certificate authority that issues certificates with openssl, as an operator would. */
 export class Authority {
   readonly certificate: Buffer;
   readonly #directory: string;
@@ -20,7 +20,7 @@ export class Authority {
     this.certificate = this.#make(name, ["-addext", "basicConstraints=critical,CA:TRUE"]).certificate;
   }
 
-  /** Issues a certificate for `name` that is good for both ends of a connection. */
+  /** Issues a certificate for `name` that is valid for both client and server authentication. */
   issue(name: string): Certificate {
     this.#count += 1;
     const signer = ["-CA", this.#path(this.#name, "pem"), "-CAkey", this.#path(this.#name, "key")];

@@ -5,7 +5,7 @@ import * as grpc from "@grpc/grpc-js";
 import { addRaftService, startRaft } from "../io/raft-node.ts";
 import type { AppliedEntry, RaftNode, RaftOptions, RaftStatus, StateMachine } from "../io/types.ts";
 
-/** A state machine that remembers every applied entry, as text. */
+/** A state machine that records every applied entry as a string. */
 export class Recorder implements StateMachine {
   values: string[] = [];
   restores = 0;
@@ -22,7 +22,7 @@ export class Recorder implements StateMachine {
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const parts: Uint8Array[] = [];
     for await (const chunk of chunks) parts.push(chunk);
-    // The cast holds because `snapshot` above wrote it.
+    // The cast is safe because `snapshot` above wrote this JSON.
     this.values = JSON.parse(Buffer.concat(parts).toString()) as string[];
     this.restores += 1;
   }
@@ -38,7 +38,7 @@ export class TestMember {
   readonly server: grpc.Server;
   readonly fatal: Error[] = [];
   lastSnapshot = 0;
-  /** Makes a new state machine for each start. */
+  /** Creates a new state machine for each start. */
   makeRecorder: () => Recorder = () => new Recorder();
   recorder = new Recorder();
   node: RaftNode | undefined;
@@ -70,7 +70,7 @@ export class TestMember {
   }
 
   get running(): RaftNode {
-    if (this.node === undefined) throw new Error(`member ${this.id} does not run`);
+    if (this.node === undefined) throw new Error(`member ${this.id} is not running`);
     return this.node;
   }
 
@@ -84,7 +84,7 @@ export class TestMember {
 /** Returns the address at which the other members reach a member that listens at `address`. */
 export type AddressFor = (id: number, address: string) => Promise<string>;
 
-/** Members in one process, talking gRPC over loopback. */
+/** An in-process cluster whose members communicate over gRPC on loopback. */
 export class TestCluster {
   readonly members: TestMember[] = [];
   readonly #root: string;
@@ -98,7 +98,7 @@ export class TestCluster {
     this.#credentials = credentials;
   }
 
-  /** `addressFor` may put a forwarder between the members. */
+  /** `addressFor` can put a proxy in front of each member. */
   static async create(
     addressFor: AddressFor = (_id, address) => Promise.resolve(address),
     credentials: () => grpc.ServerCredentials = () => grpc.ServerCredentials.createInsecure(),
@@ -106,7 +106,7 @@ export class TestCluster {
     return new TestCluster(await mkdtemp(join(tmpdir(), "raft-test-")), addressFor, credentials);
   }
 
-  /** Makes a member whose server listens, but whose Raft node is not started yet. */
+  /** Creates a member whose gRPC server is listening, but whose Raft node is not started yet. */
   async prepare(): Promise<TestMember> {
     const id = this.members.length + 1;
     const server = new grpc.Server();
@@ -157,7 +157,7 @@ export class TestCluster {
     };
     await eventually(() => find() !== undefined, "a leader", deadlineMs);
     const leader = find();
-    if (leader === undefined) throw new Error("the leader is gone again");
+    if (leader === undefined) throw new Error("the leader was lost again");
     return leader;
   }
 
@@ -173,13 +173,13 @@ export function until(node: RaftNode, condition: (status: RaftStatus) => boolean
   return eventually(() => condition(node.status()), "the expected status", deadlineMs);
 }
 
-/** Checks the condition every 2 ms, so that a test waits no longer than it must. */
+/** Polls the condition every 2 ms, to keep tests fast. */
 export function eventually(condition: () => boolean, what: string, deadlineMs = 10_000): Promise<void> {
   const deadline = performance.now() + deadlineMs;
   return new Promise((resolve, reject) => {
     const look = (): void => {
       if (condition()) resolve();
-      else if (performance.now() > deadline) reject(new Error(`waited ${deadlineMs} ms in vain for ${what}`));
+      else if (performance.now() > deadline) reject(new Error(`timed out after ${deadlineMs} ms waiting for ${what}`));
       else setTimeout(look, 2);
     };
     look();

@@ -1,14 +1,14 @@
 import { type FileLayer, realFiles } from "../io/files.ts";
 
-/** A call that is about to reach the file system; `path` is the file or directory that it is about. */
+/** An intercepted file system call. `path` is the file or directory that it operates on. */
 export interface FileCall {
   readonly name: keyof FileLayer;
   readonly path: string;
 }
 
 /**
- * The real file system, except that `before` is called ahead of each operation. It may throw in place of the operation,
- * delay it, or return how many bytes a read or write may handle at most.
+ * Wraps the real file system and calls `before` ahead of each operation. The hook may throw, delay the operation, or
+ * return a byte limit for a read or write.
  */
 export function faultyFiles(before: (call: FileCall) => Promise<number | undefined> | number | undefined): FileLayer {
   const paths = new Map<number, string>();
@@ -51,7 +51,7 @@ export function faultyFiles(before: (call: FileCall) => Promise<number | undefin
     rename: async (from, to) => {
       await before({ name: "rename", path: to });
       await realFiles.rename(from, to);
-      // A file that is open is known by its new name from now on.
+      // Track open files under their new name.
       for (const [file, name] of paths) if (name === from) paths.set(file, to);
     },
     unlink: async (name) => {
@@ -73,7 +73,7 @@ export function faultyFiles(before: (call: FileCall) => Promise<number | undefin
   };
 }
 
-/** An error as Node's file functions throw it. */
+/** Creates an error like those thrown by Node's fs functions. */
 export function systemError(code: "ENOSPC" | "EDQUOT" | "EIO"): Error {
   return Object.assign(new Error(`${code}: injected`), { code });
 }

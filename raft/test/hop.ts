@@ -1,21 +1,19 @@
 import { connect, createServer, type Server, type Socket } from "node:net";
 
-/** One direction of a connection. `inward` is from the caller, whom `callerOf` may have identified, to the target. */
+/** One direction of a connection. `inward` is from the caller (identified by `callerOf`, if set) to the target. */
 export interface Flow {
   readonly caller: number | undefined;
   readonly inward: boolean;
 }
 
 export interface HopOptions {
-  /** "host:port" to listen on; by default a free port of 127.0.0.1. */
+  /** The "host:port" to listen on. Defaults to a free port on 127.0.0.1. */
   readonly listen?: string;
-  /** Identifies the caller by the first bytes of the connection. */
+  /** Identifies the caller from the first bytes of the connection. */
   readonly callerOf?: (first: Buffer) => number | undefined;
 }
 
-/**
- * A forwarder on loopback that can go dead: connections stay open, but no bytes get through, as behind a pulled cable.
- */
+/** A loopback TCP proxy that can simulate an unplugged cable: connections stay open, but no bytes get through. */
 export class Hop {
   readonly #target: string;
   readonly #server: Server;
@@ -25,7 +23,7 @@ export class Hop {
   #held: (flow: Flow) => boolean = () => false;
   #cuts: number[] = [];
   #sinceCut = 0;
-  /** The bytes that went to the target; its answers don't count. */
+  /** The number of bytes forwarded to the target, excluding responses. */
   forwardedBytes = 0;
 
   private constructor(target: string, server: Server, options: HopOptions) {
@@ -56,27 +54,27 @@ export class Hop {
     this.hold(() => false);
   }
 
-  /** From now on bytes wait in all directions for which `held` returns true, also on later connections. */
+  /** Blocks every direction for which `held` returns true, on existing and future connections. */
   hold(held: (flow: Flow) => boolean): void {
     this.#held = held;
     for (const pipe of this.#pipes) pipe.hold(held(pipe.flow));
   }
 
-  /** Breaks every connection; new ones can be made at once. */
+  /** Breaks all existing connections. New connections are still accepted. */
   cut(): void {
     for (const socket of this.#sockets) socket.destroy();
   }
 
   /**
-   * Cuts all connections each time that the next number of bytes in the list has gone to the target, and takes the
-   * number off the list.
+   * Breaks all connections each time the next byte count in the list has been forwarded to the target. Consumes the
+   * list.
    */
   cutAfter(forwardedBytes: number[]): void {
     this.#cuts = forwardedBytes;
     this.#sinceCut = 0;
   }
 
-  /** Lets new connections through, while the frozen ones stay frozen until `thaw`. */
+  /** Allows new connections, but keeps existing connections frozen until `thaw`. */
   forget(): void {
     this.#held = () => false;
   }
@@ -131,12 +129,12 @@ export class Hop {
   #keep(socket: Socket): void {
     this.#sockets.add(socket);
     socket.on("close", () => this.#sockets.delete(socket));
-    // The other end is closed as well, see `#pipe`; the error itself needs no report.
+    // `#pipe` closes the other side, so the error can be ignored.
     socket.on("error", () => undefined);
   }
 }
 
-/** Forwards the bytes of one direction, unless the direction is held or the receiver is slow. */
+/** Forwards one direction of a connection, pausing while it is blocked or the receiver is slow. */
 class Pipe {
   readonly flow: Flow;
   readonly #from: Socket;
@@ -147,7 +145,7 @@ class Pipe {
     this.#from = from;
     this.flow = flow;
     from.on("data", (bytes) => {
-      // Without back-pressure the bytes for a frozen or slow target would fill this process's memory.
+      // Without backpressure, data for a frozen or slow target would fill this process's memory.
       this.#full = !to.write(bytes);
       if (this.#full) from.pause();
     });

@@ -12,7 +12,7 @@ const coreOptionsForTests: Omit<CoreOptions, "id"> = {
   applyUnsaved: false,
 };
 
-/** A core that starts from a snapshot at index 1 with this configuration. */
+/** Creates a core that starts from a snapshot at index 1 with the given configuration. */
 export function coreOf(id: number, config: Partial<ConfigState>, options: Partial<CoreOptions> = {}): RaftCore {
   const mark = { index: 1, term: 1, config: { ...emptyConfigState, ...config } };
   return new RaftCore(
@@ -28,13 +28,13 @@ export function coreOf(id: number, config: Partial<ConfigState>, options: Partia
   );
 }
 
-/** Cores that save and apply at once, and exchange messages until none has anything left to send. */
+/** A set of in-memory cores that save and apply instantly, and exchange messages until they are idle. */
 export class Net {
   readonly cores: ReadonlyMap<number, RaftCore>;
   readonly applied = new Map<number, Entry[]>();
   readonly reads: { readonly member: number; readonly id: number; readonly index: number }[] = [];
   readonly seen: Message[] = [];
-  /** Messages for which this returns false are lost. */
+  /** Messages for which this returns false are dropped. */
   passes: (message: Message) => boolean = () => true;
 
   constructor(ids: readonly number[], config: Partial<ConfigState>, options: Partial<CoreOptions> = {}) {
@@ -43,11 +43,11 @@ export class Net {
 
   core(id: number): RaftCore {
     const core = this.cores.get(id);
-    if (core === undefined) throw new Error(`there is no member ${id}`);
+    if (core === undefined) throw new Error(`member ${id} not found`);
     return core;
   }
 
-  /** Lets `id` campaign, so that it becomes the leader if the others vote for it. */
+  /** Makes `id` campaign, and delivers all resulting messages. */
   elect(id: number): void {
     this.core(id).campaign();
     this.settle();

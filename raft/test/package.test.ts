@@ -15,7 +15,10 @@ let root: string;
 let project: string;
 let modules: string;
 
-/** Packs the package offline and installs it as npm would, where the sources in the repository are out of reach. */
+/**
+ * Packs the package offline and installs it like npm would, in a directory that cannot resolve the repository's
+ * sources.
+ */
 beforeAll(async () => {
   root = await mkdtemp(join(tmpdir(), "raft-package-"));
   modules = dirname(dirname(createRequire(import.meta.url).resolve("typescript/package.json")));
@@ -74,14 +77,14 @@ console.log(started.map(({ counter }) => counter.sum).join(), parts.join());
 process.exit();
 `;
 
-test("the counter of the README counts on three members, on the packed package and plain Node", async () => {
+test("runs the README's counter example on three members with the packed package and plain Node", async () => {
   expect(counterExample().split("\n").length).toBeLessThan(60);
   await writeFile(join(project, "main.ts"), main);
   const { stdout } = await run(process.execPath, ["main.ts"], { cwd: project, env: {}, timeout: buildDeadlineMs });
   expect(stdout).toBe("42,42,42 function,16,true,true\n");
 }, 120_000);
 
-test("the packed declarations satisfy a strict compiler, without the package's sources", async () => {
+test("type-checks the packed declarations in strict mode without the package's sources", async () => {
   const compilerOptions = {
     target: "es2024",
     module: "nodenext",
@@ -96,21 +99,21 @@ test("the packed declarations satisfy a strict compiler, without the package's s
   await writeFile(join(project, "tsconfig.json"), JSON.stringify({ compilerOptions, include: ["*.ts"] }));
   const tsc = join(modules, ".bin", "tsc");
   const outcome = await run(tsc, ["-p", project]).then(
-    () => "no complaints",
+    () => "no errors",
     (error: { readonly stdout: string }) => error.stdout,
   );
-  expect(outcome).toBe("no complaints");
+  expect(outcome).toBe("no errors");
 }, 120_000);
 
-test("the package holds what it needs and nothing else", async () => {
+test("contains the required files and nothing else", async () => {
   const installed = join(project, "node_modules", "raft-ts");
   const files = (await readdir(installed, { recursive: true, withFileTypes: true }))
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name).slice(installed.length + 1));
-  const strange = files.filter((name) => !/^dist\/(core|io|proto\/gen)\/[a-z-]+(\.d\.ts|\.js)$/.test(name));
+  const strange = files.filter((name) => !/^dist\/(core|io|proto\/gen)\/([a-z]+\/)?[a-z-]+(\.d\.ts|\.js)$/.test(name));
   expect(strange.sort()).toEqual(["DIVERGENCE.md", "LICENSE", "README.md", "package.json"]);
   const text = await readFile(join(installed, "package.json"), "utf8");
-  // The cast holds because package.json in the sources has such entries.
+  // The cast is safe because the source package.json has entries of this type.
   const { exports } = JSON.parse(text) as { exports: Record<string, Record<string, string> | string> };
   const targets = Object.values(exports).flatMap((entry) =>
     typeof entry === "string" ? [entry] : Object.values(entry),

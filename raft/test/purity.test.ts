@@ -21,7 +21,7 @@ const banned = [
   /\bPromise\b/,
 ];
 
-/** All sources but the shell (io), tests, benchmarks and generated files. */
+/** All sources except io, tests, benchmarks and generated files. */
 const pure = readdirSync(packageDirectory, { withFileTypes: true })
   .filter((entry) => entry.isDirectory() && !impure.has(entry.name))
   .flatMap(({ name }) =>
@@ -29,7 +29,7 @@ const pure = readdirSync(packageDirectory, { withFileTypes: true })
   )
   .filter((file) => file.endsWith(".ts") && !file.endsWith(".d.ts") && !file.endsWith(".test.ts"));
 
-test("outside of io, test and bench nothing imports a module, a clock or dice, or waits", () => {
+test("uses no external modules, clocks, randomness or async code outside io, test and bench", () => {
   expect(pure.length).toBeGreaterThan(15);
   const wrong = pure.flatMap((file) => {
     const code = readFileSync(join(packageDirectory, file), "utf8").replace(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, "");
@@ -38,7 +38,7 @@ test("outside of io, test and bench nothing imports a module, a clock or dice, o
   expect(wrong).toEqual([]);
 });
 
-test("the core does not know the shell", () => {
+test("does not import io from the core", () => {
   const text = pure.map((file) => readFileSync(join(packageDirectory, file), "utf8")).join("\n");
   expect(text.match(/from "[^"]*\/io\/[^"]*"/g)).toBeNull();
 });

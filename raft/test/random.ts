@@ -1,4 +1,4 @@
-/** A small random number generator with a seed: the same seed gives the same run on any machine. */
+/** A small seeded random number generator. The same seed gives the same sequence on every host. */
 export class Random {
   #state: number;
 
@@ -15,7 +15,7 @@ export class Random {
     return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
   }
 
-  /** A whole number in [0, bound). */
+  /** Returns an integer in [0, bound). */
   below(bound: number): number {
     return Math.floor(this.next() * bound);
   }

@@ -6,7 +6,7 @@ import { readme } from "./readme.ts";
 
 const source = (path: string): string => readFileSync(new URL(`../${path}`, import.meta.url), "utf8");
 
-/** The cells of the README's table under a heading, row by row, without the header. */
+/** Returns the rows of the README table under a heading, without the header row. */
 function table(heading: string): readonly (readonly string[])[] {
   const section = new RegExp(`^#+ ${heading}\\n([\\s\\S]*?)(?=^#)`, "m").exec(readme())?.[1] ?? "";
   const rows = section.split("\n").filter((line) => line.startsWith("|"));
@@ -18,17 +18,17 @@ function table(heading: string): readonly (readonly string[])[] {
   );
 }
 
-/** The name in a cell such as `addMember({ id, address })`. */
+/** Extracts the name from a cell such as `addMember({ id, address })`. */
 function nameIn(cell: string | undefined): string {
   return /^`(\w+)/.exec(cell ?? "")?.[1] ?? `no name in ${cell}`;
 }
 
-/** The text between the braces of an interface in io/types.ts. */
+/** Returns the body of an interface in io/types.ts. */
 function bodyOf(name: string): string {
   return new RegExp(`^export interface ${name} .*\\{\\n([\\s\\S]*?)^\\}`, "m").exec(source("io/types.ts"))?.[1] ?? "";
 }
 
-test("the README has every option and no other", () => {
+test("documents exactly the existing options in the README", () => {
   const options = [...bodyOf("RaftOptions").matchAll(/^ {2}readonly (\w+)(\??):/gm)];
   expect(options.length).toBeGreaterThan(15);
   const required = options.filter(([, , optional]) => optional === "").map(([, name]) => name);
@@ -38,14 +38,14 @@ test("the README has every option and no other", () => {
   expect(saidRequired.sort()).toEqual(required.sort());
 });
 
-test("the defaults in the README are those of the code", () => {
+test("documents the actual default values in the README", () => {
   const least: RaftOptions = {
     id: 1,
     address: "a:1",
     directory: "d",
     stateMachine: { apply: () => undefined, snapshot: async function* () {}, restore: async () => undefined },
     channelCredentials: () => {
-      throw new Error("nobody connects");
+      throw new Error("this test opens no connections");
     },
     onFatal: () => undefined,
   };
@@ -64,7 +64,7 @@ test("the defaults in the README are those of the code", () => {
   expect(none.filter(([cell]) => nameIn(cell) in settings)).toEqual([]);
 });
 
-test("the README has every error code with its class, and no other", () => {
+test("documents exactly the existing error codes and classes in the README", () => {
   const text = source("io/errors.ts");
   const errors = [...text.matchAll(/^export class (\w+) extends RaftError \{[\s\S]*?super\(\s*"([A-Z_]+)"/gm)];
   expect(errors.length).toBe([...text.matchAll(/ extends RaftError /g)].length);
@@ -72,7 +72,7 @@ test("the README has every error code with its class, and no other", () => {
   expect(rows.sort()).toEqual(errors.map(([, name, code]) => `${code} ${name}`).sort());
 });
 
-test("the README has every method and every event, and no other", () => {
+test("documents exactly the existing methods and events in the README", () => {
   const body = bodyOf("RaftNode");
   const methods = new Set([...body.matchAll(/^ {2}(\w+)\(/gm)].map(([, name]) => name));
   expect(
@@ -84,18 +84,18 @@ test("the README has every method and every event, and no other", () => {
   expect(table("Events").map(([cell]) => nameIn(cell))).toEqual(events);
 });
 
-/** In these files every export and every member needs a comment, in the others only the exports. */
+/** These files need a comment on every export and every member. Other files need comments only on exports. */
 const memberwise = ["io/types.ts", "core/raft-core.ts"];
 const others = ["io/errors.ts", "io/raft-node.ts", "io/keys.ts", "io/files.ts", "core/types.ts"];
 
-test.each([...memberwise, ...others])("everything public in %s has a comment that says what it is", (file) => {
+test.each([...memberwise, ...others])("has a doc comment on every public declaration in %s", (file) => {
   const lines = source(file).split("\n");
   const counts = memberwise.includes(file)
     ? /^(export | {2}(readonly |get )?(?!constructor)[a-z]\w+[?(:])/
     : /^export /;
   const silent = lines.filter((line, at) => {
     const before = lines[at - 1] ?? "";
-    // Of several overloads only the first needs a comment.
+    // Only the first overload needs a comment.
     return counts.test(line) && !/\*\/$/.test(before) && !/^ {2}on\(/.test(before);
   });
   expect(lines.filter((line) => counts.test(line)).length).toBeGreaterThan(1);

@@ -7,7 +7,7 @@ export function readme(): string {
   return readFileSync(new URL("../README.md", import.meta.url), "utf8");
 }
 
-/** The replicated counter that the README has as its example. */
+/** Returns the replicated counter example from the README. */
 export function counterExample(): string {
   return /```ts\n([\s\S]*?)```/.exec(readme())?.[1] ?? "";
 }

@@ -5,7 +5,7 @@ import { isPromise, LogWriter, type Save, segmentName } from "../io/log-writer.t
 import { type Cut, LogReplay, type Replayed } from "../io/replay.ts";
 import type { Random } from "./random.ts";
 
-/** What a log contains, in a form that can be compared. */
+/** The content of a log, in a comparable form. */
 export interface Content {
   readonly hard: HardState;
   readonly entries: readonly Entry[];
@@ -14,18 +14,18 @@ export interface Content {
 
 export interface LogBytes {
   readonly segments: readonly Buffer[];
-  /** The content after each save; the first one is the empty log. */
+  /** The content after each save, starting with the empty log. */
   readonly contents: readonly Content[];
-  /** The last file was durable up to this offset, and something in the file proves it. */
+  /** The offset up to which the last segment is provably durable. */
   readonly provenTo: number;
 }
 
-/** Zeros for the blocks that are allocated ahead: damage there must not matter, or must be noticed. */
+/** Zeros that represent preallocated space. Corruption there must be either harmless or detected. */
 const blankBytes = 48;
 
 const emptyContent: Content = { hard: { term: 0, vote: 0, commit: 0 }, entries: [], mark: undefined };
 
-/** Writes one file for each group of saves, as the log on disk would, and records the content after each save. */
+/** Writes one segment per group of saves, as DiskLog would, and records the content after each save. */
 export function writeLog(
   groups: readonly (readonly Save[])[],
   options: { readonly key: Key; readonly random: Random; readonly idleAtEnd: boolean },
@@ -38,7 +38,7 @@ export function writeLog(
     const { bytes } = writer.next({ key: options.key, salt: saltOf(options.random) });
     const parts = [bytes];
     let position = bytes.length;
-    // A new file counts only once its first frame is durable.
+    // A new segment exists only once its first frame is durable.
     synced = position;
     provenTo = position;
     for (const save of saves) {
@@ -58,7 +58,7 @@ export function writeLog(
   return { segments, contents, provenTo };
 }
 
-/** Writes one more save after a replayed log, in a new file, as a restarted member would. */
+/** Writes one more save in a new segment after a replayed log, as a restarted member would. */
 export function continueLog(replayed: Replayed, save: Save, options: { key: Key; random: Random }): Buffer {
   const writer = new LogWriter(replayed);
   const { bytes } = writer.next({ key: options.key, salt: saltOf(options.random) });
@@ -73,7 +73,7 @@ export interface ReplayedBytes {
   readonly cut: Cut | undefined;
 }
 
-/** Replays the files of a log as a starting member reads them. */
+/** Replays the log segments as a starting member would. */
 export function replayBytes(segments: readonly Buffer[], keys: KeyRing): ReplayedBytes {
   const replay = new LogReplay({ keys, keepFrom: 0 });
   let cut: Cut | undefined;
@@ -88,7 +88,7 @@ export function contentOf({ hard, entries, mark }: Content): string {
   return JSON.stringify({ hard, entries: entries.map(plainEntry), mark });
 }
 
-/** The offset of each frame in a file, and the end of the last one. */
+/** Returns the offset of each frame in a segment, followed by the end of the last frame. */
 export function frameOffsets(segment: Buffer): readonly number[] {
   const offsets: number[] = [];
   let at = fileHeaderBytes;
@@ -99,7 +99,7 @@ export function frameOffsets(segment: Buffer): readonly number[] {
   return [...offsets, at];
 }
 
-/** The content of a log after one more save, computed independently of the code that reads logs. */
+/** Returns the log content after one more save, computed independently of the replay code. */
 export function after(content: Content, { hard, mark, entries }: Save): Content {
   let kept = content.entries;
   if (mark !== undefined) {

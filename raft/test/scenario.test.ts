@@ -8,8 +8,8 @@ import { playScenario } from "./scenario/play.ts";
 const own = join(import.meta.dirname, "../scenario");
 const ofEtcd = etcdScenarios === undefined ? [] : scenariosIn(etcdScenarios);
 
-describe.runIf(etcdScenarios !== undefined)("scenarios of etcd/raft", () => {
-  test("are in the directory that the environment variable ETCD_RAFT_SCENARIOS names", () => {
+describe.runIf(etcdScenarios !== undefined)("etcd/raft scenarios", () => {
+  test("finds scenario files in the ETCD_RAFT_SCENARIOS directory", () => {
     expect(ofEtcd).not.toEqual([]);
   });
 
@@ -18,8 +18,8 @@ describe.runIf(etcdScenarios !== undefined)("scenarios of etcd/raft", () => {
   });
 });
 
-describe("scenarios of our own", () => {
-  test("there are some", () => {
+describe("raft-ts scenarios", () => {
+  test("finds at least one scenario file", () => {
     expect(scenariosIn(own).length).toBeGreaterThanOrEqual(20);
   });
 
@@ -31,7 +31,7 @@ describe("scenarios of our own", () => {
     expect({ differences, error }).toEqual({ differences: [], error: undefined });
   });
 
-  test.each(scenariosIn(own))("%s tells its story first, and has every output in full", (_, file) => {
+  test.each(scenariosIn(own))("%s starts with a description and has complete expected output", (_, file) => {
     const text = readFileSync(file, "utf8");
     const { commands, outputs } = playScenario(text);
     expect(text).toMatch(/^# \S/);
@@ -39,7 +39,7 @@ describe("scenarios of our own", () => {
   });
 });
 
-describe("what differs is noticed", () => {
+describe("output comparison", () => {
   const text = `
 add-nodes 3 voters=(1,2,3) index=10
 ----
@@ -131,15 +131,15 @@ propose 3 nobody-leads-here
 raft proposal dropped
 `;
 
-  test("this agrees", () => {
+  test("passes on an unmodified scenario", () => {
     expect(playScenario(text)).toMatchObject({ differences: [], error: undefined });
   });
 
   const lines = text.split("\n");
-  // The numbers of all lines that are printed and compared: no blank lines, commands or logging.
+  // The numbers of all compared output lines, which excludes blank lines, commands and log messages.
   const counting = lines.flatMap((line, at) => (/^(>|dropped|\d|raft p| +(?! |INFO))/.test(line) ? [at] : []));
 
-  test("whatever line of it is saved, sent, applied or reported otherwise", () => {
+  test("fails when any expected line is changed", () => {
     const unnoticed = counting.filter((changed) => {
       const other = lines.map((line, at) => (at === changed ? `${line}0` : line)).join("\n");
       return playScenario(other).differences.length !== 1;
@@ -148,7 +148,7 @@ raft proposal dropped
     expect(unnoticed.map((at) => lines[at])).toEqual([]);
   });
 
-  test("whatever line of it is missing", () => {
+  test("fails when any expected line is missing", () => {
     const unnoticed = counting.filter((missing) => {
       const other = lines.filter((_, at) => at !== missing).join("\n");
       return playScenario(other).differences.length === 0;
@@ -157,31 +157,35 @@ raft proposal dropped
   });
 });
 
-describe("what cannot be played is told with its line", () => {
+describe("scenario errors with line numbers", () => {
   const setUp = "add-nodes 2 voters=(1,2) index=10\n----\nok\n\ncampaign 1\n----\nok\n\n";
 
   test.each([
     ["a command that does not exist", `${setUp}frobnicate 1\n----\nok\n`, '9: unknown command "frobnicate"'],
-    ["a member that does not exist", `${setUp}campaign 3\n----\nok\n`, "9: there is no member 3 yet"],
+    ["a member that does not exist", `${setUp}campaign 3\n----\nok\n`, "9: member 3 does not exist yet"],
     ["an option that does not exist", "add-nodes 1 voter=(1) index=2\n----\nok\n", "1: .*unknown option voter="],
     ["a message type that does not exist", `${setUp}deliver-msgs 1 type=MsgX\n----\nok\n`, "9: .*MsgX"],
-    ["a word where a number is due", `${setUp}tick-election one\n----\nok\n`, '9: "one" is not a number'],
-    ["delivering what is dropped", `${setUp}deliver-msgs 1 drop=1\n----\nok\n`, "9: .*both delivered and dropped"],
-    ["an argument that is missing", `${setUp}transfer-leadership to=2\n----\nok\n`, "9: .*lacks from="],
-    ["output that is missing", "campaign 1\n", '1: no "----"'],
+    ["a non-numeric argument", `${setUp}tick-election one\n----\nok\n`, '9: "one" is not a number'],
+    [
+      "messages that are both delivered and dropped",
+      `${setUp}deliver-msgs 1 drop=1\n----\nok\n`,
+      "9: .*both delivered and dropped",
+    ],
+    ["a missing argument", `${setUp}transfer-leadership to=2\n----\nok\n`, "9: .*is missing from="],
+    ["missing output", "campaign 1\n", '1: no "----"'],
   ])("%s", (_, text, error) => {
     expect(playScenario(text).error).toMatch(new RegExp(`^${error}`));
   });
 
-  test("an invariant of a core that breaks", () => {
+  test("reports a violated core invariant", () => {
     const options = "voters=(1) index=2 disable-conf-change-validation=true";
     const text = `add-nodes 1 ${options}\n----\n\ncampaign 1\n----\n\nstabilize log-level=none\n----\n\n`;
     const { error } = playScenario(`${text}propose-conf-change 1\n----\n\nstabilize\n----\n`);
-    expect(error).toMatch(/^13: raft invariant broken: a committed change fits/);
+    expect(error).toMatch(/^13: raft invariant violated: a committed change must be valid/);
   });
 });
 
-describe("what a command refuses is its output", () => {
+describe("command errors as output", () => {
   const setUp =
     "log-level none\n----\n\nadd-nodes 2 voters=(1,2) index=10\n----\n\ncampaign 1\n----\n\nstabilize\n----\n\n";
 

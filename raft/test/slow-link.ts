@@ -9,8 +9,8 @@ interface LinkSpeed {
 const unlimited: LinkSpeed = { megabitsPerSecond: Number.POSITIVE_INFINITY, rttMs: 0 };
 
 /**
- * A TCP proxy that behaves like a slow link with an unlimited queue, which is the worst case for heartbeats. All connections share the
- * rate of each direction. The bytes are forwarded in pieces of arbitrary sizes.
+ * A TCP proxy that simulates a slow link with an unbounded queue, which is the worst case for heartbeats. All
+ * connections share the bandwidth in each direction. Data is forwarded in chunks of arbitrary size.
  */
 export class SlowLink {
   speed = unlimited;
@@ -20,7 +20,7 @@ export class SlowLink {
   readonly #sockets = new Set<Socket>();
   readonly #server = createServer({ noDelay: true });
 
-  /** Forwards to that "host:port". */
+  /** Creates a link that forwards to the given "host:port". */
   static async to(target: string): Promise<SlowLink> {
     const link = new SlowLink();
     const [host = "", port = ""] = target.split(":");
@@ -35,7 +35,7 @@ export class SlowLink {
 
   get address(): string {
     const address = this.#server.address();
-    if (address === null || typeof address === "string") throw new Error("expected a TCP address");
+    if (address === null || typeof address === "string") throw new Error("the server is not listening on a TCP port");
     return `127.0.0.1:${address.port}`;
   }
 
@@ -54,7 +54,7 @@ export class SlowLink {
   #forward(from: Socket, to: Socket, direction: Direction): void {
     this.#sockets.add(from);
     from.on("data", (bytes: Buffer) => direction.send(bytes, to));
-    from.on("error", () => undefined); // "close" follows.
+    from.on("error", () => undefined); // A "close" event follows.
     from.on("close", () => {
       this.#sockets.delete(from);
       direction.end(to);
@@ -71,9 +71,9 @@ interface Piece {
 
 class Direction {
   deliveredBytes = 0;
-  /** The most bytes that were on the link at the same time. */
+  /** The peak number of bytes in flight on the link. */
   peakBytes = 0;
-  /** Called after each delivered piece. */
+  /** Called after each delivered chunk. */
   onDelivered: () => void = () => undefined;
   readonly #speed: () => LinkSpeed;
   #queue: Piece[] = [];

@@ -5,7 +5,7 @@ import { createInterface } from "node:readline";
 import { expect, test } from "vitest";
 import { eventually } from "./cluster.ts";
 
-/** A command that has a workshop, and in it a stopped process (SIGSTOP). */
+/** A script that creates a RunScope with a stopped child process (SIGSTOP). */
 const command = `
 import { spawn } from "node:child_process";
 const { exitOnSignals, Workshop } = await import(${JSON.stringify(new URL("./workshop.ts", import.meta.url).href)});
@@ -20,7 +20,7 @@ child.once("spawn", () => {
 `;
 
 test.each(["SIGTERM", "SIGINT", "SIGHUP"] as const)(
-  "a command that gets %s leaves no process and no folder",
+  "leaves no process or directory behind when the command receives %s",
   async (signal) => {
     const running = spawn(process.execPath, ["--input-type=module", "--eval", command]);
     const [line] = await once(createInterface(running.stdout), "line");
@@ -29,7 +29,7 @@ test.each(["SIGTERM", "SIGINT", "SIGHUP"] as const)(
     running.kill(signal);
     await once(running, "exit");
     expect(existsSync(folder)).toBe(false);
-    await eventually(() => !isRunning(pid), "the process in the workshop to end");
+    await eventually(() => !isRunning(pid), "the child process to exit");
   },
 );
 

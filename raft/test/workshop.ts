@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-/** A temporary folder and the child processes of a run. None of them outlives the run, however it ends. */
+/** Owns the temporary directory and child processes of a run, and cleans them up however the run exits. */
 export class Workshop {
   readonly folder: string;
   readonly #children = new Set<ChildProcess>();
@@ -14,22 +14,22 @@ export class Workshop {
     process.on("exit", this.#onExit);
   }
 
-  /** Makes this workshop responsible for a process, which is killed with it at the latest. */
+  /** Registers a child process to be killed during cleanup. */
   adopt(child: ChildProcess): void {
     this.#children.add(child);
     child.once("exit", () => this.#children.delete(child));
   }
 
-  /** Kills the processes, and removes the folder unless somebody wants to look into it (`keep`). */
+  /** Kills the processes, and removes the directory unless `keep` is set for debugging. */
   clear({ keep = false }: { readonly keep?: boolean } = {}): void {
     process.removeListener("exit", this.#onExit);
     for (const child of this.#children) child.kill("SIGKILL");
-    // Killed processes may still be writing their last file, so the removal is tried again.
+    // Retry the removal, because a killed process may still be writing its last file.
     if (!keep) rmSync(this.folder, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
   }
 }
 
-/** For commands: a signal ends the process by a normal exit, so that its workshop is cleared. */
+/** Turns termination signals into a normal exit, so that a command's RunScope is cleaned up. */
 export function exitOnSignals(): void {
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => process.exit(130));
 }

@@ -17,7 +17,7 @@ export interface CampaignOptions {
   readonly kills: number;
   readonly seed: number;
   readonly clients: number;
-  /** Whether the members hold leases, from which the leader then answers about half of the reads. */
+  /** Whether leases are enabled. The leader then serves about half of the reads from its lease. */
   readonly leases: boolean;
   readonly progress: (line: string) => void;
 }
@@ -27,24 +27,24 @@ export interface Report {
   readonly operations: { readonly ok: number; readonly failed: number; readonly unknown: number };
   readonly leaderChanges: number;
   readonly longestGapMs: number;
-  /** The longest time from the end of a round, when everything is repaired, to the next successful write. */
+  /** The longest time from the end of a round, when all faults are repaired, to the next successful write. */
   readonly slowestRecoveryMs: number;
   readonly verdict: string;
-  /** Empty if the cluster kept all its promises. */
+  /** Empty if no guarantee was violated. */
   readonly problems: readonly string[];
-  /** The folder with the members' directories and the history; it is kept only if there are problems. */
+  /** The directory with the members' data and the history. It is kept only if there are problems. */
   readonly kept: string | undefined;
 }
 
 type Counted = "rounds" | "kills" | "restarts" | "stops" | "cuts" | "resets" | "changes";
 
 const progressDeadlineMs = 60_000;
-/** One round out of this many replaces a member. */
+/** A member is replaced once every this many rounds. */
 const roundsPerChange = 6;
 
 /**
- * Kills, stops and cuts off members under load, round after round, until there were enough kills. Each round ends with
- * a repair; at the end the history of the clients is checked.
+ * Kills, pauses and partitions members under load until the kill count is reached. Each round ends by repairing all
+ * faults. Finally, the client history is checked.
  */
 export async function campaign(options: CampaignOptions): Promise<Report> {
   const cluster = await ProcessCluster.create(options.members, options.leases);
@@ -114,7 +114,7 @@ class Campaign {
   async #round(): Promise<void> {
     this.#counts.rounds += 1;
     const change = this.#counts.rounds % roundsPerChange === 2 ? this.#replaceSomebody() : Promise.resolve();
-    // The result is awaited below; until then a failure must not count as unhandled.
+    // The result is awaited below. Prevent an unhandled rejection until then.
     change.catch(() => undefined);
     const effects: Promise<void>[] = [];
     for (const { afterMs, fault } of drawRound(this.#random, this.#options.members)) {
@@ -133,19 +133,19 @@ class Campaign {
     );
   }
 
-  /** Waits for a successful write that began after everything was repaired: there must be one in time. */
+  /** Waits for a successful write that started after the repair, and throws on timeout. */
   async #progress(): Promise<void> {
     const start = this.#history.now();
     const { problems } = this.#cluster;
     await eventually(
       () => this.#history.newestWriteCall >= start || problems.length > 0,
-      "a successful write after all was repaired",
+      "a successful write after the repair",
       progressDeadlineMs,
     );
     this.#slowestRecoveryMs = Math.max(this.#slowestRecoveryMs, (this.#history.now() - start) / 1_000);
   }
 
-  /** Adds a new member and removes an old one, while faults may hit both. */
+  /** Adds a new member and removes an old member while faults are being injected. */
   async #replaceSomebody(): Promise<void> {
     const [leaver] = this.#find([this.#random.below(this.#cluster.members.length)]);
     const atOnce = this.#random.chance(0.5);
@@ -160,7 +160,7 @@ class Campaign {
     this.#counts.changes += 1;
   }
 
-  /** Causes a fault, and resolves when the fault is over, even if the members have not recovered yet. */
+  /** Injects a fault. Resolves when the fault is over, even if the members have not recovered yet. */
   async #commit(fault: Fault): Promise<void> {
     switch (fault.kind) {
       case "kill":
@@ -218,7 +218,7 @@ class Campaign {
   #waysOf({ apart, deaf, mute }: Extract<Fault, { kind: "cut" }>): readonly Way[] {
     const inside = new Set(this.#find(apart));
     const outside = this.#cluster.members.filter((member) => !inside.has(member));
-    // If every member is cut off, none of them hears any other.
+    // If all members are selected, partition each member from every other member.
     const others = outside.length === 0 ? [...inside] : outside;
     return [...inside].flatMap((member) =>
       others.flatMap((other) => [

@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 const run = promisify(execFile);
 const newKey = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"];
 
-/** Makes a certificate authority for one cluster, as files. */
+/** Creates the CA certificate and key files for one cluster. */
 export async function makeAuthority(directory: string): Promise<void> {
   await mkdir(directory, { recursive: true });
   const files = ["-keyout", join(directory, "ca.key"), "-out", join(directory, "ca.pem")];
@@ -15,8 +15,8 @@ export async function makeAuthority(directory: string): Promise<void> {
 }
 
 /**
- * Issues a member's certificate. Its common name tells a called member who calls; its DNS name covers every `callName`
- * that the other members call it by.
+ * Issues a member's certificate. The common name identifies the member as a client, and the DNS name matches every
+ * `callName` that peers use for it.
  */
 export async function issueCertificate(directory: string, id: number): Promise<void> {
   const authority = ["-CA", join(directory, "ca.pem"), "-CAkey", join(directory, "ca.key")];
@@ -37,12 +37,12 @@ export function commonName(id: number): string {
   return `member-${id}`;
 }
 
-/** The TLS server name by which member `from` calls `to`. A hop can read it in the first bytes of the connection. */
+/** Returns the TLS server name that member `from` uses for member `to`. The proxy reads it from the ClientHello. */
 export function callName(from: number, to: number): string {
   return `from-${from}.to-${to}.raft.test`;
 }
 
-/** The id of the member that connects, from the server name that it asks for. */
+/** Extracts the calling member's ID from the TLS server name. */
 export function callerIn(first: Buffer): number | undefined {
   const found = /from-(\d+)\.to-\d+\.raft\.test/.exec(first.toString("latin1"));
   return found === null ? undefined : Number(found[1]);

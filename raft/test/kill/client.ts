@@ -4,10 +4,10 @@ import type { History, Outcome } from "./history.ts";
 import type { MemberProcess } from "./member-process.ts";
 import type { Answer, Request } from "./words.ts";
 
-/** Refusals after which it is certain that nothing was written. */
+/** Error codes that guarantee that nothing was written. */
 const certain = new Set(["NOT_LEADER", "QUEUE_FULL"]);
 const answerDeadlineMs = { least: 200, most: 1_500 } as const;
-/** The clients take new keys after this many requests per key, or a key's history would get too long to be checked. */
+/** Clients switch to new keys after this many requests per key, to keep each key's history short enough to check. */
 const requestsPerKey = 150;
 
 export interface ClientOptions {
@@ -15,11 +15,11 @@ export interface ClientOptions {
   readonly seed: number;
   readonly members: () => readonly MemberProcess[];
   readonly history: History;
-  /** Shared by all clients: the number of their requests. */
+  /** The total request count, shared by all clients. */
   readonly tally: { requests: number };
 }
 
-/** A client that sends one request after the other, to the member that it takes for the leader or to any other. */
+/** A client that sends sequential requests, usually to the last known leader and sometimes to a random member. */
 export class Client {
   readonly #options: ClientOptions;
   readonly #random: Random;
@@ -43,7 +43,7 @@ export class Client {
     const { id, history } = this.#options;
     const request = this.#draw();
     const call = history.now();
-    // A former leader that was stopped for a while may answer after the deadline, and must be right even then.
+    // A paused former leader may respond after the deadline, and that response must still be correct.
     const late = (answer: Answer): void => {
       if (request.kind === "read") history.record(id, request, call, outcomeOf(answer));
     };
@@ -53,8 +53,8 @@ export class Client {
   }
 
   /**
-   * Every fourth client only reads. It stays with a leader that may have been replaced meanwhile, while the other
-   * clients soon find the successor: a leader that does not know that it was replaced must not answer reads.
+   * Every fourth client is read-only. It sticks with a leader that may have been replaced, while the other clients move
+   * to the successor. This tests that a stale leader does not serve reads.
    */
   get #readsOnly(): boolean {
     return this.#options.id % 4 === 0;

@@ -10,12 +10,12 @@ const changeDeadlineMs = 90_000;
 const agreementDeadlineMs = 90_000;
 const questionDeadlineMs = 10_000;
 
-/** A cluster of members in processes of their own, with a network between them that can be cut. */
+/** A cluster with one process per member, connected by a network that can be partitioned. */
 export class ProcessCluster {
   readonly #workshop = new Workshop("raft-kill-");
   readonly network = new Network();
   readonly problems: string[] = [];
-  /** The leader of each term: there must never be two. */
+  /** The leader of each term, used to detect two leaders in one term. */
   readonly leaders = new Map<number, number>();
   readonly #leaseReads: boolean;
   #members: readonly MemberProcess[] = [];
@@ -37,12 +37,12 @@ export class ProcessCluster {
     return cluster;
   }
 
-  /** The folder with all files of the run. */
+  /** The directory that holds all files of the run. */
   get root(): string {
     return this.#workshop.folder;
   }
 
-  /** The processes that are members, or are to become members. */
+  /** The processes that are members or are being added. */
   get members(): readonly MemberProcess[] {
     return this.#members;
   }
@@ -52,7 +52,7 @@ export class ProcessCluster {
     return leading.sort((left, right) => right.status.term - left.status.term)[0];
   }
 
-  /** Starts a process that the members do not know of yet. */
+  /** Starts a process without adding it to the cluster. */
   async prepare(): Promise<MemberProcess> {
     this.#lastId += 1;
     const id = this.#lastId;
@@ -95,19 +95,18 @@ export class ProcessCluster {
     await Promise.all(this.#left.splice(0).map((member) => member.retire()));
   }
 
-  /** Starts all members that do not run, and waits until every member is ready. */
+  /** Starts all stopped members and waits until every member is ready. */
   async startAll(): Promise<void> {
     await Promise.all(this.#members.map((member) => member.untilReady()));
   }
 
   /**
-   * Waits until all members have the same state and the same list of members, and one of them leads. A new leader
-   * learns which entries its predecessor acknowledged only with the first commit of its own term, and before that all
-   * members may agree on an older state: so a quorum read comes first.
+   * Waits until there is a leader and all members have the same state and membership. It starts with a quorum read,
+   * because until a new leader commits an entry in its term, all members may agree on an outdated state.
    */
   async agreement(): Promise<Dump> {
     const read = { kind: "read", key: "", consistency: "quorum" } as const;
-    await this.#insist({ kind: "request", request: read }, "a read by quorum at the end");
+    await this.#insist({ kind: "request", request: read }, "the final quorum read");
     const deadline = performance.now() + agreementDeadlineMs;
     for (;;) {
       const answers = await Promise.all(this.#members.map((one) => one.ask({ kind: "dump" }, questionDeadlineMs)));
@@ -117,12 +116,12 @@ export class ProcessCluster {
       const complete = first !== undefined && first.members.join() === ids.join();
       const texts = new Set(dumps.map((dump) => JSON.stringify(dump)));
       if (complete && texts.size === 1 && this.leader !== undefined) return first;
-      if (performance.now() > deadline) throw new Error(`the members do not agree: ${differences(dumps)}`);
+      if (performance.now() > deadline) throw new Error(`the members did not converge: ${differences(dumps)}`);
       await new Promise(setImmediate);
     }
   }
 
-  /** What every member says of itself, to help find the cause of a failure. */
+  /** Returns the status of every member, for debugging a failure. */
   async describe(): Promise<string> {
     const lines = this.#members.map(async (member) => {
       const answer = await member.ask({ kind: "dump" }, questionDeadlineMs);
@@ -143,13 +142,15 @@ export class ProcessCluster {
     return join(this.root, "certificates");
   }
 
-  /** Its process runs on until `retireLeavers`, because an operator might leave a removed member running, too. */
+  /**
+   * The process keeps running until `terminateRemoved`, because an operator might also leave a removed member running.
+   */
   #forget(member: MemberProcess): void {
     this.#members = this.#members.filter((other) => other !== member);
     this.#left.push(member);
   }
 
-  /** Asks the leader, or the members in turn, until one of them has done it. Asking again is harmless. */
+  /** Retries an idempotent command on the leader, or on each member in turn, until it succeeds. */
   async #insist(question: Question, what: string): Promise<void> {
     let done = false;
     let asking = false;
@@ -174,18 +175,22 @@ export class ProcessCluster {
   #watch(id: number, { leads, term }: MemberStatus): void {
     if (!leads) return;
     const other = this.leaders.get(term) ?? id;
-    if (other !== id) this.problems.push(`members ${other} and ${id} both led in term ${term}`);
+    if (other !== id) this.problems.push(`members ${other} and ${id} were both leader in term ${term}`);
     this.leaders.set(term, id);
   }
 }
 
-/** A loopback address for this test process alone, so that a member's port stays free while the member restarts. */
+/**
+ * Returns a loopback address that is unique to this test process, so that a member's port stays free during a restart.
+ */
 function ownHost(number: number): string {
   return `127.${1 + (process.pid % 250)}.${Math.floor(process.pid / 250) % 250}.${number}`;
 }
 
 function differences(dumps: readonly (Dump | undefined)[]): string {
   return dumps
-    .map((dump) => (dump === undefined ? "no answer" : `applied ${dump.appliedIndex}, members ${dump.members.join()}`))
+    .map((dump) =>
+      dump === undefined ? "no response" : `applied ${dump.appliedIndex}, members ${dump.members.join()}`,
+    )
     .join("; ");
 }

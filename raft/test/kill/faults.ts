@@ -1,18 +1,17 @@
 import type { Random } from "../random.ts";
 
-/** A member by its position in the current list of members, or the member that leads at that moment. */
+/** A member's position in the current member list, or the current leader. */
 export type Victim = number | "leader";
 
 export type Fault =
   /**
-   * Kills the victims and starts them again after `downMs`. With `againMs` they are killed once more, that long after
-   * this start.
+   * Kills the victims and restarts them after `downMs`. With `againMs`, kills them again that long after the restart.
    */
   | { readonly kind: "kill"; readonly victims: readonly Victim[]; readonly downMs: number; readonly againMs?: number }
   | { readonly kind: "stop"; readonly victims: readonly Victim[]; readonly forMs: number }
   /**
-   * Cuts the victims off from the other members: if `deaf` they receive nothing, if `mute` nobody receives anything
-   * from them.
+   * Partitions the victims from the other members. `deaf` blocks their incoming traffic, and `mute` blocks their
+   * outgoing traffic.
    */
   | {
       readonly kind: "cut";
@@ -28,7 +27,7 @@ export interface Step {
   readonly fault: Fault;
 }
 
-/** Draws the faults of one round; the cluster is repaired after them. At least one member is killed. */
+/** Generates the random faults of one round, which include at least one kill. */
 export function drawRound(random: Random, size: number): readonly Step[] {
   const others = Array.from({ length: random.below(3) }, () => drawFault(random, size));
   const faults = [...others, drawKill(random, size)];
@@ -56,7 +55,7 @@ function drawKill(random: Random, size: number): Fault {
   return random.chance(0.2) ? { ...kill, againMs: 30 + random.below(700) } : kill;
 }
 
-/** Mostly one member, sometimes several, sometimes all. */
+/** Usually picks one member, and occasionally several or all members. */
 function drawVictims(random: Random, size: number): readonly Victim[] {
   const dice = random.next();
   if (dice < 0.7) return [drawVictim(random, size)];

@@ -3,18 +3,18 @@ import type { Request } from "./words.ts";
 
 export type Outcome = { readonly kind: "ok"; readonly result?: string } | { readonly kind: "failed" | "unknown" };
 
-/** The requests of all clients and what they saw, timed by one clock. */
+/** The requests and results of all clients, timed with a single clock. */
 export class History {
   readonly operations: Operation[] = [];
   readonly counts = { ok: 0, failed: 0, unknown: 0 };
-  /** The latest time at which a client called a write that succeeded. */
+  /** The start time of the most recent successful write. */
   newestWriteCall = 0;
   longestGapMs = 0;
-  /** Values that must never be seen, because their writes were refused. */
+  /** Values that must never be read, because their writes were rejected. */
   readonly refused = new Set<string>();
   #lastWriteReturn = this.now();
 
-  /** The time in whole microseconds. */
+  /** Returns the time in whole microseconds. */
   now(): number {
     return Math.floor(performance.now() * 1_000);
   }
@@ -26,7 +26,7 @@ export class History {
       this.refused.add(value);
       return;
     }
-    // A read without an answer proves nothing.
+    // A read without a response proves nothing.
     if (request.kind === "read" && outcome.kind === "unknown") return;
     const returned = outcome.kind === "ok" ? this.now() : undefined;
     const result = outcome.kind === "ok" && request.kind === "read" ? { result: outcome.result ?? "" } : {};
@@ -35,7 +35,7 @@ export class History {
     if (returned !== undefined && kind !== "read") this.#wrote(call, returned);
   }
 
-  /** Counts the time since the last successful write as a gap as well. */
+  /** Includes the time since the last successful write in the longest gap. */
   endGap(): void {
     this.longestGapMs = Math.max(this.longestGapMs, (this.now() - this.#lastWriteReturn) / 1_000);
   }

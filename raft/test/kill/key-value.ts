@@ -3,7 +3,7 @@ import type { Request } from "./words.ts";
 
 const chunkBytes = 64 * 1024;
 
-/** The state that the members replicate: registers, and lists of appended items. */
+/** The replicated state: registers and append-only lists. */
 export class KeyValue implements StateMachine {
   #values = new Map<string, string>();
 
@@ -18,7 +18,7 @@ export class KeyValue implements StateMachine {
 
   apply(entries: readonly AppliedEntry[]): void {
     for (const { data } of entries) {
-      // The cast holds because `answer` in member.ts proposed it.
+      // The cast is safe because `handleCommand` in member.ts proposed this JSON.
       const { kind, key, value } = JSON.parse(Buffer.from(data).toString()) as Extract<Request, { value: string }>;
       const before = this.read(key);
       this.#values.set(key, kind === "append" && before !== "" ? `${before},${value}` : value);
@@ -33,7 +33,7 @@ export class KeyValue implements StateMachine {
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const parts: Uint8Array[] = [];
     for await (const chunk of chunks) parts.push(chunk);
-    // The cast holds because `snapshot` above wrote it.
+    // The cast is safe because `snapshot` above wrote this JSON.
     this.#values = new Map(JSON.parse(Buffer.concat(parts).toString()) as [string, string][]);
   }
 }

@@ -12,7 +12,7 @@ const campaigns = soakSize({
 });
 
 test.each(campaigns)(
-  "$members real processes lose nothing and stay linearizable through $kills kills",
+  "keeps a cluster of $members processes linearizable and loses no writes across $kills kills",
   { timeout: 240_000 },
   async ({ members, kills, leases }) => {
     const report = await campaign({ members, kills, seed, clients: 8, leases, progress: () => undefined });

@@ -11,7 +11,7 @@ export interface MemberStatus {
 }
 
 interface MemberEvents {
-  /** A process of this member was started; it runs until somebody ends it. */
+  /** Called when a process has been spawned for this member. */
   readonly started: (child: ChildProcess) => void;
   readonly status: (status: MemberStatus) => void;
   readonly problem: (problem: string) => void;
@@ -19,10 +19,10 @@ interface MemberEvents {
 
 const program = fileURLToPath(new URL("./member.ts", import.meta.url));
 const unknownStatus: MemberStatus = { term: 0, leads: false, leaderId: 0 };
-/** A start takes half a second on an idle machine, and much longer on a busy one. */
+/** Startup takes half a second on an idle host, and much longer on a busy host. */
 const startDeadlineMs = 60_000;
 
-/** One member as the test sees it: a process to ask, kill, stop and start again with the same command line. */
+/** The test's handle for a member process, which it can call, kill, pause and restart with the same command line. */
 export class MemberProcess {
   readonly options: MemberOptions;
   readonly #onStarted: MemberEvents["started"];
@@ -54,7 +54,7 @@ export class MemberProcess {
     return this.#child !== undefined;
   }
 
-  /** Does nothing if the process already runs, or if the member was retired. */
+  /** Does nothing if the process is already running or the member was permanently terminated. */
   start(): void {
     if (this.#child !== undefined || this.#retired) return;
     const log = openSync(this.#logFile, "a");
@@ -67,15 +67,15 @@ export class MemberProcess {
     this.#child = child;
     this.#onStarted(child);
     child.on("message", (tell: Tell) => {
-      // Messages of a killed process can arrive after the next one was started: they are dropped.
+      // Drop messages from a killed process, which can arrive after its replacement has started.
       if (this.#child === child) this.#hear(tell);
     });
-    // A question that could not be sent counts as lost when the process ends.
+    // A command that could not be sent is reported as lost when the process exits.
     child.on("error", () => undefined);
     child.once("exit", (code, signal) => {
       if (this.#child === child) this.#gone();
       if (signal === "SIGKILL") return;
-      this.#onProblem(`member ${this.id} ended by itself (${signal ?? code}):\n${this.#lastWords()}`);
+      this.#onProblem(`member ${this.id} exited unexpectedly (${signal ?? code}):\n${this.#lastWords()}`);
     });
   }
 
@@ -84,7 +84,7 @@ export class MemberProcess {
     await eventually(() => this.#ready || this.#retired, `member ${this.id} to start`, startDeadlineMs);
   }
 
-  /** Kills the process without any warning or chance to flush its files. Returns false if it did not run. */
+  /** Kills the process with SIGKILL, so that it cannot flush its files. Returns false if it was not running. */
   async kill(): Promise<boolean> {
     const child = this.#child;
     if (child === undefined) return false;
@@ -95,7 +95,7 @@ export class MemberProcess {
     return true;
   }
 
-  /** Kills the process for good: it is not started again. */
+  /** Kills the process and prevents any restart. */
   async retire(): Promise<void> {
     this.#retired = true;
     await this.kill();
@@ -109,9 +109,7 @@ export class MemberProcess {
     this.#child?.kill("SIGCONT");
   }
 
-  /**
-   * Never rejects: without an answer in time it resolves with "lost", and `late` gets the answer that comes after that.
-   */
+  /** Never rejects. On timeout it resolves with "lost", and passes any later response to `late`. */
   ask(question: Question, deadlineMs: number, late: (answer: Answer) => void = () => undefined): Promise<Answer> {
     const child = this.#child;
     if (child?.connected !== true || !this.#ready) return Promise.resolve({ kind: "lost" });

@@ -9,11 +9,11 @@ import { KeyValue } from "./key-value.ts";
 import type { Answer, Ask, MemberOptions, Question, Tell } from "./words.ts";
 
 /*
- * One member in a process of its own. The test may kill it at any moment, and then starts it again with the same
- * command line: node member.ts '{"id":1,"listen":…}'.
+ * Runs one member in a separate process. The test may kill it at any time and restart it with the same command line:
+ * node member.ts '{"id":1,"listen":…}'.
  */
 
-// The cast holds because only MemberProcess starts this file.
+// The cast is safe because only MemberProcess runs this file.
 const options = JSON.parse(process.argv[2] ?? "") as MemberOptions;
 const { id, address, directory } = options;
 const { authority, key, certificate } = readCertificates(join(dirname(directory), "certificates"), id);
@@ -31,7 +31,7 @@ const node = await startRaft({
   authorize,
   leaseReads: options.leaseReads,
   tickMs: 50,
-  // Small limits, so that the member begins and removes segment files, and takes and sends snapshots, all the time.
+  // Use small limits, so that the member constantly rolls and removes segments, and takes and sends snapshots.
   segmentBytes: 32 * 1024,
   snapshotEntries: 150,
   keepEntries: 20,
@@ -46,7 +46,7 @@ await serve(node);
 
 function authorize(call: PeerCall, from: number): void {
   const name = call.getAuthContext().sslPeerCertificate?.subject.CN;
-  if (name !== commonName(from)) throw new Error(`the certificate is ${String(name)}'s, not member ${from}'s`);
+  if (name !== commonName(from)) throw new Error(`the certificate belongs to ${String(name)}, not to member ${from}`);
 }
 
 async function serve(running: RaftNode): Promise<void> {
@@ -68,7 +68,7 @@ async function serve(running: RaftNode): Promise<void> {
       (error: unknown) => tell({ kind: "answer", number: ask.number, answer: refusal(error) }),
     );
   });
-  // The test process has ended.
+  // The test process has exited.
   process.on("disconnect", () => process.exit());
   report();
   tell({ kind: "ready" });

@@ -1,25 +1,25 @@
 import { type Flow, Hop } from "../hop.ts";
 import { callerIn } from "./certificates.ts";
 
-/** The direction from one member to another. */
+/** A one-way link from one member to another. */
 export interface Way {
   readonly from: number;
   readonly to: number;
 }
 
-/** Carries everything that the members send each other, and can cut every single direction. */
+/** Proxies all traffic between the members, and can block each direction separately. */
 export class Network {
   readonly #hops = new Map<number, Hop>();
   readonly #cuts = new Set<string>();
 
-  /** Puts a hop in front of a member: the other members reach it at `listen`. */
+  /** Puts a proxy in front of a member. Peers connect to the proxy at `listen`. */
   async add(id: number, options: { readonly listen: string; readonly target: string }): Promise<void> {
     const { hop } = await Hop.to(options.target, { listen: options.listen, callerOf: callerIn });
     this.#hops.set(id, hop);
     this.#hold();
   }
 
-  /** From now on bytes in these directions wait, as behind a pulled cable; they arrive once the direction is healed. */
+  /** Blocks these directions. Their data is delivered once they are healed. */
   cut(ways: readonly Way[]): void {
     for (const way of ways) this.#cuts.add(nameOf(way));
     this.#hold();
@@ -30,7 +30,7 @@ export class Network {
     this.#hold();
   }
 
-  /** Breaks the connections to a member; the others connect again when they need to. */
+  /** Breaks the connections to a member. Peers reconnect when needed. */
   reset(id: number): void {
     this.#hops.get(id)?.cut();
   }
@@ -44,7 +44,7 @@ export class Network {
   }
 }
 
-/** The direction of a flow's bytes: what a member answers goes from it to the caller. */
+/** Returns the direction of a flow. Responses travel from the member to the caller. */
 function wayOf({ caller = 0, inward }: Flow, id: number): Way {
   return inward ? { from: caller, to: id } : { from: id, to: caller };
 }

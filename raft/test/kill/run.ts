@@ -3,9 +3,8 @@ import { exitOnSignals } from "../workshop.ts";
 import { campaign, type Report } from "./campaign.ts";
 
 /*
- * npm run raft:kill -- [--kills 200] [--members 3] [--seed S] [--clients 8] [--no-leases]: kills real processes at
- * random under load. The exit code is 0 only if no acknowledged write was lost and the clients' history is
- * linearizable.
+ * Usage: npm run raft:kill -- [--kills 200] [--members 3] [--seed S] [--clients 8] [--no-leases]. Kills real processes
+ * at random under load. Exits with 0 only if no acknowledged write was lost and the client history is linearizable.
  */
 
 const { values } = parseArgs({
@@ -56,6 +55,6 @@ function table(report: Report, seconds: number): string {
     ["problems", report.problems.length],
   ];
   const lines = rows.map(([name, value]) => `${name.padEnd(28)} ${value}`);
-  const kept = report.kept === undefined ? [] : [`kept in ${report.kept}`];
+  const kept = report.kept === undefined ? [] : [`files kept in ${report.kept}`];
   return ["", ...lines, ...report.problems, ...kept].join("\n");
 }

@@ -4,7 +4,7 @@ import { judge } from "./verdict.ts";
 
 const ok: Outcome = { kind: "ok" };
 
-/** A history of appends to one list, each with the outcome that its client saw. */
+/** Builds a history of appends to one list, with the outcome that each client saw. */
 function appends(outcomes: Readonly<Record<string, Outcome>>): History {
   const history = new History();
   for (const [value, outcome] of Object.entries(outcomes)) {
@@ -17,20 +17,20 @@ function problemsOf(history: History, list: string): string {
   return judge(history, { appliedIndex: 1, members: [1], values: [["list", list]] }).problems.join("\n");
 }
 
-test("what was acknowledged is there once, and what is unknown may be there", () => {
+test("accepts acknowledged appends that appear once, and unknown appends either way", () => {
   const history = appends({ a: ok, b: { kind: "unknown" }, c: { kind: "failed" }, d: ok });
   expect(problemsOf(history, "a,d")).toBe("");
   expect(problemsOf(history, "a,b,d")).toBe("");
 });
 
-test("what was lost, doubled or refused is named", () => {
+test("reports appends that were lost, duplicated, or applied despite a rejection", () => {
   const history = appends({ a: ok, b: ok, c: { kind: "failed" } });
-  expect(problemsOf(history, "a")).toContain("append b to list was acknowledged and is lost");
+  expect(problemsOf(history, "a")).toContain("append b to list was acknowledged but lost");
   expect(problemsOf(history, "a,b,a")).toContain("an append took effect twice in list");
-  expect(problemsOf(history, "a,b,c")).toContain("append c to list was refused and took effect");
+  expect(problemsOf(history, "a,b,c")).toContain("append c to list was rejected but took effect");
 });
 
-test("a read that missed what was acknowledged before is named by the checker", () => {
+test("reports a read that misses an earlier acknowledged write", () => {
   const history = appends({ a: ok });
   const acknowledged = history.now();
   let call = acknowledged;

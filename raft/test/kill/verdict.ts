@@ -9,8 +9,8 @@ export interface Judgement {
 }
 
 /**
- * Checks that the clients' history is linearizable, and that the members' final state is a possible end of it. Without
- * a final state only the history is checked.
+ * Checks that the client history is linearizable and consistent with the members' final state. Without a final state,
+ * only the history is checked.
  */
 export function judge(history: History, final: Dump | undefined): Judgement {
   if (final === undefined) return judgeHistory(history.operations);
@@ -32,7 +32,7 @@ function judgeHistory(operations: readonly Operation[]): Judgement {
   return { verdict: verdict.kind, problems: [`the history is not linearizable, ${told}`] };
 }
 
-/** Checks the appends again without the history checker, because no promise matters more than that none is lost. */
+/** Verifies the appends independently of the history checker, because durability is the most important guarantee. */
 function wrongAppends(history: History, values: ReadonlyMap<string, string>): readonly string[] {
   const problems: string[] = [];
   const appends = history.operations.filter(({ kind }) => kind === "append");
@@ -41,9 +41,9 @@ function wrongAppends(history: History, values: ReadonlyMap<string, string>): re
     const seen = new Set(items);
     if (seen.size !== items.length) problems.push(`an append took effect twice in ${key}: ${items.join()}`);
     const lost = ofKey.filter((append) => append.return !== undefined && !seen.has(append.value));
-    for (const { value } of lost) problems.push(`append ${value} to ${key} was acknowledged and is lost`);
+    for (const { value } of lost) problems.push(`append ${value} to ${key} was acknowledged but lost`);
     const ghosts = items.filter((item) => history.refused.has(item));
-    for (const ghost of ghosts) problems.push(`append ${ghost} to ${key} was refused and took effect`);
+    for (const ghost of ghosts) problems.push(`append ${ghost} to ${key} was rejected but took effect`);
   }
   return problems;
 }

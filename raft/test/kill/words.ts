@@ -1,9 +1,9 @@
-/** A client's request to the replicated keys. */
+/** A client request to the key-value store. */
 export type Request =
   | { readonly kind: "write" | "append"; readonly key: string; readonly value: string }
   | { readonly kind: "read"; readonly key: string; readonly consistency: "quorum" | "lease" };
 
-/** What the test may ask of a member's process. */
+/** A command from the test to a member process. */
 export type Question =
   | { readonly kind: "request"; readonly request: Request }
   | { readonly kind: "add"; readonly id: number; readonly address: string }
@@ -20,7 +20,7 @@ export interface Dump {
 export type Answer =
   | { readonly kind: "done"; readonly result?: string; readonly dump?: Dump }
   | { readonly kind: "refused"; readonly code: string; readonly leaderId: number }
-  /** The process ended, or did not answer in time. */
+  /** The process exited or did not respond in time. */
   | { readonly kind: "lost" };
 
 export interface Ask {
@@ -28,16 +28,16 @@ export interface Ask {
   readonly question: Question;
 }
 
-/** The messages from a member's process to the test. */
+/** A message from a member process to the test. */
 export type Tell =
   | { readonly kind: "ready" }
   | { readonly kind: "status"; readonly term: number; readonly leads: boolean; readonly leaderId: number }
   | { readonly kind: "answer"; readonly number: number; readonly answer: Answer };
 
-/** The options of a member's process: the same at every start. */
+/** The options of a member process, which are the same for every restart. */
 export interface MemberOptions {
   readonly id: number;
-  /** Where the member listens; the other members reach it at `address`. */
+  /** The member's listen address. Peers connect to `address` instead. */
   readonly listen: string;
   readonly address: string;
   readonly directory: string;

@@ -1,12 +1,13 @@
 import { endOf, type Operation, quoted, tell } from "./operation.ts";
 
 /**
- * Tells why no order explains an append list whose items are all different; undefined if one does.
+ * Checks an append-only list with distinct items. Returns a description of the violation, or undefined if the history
+ * is linearizable.
  *
- * The longest read fixes the order of all appends that it saw, and every other read has its place among them by its
- * length. Appends that no read saw come after everything, or never happened if their outcome is unknown. So there is
- * one order of steps to check; it is wrong exactly if an operation of a later step ended before an earlier step's
- * began.
+ * The longest read fixes the order of all appends that it saw, and the length of every other read fixes its position
+ * among them. Appends that no read saw come last, or never happened if their outcome is unknown. So only one order
+ * needs checking. It is invalid exactly if an operation in a later step finished before an operation in an earlier step
+ * started.
  */
 export function appendListFault(operations: readonly Operation[]): string | undefined {
   const appends = new Map<string, Operation>();
@@ -17,15 +18,14 @@ export function appendListFault(operations: readonly Operation[]): string | unde
   const places = new Map(items.map((item, at) => [item, 2 * at + 1]));
   const strange = items.find((item, at) => !appends.has(item) || places.get(item) !== 2 * at + 1);
   if (strange !== undefined) {
-    const why = appends.has(strange) ? "is in the list twice" : "was appended by nobody";
+    const why = appends.has(strange) ? "appears in the list twice" : "was never appended";
     return `${quoted(strange)} ${why}: ${tell(longest)}`;
   }
   const lengths = prefixLengths(items);
   const steps: Step[] = [];
   for (const read of reads) {
     const length = seenBy(longest).startsWith(seenBy(read)) ? lengths.get(seenBy(read).length) : undefined;
-    if (length === undefined)
-      return `neither list is the beginning of the other: (${tell(read)}) and (${tell(longest)})`;
+    if (length === undefined) return `neither list is a prefix of the other: (${tell(read)}) and (${tell(longest)})`;
     steps.push({ operation: read, step: 2 * length });
   }
   for (const append of appends.values()) {
@@ -37,7 +37,7 @@ export function appendListFault(operations: readonly Operation[]): string | unde
 
 interface Step {
   readonly operation: Operation;
-  /** Reads that saw n items are step 2n; appends have the odd numbers in between. */
+  /** A read that saw n items is step 2n. Appends have the odd numbers in between. */
   readonly step: number;
 }
 
@@ -47,7 +47,10 @@ function orderFault(steps: readonly Step[]): string | undefined {
   const ordered = steps.toSorted(
     (left, right) => left.step - right.step || endOf(right.operation) - endOf(left.operation),
   );
-  /** The operation that was called last: `latestBefore` among the former steps, `latest` including the current step. */
+  /**
+   * The operation with the latest call time: `latestBefore` among earlier steps, and `latest` including the current
+   * step.
+   */
   let latestBefore: Step | undefined;
   let latest: Step | undefined;
   let current = -1;
@@ -55,7 +58,7 @@ function orderFault(steps: readonly Step[]): string | undefined {
     if (each.step !== current) latestBefore = latest;
     current = each.step;
     if (latestBefore !== undefined && endOf(each.operation) < latestBefore.operation.call) {
-      return `by what the reads saw (${tell(latestBefore.operation)}) comes before (${tell(each.operation)}), which ended before it began`;
+      return `the reads order (${tell(latestBefore.operation)}) before (${tell(each.operation)}), which finished before it started`;
     }
     if (latest === undefined || each.operation.call > latest.operation.call) latest = each;
   }
@@ -70,7 +73,7 @@ function itemsOf(list: string): readonly string[] {
   return list === "" ? [] : list.split(",");
 }
 
-/** The number of items in each prefix of the list, by the prefix's length in characters. */
+/** Maps the character length of each prefix of the list to its item count. */
 function prefixLengths(items: readonly string[]): ReadonlyMap<number, number> {
   const lengths = new Map([[0, 0]]);
   let characters = 0;

@@ -1,6 +1,6 @@
 import { endOf, type Operation } from "./operation.ts";
 
-/** The definition of linearizability itself, which tries every order: for one key and a handful of operations only. */
+/** A reference checker that tries every order. Only suitable for one key and a few operations. */
 export function isLinearizable(operations: readonly Operation[], state = ""): boolean {
   if (operations.every((each) => each.return === undefined)) return true;
   return operations.some((next) => {

@@ -4,7 +4,7 @@ import { isLinearizable } from "./brute-force.ts";
 import { checkHistory } from "./check-history.ts";
 import type { Operation } from "./operation.ts";
 
-/** Operations on key k: `write a 1-5` begins at 1 and ends at 5; `read a,b 3-` has no known end. */
+/** Parses operations on key k. `write a 1-5` starts at 1 and finishes at 5. `read a,b 3-` has an unknown outcome. */
 function history(...lines: readonly string[]): readonly Operation[] {
   return lines.map((line, at) => {
     const [kind = "", value = "", times = ""] = line.split(" ");
@@ -15,17 +15,17 @@ function history(...lines: readonly string[]): readonly Operation[] {
   });
 }
 
-describe("histories that some order explains", () => {
+describe("linearizable histories", () => {
   test.each([
-    ["nothing happened", []],
+    ["an empty history", []],
     ["a read before any write", ["read nothing 1-2"]],
     ["a write seen while it runs", ["write a 1-9", "read a 2-3"]],
     ["a write not yet seen while it runs", ["write a 1-9", "read nothing 2-3"]],
     ["a write of unknown outcome, seen late", ["write a 1-", "write b 2-3", "read b 4-5", "read a 6-7", "read a 8-9"]],
     ["a write of unknown outcome, never seen", ["write a 1-", "read nothing 2-3", "write b 4-5", "read b 6-7"]],
     ["a read of unknown outcome", ["write a 1-2", "read nothing 3-"]],
-    ["an end and a begin at the same time", ["write a 1-2", "read nothing 2-3"]],
-    ["appends in the other order than called", ["append a 1-9", "append b 2-8", "read b,a 10-11"]],
+    ["a return and a call at the same time", ["write a 1-2", "read nothing 2-3"]],
+    ["concurrent appends applied in reverse call order", ["append a 1-9", "append b 2-8", "read b,a 10-11"]],
     ["an append of unknown outcome, never seen", ["append a 1-", "append b 2-3", "read b 4-5"]],
     ["appends that no read saw", ["append a 1-2", "append b 3-4"]],
     ["the same value written twice", ["write a 1-2", "write b 3-4", "write a 5-6", "read a 7-8"]],
@@ -36,23 +36,27 @@ describe("histories that some order explains", () => {
   });
 });
 
-describe("histories that no order explains", () => {
+describe("non-linearizable histories", () => {
   test.each([
     ["a stale read", ["write a 1-2", "write b 3-4", "read a 5-6"], 'read -> "a" [5..6]'],
     ["a lost write", ["write a 1-2", "read nothing 3-4"], 'read -> "" [3..4]'],
-    ["reads that go back", ["write a 1-2", "write b 3-20", "read b 5-6", "read a 7-8"], 'read -> "a" [7..8]'],
-    ["a value of the future", ["read a 1-2", "write a 3-4"], 'read -> "a" [1..2]'],
-    ["a value of nobody", ["write a 1-2", "read z 3-4"], 'read -> "z" [3..4]'],
+    ["non-monotonic reads", ["write a 1-2", "write b 3-20", "read b 5-6", "read a 7-8"], 'read -> "a" [7..8]'],
+    ["a value read before it was written", ["read a 1-2", "write a 3-4"], 'read -> "a" [1..2]'],
+    ["a value that was never written", ["write a 1-2", "read z 3-4"], 'read -> "z" [3..4]'],
     ["two readers, two orders", ["write a 1-9", "write b 1-9", "read a 10-11", "read b 12-13"], 'read -> "b" [12..13]'],
     ["a lost append", ["append a 1-2", "append b 3-4", "read b 5-6"], 'read -> "b" [5..6]'],
     ["appends in the wrong order", ["append a 1-2", "append b 3-4", "read b,a 5-6"], 'read -> "b,a" [5..6]'],
-    ["an item twice", ["append a 1-2", "append b 3-4", "read a,b,a 5-6"], 'read -> "a,b,a" [5..6]'],
-    ["a list that lost its end", ["append a 1-2", "append b 3-", "read a,b 5-6", "read a 7-8"], 'read -> "a" [7..8]'],
-    ["lists that part", ["append a 1-9", "append b 1-9", "read a 2-3", "read b,a 10-11"], 'read -> "b,a" [10..11]'],
-    ["an item of the future", ["read a 1-2", "append a 3-4"], 'read -> "a" [1..2]'],
-    ["one value for half of another", ["append ab 1-2", "append cd 3-4", "read ab,c 5-6"], 'read -> "ab,c" [5..6]'],
+    ["a duplicated item", ["append a 1-2", "append b 3-4", "read a,b,a 5-6"], 'read -> "a,b,a" [5..6]'],
     [
-      "a value written twice, but gone",
+      "a list that lost its last item",
+      ["append a 1-2", "append b 3-", "read a,b 5-6", "read a 7-8"],
+      'read -> "a" [7..8]',
+    ],
+    ["diverging lists", ["append a 1-9", "append b 1-9", "read a 2-3", "read b,a 10-11"], 'read -> "b,a" [10..11]'],
+    ["an item read before it was appended", ["read a 1-2", "append a 3-4"], 'read -> "a" [1..2]'],
+    ["a partial item", ["append ab 1-2", "append cd 3-4", "read ab,c 5-6"], 'read -> "ab,c" [5..6]'],
+    [
+      "a stale read with duplicate values",
       ["write a 1-2", "write b 3-4", "write a 5-6", "read b 7-8"],
       'read -> "b" [7..8]',
     ],
@@ -71,7 +75,7 @@ function clientOf(lines: readonly string[], culprit: string): number {
   return lines.findIndex((line) => line.endsWith(` ${times?.[1]}-${times?.[2]}`)) + 1;
 }
 
-test("the explanation can be read", () => {
+test("explains a violation in readable form", () => {
   const lines = ["write a 1-2", "write b 3-4", "read a 5-6", "read b 7-8"];
   const verdict = checkHistory(history(...lines));
   expect(verdict).toEqual({
@@ -80,14 +84,14 @@ test("the explanation can be read", () => {
     explanation: `key k: no order of the operations has a place for (client 3: read -> "a" [5..6])
 because "a" comes before "b", as (client 1: write "a" [1..2]) ended before (client 2: write "b" [3..4]) began; but \
 "b" comes before "a", as (client 2: write "b" [3..4]) ended before (client 3: read -> "a" [5..6]) began
-the shortest beginning that fails has 3 operations, the last of them:
+the shortest failing prefix has 3 operations and ends with:
   client 1: write "a" [1..2]
   client 2: write "b" [3..4]
   client 3: read -> "a" [5..6]`,
   });
 });
 
-test("a search that grows too large is undecided, unless another key is wrong for sure", () => {
+test("returns undecided when the search limit is reached, unless another key has a definite violation", () => {
   const open = Array.from({ length: 30 }, (_, at) => `write ${at} 1-`);
   const many = history(...open, "write 1 1-2", "read x 3-4");
   expect(checkHistory(many, { maxStates: 1_000 })).toMatchObject({ kind: "undecided", key: "k" });
@@ -95,7 +99,7 @@ test("a search that grows too large is undecided, unless another key is wrong fo
   expect(checkHistory([...many, ...wrong], { maxStates: 1_000 })).toMatchObject({ kind: "violation", key: "other" });
 });
 
-/** A random history with few values and few times: most are not linearizable, and many only just. */
+/** Generates a history with few values and timestamps. Most such histories are not linearizable, many only narrowly. */
 function smallHistory(random: Random, kinds: readonly ("write" | "append")[], values: number): readonly Operation[] {
   let written = 0;
   const results = ["", "1", "2", "3", "1,2", "2,1", "1,3", "1,2,3", "2,1,3", "1,1"];
@@ -117,7 +121,7 @@ test.each([
   ["registers", ["write"], 0],
   ["append lists", ["append"], 0],
   ["values written twice", ["write", "append"], 2],
-] as const)("the verdict is that of the definition: %s", (_name, kinds, values) => {
+] as const)("agrees with the brute-force checker: %s", (_name, kinds, values) => {
   const verdicts = { linearizable: 0, violation: 0, undecided: 0 };
   for (let seed = 1; seed <= 6_000; seed += 1) {
     const operations = smallHistory(new Random(seed), kinds, values);

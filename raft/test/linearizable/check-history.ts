@@ -9,11 +9,11 @@ export type HistoryVerdict =
   | { readonly kind: "undecided"; readonly key: string; readonly why: string };
 
 /**
- * Checks whether some order of the operations explains what every read saw. In that order an operation that ended
- * before another one began must come first.
+ * Checks whether a history is linearizable: some order of the operations must explain every read, and an operation that
+ * finished before another started must come first.
  *
- * Keys are checked one by one. A register or append list whose written values are all different is decided exactly, in
- * little more than linear time; only other keys need a search, which gives up after `maxStates` configurations.
+ * Each key is checked separately. A register or append-only list with distinct values is decided exactly in near-linear
+ * time. Other keys need a search, which stops after `maxStates` configurations.
  */
 export function checkHistory(
   operations: readonly Operation[],
@@ -33,7 +33,7 @@ export function checkHistory(
 type Fault = { readonly kind: "fault"; readonly text: string } | { readonly kind: "unknown"; readonly why: string };
 type FaultFinder = (operations: readonly Operation[]) => Fault | undefined;
 
-/** Chooses the quickest way to check a key, by what was written to it. */
+/** Selects the fastest algorithm for a key, based on the values written to it. */
 function faultFinder(operations: readonly Operation[], maxStates: number): FaultFinder {
   const written = operations.filter(({ kind }) => kind !== "read");
   const values = new Set(written.map(({ value }) => value));
@@ -43,14 +43,16 @@ function faultFinder(operations: readonly Operation[], maxStates: number): Fault
   if (distinct && plain) return exactly(appendListFault);
   return (some) => {
     const result = searchOrder(some, { maxStates });
-    if (result === "violation") return { kind: "fault", text: "a search through all orders found none" };
-    return result === "undecided" ? { kind: "unknown", why: `gave up after ${maxStates} configurations` } : undefined;
+    if (result === "violation") return { kind: "fault", text: "an exhaustive search found no valid order" };
+    return result === "undecided"
+      ? { kind: "unknown", why: `search aborted after ${maxStates} configurations` }
+      : undefined;
   };
 }
 
 function exactly(faultOf: (operations: readonly Operation[]) => string | undefined): FaultFinder {
   return (operations) => {
-    // A read without an answer proves nothing.
+    // A read without a response proves nothing.
     const text = faultOf(operations.filter((each) => each.kind !== "read" || each.return !== undefined));
     return text === undefined ? undefined : { kind: "fault", text };
   };
@@ -58,12 +60,12 @@ function exactly(faultOf: (operations: readonly Operation[]) => string | undefin
 
 const shownOperations = 12;
 
-/** Names the operation whose end made the history impossible, the reason, and the operations before it. */
+/** Describes the first operation that made the history invalid, the reason, and the preceding operations. */
 function explain(key: string, operations: readonly Operation[], faultOf: FaultFinder): string {
   const ended = operations
     .filter((each) => each.return !== undefined)
     .sort((left, right) => endOf(left) - endOf(right) || left.call - right.call);
-  // If one beginning of the history fails, all longer ones fail too: so a binary search finds the shortest.
+  // If a prefix of the history fails, all longer prefixes fail too, so a binary search finds the shortest.
   let low = 1;
   let high = ended.length;
   while (low < high) {
@@ -80,12 +82,15 @@ function explain(key: string, operations: readonly Operation[], faultOf: FaultFi
       .map(tell)
       .join()})`,
     `because ${fault?.kind === "fault" ? fault.text : "of all that follows"}`,
-    `the shortest beginning that fails has ${failing.length} operations, the last of them:`,
+    `the shortest failing prefix has ${failing.length} operations and ends with:`,
     ...shown.map((each) => `  ${tell(each)}`),
   ].join("\n");
 }
 
-/** The history at the moment when the last of `ended` ended: other operations that had begun by then are open. */
+/**
+ * Returns the history prefix up to the end of the last operation in `ended`. Other operations that had started by then
+ * are left open.
+ */
 function beginning(operations: readonly Operation[], ended: readonly Operation[]): readonly Operation[] {
   const over = new Set(ended);
   const now = ended.reduce((latest, each) => Math.max(latest, endOf(each)), Number.NEGATIVE_INFINITY);

@@ -11,9 +11,7 @@ export interface StoreSettings {
   readonly unknown: number;
 }
 
-/**
- * The history of clients that use a correct store at the same time, with random delays before and after each effect.
- */
+/** Generates a history of concurrent clients of a correct store, with random delays before and after each effect. */
 export function correctHistory(settings: StoreSettings): readonly Operation[] {
   const { random } = settings;
   const state = new Map<string, string>();

@@ -1,26 +1,29 @@
-/** One call of a client. Without `return` its outcome is unknown: it may take effect at any later time, or never. */
+/**
+ * One client call. If `return` is undefined, the outcome is unknown: the call may take effect at any later time, or
+ * never.
+ */
 export interface Operation {
   readonly client: number;
   readonly key: string;
-  /** Times are whole numbers of one clock for all clients. A return at t precedes only calls that are later than t. */
+  /** Times are integers on a clock shared by all clients. A return at t only precedes calls later than t. */
   readonly call: number;
   readonly return: number | undefined;
   readonly kind: "write" | "append" | "read";
-  /** What is written or appended; ignored for reads. */
+  /** The written or appended value. Ignored for reads. */
   readonly value: string;
-  /** What a read saw: the register ("" when never written), or the items of an append list joined by ",". */
+  /** The result of a read: the register value ("" if never written), or the list items joined by ",". */
   readonly result?: string;
 }
 
-/** The time by which the operation has certainly taken effect, if it ever does. */
+/** Returns the time by which the operation must have taken effect, if it ever does. */
 export function endOf(operation: Operation): number {
   return operation.return ?? Number.POSITIVE_INFINITY;
 }
 
-/** Describes the operation for people. Long results are shortened at the front, where a list has its oldest items. */
+/** Formats an operation for display. Long results are truncated at the front, where a list has its oldest items. */
 export function tell(operation: Operation): string {
   const { client, kind, call, value } = operation;
-  if (kind === "read" && operation.return === undefined) return `client ${client}: read, no answer [${call}..]`;
+  if (kind === "read" && operation.return === undefined) return `client ${client}: read, no response [${call}..]`;
   const what = kind === "read" ? `read -> ${quoted(operation.result ?? "?")}` : `${kind} ${quoted(value)}`;
   return `client ${client}: ${what} [${call}..${operation.return ?? "unknown"}]`;
 }

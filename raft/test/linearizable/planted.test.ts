@@ -17,17 +17,17 @@ function correct(seed: number, operations: number): readonly Operation[] {
   });
 }
 
-test("what a correct store does is linearizable", () => {
+test("accepts the history of a correct store", () => {
   for (let seed = 1; seed <= 200; seed += 1) {
     expect({ seed, ...checkHistory(correct(seed, 300)) }).toEqual({ seed, kind: "linearizable" });
   }
 });
 
-test("the size of a history is no obstacle", () => {
+test("checks a large history", () => {
   expect(checkHistory(correct(1, 20_000))).toEqual({ kind: "linearizable" });
 });
 
-test("the search for keys of any shape agrees on what a correct store does", () => {
+test("accepts the history of a correct store with the general search", () => {
   for (let seed = 1; seed <= 50; seed += 1) {
     const random = new Random(seed);
     const settings = { random, clients: 4, operations: 60, unknown: 0.03 };
@@ -46,14 +46,14 @@ test.each<[string, Plant]>([
   ["lost append", lostAppend],
   ["reordered append", reorderedAppend],
   ["duplicated append", duplicatedAppend],
-])("planted: %s", (_name, plant) => {
+])("detects an injected anomaly: %s", (_name, plant) => {
   for (let seed = 1; seed <= 100; seed += 1) {
     const history = plant(correct(seed, 300));
     expect({ seed, kind: checkHistory(history).kind }).toEqual({ seed, kind: "violation" });
   }
 });
 
-/** Makes a read return an old value, although a newer one was written before the read began. */
+/** Makes a read return an old value although a newer value was written before the read started. */
 function staleRead(history: readonly Operation[]): readonly Operation[] {
   for (const read of history.filter((each) => each.kind === "read" && each.key.startsWith("r")).toReversed()) {
     const writes = history.filter((each) => each.key === read.key && each.kind === "write" && ended(each) < read.call);
@@ -64,7 +64,7 @@ function staleRead(history: readonly Operation[]): readonly Operation[] {
   throw new Error("no read came after two writes");
 }
 
-/** Adds an acknowledged write to a register, and a later read that still sees the value before it. */
+/** Adds an acknowledged write to a register, and a later read that still returns the previous value. */
 function lostUpdate(history: readonly Operation[]): readonly Operation[] {
   const at = 1 + Math.max(...history.map((each) => Math.max(each.call, each.return ?? 0)));
   const common = { client: 99, key: "r1" };
@@ -103,7 +103,7 @@ function reorderedAppend(history: readonly Operation[]): readonly Operation[] {
 
 function duplicatedAppend(history: readonly Operation[]): readonly Operation[] {
   const read = history.findLast((each) => each.kind === "read" && each.key === "l1" && each.return !== undefined);
-  if (read === undefined) throw new Error("nobody read l1");
+  if (read === undefined) throw new Error("l1 was never read");
   const [first = "", ...rest] = (read.result ?? "").split(",");
   return changed(history, read, { result: [first, ...rest, first].join(",") });
 }

@@ -1,12 +1,13 @@
 import { endOf, type Operation, quoted, tell } from "./operation.ts";
 
 /**
- * Tells why no order explains a register whose written values are all different; undefined if one does.
+ * Checks a register with distinct written values. Returns a description of the violation, or undefined if the history
+ * is linearizable.
  *
- * In every valid order a write stands together with the reads that saw its value, so whole groups are ordered. One
- * group must precede another if any of its operations ended before any of the other's began. If these rules form a
- * circle, then two groups must precede each other: the group with the latest call must come after all others in the
- * circle, and also before one of them. So it is enough to look for such pairs (the argument is Gibbons and Korach's,
+ * In every valid order, a write is adjacent to the reads that saw its value, so whole groups can be ordered. One group
+ * must precede another if any of its operations finished before any operation of the other group started. If these
+ * constraints form a cycle, then two groups must precede each other, because the group with the latest call must follow
+ * all others in the cycle and also precede one of them. So it is enough to search for such pairs (Gibbons and Korach,
  * 1997).
  */
 export function registerFault(operations: readonly Operation[]): string | undefined {
@@ -16,9 +17,9 @@ export function registerFault(operations: readonly Operation[]): string | undefi
   }
   for (const read of operations.filter(({ kind }) => kind === "read")) {
     const group = groups.get(read.result ?? "");
-    if (group === undefined) return `nobody wrote what it saw: ${tell(read)}`;
+    if (group === undefined) return `a read returned a value that was never written: ${tell(read)}`;
     if (group.write !== undefined && endOf(read) < group.write.call) {
-      return `it saw a value of the future: ${tell(read)}, yet ${tell(group.write)}`;
+      return `a read returned a value before it was written: ${tell(read)}, but ${tell(group.write)}`;
     }
     group.members.push(read);
   }
@@ -29,14 +30,14 @@ export function registerFault(operations: readonly Operation[]): string | undefi
 
 interface Group {
   readonly value: string;
-  /** Undefined for the value before any write. */
+  /** Undefined for the initial value. */
   readonly write: Operation | undefined;
   readonly members: Operation[];
 }
 
 /**
- * The time between a group's first end and its last begin. If the end comes first, the register certainly had this
- * value in between.
+ * The interval between a group's earliest return and its latest call. If the return comes first, the register must have
+ * held this value throughout.
  */
 interface Zone {
   readonly value: string;
@@ -46,7 +47,7 @@ interface Zone {
   readonly beginning: Operation | undefined;
 }
 
-/** False for a write of unknown outcome that no read saw: it need not have happened. */
+/** Returns false for an unread write with an unknown outcome, which may never have happened. */
 function hasEffect(group: Group): boolean {
   return group.write === undefined || group.write.return !== undefined || group.members.length > 1;
 }
@@ -58,7 +59,7 @@ function zoneOf({ value, write, members }: Group): Zone {
     if (ending === undefined || endOf(member) < endOf(ending)) ending = member;
     if (beginning === undefined || member.call > beginning.call) beginning = member;
   }
-  // The initial value was there before any operation.
+  // The initial value precedes every operation.
   const firstEnd = write === undefined || ending === undefined ? Number.NEGATIVE_INFINITY : endOf(ending);
   return { value, firstEnd, lastBegin: beginning?.call ?? Number.NEGATIVE_INFINITY, ending, beginning };
 }
@@ -70,7 +71,7 @@ function conflict(zones: readonly Zone[]): readonly [Zone, Zone] | undefined {
     if (before !== undefined && zone.firstEnd < before.lastBegin) return [before, zone];
   }
   for (const zone of zones.filter((each) => !isLong(each))) {
-    // The long zones do not overlap, so only the last one that starts before this zone can contain it.
+    // Long zones do not overlap, so only the last long zone that starts before this zone can contain it.
     const around = lastStartingBefore(long, zone.lastBegin);
     if (around !== undefined && zone.firstEnd < around.lastBegin) return [around, zone];
   }
@@ -99,7 +100,7 @@ function explain(left: Zone, right: Zone): string {
 function precedes(earlier: Zone, later: Zone): string {
   const after = later.beginning === undefined ? "" : tell(later.beginning);
   if (earlier.firstEnd === Number.NEGATIVE_INFINITY)
-    return `${quoted("")} is the value before any write, thus of (${after})`;
+    return `${quoted("")} is the initial value, so it comes before (${after})`;
   const before = earlier.ending === undefined ? "" : tell(earlier.ending);
-  return `${quoted(earlier.value)} comes before ${quoted(later.value)}, as (${before}) ended before (${after}) began`;
+  return `${quoted(earlier.value)} comes before ${quoted(later.value)}, because (${before}) finished before (${after}) started`;
 }

@@ -3,13 +3,13 @@ import { endOf, type Operation } from "./operation.ts";
 export type SearchResult = "linearizable" | "violation" | "undecided";
 
 /**
- * Looks for an order of the operations that explains a key of any kind, also if values were written twice, or writes
- * and appends are mixed.
+ * Searches for a valid order of the operations on any kind of key, including duplicate values and a mix of writes and
+ * appends.
  *
- * The search walks through the history and keeps every state that the key may be in, together with the open operations
- * that have already taken effect (Wing and Gong's search in Lowe's form: an operation takes effect as late as possible,
- * and equal configurations count as one). Operations of unknown outcome stay open for ever, so their number decides how
- * far the search gets: it gives up after `maxStates` configurations.
+ * The search walks through the history and tracks every possible state of the key, along with the open operations that
+ * have already taken effect. This is Lowe's variant of the Wing and Gong algorithm: operations take effect as late as
+ * possible, and equal configurations are merged. Operations with an unknown outcome stay open forever and dominate the
+ * cost, so the search stops after `maxStates` configurations.
  */
 export function searchOrder(operations: readonly Operation[], options: { readonly maxStates: number }): SearchResult {
   const relevant = operations.filter((each) => each.kind !== "read" || each.return !== undefined);
@@ -45,8 +45,8 @@ interface Turn {
 }
 
 /**
- * All configurations in which the ending operation took effect. It is removed from them, because it is no longer open.
- * Undefined if the budget does not suffice.
+ * Returns all configurations in which the finishing operation has taken effect, with that operation removed from
+ * `done`. Returns undefined if the budget is exhausted.
  */
 function completing(ending: number, turn: Turn): readonly Configuration[] | undefined {
   const results = new Map<string, Configuration>();
@@ -74,7 +74,7 @@ function completing(ending: number, turn: Turn): readonly Configuration[] | unde
   return [...results.values()];
 }
 
-/** The value of the key after the operation; undefined for a read that saw another value. */
+/** Returns the key's value after the operation, or undefined if a read returned a different value. */
 function stateAfter(state: string, operation: Operation): string | undefined {
   switch (operation.kind) {
     case "write":
@@ -96,7 +96,7 @@ interface Event {
   readonly begins: boolean;
 }
 
-/** At equal times calls come before returns, because then neither operation precedes the other. */
+/** At equal times, calls sort before returns, because neither operation precedes the other. */
 function eventsOf(operations: readonly Operation[]): readonly Event[] {
   const begins = operations.map((each, at): Event => ({ time: each.call, at, begins: true }));
   const ends = operations

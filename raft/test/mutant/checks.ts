@@ -17,7 +17,7 @@ export interface Limits {
   readonly seeds: number;
 }
 
-/** The checks that look for a bug in the sources as they were loaded. */
+/** The checks that try to detect a bug in the loaded sources. */
 export const checks: Record<CheckName, (limits: Limits) => Promise<Finding | undefined>> = {
   simulation: async ({ seeds }) => {
     for (let seed = 1; seed <= seeds; seed += 1) {
@@ -46,7 +46,7 @@ export const checks: Record<CheckName, (limits: Limits) => Promise<Finding | und
   },
 };
 
-/** This package's own scenarios first, then those of another implementation if they are present. */
+/** Returns this package's scenario files, followed by etcd's if they are available. */
 function scenarioFiles(): readonly string[] {
   const folders = [
     join(import.meta.dirname, "../../scenario"),
@@ -66,7 +66,7 @@ async function failureOf(run: () => unknown): Promise<string | undefined> {
     return undefined;
   } catch (error) {
     const text = error instanceof Error ? error.message : String(error);
-    return (text.split("\n")[0] ?? "").replace(/^seed .* ms: /, "").replace(/^raft invariant broken: /, "");
+    return (text.split("\n")[0] ?? "").replace(/^seed .* ms: /, "").replace(/^raft invariant violated: /, "");
   }
 }
 

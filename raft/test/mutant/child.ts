@@ -6,8 +6,8 @@ import type { Order } from "./examine.ts";
 import { planted } from "./mutant.ts";
 import { mutants } from "./mutants.ts";
 
-/** Loads the package with one bug planted in it (or none), and prints what the checks find, as JSON. */
-const order = JSON.parse(process.argv[2] ?? "") as Order; // The cast: examine.ts wrote it.
+/** Loads the package with at most one mutant applied, and prints the findings of the checks as JSON. */
+const order = JSON.parse(process.argv[2] ?? "") as Order; // The cast is safe because run-checks.ts wrote this JSON.
 const mutant = mutants.find(({ name }) => name === order.mutant);
 if (mutant !== undefined) {
   const target = pathToFileURL(join(import.meta.dirname, "../..", mutant.file)).href;
@@ -21,7 +21,7 @@ if (mutant !== undefined) {
   });
 }
 
-// Imported only after the hook is registered, so that the modules that the checks load are patched.
+// Import the checks after registering the hook, so that the modules that they load are patched.
 const { checks } = await import("./checks.ts");
 const findings: Record<string, Finding> = {};
 for (const name of order.checks) {

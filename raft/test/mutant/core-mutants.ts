@@ -4,7 +4,7 @@ import type { Mutant } from "./mutant.ts";
 export const coreMutants: readonly Mutant[] = [
   {
     name: "vote sent before it is saved",
-    story: "The answer leaves while the vote is still in memory: a restart forgets it and votes again.",
+    story: "The response is sent while the vote is only in memory, so a restarted member can vote again.",
     file: "core/state.ts",
     find: "state.messagesAfterSave.push(message);",
     replace: `if (message.kind === "vote-reply" && message.to !== state.id) state.messages.push(message);
@@ -12,58 +12,59 @@ export const coreMutants: readonly Mutant[] = [
   },
   {
     name: "vote saved without a sync",
-    story: "Only a new term or entries are forced to the disk: a vote alone is confirmed from the page cache.",
+    story: "Only a new term or new entries trigger a sync, so a vote alone is confirmed from the page cache.",
     file: "core/raft-core.ts",
     find: "const promised = hard !== undefined && (hard.term !== this.#hard.term || hard.vote !== this.#hard.vote);",
     replace: "const promised = hard !== undefined && hard.term !== this.#hard.term;",
   },
   {
     name: "append acknowledged before it is saved",
-    story: "A follower confirms entries that its disk does not have yet, and the leader counts them as durable.",
+    story: "A follower acknowledges entries that are not on its disk yet, and the leader counts them as durable.",
     file: "core/state.ts",
     find: "state.messagesAfterSave.push(message);",
     replace: `if (message.kind === "append-reply" && message.to !== state.id) state.messages.push(message);
       else state.messagesAfterSave.push(message);`,
   },
   {
-    name: "votes asked for before the own vote is saved",
-    story: "A candidate crashes, forgets that it ran, and runs in the same term with a log that lost its end as well.",
+    name: "votes requested before the own vote is saved",
+    story: "A candidate crashes, forgets its campaign, and campaigns again in the same term with a truncated log.",
     file: "core/state.ts",
     find: '    case "vote":\n    case "vote-reply":',
     replace: '    case "vote-reply":',
   },
   {
     name: "leader counts itself before its own save",
-    story: "The leader's own copy counts while it is on its way to the disk, so one durable copy too few commits.",
+    story: "The leader counts its own copy before it is saved, so an entry commits with one durable copy too few.",
     file: "core/replicate.ts",
-    find: "// The leader acknowledges its own entries like everybody else: after they are saved.",
+    find: "// Like a follower, the leader acknowledges its entries only after they are saved.",
     replace: `state.tracker.progress.get(state.id)?.advanceTo(state.log.lastIndex);
   maybeCommit(state);`,
   },
   {
     name: "older term committed by counting",
-    story: "An entry of an earlier term commits once it is on a majority, though another leader may still replace it.",
+    story:
+      "An entry from an earlier term commits once a majority has it, although another leader can still overwrite it.",
     file: "core/log.ts",
     find: "if (index <= this.committed || this.term(index) !== term) return false;",
     replace: "if (index <= this.committed) return false;",
   },
   {
-    name: "vote for a shorter log of a later index",
-    story: "Logs are compared by length before term: a long log of an old term wins over what is committed.",
+    name: "logs compared by length before term",
+    story: "A long log from an old term wins an election against a log with committed entries.",
     file: "core/log.ts",
     find: "return term > this.lastTerm || (term === this.lastTerm && index >= this.lastIndex);",
     replace: "return index > this.lastIndex || (index === this.lastIndex && term >= this.lastTerm);",
   },
   {
     name: "second vote in one term",
-    story: "Having voted does not keep a member from voting for another candidate of the same term.",
+    story: "A member that has already voted votes for another candidate in the same term.",
     file: "core/election.ts",
     find: "const free = state.vote === nobody && state.leader === nobody;",
     replace: "const free = state.leader === nobody;",
   },
   {
     name: "vote forgotten on stepping down",
-    story: "Falling back to follower within a term clears the vote given in it.",
+    story: "Becoming a follower within a term clears the vote for that term.",
     file: "core/state.ts",
     find: `  if (state.term !== term) {
     state.term = term;
@@ -74,7 +75,7 @@ export const coreMutants: readonly Mutant[] = [
   },
   {
     name: "vote kept into the next term",
-    story: "A higher term does not free the vote: the member can only vote for the candidate of long ago.",
+    story: "A higher term does not clear the vote, so the member can only vote for its old candidate.",
     file: "core/state.ts",
     find: `    state.vote = nobody;
   }
@@ -84,7 +85,7 @@ export const coreMutants: readonly Mutant[] = [
   },
   {
     name: "pre-vote changes the term",
-    story: "Asking whether an election could be won raises everybody's term, which is what pre-vote is to avoid.",
+    story: "A pre-vote raises every member's term, which defeats its purpose.",
     file: "core/step.ts",
     find: `      if (message.kind === "vote") becomeFollower(state, { term: message.term, leader: nobody });
       else handleVoteRequest(state, message);
@@ -93,43 +94,43 @@ export const coreMutants: readonly Mutant[] = [
       return true;`,
   },
   {
-    name: "stale leader obeyed",
-    story: "Appends of an older term are taken, so a deposed leader still overwrites what its successor wrote.",
+    name: "append from a stale leader accepted",
+    story: "Appends from an older term are accepted, so a deposed leader overwrites its successor's entries.",
     file: "core/step.ts",
     find: "if (message.term < state.term) {",
     replace: 'if (message.term < state.term && message.kind !== "append") {',
   },
   {
     name: "new leader without its no-op",
-    story: "The new leader writes nothing of its own term: entries before it stay uncommitted until a client comes.",
+    story: "The new leader appends no entry in its term, so earlier entries stay uncommitted until a client writes.",
     file: "core/election.ts",
     find: 'appendOwn(state, [{ kind: "normal", data: noData }]);',
     replace: "noData.toString();",
   },
   {
-    name: "match kept from an earlier reign",
-    story: "A leader elected again believes what followers had in its former term, though they were cut since.",
+    name: "match index kept from an earlier term",
+    story: "A re-elected leader trusts its old match indexes, although the followers' logs were truncated since.",
     file: "core/tracker.ts",
     find: "if (id === self) fresh.match = lastIndex;",
     replace: "fresh.match = id === self ? lastIndex : old.match;",
   },
   {
-    name: "append taken without looking at the entry before",
-    story: "Only the presence of the previous entry is checked, not its term: logs differ below what is acknowledged.",
+    name: "append accepted without checking the previous term",
+    story: "Only the existence of the previous entry is checked, so logs diverge below the acknowledged index.",
     file: "core/log.ts",
     find: "if (this.term(previous.index) !== previous.term) return undefined;",
     replace: "if (this.term(previous.index) === undefined) return undefined;",
   },
   {
     name: "follower truncates on a matching append",
-    story: "An append that arrives late cuts off the entries acknowledged after it, instead of only what conflicts.",
+    story: "A delayed append truncates later acknowledged entries instead of only conflicting entries.",
     file: "core/log.ts",
     find: "const fresh = entries.findIndex((entry) => this.term(entry.index) !== entry.term);",
     replace: "const fresh = entries.findIndex((entry) => entry.index > this.committed);",
   },
   {
     name: "commit index taken from a rejected append",
-    story: "A follower commits up to the end of its own log although that log does not fit the leader's.",
+    story: "A follower commits up to the end of its log although that log does not match the leader's.",
     file: "core/follow.ts",
     find: "const hint = log.agreementBefore(Math.min(message.previousIndex, log.lastIndex), message.previousTerm);",
     replace: `log.commitTo(Math.min(message.commit, log.lastIndex));
@@ -137,35 +138,35 @@ export const coreMutants: readonly Mutant[] = [
   },
   {
     name: "heartbeat carries the commit index beyond match",
-    story: "A heartbeat commits entries on a follower that are not known to be the leader's.",
+    story: "A heartbeat commits follower entries that are not known to match the leader's log.",
     file: "core/replicate.ts",
     find: "const commit = Math.min(progress.match, state.log.committed);",
     replace: "const commit = state.log.committed;",
   },
   {
-    name: "late append acknowledged beyond what was taken",
-    story: "An append that begins below the commit index is not looked at, but answered as if all of it were stored.",
+    name: "late append acknowledged without being stored",
+    story: "An append that starts below the commit index is ignored, but acknowledged in full.",
     file: "core/follow.ts",
     find: "acknowledge(state, message.from, log.committed);",
     replace: "acknowledge(state, message.from, message.previousIndex + message.entries.length);",
   },
   {
     name: "acknowledged save of overwritten entries",
-    story: "The disk reports the old entries at an index saved, and the new ones count as durable (ABA).",
+    story: "The save of the old entries at an index completes, and the new entries count as durable (ABA).",
     file: "core/log.ts",
     find: "for (const handout of this.#handouts) handout.last = Math.min(handout.last, index - 1);",
     replace: "",
   },
   {
-    name: "back-off below what matches",
-    story: "A late rejection sends the leader back to entries that the follower has acknowledged long ago.",
+    name: "backoff below the match index",
+    story: "A delayed rejection makes the leader resend entries that the follower has already acknowledged.",
     file: "core/progress.ts",
     find: "this.next = Math.max(Math.min(rejected, hint + 1), this.match + 1);",
     replace: "this.next = Math.max(Math.min(rejected, hint + 1), 1);",
   },
   {
-    name: "back-off too far",
-    story: "After a rejection the leader skips a whole further term, and sends again what the follower has.",
+    name: "backoff too far",
+    story: "After a rejection, the leader backs up one term too many and resends entries that the follower has.",
     file: "core/lead.ts",
     find: "const hint = reply.hintTerm > 0 ? state.log.agreementBefore(reply.hintIndex, reply.hintTerm).index : reply.hintIndex;",
     replace: "const hint = state.log.agreementBefore(reply.hintIndex, reply.hintTerm - 1).index;",
@@ -179,15 +180,14 @@ export const coreMutants: readonly Mutant[] = [
   },
   {
     name: "read of a single voter before its first commit",
-    story:
-      "Alone it takes its commit index for the newest, though after a restart it may not know how far it had come.",
+    story: "A sole voter trusts its commit index, which may be stale after a restart.",
     file: "core/lead.ts",
     find: "if (!committedInOwnTerm(state)) {",
     replace: "if (!committedInOwnTerm(state) && !state.tracker.singleton) {",
   },
   {
     name: "read confirmed by an older heartbeat",
-    story: "An answer to a heartbeat sent before the read was asked proves leadership of the past only.",
+    story: "A response to a heartbeat that was sent before the read request only proves past leadership.",
     file: "core/lead.ts",
     find: "state.reads.acknowledge(reply.from, reply.read);",
     replace: "state.reads.acknowledge(reply.from, state.reads.newest);",

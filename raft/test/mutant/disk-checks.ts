@@ -8,11 +8,11 @@ import type { Replayed } from "../../io/replay.ts";
 import { Random } from "../random.ts";
 import { MemoryFiles } from "./memory-files.ts";
 
-/** Checks the promises of the log on disk with a disk in memory; each check throws if its promise is broken. */
+/** Checks the guarantees of the disk log against an in-memory file system. Each check throws on a violation. */
 export const diskChecks: Record<string, () => Promise<void>> = {
-  "saved is saved": savedIsSaved,
-  "a torn end is cut off": tornEnd,
-  "damage is refused": damageRefused,
+  "saves are durable": savedIsSaved,
+  "a torn write is truncated": tornEnd,
+  "corruption is rejected": damageRefused,
 };
 
 interface Opened {
@@ -39,7 +39,7 @@ function open(files: MemoryFiles): Promise<Opened> {
 }
 
 /**
- * Saves entries, and stops the log or cuts the power at random: after each start exactly what was saved must be there.
+ * Saves entries with random shutdowns and power failures, and checks that each restart finds exactly the saved data.
  */
 async function savedIsSaved(): Promise<void> {
   for (let seed = 1; seed <= 20; seed += 1) {
@@ -63,7 +63,7 @@ async function savedIsSaved(): Promise<void> {
   }
 }
 
-/** What the log was told to save, and must therefore return at the next start. */
+/** A model of the saved data, which the log must return after a restart. */
 class Expected {
   hard: HardState = { term: 0, vote: 0, commit: 0 };
   entries: readonly Entry[] = [];
@@ -90,20 +90,23 @@ class Expected {
   }
 
   compare({ hard, mark, entries }: Replayed): void {
-    assert(same(hard, this.hard), `hard state is ${JSON.stringify(hard)} after ${JSON.stringify(this.hard)}`);
-    // Compaction may remove the mark together with the entries before it: the snapshot itself says what it covers.
-    assert(mark === undefined || same(mark, this.mark), `snapshot mark is ${mark?.index} after ${this.mark?.index}`);
+    assert(same(hard, this.hard), `hard state is ${JSON.stringify(hard)}, expected ${JSON.stringify(this.hard)}`);
+    // Compaction may remove the marker along with earlier entries, because the snapshot records its own index.
+    assert(
+      mark === undefined || same(mark, this.mark),
+      `snapshot marker is ${mark?.index}, expected ${this.mark?.index}`,
+    );
     const first = entries[0]?.index ?? Number.POSITIVE_INFINITY;
     const found = entries.map(placeOf).join();
     const kept = this.entries.filter(({ index }) => index >= first);
-    assert(found === kept.map(placeOf).join(), `entries are ${found} after ${kept.map(placeOf).join()}`);
-    // Entries that the snapshot covers may have been removed with their file.
+    assert(found === kept.map(placeOf).join(), `entries are ${found}, expected ${kept.map(placeOf).join()}`);
+    // Entries that the snapshot covers may have been removed with their segment.
     const missing = this.entries.find(({ index }) => index > (this.mark?.index ?? 0) && index < first);
-    assert(missing === undefined, `entry ${missing?.index} is gone`);
+    assert(missing === undefined, `entry ${missing?.index} is missing`);
   }
 }
 
-/** After a crash in the last write the next start finds a beginning of it, whatever is left, and the log goes on. */
+/** Checks that after any torn final write, a restart recovers a prefix of that write and the log stays writable. */
 async function tornEnd(): Promise<void> {
   const files = new MemoryFiles();
   const { log } = await open(files);
@@ -135,10 +138,10 @@ async function goesOn(files: MemoryFiles): Promise<void> {
   await log.close();
   const again = await open(files);
   await again.log.close();
-  assert(again.recovered.entries.length === count + 1, "the log does not go on after a torn write");
+  assert(again.recovered.entries.length === count + 1, "the log is not writable after a torn write");
 }
 
-/** Damage to what was durable must be refused, and never taken for a torn write. */
+/** Checks that corruption of durable data is rejected and never mistaken for a torn write. */
 async function damageRefused(): Promise<void> {
   const files = new MemoryFiles();
   const { log } = await open(files);
@@ -149,13 +152,13 @@ async function damageRefused(): Promise<void> {
     [paths.at(-2), 720],
     [paths.at(-1), 150],
   ] as const) {
-    assert(path !== undefined, "the log has several files");
+    assert(path !== undefined, "the log must have several segments");
     const copy = files.copy();
     const bytes = Buffer.from(files.bytesOf(path));
     bytes[offset] = (bytes[offset] ?? 0) ^ 1;
     copy.put(path, bytes);
     const opened: unknown = await open(copy).catch((error: unknown) => error);
-    assert(opened instanceof DamagedError, `damage at ${offset} of ${path} is taken for a torn write`);
+    assert(opened instanceof DamagedError, `corruption at offset ${offset} of ${path} was mistaken for a torn write`);
   }
   await log.close();
 }
@@ -181,7 +184,7 @@ function same(left: unknown, right: unknown): boolean {
   return JSON.stringify(left) === JSON.stringify(right);
 }
 
-/** The end of the written part of a preallocated file. */
+/** Returns the end offset of the written data in a preallocated file. */
 function endOf(bytes: Buffer): number {
   return bytes.findLastIndex((byte) => byte !== 0) + 1;
 }

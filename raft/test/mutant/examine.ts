@@ -3,41 +3,44 @@ import { fileURLToPath } from "node:url";
 import type { CheckName, Finding, Limits } from "./checks.ts";
 import type { Mutant } from "./mutant.ts";
 
-/** What the checks found in the sources with one bug planted in them (or none). */
+/** The findings of the checks for one mutant, or for the unmodified sources. */
 export interface Examination {
   readonly mutant: string | undefined;
   readonly findings: ReadonlyMap<CheckName, Finding>;
 }
 
 export interface Order {
-  /** The name of the planted bug; undefined leaves the sources as they are. */
+  /** The name of the mutant, or undefined for the unmodified sources. */
   readonly mutant: string | undefined;
   /** The checks to run, in this order. */
   readonly checks: readonly CheckName[];
   readonly limits: Limits;
-  /** Whether to stop at the first check that finds something. */
+  /** Whether to stop at the first check that detects a failure. */
   readonly untilFound: boolean;
 }
 
-/** Quick checks come first. The disk checks run only for bugs in io/, because nothing else touches files. */
+/**
+ * Returns the checks for a mutant, fastest first. Disk checks only run for mutants in io/, because no other code
+ * touches files.
+ */
 export function checksFor(mutant: Mutant | undefined): readonly CheckName[] {
   const touchesFiles = mutant === undefined || mutant.file.startsWith("io/");
   return touchesFiles ? ["scenario", "disk", "simulation"] : ["scenario", "simulation"];
 }
 
-/** A verdict comes far sooner; only a bug that makes the sources loop for ever reaches this limit. */
+/** Checks normally finish much sooner. Only a mutant that causes an infinite loop reaches this timeout. */
 const patienceMs = 600_000;
 
-/** Runs the checks in a process of their own, with the planted bug in the sources from the first import on. */
+/** Runs the checks in a child process, with the mutant applied from the first import. */
 async function examine(order: Order): Promise<Examination> {
   const output = await new Promise<string>((resolve, reject) => {
     const program = [fileURLToPath(new URL("./child.ts", import.meta.url)), JSON.stringify(order)];
     execFile(process.execPath, program, { timeout: patienceMs, killSignal: "SIGKILL" }, (error, stdout) => {
       if (error === null) resolve(stdout);
-      else reject(new Error(`no verdict on ${order.mutant ?? "the sources"}`, { cause: error }));
+      else reject(new Error(`failed to check ${order.mutant ?? "the sources"}`, { cause: error }));
     });
   });
-  // The cast holds because child.ts printed it.
+  // The cast is safe because child.ts printed this JSON.
   const found = JSON.parse(output) as Partial<Record<CheckName, Finding>>;
   const findings = order.checks.flatMap((check) => {
     const finding = found[check];
@@ -46,7 +49,7 @@ async function examine(order: Order): Promise<Examination> {
   return { mutant: order.mutant, findings: new Map(findings) };
 }
 
-/** Carries out many orders, `atOnce` at a time, and reports each result as soon as it is known. */
+/** Runs the jobs with a concurrency of `atOnce`, and reports each result as soon as it is available. */
 export async function examineAll(
   orders: readonly Order[],
   options: { readonly atOnce: number; readonly onExamined: (examination: Examination) => void },

@@ -1,17 +1,17 @@
 import type { Mutant } from "./mutant.ts";
 
-/** Bugs in leases: each lets a deposed leader answer reads from a state that is no longer the newest. */
+/** Lease bugs. Each bug lets a deposed leader serve stale reads. */
 export const leaseMutants: readonly Mutant[] = [
   {
     name: "lease not dropped on transfer",
-    story: "The leader serves reads on its lease after it told another member to break all promises and campaign.",
+    story: "The leader keeps serving lease reads after it has sent TimeoutNow to another member.",
     file: "core/lease.ts",
     find: "this.#handedOver = true;",
     replace: "",
   },
   {
-    name: "lease measured from the answer",
-    story: "The lease runs from when the answer arrived, the promise from when the heartbeat did: it ends before.",
+    name: "lease measured from the response",
+    story: "The lease starts when the response arrives, so it outlasts the follower's promise.",
     file: "core/lead.ts",
     find: "if (reply.promise) state.lease.promised(reply.from, reply.read);",
     replace: `if (reply.promise) {
@@ -20,57 +20,57 @@ export const leaseMutants: readonly Mutant[] = [
   }`,
   },
   {
-    name: "lease renewed by a single answer",
-    story: "One member's promise is enough, though a majority of the others may have elected somebody else.",
+    name: "lease renewed by a single response",
+    story: "One member's promise renews the lease, although a majority may have elected another leader.",
     file: "core/lead.ts",
     find: "const since = tracker.quorumOf((id) => (id === state.id ? lease.ownPromiseAt : lease.promisedAt(id)));",
     replace: "const since = Math.max(...[...tracker.progress.keys()].map((id) => lease.promisedAt(id)));",
   },
   {
     name: "lease longer than the promise",
-    story: "The lease is reckoned in more time than the others promised to keep still.",
+    story: "The lease lasts longer than the followers promised not to vote.",
     file: "core/lead.ts",
     find: "return state.now - since < options.leaseTicks;",
     replace: "return state.now - since < options.leaseTicks + options.electionTicks;",
   },
   {
     name: "lease checked at the last tick",
-    story: "A process that was held up believes in its lease, because its ticks were held up as well.",
+    story: "A stalled process still trusts its lease, because its ticks were stalled too.",
     file: "core/raft-core.ts",
     find: "state.now = Math.max(state.now, lease.now);",
     replace: "",
   },
   {
     name: "lease read before the first commit of the term",
-    story: "A new leader with a lease answers from a commit index that may lag behind its predecessor's.",
+    story: "A new leader serves lease reads at a commit index that may lag behind its predecessor's.",
     file: "core/lead.ts",
     find: "if (committedInOwnTerm(state) && hasLease(state)) state",
     replace: "if (hasLease(state)) state",
   },
   {
     name: "restart forgets the lease promise",
-    story: "A member that comes back votes at once, though it promised not to just before it crashed.",
+    story: "A restarted member votes immediately, although it granted a lease just before it crashed.",
     file: "core/state.ts",
     find: "promiseElapsed: 0,",
     replace: "promiseElapsed: options.electionTicks,",
   },
   {
     name: "promise forgotten with the leader",
-    story: "A member that reached a later term by chance has no leader in mind, and votes in spite of its promise.",
+    story: "A member that moves to a later term forgets its leader, and votes despite its promise.",
     file: "core/step.ts",
     find: "if (asksVote && !message.forced && promised(state)) return;",
     replace: "if (asksVote && !message.forced && state.leader !== nobody && promised(state)) return;",
   },
   {
-    name: "who promised campaigns itself",
-    story: "The promise keeps a member from voting for others, but not for itself.",
+    name: "member campaigns despite its promise",
+    story: "The promise stops a member from voting for others, but not for itself.",
     file: "core/raft-core.ts",
     find: "if (promised(this.#state) && !this.#state.tracker.singleton) return;",
     replace: "",
   },
   {
-    name: "suspicion stronger than the promise",
-    story: "A follower whose link to the leader breaks campaigns at once, though it promised to wait.",
+    name: "suspected leader failure overrides the promise",
+    story: "A follower campaigns as soon as its connection to the leader breaks, although it promised to wait.",
     file: "core/raft-core.ts",
     find: 'if (state.role === "leader" || state.options.leaseTicks > 0) return;',
     replace: 'if (state.role === "leader") return;\n    state.promiseElapsed = state.options.electionTicks;',

@@ -4,12 +4,13 @@ import type { FileLayer } from "../../io/files.ts";
 
 interface Content {
   bytes: Buffer;
-  /** The bytes that a power failure leaves. */
+  /** The bytes that survive a power failure. */
   synced: Buffer;
 }
 
 /**
- * A file system in memory that knows what is durable: the bytes of a file and its name separately, as on a real disk.
+ * An in-memory file system that tracks durability. As on a real disk, file contents and directory entries are synced
+ * separately.
  */
 export class MemoryFiles implements FileLayer {
   #names: Map<string, Content>;
@@ -23,12 +24,12 @@ export class MemoryFiles implements FileLayer {
     this.#durableNames = new Map(contents);
   }
 
-  /** The disk after a power failure: everything that was not synced is gone. */
+  /** Returns the file system after a power failure, without any unsynced data. */
   afterPowerFailure(): MemoryFiles {
     return new MemoryFiles([...this.#durableNames].map(([path, { synced }]) => [path, Buffer.from(synced)]));
   }
 
-  /** A copy of the disk, as another process would find it. */
+  /** Returns a copy of the file system as another process would see it. */
   copy(): MemoryFiles {
     return new MemoryFiles([...this.#names].map(([path, { bytes }]) => [path, Buffer.from(bytes)]));
   }
@@ -37,7 +38,7 @@ export class MemoryFiles implements FileLayer {
     return this.#at(path).bytes;
   }
 
-  /** Replaces the bytes of a file from outside, durably. */
+  /** Durably overwrites a file, bypassing the file API. */
   put(path: string, bytes: Buffer): void {
     Object.assign(this.#at(path), { bytes, synced: bytes });
   }
@@ -56,7 +57,7 @@ export class MemoryFiles implements FileLayer {
   async write(file: number, bytes: Uint8Array, position: number): Promise<number> {
     const content = this.#of(file);
     const size = Math.max(content.bytes.length, position + bytes.length);
-    // The buffer is replaced and never changed in place, so that a sync under way stores what was there when it began.
+    // Copy on write, so that an in-progress sync stores the content from when it started.
     content.bytes = Buffer.concat([content.bytes, Buffer.alloc(size - content.bytes.length)]);
     content.bytes.set(bytes, position);
     return bytes.length;
@@ -74,7 +75,7 @@ export class MemoryFiles implements FileLayer {
   async fdatasync(file: number): Promise<void> {
     const content = this.#of(file);
     const { bytes } = content;
-    // A real disk takes its time as well, and so the checks notice code that does not wait for it.
+    // Yield like a real disk, so that the checks catch code that does not await the sync.
     await new Promise(setImmediate);
     content.synced = Buffer.from(bytes);
   }
@@ -111,13 +112,13 @@ export class MemoryFiles implements FileLayer {
 
   #at(path: string): Content {
     const content = this.#names.get(path);
-    assert(content !== undefined, `${path} exists`);
+    assert(content !== undefined, `${path} must exist`);
     return content;
   }
 
   #of(file: number): Content {
     const content = this.#open.get(file);
-    assert(content !== undefined, "the file is open");
+    assert(content !== undefined, "the file must be open");
     return content;
   }
 }

@@ -6,11 +6,11 @@ import { checksFor, examineAll, type Order } from "./examine.ts";
 import { planted } from "./mutant.ts";
 import { mutants } from "./mutants.ts";
 
-/** Scenarios, disk checks and this many seeds find every planted bug; `npm run raft:mutants` tries more seeds. */
+/** The scenarios, disk checks and this many seeds detect every mutant. `npm run raft:mutants` tries more seeds. */
 const seedsMax = 60;
 
 const examined = soakSize({ sample: mutants.filter((_, index) => index % 15 === 0), full: mutants });
-/** The sources without a bug never end the search early. */
+/** The unmodified sources never fail early, so they run every seed. */
 const seedsWithoutBug = soakSize({ sample: 3, full: seedsMax });
 
 const byName = mutants.map((mutant) => [mutant.name, mutant] as const);
@@ -19,22 +19,22 @@ function sourceOf(file: string): string {
   return readFileSync(join(import.meta.dirname, "../..", file), "utf8");
 }
 
-test("planted bugs have names of their own", () => {
+test("gives every mutant a unique name", () => {
   expect(new Set(mutants.map(({ name }) => name)).size).toBe(mutants.length);
 });
 
-test.each(byName)("can still be planted: %s", (_name, mutant) => {
+test.each(byName)("still applies to the source: %s", (_name, mutant) => {
   const source = sourceOf(mutant.file);
   expect(planted(mutant, source)).not.toBe(source);
 });
 
-test("a text that is gone, or not the only one, is noticed", () => {
+test("throws when the text to replace is missing or ambiguous", () => {
   const mutant = { name: "m", story: "", file: "core/log.ts", find: "no such text", replace: "" };
   expect(() => planted(mutant, sourceOf(mutant.file))).toThrow("occurs 0 times in core/log.ts");
   expect(() => planted({ ...mutant, find: "this" }, sourceOf(mutant.file))).toThrow(/occurs \d+ times/);
 });
 
-test("nothing is found where nothing is planted, and every planted bug is", { timeout: 600_000 }, async () => {
+test("detects every mutant and passes the unmodified sources", { timeout: 600_000 }, async () => {
   const orders = [undefined, ...examined].map((mutant): Order => {
     const limits = { seeds: mutant === undefined ? seedsWithoutBug : seedsMax };
     return { mutant: mutant?.name, checks: checksFor(mutant), limits, untilFound: true };

@@ -3,8 +3,8 @@ import { checksFor, type Examination, examineAll, type Order } from "./examine.t
 import { mutants } from "./mutants.ts";
 
 /**
- * npm run raft:mutants [-- --seeds N] [-- --only WORDS]: shows which check finds which planted bug. Exits with 0 only
- * if every bug is found, and the sources without a bug pass.
+ * Usage: npm run raft:mutants [-- --seeds N] [-- --only WORDS]. Shows which check detects each mutant. Exits with 0
+ * only if every mutant is detected and the unmodified sources pass.
  */
 const { values } = parseArgs({ options: { seeds: { type: "string" }, only: { type: "string" } } });
 const seeds = Number(values.seeds ?? 1_000);
@@ -18,18 +18,18 @@ const orders = [undefined, ...chosen].map(
   }),
 );
 
-print(`${"planted bug".padEnd(54)} found by\n`);
+print(`${"mutant".padEnd(54)} detected by\n`);
 const examinations = await examineAll(orders, { atOnce: 2, onExamined: report });
 const survivors = examinations.filter(({ mutant, findings }) => mutant !== undefined && findings.size === 0);
 const sound = examinations.every(({ mutant, findings }) => mutant !== undefined || findings.size === 0);
-print(`${chosen.length - survivors.length} of ${chosen.length} found, up to ${seeds} seeds\n`);
-if (!sound) print("the sources without a planted bug fail as well: nothing above proves anything\n");
+print(`${chosen.length - survivors.length} of ${chosen.length} mutants detected, up to ${seeds} seeds\n`);
+if (!sound) print("the unmodified sources also fail, so the results above are meaningless\n");
 process.exitCode = sound && survivors.length === 0 ? 0 : 1;
 
 function report({ mutant, findings }: Examination): void {
   const name = (mutant ?? "(none)").padEnd(54);
   const lines = [...findings].map(([check, { where, words }]) => `${check}, ${where}: ${words}`);
-  const nothing = mutant === undefined ? "nothing, as it should be" : "NOTHING";
+  const nothing = mutant === undefined ? "nothing, as expected" : "NOTHING";
   for (const [at, line] of (lines.length > 0 ? lines : [nothing]).entries()) {
     print(`${at === 0 ? name : " ".repeat(54)} ${line.slice(0, 130)}\n`);
   }

@@ -7,19 +7,18 @@ export interface AppendWork {
   readonly hard: HardState | undefined;
   readonly entries: readonly Entry[];
   readonly snapshot: SnapshotMark | undefined;
-  /** The messages to send once all of this is saved. */
+  /** The messages to send once this work is saved. */
   readonly responses: readonly Envelope[];
 }
 
 /**
- * Saves on a thread of its own. It reports saves to the core by the rules of etcd, which are slower than the core
- * needs: a report from an older term, or about an entry that was replaced meanwhile, is ignored, and a later one makes
- * up for it.
+ * Models etcd's asynchronous append thread. It reports saves by etcd's rules, which are more conservative than the core
+ * requires: a report from an older term or for a replaced entry is ignored, and a later report covers it.
  */
 export class AppendThread {
   readonly #core: RaftCore;
   readonly #work: AppendWork[] = [];
-  /** The first entry that the core does not know to be saved. */
+  /** The first entry that has not been reported to the core as saved. */
   #unsavedFrom: number;
 
   constructor(core: RaftCore) {
@@ -39,12 +38,12 @@ export class AppendThread {
     return this.#work.shift();
   }
 
-  /** Queues what a Ready wants saved. Returns undefined if there is nothing to save. */
+  /** Queues the save for a Ready. Returns undefined if there is nothing to save. */
   accept(self: number, ready: Ready): AppendWork | undefined {
     const { hard, entries, snapshot, promises, sequence } = ready;
     if (snapshot !== undefined) this.#unsavedFrom = snapshot.index + 1;
     const first = entries[0];
-    // Entries that replace saved ones have to be saved again.
+    // Entries that overwrite saved entries must be saved again.
     if (first !== undefined) this.#unsavedFrom = Math.min(this.#unsavedFrom, first.index);
     if (hard === undefined && entries.length + promises.length === 0 && snapshot === undefined) return undefined;
     const { lastIndex } = this.#core;
@@ -65,12 +64,12 @@ export class AppendThread {
     return work;
   }
 
-  /** Handles the report that something was saved. */
+  /** Handles a save response. */
   answered({ term, last, snapshot, sequence }: SavedEnvelope): void {
     const current = term === this.#core.hard.term;
     const same = last !== undefined && last.index >= this.#unsavedFrom && this.#core.termAt(last.index) === last.term;
     if (current && same) this.#unsavedFrom = last.index + 1;
-    // A snapshot holds only what is committed, so its save counts in any term.
+    // A snapshot contains only committed entries, so its save is valid in any term.
     if ((current && same) || snapshot !== undefined) this.#core.saved(sequence);
   }
 

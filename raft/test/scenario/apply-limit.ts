@@ -2,8 +2,8 @@ import { entriesBytes } from "../../core/entry.ts";
 import type { ConfigChange, Entry, Ready } from "../../core/types.ts";
 
 /**
- * Limits how much is handed out to be applied, as etcd does. Etcd's entries have other sizes than ours, so whenever the
- * core asks for its limit, this class converts etcd's limit into bytes of the core.
+ * Emulates etcd's limit on entries that are waiting to be applied. etcd's entry sizes differ from ours, so this class
+ * converts etcd's limit to the core's bytes each time the core reads it.
  */
 export class ApplyLimit {
   readonly #bytesMax: number;
@@ -15,7 +15,7 @@ export class ApplyLimit {
     this.#handedOutTo = applied;
   }
 
-  /** The limit for a core that may apply its entries up to `to`. */
+  /** Returns the limit for a core that can apply entries up to `to`. */
   forCore(entriesFrom: (index: number) => readonly Entry[], to: number): number {
     if (this.#bytesMax === Number.POSITIVE_INFINITY || to <= this.#handedOutTo) return this.#bytesMax;
     const waiting = entriesFrom(this.#handedOutTo + 1).filter(({ index }) => index <= to);
@@ -23,7 +23,7 @@ export class ApplyLimit {
     const fits = waiting.findLastIndex((_, at) => before + wireBytes(waiting.slice(0, at + 1)) <= this.#bytesMax) + 1;
     const taken = waiting.slice(0, Math.max(fits, 1));
     const bytes = entriesBytes([...this.#unapplied, ...taken]);
-    // The core pauses at its limit until something is applied, so it may reach the limit only where etcd reaches its.
+    // The core pauses at its limit until entries are applied, so it must reach the limit only when etcd would.
     return before + wireBytes(taken) >= this.#bytesMax ? bytes : bytes + 1;
   }
 

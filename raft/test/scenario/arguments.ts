@@ -1,7 +1,7 @@
 import type { Argument, Command } from "./parse.ts";
 import { ScenarioError } from "./scenario-error.ts";
 
-/** Reads the arguments of a command, and refuses those that make no sense for it. */
+/** Parses and validates the arguments of a command. */
 export class Arguments {
   readonly all: readonly Argument[];
   readonly #text: string;
@@ -11,14 +11,14 @@ export class Arguments {
     this.#text = command.text;
   }
 
-  /** The arguments without a value, in order. */
+  /** The positional arguments, in order. */
   get words(): readonly string[] {
     return this.all.filter(({ values }) => values === undefined).map(({ key }) => key);
   }
 
   word(at: number): string {
     const word = this.words[at];
-    if (word === undefined) throw new ScenarioError(`"${this.#text}" lacks its argument number ${at + 1}`);
+    if (word === undefined) throw new ScenarioError(`"${this.#text}" is missing argument ${at + 1}`);
     return word;
   }
 
@@ -26,7 +26,7 @@ export class Arguments {
     return asNumber(this.word(at));
   }
 
-  /** All arguments without a value, as member ids. */
+  /** The positional arguments, parsed as member IDs. */
   get ids(): readonly number[] {
     return this.words.map(asNumber);
   }
@@ -49,7 +49,7 @@ export class Arguments {
 
   requiredNumber(key: string): number {
     const number = this.numberOf(key);
-    if (number === undefined) throw new ScenarioError(`"${this.#text}" lacks ${key}=`);
+    if (number === undefined) throw new ScenarioError(`"${this.#text}" is missing ${key}=`);
     return number;
   }
 
@@ -58,7 +58,7 @@ export class Arguments {
     return value === undefined ? false : asBoolean(value);
   }
 
-  /** Refuses options that a command does not know: with a misspelt option the scenario would test something else. */
+  /** Rejects unknown options, because a typo would silently change what the scenario tests. */
   onlyOptions(...known: readonly string[]): void {
     const stranger = this.all.find(({ key, values }) => values !== undefined && !known.includes(key));
     if (stranger !== undefined) throw new ScenarioError(`"${this.#text}" has the unknown option ${stranger.key}=`);

@@ -11,7 +11,7 @@ import type {
 } from "../../core/types.ts";
 import { type Envelope, typeOf } from "./envelope.ts";
 
-/** A message in the form in which it is printed; fields that do not apply are left out. */
+/** The printable form of a message. Fields that do not apply are omitted. */
 export interface Picture {
   readonly from: string;
   readonly to: string;
@@ -26,7 +26,7 @@ export interface Picture {
   readonly responses?: readonly Picture[];
 }
 
-/** A change in etcd's old format for single changes, which is printed under another name. */
+/** A change in etcd's v1 format, which is printed with a different entry type. */
 export interface LegacyChange extends ConfigChange {
   readonly legacy: true;
 }
@@ -100,7 +100,7 @@ export function pictureOf(envelope: Envelope): Picture {
 export const appendThread = "AppendThread";
 export const applyThread = "ApplyThread";
 
-/** A member's name in messages: only there ids are printed in hexadecimal. */
+/** Formats a member ID for a message, which is the only place where IDs are hexadecimal. */
 export function name(id: number): string {
   return id === 0 ? "None" : id.toString(16);
 }
@@ -171,7 +171,7 @@ function describeConfig(config: ConfigState): string {
   );
 }
 
-/** The text in quotes, escaped as Go does it. */
+/** Quotes and escapes the data like Go's %q. */
 function quoted(data: Uint8Array): string {
   const text = new TextDecoder().decode(data);
   const inner = text.replaceAll(/["\\]|\p{Cc}/gu, (character) => {

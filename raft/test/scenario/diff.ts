@@ -5,7 +5,7 @@ interface DiffLine {
 
 const contextLines = 3;
 
-/** The lines that differ, with some lines around them: `-` marks expected lines, `+` actual ones. */
+/** Returns a diff with context lines. `-` marks expected lines, and `+` marks actual lines. */
 export function lineDiff(expected: readonly string[], actual: readonly string[]): readonly string[] {
   const lines = align(expected, actual);
   const near = lines.map((_, at) =>
@@ -42,7 +42,7 @@ function align(left: readonly string[], right: readonly string[]): readonly Diff
   return lines;
 }
 
-/** Returns a function that tells how many lines the rests from (i, j) on have in common. */
+/** Returns a function that gives the length of the longest common subsequence of the suffixes at (i, j). */
 function commonLengths(left: readonly string[], right: readonly string[]): (i: number, j: number) => number {
   const width = right.length + 1;
   const table = new Uint32Array((left.length + 1) * width);

@@ -1,8 +1,8 @@
 import type { Entry, Message, Proposal, SnapshotMark } from "../../core/types.ts";
 
 /**
- * What is on its way to a member: a message of a core, a proposal or a transfer request that a follower forwards, or
- * the answer of the member's own append or apply thread.
+ * An in-flight message: a core message, a proposal or transfer request forwarded by a follower, or a response from the
+ * member's own append or apply thread.
  */
 export type Envelope =
   | CoreEnvelope
@@ -12,8 +12,8 @@ export type Envelope =
   | { readonly kind: "applied"; readonly to: number; readonly entries: readonly Entry[] };
 
 /**
- * `saves` is the sequence number of a Ready. It is set on a message to the member itself if no other answer tells the
- * core that this Ready is saved.
+ * `saves` is the sequence number of a Ready. It is set on a self-addressed message if no other response reports that
+ * Ready as saved.
  */
 interface CoreEnvelope {
   readonly kind: "message";
@@ -21,7 +21,9 @@ interface CoreEnvelope {
   readonly saves?: number;
 }
 
-/** `last` is the end of the log at the time of the save; undefined if the whole log was already known to be saved. */
+/**
+ * `last` is the end of the log at the time of the save, or undefined if the whole log was already reported as saved.
+ */
 export interface SavedEnvelope {
   readonly kind: "saved";
   readonly to: number;
@@ -51,7 +53,7 @@ const shellNames: Readonly<Record<Exclude<Envelope["kind"], "message">, string>>
   applied: "MsgStorageApplyResp",
 };
 
-/** Names that `type=` may have, although no message of that type is ever sent here. */
+/** Valid values for `type=` that are never sent in these scenarios. */
 const neverSent = [
   ...["MsgHup", "MsgBeat", "MsgUnreachable", "MsgSnapStatus", "MsgCheckQuorum", "MsgReadIndex", "MsgReadIndexResp"],
   ...["MsgStorageAppend", "MsgStorageApply", "MsgForgetLeader"],
@@ -69,7 +71,7 @@ export function recipientOf(envelope: Envelope): number {
   return envelope.kind === "message" ? envelope.message.to : envelope.to;
 }
 
-/** Whether the message stays within its member: such messages are never lost. */
+/** Returns true for a self-addressed message, which is never dropped. */
 export function isLocal(envelope: Envelope): boolean {
   if (envelope.kind === "message") return envelope.message.from === envelope.message.to;
   return envelope.kind === "saved" || envelope.kind === "applied" || envelope.from === envelope.to;

@@ -13,11 +13,11 @@ const states = "1: StateCandidate (Voter) Term:1 Lead:0\n2: StateFollower (Voter
 const good = write("good.txt", `${setUp}raft-state\n----\n${states}`);
 const differing = write("differing.txt", `${setUp}raft-state\n----\n${states.replace("Term:1", "Term:7")}`);
 
-test("a file that agrees ends with 0", () => {
+test("exits with 0 when the output matches", () => {
   expect(play(good)).toEqual({ status: 0, output: `ok    ${good} (3 commands)\n1 of 1 scenarios agree\n` });
 });
 
-test("a file that differs ends with 1, and shows where and how", () => {
+test("exits with 1 and prints the location and diff when the output differs", () => {
   const { status, output } = play(differing);
   expect(status).toBe(1);
   expect(output.split("\n").slice(0, 5)).toEqual([
@@ -29,14 +29,14 @@ test("a file that differs ends with 1, and shows where and how", () => {
   ]);
 });
 
-test("several files are all played, and counted", () => {
+test("runs all given files and prints a count", () => {
   const { status, output } = play(good, differing, good);
   expect(status).toBe(1);
   expect(output.match(/^ok {4}/gm)).toHaveLength(2);
   expect(output).toContain("\n2 of 3 scenarios agree\n");
 });
 
-test("of a long output only the neighbourhood of what differs is shown", () => {
+test("shows only the context around a difference in a long output", () => {
   const text = `${setUp}stabilize\n----\n`;
   const long = write("long.txt", text);
   expect(play("--rewrite", long).status).toBe(0);
@@ -49,20 +49,20 @@ test("of a long output only the neighbourhood of what differs is shown", () => {
   expect(output.split("\n").length).toBeLessThan(20);
 });
 
-test("what cannot be played is told with file and line, and ends with 1", () => {
+test("exits with 1 and prints the file and line of a scenario error", () => {
   const file = write("broken.txt", `${setUp}frobnicate 1\n----\nok\n`);
   const { status, output } = play(file);
   expect(status).toBe(1);
   expect(output).toContain(`\n${file}:9: unknown command "frobnicate"\n`);
 });
 
-test("a file that is not there ends with 1, and so does no file at all", () => {
+test("exits with 1 when a file is missing or no file is given", () => {
   const missing = join(folder, "missing.txt");
   expect(play(missing, good)).toMatchObject({ status: 1, output: expect.stringContaining(`FAIL  ${missing}: ENOENT`) });
   expect(play()).toMatchObject({ status: 1, output: expect.stringContaining("usage:") });
 });
 
-test("a rewrite puts down what the members do", () => {
+test("writes the actual output to the file with --rewrite", () => {
   const file = write("rewritten.txt", readFileSync(differing, "utf8"));
   expect(play("--rewrite", file).status).toBe(0);
   expect(readFileSync(file, "utf8")).toBe(readFileSync(good, "utf8"));
@@ -77,7 +77,7 @@ function write(name: string, text: string): string {
 
 function play(...parameters: readonly string[]): { status: number | null; output: string } {
   const command = [join(import.meta.dirname, "main.ts"), ...parameters];
-  // A REWRITE=1 that is meant for the tests must not reach the commands that they run.
+  // Do not pass a REWRITE=1 that is meant for the tests on to the commands that they run.
   const { status, stdout } = spawnSync(process.execPath, command, {
     encoding: "utf8",
     env: { ...process.env, REWRITE: "" },

@@ -4,11 +4,11 @@ import { rewriteScenario } from "./parse.ts";
 import { type Played, playScenario } from "./play.ts";
 
 /*
- * node raft/test/scenario/main.ts [--rewrite] FILE…: plays interaction scenarios. The exit code is 0 only if all agree.
- * With --rewrite (or REWRITE=1) the members' actual output replaces the expected output in the files.
+ * Usage: node raft/test/scenario/main.ts [--rewrite] FILE…. Runs interaction scenarios, and exits with 0 only if all
+ * output matches. With --rewrite (or REWRITE=1), the actual output replaces the expected output in the files.
  */
 
-/** The first differences matter; later ones usually follow from them. */
+/** Show only the first differences, because later differences usually follow from them. */
 const differencesShown = 3;
 
 const rewrite = process.argv.includes("--rewrite") || process.env["REWRITE"] === "1";
@@ -22,7 +22,7 @@ if (files.length === 0) {
   if (agreeing < files.length) process.exitCode = 1;
 }
 
-/** Plays one file and prints the result. Returns true if it agrees. */
+/** Runs one file and prints the result. Returns true if the output matches. */
 function report(file: string): boolean {
   const text = read(file);
   if (text === undefined) return false;
@@ -46,7 +46,7 @@ function printFailure(file: string, { differences, error }: Played): void {
     print(`${file}:${line}: ${command}`, ...lineDiff(expected, actual).map((text) => `    ${text}`));
   }
   const more = differences.length - differencesShown;
-  if (more > 0) print(`… and ${more} more commands that print something else`);
+  if (more > 0) print(`… and ${more} more commands with different output`);
   if (error !== undefined) print(`${file}:${error}`);
 }
 

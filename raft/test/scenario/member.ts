@@ -10,17 +10,15 @@ import type { Storage } from "./storage.ts";
 
 export interface MemberOptions {
   readonly core: CoreOptions;
-  /** Whether saving and applying are separate steps, on two threads. */
+  /** Whether saving and applying run as separate steps on two simulated threads. */
   readonly async: boolean;
-  /**
-   * Whether reads rely on leases, as etcd names it. Its only effect here is that the member ignores `forget-leader`.
-   */
+  /** etcd's lease-based read option. Its only effect here is that the member ignores `forget-leader`. */
   readonly leaseBased: boolean;
 }
 
 const dropped = "raft proposal dropped";
 
-/** One member of a scenario: the real core, in a shell that takes one step per command. */
+/** A scenario member: the real core, with a driver that performs one step per command. */
 export class Member {
   readonly id: number;
   readonly options: MemberOptions;
@@ -30,10 +28,10 @@ export class Member {
   #appendThread: AppendThread;
   #applyLimit: ApplyLimit;
   #applyWork: (readonly Entry[])[] = [];
-  /** Requests that this member forwards by itself, without its core. */
+  /** Requests that this member forwards to the leader without involving its core. */
   #passedOn: readonly Envelope[] = [];
   #ticks = 0;
-  /** The election timeout that the scenario has set; it holds until the core would draw a new one. */
+  /** The election timeout set by the scenario. It applies until the core would pick a new timeout. */
   #patience: number | undefined;
 
   constructor(options: MemberOptions, storage: Storage, network: Network) {
@@ -44,12 +42,12 @@ export class Member {
     [this.#core, this.#appendThread, this.#applyLimit] = this.#start();
   }
 
-  /** For reading and simple calls; calls that may change the role or the term go through `act`. */
+  /** For reads and simple calls. Use `act` for calls that may change the role or term. */
   get core(): RaftCore {
     return this.#core;
   }
 
-  /** Restarts the member from what it has saved; everything else is lost. */
+  /** Restarts the member from its saved state. */
   restart(): void {
     [this.#core, this.#appendThread, this.#applyLimit] = this.#start();
     this.#applyWork = [];
@@ -62,7 +60,7 @@ export class Member {
     const { role } = this.#core.soft;
     const result = call(this.#core);
     const after = this.#core.soft.role;
-    // Asking for pre-votes changes nothing but the role, so a timeout that was set holds for the next attempt as well.
+    // A pre-vote only changes the role, so a configured timeout also applies to the next attempt.
     if (term !== this.#core.hard.term || (role !== after && after !== "pre-candidate")) this.#patience = undefined;
     return result;
   }
@@ -79,12 +77,12 @@ export class Member {
     }
   }
 
-  /** This member's time in ticks, if `late` ticks have passed that it has not counted. */
+  /** Returns this member's time in ticks, plus `late` ticks that it has not processed. */
   now(late: number): number {
     return this.#ticks + late;
   }
 
-  /** A change that the leader refuses becomes an empty entry, as in etcd, so that etcd's scenarios still fit. */
+  /** As in etcd, a rejected change becomes an empty entry, so that etcd's scenarios still match. */
   propose(proposal: Proposal, from = this.id): void {
     const result = this.act((core) => core.propose([proposal]));
     if (result.kind === "appended") return;
@@ -123,7 +121,7 @@ export class Member {
     return this.#applyWork.length > 0;
   }
 
-  /** Takes the core's Ready, and also saves and applies its contents unless threads do that. */
+  /** Takes the core's Ready. In synchronous mode, also saves and applies its contents. */
   processReady(): readonly string[] {
     const ready = askingAtOnce(this.#core.ready());
     this.#applyLimit.handedOut(ready);
@@ -157,7 +155,7 @@ export class Member {
     return processed(request, responses);
   }
 
-  /** Delivers a message to this member. Returns the error message if the member refuses it. */
+  /** Delivers a message to this member. Returns the error message if the member rejects it. */
   receive(envelope: Envelope): string | undefined {
     try {
       return this.#receive(envelope);
@@ -180,7 +178,7 @@ export class Member {
         return undefined;
       case "transfer":
         if (envelope.term > this.#core.hard.term)
-          throw new ScenarioError("a follower passed on to a leader of the past");
+          throw new ScenarioError("a follower forwarded a transfer request to a stale leader");
         if (envelope.term === this.#core.hard.term) this.transferLeadership(envelope.from);
         return undefined;
       case "saved":
@@ -207,7 +205,7 @@ export class Member {
   #start(): [RaftCore, AppendThread, ApplyLimit] {
     const saved = this.storage.load();
     const limit = new ApplyLimit(this.options.core.maxApplyBytes, saved.applied);
-    // The core reads its options each time that it needs them, so this one may change.
+    // The core reads its options on every use, so this option can be a getter.
     const core: RaftCore = new RaftCore(
       {
         ...this.options.core,
@@ -241,7 +239,10 @@ export class Member {
   }
 }
 
-/** Our core asks for votes once its own vote is saved. Etcd asks at once, and its scenario files show that. */
+/**
+ * Our core requests votes only after saving its own vote. etcd requests them immediately, and its scenario files expect
+ * that.
+ */
 function askingAtOnce(ready: Ready): Ready {
   const asking = ready.messagesAfterSave.filter(({ kind }) => kind === "vote");
   if (asking.length === 0) return ready;

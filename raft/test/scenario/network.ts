@@ -3,11 +3,11 @@ import { type Envelope, isLocal, recipientOf, typeOf } from "./envelope.ts";
 export interface Selection {
   readonly to: number;
   readonly type?: string | undefined;
-  /** Whether the messages get lost; those that a member sends to itself are then left alone. */
+  /** Whether the messages are being dropped. Self-addressed messages are never dropped. */
   readonly drop?: boolean;
 }
 
-/** The messages between the members, in the order in which they were sent; only commands move them. */
+/** The in-flight messages, in send order. Only scenario commands deliver or drop them. */
 export class Network {
   #underWay: readonly Envelope[] = [];
 

@@ -2,7 +2,7 @@ const levels = ["debug", "info", "warn", "error", "fatal", "none"] as const;
 
 type Level = (typeof levels)[number];
 
-/** Collects what one command prints. On level `none` only errors are kept. */
+/** Collects the output of one command. At level `none`, only errors are kept. */
 export class Output {
   level: Level = "debug";
   #lines: string[] = [];
@@ -12,7 +12,7 @@ export class Output {
     if (this.level !== "none") this.#lines.push(...lines.map((line) => `${this.#indent}${line}`));
   }
 
-  /** Prints an error, on every level and without indentation. */
+  /** Prints an error without indentation, at every level. */
   fail(message: string): void {
     this.#lines.push(message);
   }
@@ -34,7 +34,7 @@ export class Output {
   }
 }
 
-/** The level with this name, in upper or lower case; undefined if there is none. */
+/** Parses a level name, ignoring case. Returns undefined for an unknown name. */
 export function levelNamed(word: string): Level | undefined {
   return levels.find((level) => level === word.toLowerCase());
 }

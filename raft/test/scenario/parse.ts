@@ -1,6 +1,6 @@
 import { ScenarioError } from "./scenario-error.ts";
 
-/** `values` is undefined for a word without "=". */
+/** `values` is undefined for an argument without "=". */
 export interface Argument {
   readonly key: string;
   readonly values: readonly string[] | undefined;
@@ -8,7 +8,7 @@ export interface Argument {
 
 /** One command of a scenario file, with its expected output. */
 export interface Command {
-  /** The number of its line, from 1. */
+  /** The 1-based line number. */
   readonly line: number;
   /** The command line as written. */
   readonly text: string;
@@ -16,13 +16,13 @@ export interface Command {
   readonly arguments: readonly Argument[];
   readonly input: string;
   readonly expected: readonly string[];
-  /** The lines that a rewrite replaces: those after the first `----`, counted from 0, without line `to`. */
+  /** The 0-based, half-open range of lines after the first `----`, which a rewrite replaces. */
   readonly output: { readonly from: number; readonly to: number };
 }
 
 const separator = "----";
 
-/** Reads a scenario file: each command is followed by its input, `----` and its output; `#` starts a comment. */
+/** Parses a scenario file. Each command is followed by its input, `----` and its output. `#` starts a comment. */
 export function parseScenario(text: string): readonly Command[] {
   const lines = linesOf(text);
   const commands: Command[] = [];
@@ -47,7 +47,7 @@ export function parseScenario(text: string): readonly Command[] {
   return commands;
 }
 
-/** The text of the file with new outputs, one per command. */
+/** Returns the file content with new outputs, one per command. */
 export function rewriteScenario(
   text: string,
   commands: readonly Command[],
@@ -75,8 +75,8 @@ function isComment(line: string): boolean {
 }
 
 /**
- * The expected output after the `----` at `dashes`: it ends at a blank line, or at a doubled `----` if it starts with
- * another one.
+ * Parses the expected output after the `----` at `dashes`. It ends at a blank line, or at a doubled `----` if it starts
+ * with a second `----`.
  */
 function expectedAfter(lines: readonly string[], dashes: number): { expected: readonly string[]; end: number } {
   const first = dashes + 1;
@@ -96,7 +96,7 @@ function expectedAfter(lines: readonly string[], dashes: number): { expected: re
 
 function parseCommand(text: string, line: number): Pick<Command, "text" | "name" | "arguments"> {
   const words = text.match(/[^\s=()]+(=\([^)]*\)|=[^\s()]*)?/g) ?? [];
-  // Text that belongs to no word has no meaning in the language, such as a bracket that is not closed.
+  // Any leftover text, such as an unclosed parenthesis, is a syntax error.
   const rest = words.reduce((left, word) => left.replace(word, ""), text).trim();
   if (rest !== "") throw new ScenarioError(`${line}: cannot read "${rest}" in "${text}"`);
   const [name = "", ...following] = words;

@@ -15,11 +15,11 @@ export interface Played {
   /** The full output of each command. */
   readonly outputs: readonly (readonly string[])[];
   readonly differences: readonly Difference[];
-  /** Why the scenario could not be played to its end; starts with the line number. */
+  /** The error that aborted the scenario, prefixed with its line number. */
   readonly error: string | undefined;
 }
 
-/** Plays a scenario to its end, or to the first command that cannot be carried out. */
+/** Runs a scenario until it completes or a command cannot be executed. */
 export function playScenario(text: string): Played {
   const outputs: (readonly string[])[] = [];
   let commands: readonly Command[] = [];
@@ -45,7 +45,10 @@ function runAt(world: World, command: Command): readonly string[] {
   }
 }
 
-/** The reason for an error, also for a broken invariant of a core: an earlier difference often leads to one. */
+/**
+ * Returns the message of any error, including a violated core invariant, which often follows from an earlier
+ * difference.
+ */
 function reasonOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
@@ -61,7 +64,7 @@ function differencesOf(commands: readonly Command[], outputs: readonly (readonly
   });
 }
 
-/** The lines that are compared: log messages may differ between implementations. */
+/** Returns the lines to compare. Log messages are excluded, because they differ between implementations. */
 function comparable(lines: readonly string[]): readonly string[] {
   const counting = lines
     .map((line) => line.trimEnd())

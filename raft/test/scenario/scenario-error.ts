@@ -1,5 +1,5 @@
-/** The scenario itself cannot be played: a mistake in the file, not a difference in what the members do. */
+/** An error in the scenario file itself, as opposed to an output mismatch. */
 export class ScenarioError extends Error {}
 
-/** A command's refusal to do its work; it is printed and compared like any output. */
+/** An expected command failure, which is printed and compared like any other output. */
 export class CommandError extends Error {}

@@ -2,12 +2,12 @@ import { emptyConfigState } from "../../core/config.ts";
 import type { ConfigState, Entry, HardState, Ready, SavedState, SnapshotMark } from "../../core/types.ts";
 import { CommandError } from "./scenario-error.ts";
 
-/** What one member has on disk and in its state machine, and therefore keeps over a restart. */
+/** A member's disk and state machine, which survive a restart. */
 export class Storage {
   #hard: HardState;
   #base: { readonly index: number; readonly term: number };
   #entries: readonly Entry[] = [];
-  /** All that the state machine consists of: the mark of a snapshot taken after its newest entry. */
+  /** The state machine is modeled only by a snapshot marker at its last applied entry. */
   #newest: SnapshotMark;
 
   constructor(initial: SnapshotMark) {
@@ -46,7 +46,7 @@ export class Storage {
     }
   }
 
-  /** Records that an entry was applied. `config` is the configuration that holds after it. */
+  /** Records that an entry was applied. `config` is the resulting configuration. */
   apply(entry: Entry, config: ConfigState): SnapshotMark {
     this.#newest = { index: entry.index, term: entry.term, config };
     return this.#newest;
@@ -61,7 +61,7 @@ export class Storage {
     this.#base = { index, term: last.term };
   }
 
-  /** The state from which a core starts. */
+  /** Returns the state from which a core starts. */
   load(): SavedState {
     const { index, config } = this.#newest;
     const snapshot = this.#newest;

@@ -12,7 +12,7 @@ import type { Command } from "./parse.ts";
 import { CommandError, ScenarioError } from "./scenario-error.ts";
 import type { Storage } from "./storage.ts";
 
-/** Carries out one command; its output goes to `world.output`. */
+/** Executes one command and writes its output to `cluster.output`. */
 export type Handler = (world: World, given: Arguments, input: string) => void;
 
 const handlers: ReadonlyMap<string, Handler> = new Map(
@@ -28,7 +28,7 @@ const handlers: ReadonlyMap<string, Handler> = new Map(
 
 export const unknownCommand = "unknown command";
 
-/** Members in one process and the messages between them; nothing moves but by the commands of a scenario. */
+/** The members of a scenario and their in-flight messages. State changes only through scenario commands. */
 export class World {
   readonly network = new Network();
   readonly output = new Output();
@@ -57,7 +57,7 @@ export class World {
 
   member(id: number): Member {
     const member = this.#members[id - 1];
-    if (member === undefined) throw new ScenarioError(`there is no member ${id} yet`);
+    if (member === undefined) throw new ScenarioError(`member ${id} does not exist yet`);
     return member;
   }
 }

@@ -4,7 +4,9 @@ interface Appointment {
   readonly run: () => void;
 }
 
-/** Virtual time in milliseconds. Events run in order of time, and at equal times in the order of their addition. */
+/**
+ * An event queue with virtual time in milliseconds. Events run in time order, and in insertion order at equal times.
+ */
 export class Agenda {
   readonly #heap: Appointment[] = [];
   #order = 0;
@@ -26,7 +28,7 @@ export class Agenda {
     heap[at] = item;
   }
 
-  /** Runs the next event. Returns false if none is planned. */
+  /** Runs the next event. Returns false if the queue is empty. */
   step(): boolean {
     const first = this.#heap[0];
     const last = this.#heap.pop();

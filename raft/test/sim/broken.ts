@@ -1,4 +1,4 @@
-/** A promise of Raft is broken, which ends the simulation. */
+/** A violation of a Raft guarantee, which aborts the simulation. */
 export class Broken extends Error {
   readonly who: number;
 
@@ -9,7 +9,7 @@ export class Broken extends Error {
   }
 }
 
-/** Throws if a condition does not hold. Only then is the message built. */
+/** Throws if the condition is false. The message is built lazily. */
 export function must(holds: boolean, who: number, what: () => string): asserts holds {
   if (!holds) throw new Broken(who, what());
 }

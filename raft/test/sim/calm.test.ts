@@ -4,8 +4,8 @@ import { followerOf, holdUp, isolate, leaderOf } from "./scene.ts";
 import { type Scene, simulate } from "./simulation.ts";
 
 /**
- * With the default timings (ticks of 100 ms, elections after 10 ticks) a cluster elects one leader at the beginning,
- * and another one only if the leader is really lost.
+ * With default timings (100 ms ticks, 10-tick election timeout), a cluster elects one leader at startup, and another
+ * only if that leader really fails.
  */
 
 const seconds = 1_000;
@@ -17,7 +17,7 @@ interface Case {
   readonly seeds: number;
   readonly climate: Partial<Climate>;
   readonly script?: (scene: Scene) => void;
-  /** The number of elections, including the one at the beginning. */
+  /** The expected number of elections, including the initial election. */
   readonly elections: number;
 }
 
@@ -60,7 +60,7 @@ const cases: readonly Case[] = [
     elections: 1,
   },
   {
-    what: "a member that hears nobody, but is heard, for ten minutes",
+    what: "a member can send but not receive for ten minutes",
     members: 3,
     seeds: 3,
     climate: { troubleMs: 12 * minutes, thinkMs: seconds },
@@ -82,7 +82,7 @@ const cases: readonly Case[] = [
     elections: 1,
   },
   {
-    what: "every process is held up for up to 300 ms again and again",
+    what: "every process repeatedly stalls for up to 300 ms",
     members: 5,
     seeds: 3,
     climate: { troubleMs: 5 * minutes },
@@ -90,14 +90,14 @@ const cases: readonly Case[] = [
     elections: 1,
   },
   {
-    what: "every process waits for a processor again and again, up to a second on average, for ten minutes",
+    what: "every process is CPU-starved for ten minutes, with mean waits of up to a second",
     members: 5,
     seeds: 5,
     climate: { troubleMs: 10 * minutes, starvedMs: 400, thinkMs: seconds },
     elections: 1,
   },
   {
-    what: "a leader that stops for a minute is replaced once, and does not come back",
+    what: "a leader that pauses for a minute is replaced once and is not re-elected",
     members: 3,
     seeds: 5,
     climate: { troubleMs: 3 * minutes },
@@ -105,7 +105,7 @@ const cases: readonly Case[] = [
     elections: 2,
   },
   {
-    what: "a leader that is cut off for an hour is replaced once, and does not come back",
+    what: "a leader that is partitioned for an hour is replaced once and is not re-elected",
     members: 3,
     seeds: 1,
     climate: { troubleMs: 62 * minutes, thinkMs: 2 * seconds },

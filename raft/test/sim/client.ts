@@ -3,7 +3,7 @@ import type { Outcome } from "./requests.ts";
 import { encodeCommand } from "./state-machine.ts";
 import type { World } from "./world.ts";
 
-/** One call of a client, as its history records it. `returned` is undefined while the outcome is unknown. */
+/** A client call in the history. `returned` is undefined while the outcome is unknown. */
 export interface Call {
   readonly client: number;
   readonly kind: "write" | "append" | "read";
@@ -14,7 +14,7 @@ export interface Call {
   result: string | undefined;
 }
 
-/** A client that makes one call at a time, and follows the leader as well as it can. */
+/** A client that makes one call at a time and tries to follow the current leader. */
 export class Client {
   readonly #id: number;
   readonly #world: World;
@@ -31,8 +31,7 @@ export class Client {
   }
 
   /**
-   * Makes a call after a random pause; when the call ends, this method is called again. Stops when the time of faults
-   * is over.
+   * Schedules the next call after a random delay. Each completed call schedules another, until the fault phase is over.
    */
   work(): void {
     const { agenda, random, climate } = this.#world;
@@ -45,7 +44,7 @@ export class Client {
   #call(): void {
     const { random, climate } = this.#world;
     const key = 1 + random.below(climate.keys);
-    // Odd keys are registers, even ones are lists.
+    // Odd keys are registers, and even keys are lists.
     const writes = key % 2 === 1 ? "write" : "append";
     const name = key % 2 === 1 ? `r${key}` : `l${key}`;
     const kind = random.chance(climate.readShare) ? "read" : writes;
@@ -81,8 +80,8 @@ export class Client {
   }
 
   /**
-   * Mostly the member that the client believes to lead. Stale reads would come from an old leader that some client
-   * still believes in.
+   * Usually returns the client's last known leader. Clients that still use an old leader are the ones that would see
+   * stale reads.
    */
   #target(): Member | undefined {
     const { random } = this.#world;
@@ -90,7 +89,7 @@ export class Client {
     return this.#believed;
   }
 
-  /** Accepts the first answer, or gives up after a while; then the client goes on. */
+  /** Accepts the first response or times out, and then schedules the client's next call. */
   #once(end: (outcome: Outcome, result: string | undefined) => void): (outcome: Outcome, result?: unknown) => void {
     let open = true;
     const take = (outcome: Outcome, result?: unknown): void => {
@@ -111,7 +110,7 @@ export class Client {
   }
 }
 
-/** The calls of all clients, in the order in which they happened. */
+/** The calls of all clients, in chronological order. */
 export class History {
   readonly calls: Call[] = [];
   #moment = 0;
@@ -123,7 +122,7 @@ export class History {
     return begun;
   }
 
-  /** Removes calls without any effect: failed ones, and reads without an answer. */
+  /** Completes a call. Failed calls and reads without a response are removed, because they had no effect. */
   end(call: Call, outcome: Outcome, result: string | undefined): void {
     this.#moment += 1;
     if (outcome === "ok") {

@@ -1,6 +1,6 @@
 import type { Random } from "../random.ts";
 
-/** The mean time between two faults of each kind, in milliseconds; infinity means never. */
+/** The mean time between faults of each kind, in milliseconds. Infinity disables a fault. */
 export interface Pace {
   readonly crash: number;
   readonly blackout: number;
@@ -15,48 +15,48 @@ export interface Pace {
   readonly transfer: number;
   readonly snapshot: number;
   readonly rumour: number;
-  /** A trap: conditions as bad as they can be for a leader that relies on its lease, see traps.ts. */
+  /** The interval between worst-case scenarios for a leader that relies on its lease (see lease-traps.ts). */
   readonly trap: number;
 }
 
-/** The conditions under which a seed runs. Some bugs need many faults, others long quiet stretches. */
+/** The fault profile of a seed. Some bugs need many faults, and others need long quiet periods. */
 export interface Climate {
   readonly name: string;
   readonly members: number;
   readonly founders: readonly number[];
   readonly foundingLearners: readonly number[];
-  /** How long faults may occur. */
+  /** The duration of the fault phase. */
   readonly troubleMs: number;
   readonly preVote: boolean;
   readonly checkQuorum: boolean;
-  /** 0 means no leases. Otherwise they are short enough for the clock drift of this climate. */
+  /** 0 disables leases. Any other value is short enough for this profile's clock drift. */
   readonly leaseTicks: number;
-  /** The members that have leases switched on; the others run without them. */
+  /** The members that have leases enabled. */
   readonly leaseMembers: readonly number[];
-  /** By which share clocks may run too fast or too slow. */
+  /** The maximum clock drift, as a fraction. */
   readonly drift: number;
-  /** How far the members' election timeouts spread, in ticks: with a small spread several members campaign at once. */
+  /** The spread of randomized election timeouts, in ticks. A small spread causes simultaneous campaigns. */
   readonly patienceSpread: number;
   readonly pace: Pace;
-  /** The time that a message usually takes at most. */
+  /** The maximum latency of a message that is not deliberately delayed. */
   readonly latencyMs: number;
   readonly loss: number;
   readonly duplicate: number;
   readonly slow: number;
   readonly slowMs: number;
-  /** How long a process waits for a processor each time, on average; 0 means that it never waits. */
+  /** The mean time that a process waits for a CPU, or 0 for no CPU starvation. */
   readonly starvedMs: number;
   /**
-   * The probability that a crash only kills the process, which keeps its page cache. Otherwise the power fails, too.
+   * The probability that a crash only kills the process and preserves the page cache. Other crashes are power failures.
    */
   readonly killShare: number;
   readonly downMs: number;
-  /** The probability that a new leader crashes soon after its election, when what it began is half done. */
+  /** The probability that a new leader crashes shortly after its election, while its first entries are in flight. */
   readonly coup: number;
   /** The probability that a partition leaves the leader and a few of its followers in a minority. */
   readonly minority: number;
   readonly clients: number;
-  /** How long a client waits for an answer. */
+  /** The client request timeout. */
   readonly clientPatienceMs: number;
   readonly thinkMs: number;
   readonly keys: number;
@@ -65,13 +65,16 @@ export interface Climate {
   readonly snapshotEntries: number;
   readonly keepEntries: number;
   readonly segmentBytes: number;
-  /** The size limit of one message: with a small one it carries a single entry. */
+  /** The size limit of one message. With a small limit, each message carries a single entry. */
   readonly messageBytes: number;
   readonly inflight: number;
   readonly encrypted: boolean;
 }
 
-/** True without pre-vote and check-quorum: elections are rougher then, and safety must not depend on either. */
+/**
+ * Returns true if both pre-vote and check-quorum are off. Elections are then more disruptive, but safety must still
+ * hold.
+ */
 export function isRough({ preVote, checkQuorum }: Climate): boolean {
   return !preVote && !checkQuorum;
 }
@@ -79,7 +82,7 @@ export function isRough({ preVote, checkQuorum }: Climate): boolean {
 export const tickMs = 100;
 export const electionTicks = 10;
 
-/** Most seeds see a mixture of all faults; some see one kind again and again. */
+/** Picks a random profile. Most profiles mix all faults, and some focus on one kind. */
 export function climateOf(random: Random): Climate {
   const base = mixed(random);
   const kind = random.next();
@@ -95,7 +98,7 @@ export function climateOf(random: Random): Climate {
 
 const never = Number.POSITIVE_INFINITY;
 
-/** No faults but those of a script, with the default timings of the shell. */
+/** Returns a profile with the driver's default timings and no random faults, for scripted tests. */
 export function quietClimate(members: number): Climate {
   const ids = Array.from({ length: members }, (_, at) => at + 1);
   return {
@@ -212,20 +215,20 @@ function mixed(random: Random): Climate {
     segmentBytes: random.pick([1_024, 2_048, 4_096, 16_384]) ?? 4_096,
     messageBytes: random.pick([1, 200, 1_000, 4_000]) ?? 1_000,
     inflight: random.pick([1, 2, 4, 16]) ?? 4,
-    // Encryption takes time, and little depends on it here.
+    // Encryption is slow and has little effect on the simulation, so it is rarely enabled.
     encrypted: random.chance(0.03),
   };
 }
 
 /**
- * The longest lease that the settings allow: the election timeout without two ticks, for a follower whose ticks come in
- * a pair, and without the drift of the clocks.
+ * Returns the longest safe lease: the election timeout minus two ticks, because a follower's ticks may fire in pairs,
+ * and minus clock drift.
  */
 function leaseFor(drift: number): number {
   return Math.floor(((electionTicks - 2) * (1 - drift)) / (1 + drift));
 }
 
-/** All members want to lead, and no leader stays up for long. */
+/** A profile with frequent competing campaigns and short-lived leaders. */
 function rivals(base: Climate, random: Random): Climate {
   const gentle = random.chance(0.3);
   const pace = { ...base.pace, crash: 1_000 + random.below(5_000), change: never, partition: never, blackout: never };
@@ -251,7 +254,7 @@ function rivals(base: Climate, random: Random): Climate {
   };
 }
 
-/** Leaders in a minority append entries that no other member gets, and return to a majority that decided otherwise. */
+/** A profile in which minority leaders append unreplicated entries, and then rejoin a majority with a different log. */
 function splits(base: Climate, random: Random): Climate {
   const members = random.pick([3, 4, 5, 5, 5, 6, 7]) ?? 5;
   const pace = {
@@ -283,14 +286,14 @@ function splits(base: Climate, random: Random): Climate {
   };
 }
 
-/** One membership change after the other, while members come and go. */
+/** A profile with constant membership changes, crashes and partitions. */
 function reshuffles(base: Climate, random: Random): Climate {
   const change = 150 + random.below(500);
   const pace = { ...base.pace, change, crash: 5_000, partition: 2_000 + random.below(4_000), mend: 2_000 };
   return { ...base, name: "reshuffles", members: Math.max(base.members, 3), loss: Math.min(base.loss, 0.02), pace };
 }
 
-/** Reads by lease from leaders that are cut off or paused, with clocks as far apart as allowed. */
+/** A profile with lease reads from partitioned or paused leaders, at maximum clock drift. */
 function leases(base: Climate, random: Random): Climate {
   const drift = random.chance(0.5) ? 0.05 : 0.15;
   const pace = {

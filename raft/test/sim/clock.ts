@@ -1,6 +1,4 @@
-/**
- * A member's monotonic clock, which runs a little too fast or too slow. True time and clock time are in milliseconds.
- */
+/** A member's monotonic clock, which drifts slightly. True time and clock time are both in milliseconds. */
 export class Clock {
   #rate = 1;
   #since = 0;
@@ -16,7 +14,7 @@ export class Clock {
     this.#rate = rate;
   }
 
-  /** The true time in which this clock advances by `ms`; at least a millisecond. */
+  /** Returns the true time, at least 1 ms, that this clock takes to advance by `ms`. */
   trueMs(ms: number): number {
     return Math.max(1, Math.ceil(ms / this.#rate));
   }

@@ -6,7 +6,7 @@ import type { Process } from "./process.ts";
 import { encodeCommand } from "./state-machine.ts";
 import type { World } from "./world.ts";
 
-/** How long the cluster may take after healing until everything is well, in milliseconds. */
+/** The time limit for the cluster to converge after healing, in milliseconds. */
 const boundMs = 60_000;
 const roundMs = 3 * tickMs;
 
@@ -28,7 +28,7 @@ export class Convergence {
     this.#operator = operator;
   }
 
-  /** Returns how many milliseconds it took. */
+  /** Runs until the cluster has converged, and returns the elapsed milliseconds. */
   run(): number {
     const { agenda } = this.#world;
     const start = agenda.now;
@@ -44,7 +44,7 @@ export class Convergence {
     return agenda.now - start;
   }
 
-  /** Asks the leader to leave a joint configuration, or else to write a value and read it back. */
+  /** Makes the leader leave a joint configuration, or otherwise write a value and read it back. */
   #round(): void {
     const process = this.#leader();
     if (process === undefined) return;
@@ -91,7 +91,7 @@ export class Convergence {
     return true;
   }
 
-  /** The leader, if exactly one member leads. */
+  /** Returns the leader if there is exactly one. */
   #leader(): Process | undefined {
     const processes = this.#members.flatMap(({ process }) => process ?? []);
     const leaders = processes.filter(({ core }) => core.soft.role === "leader");

@@ -1,4 +1,4 @@
-/** How often each thing happened, to judge whether the simulation exercises what it should. */
+/** Event counts, used to verify that the simulation exercises all intended behavior. */
 export interface Counts {
   acknowledged: number;
   failedWrites: number;
@@ -8,7 +8,7 @@ export interface Counts {
   elections: number;
   leaderChanges: number;
   crashes: number;
-  /** New leaders that crashed soon after their election; these crashes count in `crashes` as well. */
+  /** New leaders that crashed shortly after their election. These are also included in `crashes`. */
   coups: number;
   blackouts: number;
   tornWrites: number;
@@ -37,12 +37,12 @@ export interface Counts {
   stepDowns: number;
   drifts: number;
   pauses: number;
-  /** How often a process had to wait for a processor. */
+  /** The number of times that a process had to wait for a CPU. */
   holdUps: number;
   suspicions: number;
   traps: number;
   simulatedMs: number;
-  /** The time from healing until everything was well again. The sum of several runs has the longest one. */
+  /** The time from healing to convergence. A total over several runs keeps the maximum. */
   recoveryMs: number;
 }
 
@@ -94,7 +94,7 @@ export function noCounts(): Counts {
 
 /** Adds the counts of another run to a total. */
 export function addCounts(total: Counts, more: Readonly<Counts>): void {
-  // The cast holds because both have exactly the keys of `Counts`.
+  // The cast is safe because both objects have exactly the keys of `Counts`.
   for (const key of Object.keys(total) as (keyof Counts)[]) {
     if (key === "recoveryMs") total[key] = Math.max(total[key], more[key]);
     else total[key] += more[key];

@@ -1,5 +1,5 @@
 import { parentPort } from "node:worker_threads";
 import { runSeed } from "./run-seed.ts";
 
-/** Runs the seeds that the main thread sends, one after the other. */
+/** Worker thread that runs the seeds sent by the main thread. */
 parentPort?.on("message", (seed: number) => parentPort?.postMessage(runSeed(seed)));

@@ -1,7 +1,7 @@
 import { Worker } from "node:worker_threads";
 import type { SimReport } from "./simulation.ts";
 
-/** The report of a seed that ran well, or the failure of one that did not. */
+/** The report of a passing seed, or the error of a failing seed. */
 export type SeedResult =
   | { readonly kind: "ran"; readonly report: SimReport }
   | { readonly kind: "failed"; readonly seed: number; readonly text: string };
@@ -10,12 +10,12 @@ export interface CrewOptions {
   readonly from: number;
   readonly seeds: number;
   readonly workers: number;
-  /** No new seed begins after this time; undefined runs all of them. */
+  /** No new seed starts after this time. If undefined, all seeds run. */
   readonly until: number | undefined;
   readonly onResult: (result: SeedResult) => void;
 }
 
-/** Runs seeds on several threads. Each seed runs on a single thread, so the results do not depend on their number. */
+/** Runs seeds on a thread pool. Each seed runs on a single thread, so the results do not depend on the thread count. */
 export async function runCrew(options: CrewOptions): Promise<void> {
   let next = options.from;
   const end = options.from + options.seeds;

@@ -9,7 +9,7 @@ export interface StoredSnapshot {
   readonly image: StateImage;
 }
 
-/** One file of the log: its bytes in the page cache, of which those before `synced` are on the disk as well. */
+/** A log segment in the page cache. The bytes before `synced` are also on disk. */
 export class LogFile {
   readonly sequence: number;
   bytes: Buffer;
@@ -30,19 +30,17 @@ export class LogFile {
 
 const sectorBytes = 512;
 
-/**
- * A member's disk. A killed process loses nothing that it wrote; a power failure may take anything that was not synced.
- */
+/** A member's simulated disk. Killing the process loses no writes, but a power failure may lose any unsynced data. */
 export class Disk {
   files: LogFile[] = [];
-  /** Removed files, which a power failure may bring back: removals become durable in order. */
+  /** Removed files that a power failure may restore. Removals become durable in order. */
   removed: LogFile[] = [];
   /** The newest snapshot. Its file is durable before it is set here. */
   snapshot: StoredSnapshot | undefined;
   full = false;
-  /** The part of the log that a power failure could not take away. */
+  /** The part of the log that would survive a power failure. */
   durable = new DurableLog();
-  /** The number of power failures: an operation that was under way before one of them never ends. */
+  /** The number of power failures. An operation that was in progress during a power failure never completes. */
   failures = 0;
   #syncMs = { low: 1, high: 5 };
 
@@ -60,12 +58,12 @@ export class Disk {
     this.removed.push(file);
   }
 
-  /** The removal of this file is durable now, and so are all removals before it. */
+  /** Marks the removal of this file, and all earlier removals, as durable. */
   removedUpTo(file: LogFile): void {
     this.removed = this.removed.slice(this.removed.indexOf(file) + 1);
   }
 
-  /** Makes the names in the directory durable as they are now. */
+  /** Makes the current directory entries durable. */
   syncNames(): void {
     for (const file of this.files) file.named = true;
   }
@@ -75,19 +73,24 @@ export class Disk {
     return (this.snapshot?.mark.index ?? 0) >= index || this.durable.termAt(index) === term;
   }
 
-  /** The term in which a member would start after a power failure: entries and snapshots can prove a newer one, too. */
+  /**
+   * The term in which the member would start after a power failure. An entry or snapshot can imply a newer term than
+   * the hard state.
+   */
   get term(): number {
     return Math.max(this.durable.hard.term, this.durable.lastTerm, this.snapshot?.mark.term ?? 0);
   }
 
-  /** Cuts the power: data that was not synced has reached the disk only in part. Returns true if a write was torn. */
+  /**
+   * Simulates a power failure, in which unsynced data only partly reaches the disk. Returns true if a write was torn.
+   */
   powerFails(random: Random): boolean {
     this.failures += 1;
     const back = random.below(this.removed.length + 1);
-    // The oldest removals are the first to become durable, so the newest ones are undone.
+    // Removals become durable oldest first, so the newest removals are undone.
     this.files = [...this.removed.slice(this.removed.length - back), ...this.files];
     this.removed = [];
-    // Names become durable in order as well: if a file is lost, all files that were created after it are lost, too.
+    // Directory entries also become durable in order, so losing a file loses all files created after it.
     let lost = false;
     this.files = this.files.filter((file) => {
       lost ||= !file.named && random.chance(0.5);
@@ -102,10 +105,7 @@ export class Disk {
   }
 }
 
-/**
- * Keeps a prefix or some sectors of the bytes that were not synced, or all or none of them. Returns true if the write
- * was torn.
- */
+/** Keeps all, none, a prefix or random sectors of the unsynced bytes. Returns true if the write was torn. */
 function tear(file: LogFile, random: Random): boolean {
   const { synced, written } = file;
   file.synced = written;

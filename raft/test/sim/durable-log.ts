@@ -6,8 +6,8 @@ import type { Replayed } from "../../io/replay.ts";
 import { must } from "./broken.ts";
 
 /**
- * The part of a log that a power failure could not take, read from the very bytes that are on the disk. This class
- * knows the format of the log, but shares no code with its recovery, so that each checks the other.
+ * The part of a log that would survive a power failure, decoded from the bytes on disk. It shares no code with log
+ * recovery, so that each implementation checks the other.
  */
 export class DurableLog {
   hard: HardState = { term: 0, vote: 0, commit: 0 };
@@ -17,17 +17,17 @@ export class DurableLog {
   #reader: FrameReader | undefined;
   #at = 0;
 
-  /** The log continues in a new file. */
+  /** Starts reading a new segment. */
   nextFile(sealing: Sealing): void {
     this.#reader = new FrameReader(sealing);
     this.#at = fileHeaderBytes;
   }
 
-  /** The bytes of the current file are durable up to `end`: reads the new ones. */
+  /** Reads the newly durable bytes of the current segment, up to `end`. */
   syncedTo(bytes: Buffer, end: number, who: number): void {
     while (this.#at < end) {
       const result = this.#reader?.read(bytes, this.#at);
-      must(result?.kind === "frame", who, () => "the log cannot read back what it has just written");
+      must(result?.kind === "frame", who, () => "failed to read back a frame that was just written");
       const { frame } = result;
       const records = frame.kind === frameKind.batch ? recordsIn(frame.payload) : [frame];
       for (const record of records) this.#take(record, who);
@@ -35,7 +35,7 @@ export class DurableLog {
     }
   }
 
-  /** Takes over what a recovery has found and made durable. */
+  /** Adopts the state that recovery has replayed and made durable. */
   recovered({ hard, entries, mark }: Replayed): void {
     this.hard = hard;
     this.#terms.clear();
@@ -64,7 +64,7 @@ export class DurableLog {
       this.#next = index + 1;
     } else if (kind === frameKind.entry || kind === frameKind.change) {
       const next = this.#next ?? index;
-      must(index <= next, who, () => `on disk, entry ${index} follows entry ${next - 1}: no recovery would accept it`);
+      must(index <= next, who, () => `entry ${index} follows entry ${next - 1} on disk, which recovery would reject`);
       for (let gone = index; gone < next; gone += 1) this.#terms.delete(gone);
       this.#terms.set(index, term);
       this.#next = index + 1;

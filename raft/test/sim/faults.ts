@@ -4,7 +4,7 @@ import type { Network } from "./network.ts";
 import { Traps } from "./traps.ts";
 import type { World } from "./world.ts";
 
-/** Causes the failures of machines, disks, clocks and the network, as long as `troubled` is true. */
+/** Injects host, disk, clock and network faults while `faultsEnabled` is true. */
 export class Faults {
   readonly #world: World;
   readonly #byId: ReadonlyMap<number, Member>;
@@ -44,7 +44,7 @@ export class Faults {
     this.#strikes("trap", () => traps.spring());
   }
 
-  /** Repairs all links, disks and clocks, and starts every member that does not run. */
+  /** Repairs all links, disks and clocks, and starts every stopped member. */
   heal(): void {
     this.#network.mend();
     this.#network.calmDown();
@@ -53,13 +53,13 @@ export class Faults {
       member.disk.syncTakes({ low: 1, high: 5 });
       member.clock.setRate(1, this.#world.agenda.now);
       member.resume();
-      // They restart with the shell's own settings for elections: see coreOptions.
+      // Restart the member with the driver's default election settings (see coreOptions).
       if (isRough(this.#world.climate)) member.crash(false);
       member.start();
     }
   }
 
-  /** May crash a new leader while its first entries are on their way. */
+  /** Randomly crashes a new leader while its first entries are in flight. */
   elected(id: number): void {
     const { agenda, random, climate, counts } = this.#world;
     if (!this.#world.troubled || !random.chance(climate.coup)) return;
@@ -71,7 +71,7 @@ export class Faults {
     });
   }
 
-  /** Calls `strike` again and again, at random intervals whose mean comes from the climate. */
+  /** Calls `inject` repeatedly at random intervals, with the mean interval from the profile. */
   #strikes(kind: keyof Pace, strike: () => void): void {
     const { agenda, climate, random } = this.#world;
     const mean = climate.pace[kind];
@@ -120,7 +120,7 @@ export class Faults {
     agenda.after(downMs, () => member.start());
   }
 
-  /** Tells the followers of a leader that their connections to it broke off, as their transport would. */
+  /** Notifies a leader's followers that their connections to it have broken, as the transport would. */
   #suspect(id: number): void {
     const { counts, random } = this.#world;
     for (const { process } of this.#members) {
@@ -142,7 +142,7 @@ export class Faults {
     else this.#cutSomeLinks();
   }
 
-  /** Splits the members into two groups that do not hear each other. */
+  /** Partitions the members into two random groups. */
   #split(): void {
     this.#separate(this.#members.filter(() => this.#world.random.chance(0.5)));
   }
@@ -155,7 +155,10 @@ export class Faults {
     });
   }
 
-  /** The leader goes on for a while, and its few followers take entries that the other members will never have. */
+  /**
+   * The leader keeps running for a while, and replicates entries to a minority that the other members will never
+   * receive.
+   */
   #leaveLeaderInMinority(): void {
     const { random, counts } = this.#world;
     const leader = random.pick(this.#members.filter(({ process }) => process?.core.soft.role === "leader"));
@@ -167,7 +170,7 @@ export class Faults {
     this.#separate([leader, ...followers.slice(0, random.below(most + 1))]);
   }
 
-  /** Cuts a member off, so that it hears nobody, is heard by nobody, or both. */
+  /** Blocks a member's incoming traffic, outgoing traffic, or both. */
   #isolate(member: Member): void {
     const style = this.#world.random.pick(["both", "deaf", "mute"] as const) ?? "both";
     if (style !== "both") this.#world.counts.oneWayPartitions += 1;
@@ -184,7 +187,7 @@ export class Faults {
     if (leader === undefined) return;
     this.#world.counts.isolatedLeaders += 1;
     this.#isolate(leader);
-    // To the transport of its followers it may look as if the leader's process were gone.
+    // The followers' transport may mistake the partition for an exit of the leader's process.
     if (this.#world.random.chance(0.3)) this.#suspect(leader.id);
   }
 
@@ -244,7 +247,7 @@ export class Faults {
   #drift(member: Member): void {
     const { random, climate, counts, agenda } = this.#world;
     counts.drifts += 1;
-    // Often the largest drift that is allowed, because bugs show there.
+    // Favor the maximum allowed drift, which is where bugs appear.
     const share = random.chance(0.4) ? (random.chance(0.5) ? -1 : 1) : random.next() * 2 - 1;
     member.clock.setRate(1 + climate.drift * share, agenda.now);
   }
@@ -254,11 +257,11 @@ export class Faults {
     const member = this.#anybody();
     if (!member.up || member.paused) return;
     counts.pauses += 1;
-    // As long as garbage collections and stopped processes last, and about as long as it takes the others to campaign.
+    // The durations cover garbage collection pauses, stopped processes, and roughly one election timeout.
     member.pause(random.pick([30, 150, 800, 1_200, 5_000].map((ms) => 1 + random.below(ms))) ?? tickMs);
   }
 
-  /** Simulates an overloaded machine: the process runs for some milliseconds, and then waits for a processor again. */
+  /** Simulates an overloaded host: the process runs for a few milliseconds and then waits for a CPU again. */
   #starve(member: Member): void {
     const { agenda, random, climate, counts } = this.#world;
     let meanMs = 0;
@@ -266,7 +269,7 @@ export class Faults {
     const wait = (): void => {
       if (!this.#world.troubled) return;
       if (agenda.now >= changesAt) {
-        // The load of each machine changes from time to time.
+        // The load on each host changes periodically.
         changesAt = agenda.now + random.below(60_000);
         meanMs = 2 * climate.starvedMs * random.next() ** 2;
       }
@@ -279,7 +282,7 @@ export class Faults {
   }
 
   #anybody(): Member {
-    // The cast holds because there is always at least one member.
+    // The cast is safe because there is always at least one member.
     return this.#world.random.pick(this.#members) as Member;
   }
 }

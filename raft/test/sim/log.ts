@@ -12,14 +12,16 @@ export interface LogPort {
   readonly random: Random;
   readonly segmentBytes: number;
   readonly key: Key;
-  /** Runs a callback after a virtual time, whatever becomes of the process. */
+  /** Runs a callback after a virtual delay, even if the process has crashed. */
   readonly after: (delayMs: number, run: () => void) => void;
-  /** Runs a callback in the process: not before it is awake, and never if it is gone. */
+  /**
+   * Runs a callback in the process. It is deferred while the process is paused, and dropped if the process has crashed.
+   */
   readonly tell: (run: () => void) => void;
   readonly onFull: () => void;
   readonly onSpace: () => void;
   readonly onNewFile: () => void;
-  /** Called when a sync begins, with the time that it takes: a power failure during it tears writes. */
+  /** Called with the duration of a sync when it starts. A power failure during that time tears writes. */
   readonly onSync: (durationMs: number) => void;
 }
 
@@ -29,10 +31,7 @@ export interface QueuedSave extends Save {
 
 const retryMs = 100;
 
-/**
- * The shell's log on a simulated disk. The bytes come from the shell's own writer, and writing, syncing and naming of
- * files have the same order.
- */
+/** A simulated DiskLog. It uses the production LogWriter, and writes, syncs and renames files in the same order. */
 export class SimLog {
   readonly #port: LogPort;
   readonly #segments: Segments;
@@ -48,10 +47,7 @@ export class SimLog {
     this.#writer = new LogWriter(recovered);
   }
 
-  /**
-   * Starts a new file after those that were recovered. If the disk is full, the member runs all the same, but nothing
-   * is saved.
-   */
+  /** Starts a new segment after the recovered segments. On a full disk the member still runs, but saves nothing. */
   open(then: () => void): void {
     let opened = false;
     const once = (): void => {
@@ -75,7 +71,7 @@ export class SimLog {
     this.#drain();
   }
 
-  /** Removes files whose entries are all at or before `index`, one after the other, beginning with the oldest. */
+  /** Removes segments whose entries are all at or before `index`, oldest first. */
   compact(index: number): void {
     const { disk } = this.#port;
     const segment = this.#segments.removable(index);
@@ -148,7 +144,7 @@ export class SimLog {
     file.written += bytes.length;
   }
 
-  /** The kernel finishes a sync that has begun, unless the power fails; the process learns of it once it is awake. */
+  /** The kernel completes a started sync unless the power fails. A paused process sees the result when it resumes. */
   #sync(then: () => void): void {
     const { disk, after, tell, random, id, onSync } = this.#port;
     const file = this.#file;
@@ -169,7 +165,7 @@ export class SimLog {
     this.#sync(() => this.#openSegment(then));
   }
 
-  /** A file gets its name only after its first bytes are durable, and counts only once the name is durable. */
+  /** A segment is renamed only after its first bytes are durable, and is used only once the rename is durable. */
   #openSegment(then: () => void): void {
     const { disk, segmentBytes, random, key, after, tell } = this.#port;
     const salt = Buffer.alloc(saltBytes);
@@ -194,9 +190,7 @@ export class SimLog {
   }
 }
 
-/**
- * Recovers the log that a crash left, with the code that reads real files, and cuts off a torn end as the shell does.
- */
+/** Replays the log after a crash with the production code, and truncates a torn write like DiskLog does. */
 export function recoverDisk(disk: Disk, options: { readonly key: Key; readonly keepFrom: number }): Replayed {
   const replay = new LogReplay({ keys: new KeyRing(options.key), keepFrom: options.keepFrom });
   for (const file of [...disk.files]) {

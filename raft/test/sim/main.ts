@@ -8,7 +8,7 @@ const usage = `npm run sim -- --seed S [--trace]           replays one seed exac
 npm run sim -- --seeds N [--from K] [--minutes M] [--workers W] [--failures F]
                                             runs N seeds from K on, for M minutes at most, and ends after F failures`;
 
-/** With fewer seeds, one thread is done before a second one has loaded its code. */
+/** With fewer seeds, one thread finishes before a second thread has loaded its code. */
 const seedsPerWorkerMin = 50;
 
 interface Wishes {
@@ -78,13 +78,13 @@ async function runMany({ from, seeds, minutes, workers, failures }: Wishes): Pro
     if (now - shown < 1_000) return;
     shown = now;
     const rate = ((now - start) / (summary.seeds + failed.length)).toFixed(0);
-    process.stderr.write(`\r${summary.seeds} seeds well, ${failed.length} failed, ${rate} ms each `);
+    process.stderr.write(`\r${summary.seeds} seeds passed, ${failed.length} failed, ${rate} ms each `);
   };
   const options: CrewOptions = {
     from,
     seeds,
     workers,
-    // This also ends a run early: after enough failures no new seed begins.
+    // This also stops the run early once the failure limit is reached.
     get until() {
       return failed.length >= failures ? start : start + minutes * 60_000;
     },

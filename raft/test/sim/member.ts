@@ -11,22 +11,22 @@ import type { World } from "./world.ts";
 
 const key = Buffer.alloc(32, 7);
 
-/** One member: a machine with a disk and a clock, on which one process after the other runs. */
+/** A simulated host with a disk and a clock, which runs one member process at a time. */
 export class Member {
   readonly id: number;
   readonly disk = new Disk();
   readonly clock = new Clock();
   process: Process | undefined;
-  /** Whether a process runs on this machine, or is starting. */
+  /** True if a process is running or starting on this host. */
   up = false;
   #run = 0;
   #doomed = false;
   #paused = false;
   #pauses = 0;
-  /** Calls that wait until the process is awake again. The ticker's call is put first or last, at random. */
+  /** Callbacks deferred until the process resumes. The ticker's callback is randomly placed first or last. */
   #waiting: (() => void)[] = [];
   readonly #world: World;
-  /** Called when the power is to fail during a sync; set by the faults. */
+  /** Called to trigger a power failure during a sync. Set by the fault injector. */
   onPowerLoss: () => void = () => undefined;
 
   constructor(id: number, world: World, snapshot: StoredSnapshot | undefined) {
@@ -39,7 +39,7 @@ export class Member {
     return this.#paused;
   }
 
-  /** Starts a process: it recovers the log from the disk, makes it durable, and goes on in a new file. */
+  /** Starts a process, which replays and syncs the log and then opens a new segment. */
   start(): void {
     if (this.up) return;
     this.up = true;
@@ -48,7 +48,7 @@ export class Member {
     this.#afterOf(this.#run, this.#syncMs(), () => this.#recover());
   }
 
-  /** Ends the process without warning. If the power fails as well, data that was not synced may be lost. */
+  /** Kills the process. If the power also fails, unsynced data may be lost. */
   crash(power: boolean): void {
     if (!this.up) return;
     this.up = false;
@@ -66,7 +66,7 @@ export class Member {
     }
   }
 
-  /** Stops the process for a while, as SIGSTOP or a long garbage collection does; everything else goes on. */
+  /** Pauses the process, like SIGSTOP or a long garbage collection. The rest of the simulation keeps running. */
   pause(ms: number): void {
     if (!this.up || this.#paused) return;
     this.#paused = true;
@@ -82,7 +82,7 @@ export class Member {
     if (!this.#paused) return;
     this.#paused = false;
     this.#world.note("resumes", this.id);
-    // A client's read may be the first thing that the process handles, before it notices how late it is.
+    // A client read may be the first thing that the process handles, before it processes the missed ticks.
     this.#world.judgeLeases();
     const waiting = this.#waiting;
     this.#waiting = [];
@@ -102,7 +102,7 @@ export class Member {
     });
   }
 
-  /** Delivers a client's call to the process: it waits while the process is paused, and is lost if the process ends. */
+  /** Delivers a client call. The call is deferred while the process is paused, and lost if the process crashes. */
   call(take: (process: Process) => void): void {
     this.#deliver(this.#run, () => {
       if (this.process !== undefined) take(this.process);
@@ -143,7 +143,7 @@ export class Member {
     });
   }
 
-  /** Cuts the power while the next sync is under way, because that is when writes are torn. */
+  /** Schedules a power failure during the next sync, which is when writes can be torn. */
   failAtNextSync(): void {
     this.#doomed = true;
   }
@@ -170,7 +170,7 @@ export class Member {
     this.#startTicker(run);
   }
 
-  /** Ticks as the real ticker does: one missed tick is made up for, several are skipped. */
+  /** Ticks like the real Ticker: it makes up for one missed tick, but drops several. */
   #startTicker(run: number): void {
     const { agenda, random } = this.#world;
     const { clock } = this;
@@ -195,7 +195,7 @@ export class Member {
     this.#world.agenda.after(ms, () => this.#deliver(run, then));
   }
 
-  /** Runs a callback now, or once the process is awake again; never if another process runs by then. */
+  /** Runs a callback now, or when the process resumes. Drops the callback if the process has been replaced. */
   #deliver(run: number, then: () => void, first = false): void {
     if (run !== this.#run || !this.up) return;
     if (!this.#paused) then();

@@ -2,7 +2,7 @@ import type { Message } from "../../core/types.ts";
 import type { Member } from "./member.ts";
 import type { Shipment, World } from "./world.ts";
 
-/** How unreliable the network is at the moment. */
+/** The current latency and error rates of the network. */
 export interface Weather {
   readonly latencyMs: number;
   readonly loss: number;
@@ -13,10 +13,7 @@ export interface Weather {
 
 const clear: Weather = { latencyMs: 8, loss: 0, duplicate: 0, slow: 0, slowMs: 0 };
 
-/**
- * Carries messages between members. It loses, duplicates and delays them, so that they overtake each other, and can cut
- * a link in one direction only.
- */
+/** A simulated network that drops, duplicates, delays and reorders messages, and supports one-way partitions. */
 export class Network {
   readonly #world: World;
   readonly #members: ReadonlyMap<number, Member>;
@@ -28,7 +25,7 @@ export class Network {
     this.#members = members;
   }
 
-  /** From now on no message gets through from one member to the other. */
+  /** Blocks all messages in one direction between two members. */
   cut(from: number, to: number): void {
     this.#cut.add(linkOf(from, to));
   }
@@ -77,7 +74,7 @@ export class Network {
         if (!taken) report(true);
         taken = true;
       });
-      // The receiver is down or does not answer, so the sender's call ends with an error after a while.
+      // The receiver is down or unresponsive, so the sender's call times out.
       if (!taken) {
         agenda.after(1_000, () => {
           if (!taken) report(false);

@@ -6,7 +6,10 @@ import type { Process } from "./process.ts";
 import { leaveJoint } from "./requests.ts";
 import type { World } from "./world.ts";
 
-/** Does what operators do: changes members, moves the leadership, takes snapshots. Also reports broken connections. */
+/**
+ * Simulates an operator who changes membership, transfers leadership and takes snapshots. Also injects spurious
+ * connection failure reports.
+ */
 export class Operator {
   readonly #world: World;
   readonly #members: readonly Member[];
@@ -23,7 +26,7 @@ export class Operator {
     this.#nowAndThen("rumour", (process) => this.#rumour(process));
   }
 
-  /** Proposes a random change of the members, or leaves a joint configuration. */
+  /** Proposes a random membership change, or leaves a joint configuration. */
   change(process: Process): void {
     const { core } = process;
     const { counts } = this.#world;
@@ -54,7 +57,7 @@ export class Operator {
     const id = 1 + random.below(this.#members.length);
     const kinds = ["add-voter", "add-voter", "add-learner", "remove"] as const;
     const kind = random.pick(kinds) ?? "add-voter";
-    // With too few voters left, the cluster would do nothing but wait.
+    // Keep enough voters, or the cluster would spend the run without a quorum.
     const scarce = core.config.voters.length <= 2 && core.config.voters.includes(id);
     return { kind: scarce && random.chance(0.8) ? "add-voter" : kind, id, address: "" };
   }
@@ -68,7 +71,7 @@ export class Operator {
     process.input(() => process.core.transferLeadership(to));
   }
 
-  /** Tells a member that a connection broke, as its transport would, or lets it campaign. */
+  /** Reports a broken connection to a member, as its transport would, or makes the member campaign. */
   #rumour(process: Process): void {
     const { random, counts } = this.#world;
     const about = 1 + random.below(this.#members.length);
@@ -89,7 +92,7 @@ export class Operator {
     const next = (): void =>
       agenda.after(1 + random.below(mean * 2), () => {
         if (!this.#world.troubled) return;
-        // Leaders are preferred, because other members would refuse most of these actions.
+        // Prefer leaders, because followers would reject most of these actions.
         const running = this.#members.filter(({ process, paused }) => process !== undefined && !paused);
         const leaders = running.filter(({ process }) => process?.core.soft.role === "leader");
         const member = random.pick(leaders.length > 0 && random.chance(0.8) ? leaders : running);

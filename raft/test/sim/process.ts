@@ -10,7 +10,7 @@ import { type ReadRequest, Requests, type WriteRequest } from "./requests.ts";
 import { emptyImage, StateMachine } from "./state-machine.ts";
 import type { World } from "./world.ts";
 
-/** What a process uses of its machine. */
+/** The host resources that a process uses. */
 export interface Machine {
   readonly id: number;
   readonly run: number;
@@ -19,19 +19,21 @@ export interface Machine {
   readonly log: SimLog;
   /** The local monotonic clock, in ticks. */
   readonly ticks: () => number;
-  /** Runs a callback later: not before the process is awake, and never if it is gone by then. */
+  /**
+   * Runs a callback after a delay. It is deferred while the process is paused, and dropped if the process has crashed.
+   */
   readonly after: (delayMs: number, run: () => void) => void;
 }
 
 interface Saving {
   readonly ready: Ready;
-  /** The snapshot that arrived, if the core wants to install it. */
+  /** The received snapshot, if the core has accepted it. */
   readonly received: StoredSnapshot | undefined;
-  /** The term of the last entry of each acknowledgement: by the time that it is sent, the log may have changed. */
+  /** The term of the last entry in each acknowledgement, captured now because the log may change before it is sent. */
   readonly lastTerms: readonly (number | undefined)[];
 }
 
-/** One run of a member: the real core, and around it the same steps as in the real shell, in the same order. */
+/** One incarnation of a member: the real core, driven by the same steps in the same order as the real Driver. */
 export class Process {
   readonly core: RaftCore;
   readonly state: StateMachine;
@@ -43,13 +45,15 @@ export class Process {
   readonly #reads = new Map<number, ReadRequest & { readonly before: number }>();
   #confirmed: { readonly point: number; readonly read: ReadRequest & { readonly before: number } }[] = [];
   #lastRead = 0;
-  /** The id of the last read by `answersAlone`. It counts down, so that it never equals the id of a client's read. */
+  /**
+   * The ID of the last read by `canServeLeaseRead`. It counts down, so that it never collides with a client's read ID.
+   */
   #inspection = 0;
   #answeredAlone = false;
   #appliedTo: number;
   #woken = false;
   #received: StoredSnapshot | undefined;
-  /** Readys that wait until an earlier snapshot is installed, each with the snapshot that it brings itself. */
+  /** Readys that are held back until an earlier snapshot is installed, each with its own snapshot, if any. */
   #held: Saving[] | undefined;
   readonly #sending = new Map<number, number>();
   #taking = false;
@@ -82,7 +86,7 @@ export class Process {
     this.input(() => this.core.step(message, this.#machine.ticks()));
   }
 
-  /** Takes a snapshot that has arrived completely. The core decides whether to install it. */
+  /** Handles a fully received snapshot. The core decides whether to install it. */
   receiveSnapshot(message: Message, snapshot: StoredSnapshot): void {
     this.#received = snapshot;
     this.#take(() => this.core.step(message));
@@ -120,7 +124,7 @@ export class Process {
     if (!this.#reads.has(id) && this.core.config.voters.length > 1) this.#world.counts.leaseReads += 1;
   }
 
-  /** Whether this process would answer a read from its lease at this moment, without asking any other member. */
+  /** Returns true if this process would serve a lease read right now, without contacting other members. */
   answersAlone(): boolean {
     this.#inspection -= 1;
     this.#answeredAlone = false;
@@ -129,13 +133,13 @@ export class Process {
     return this.#answeredAlone && this.core.config.voters.length > 1;
   }
 
-  /** Calls the core; what results from it is carried out soon. */
+  /** Calls the core and schedules an iteration to perform the effects. */
   input(take: () => void): void {
     this.#take(take);
     this.#wake();
   }
 
-  /** The process was killed: its clients cannot know how their calls ended. */
+  /** Called when the process is killed. All pending calls complete with an unknown outcome. */
   die(): void {
     this.#requests.gone();
     for (const read of this.#reads.values()) read.answer("unknown", undefined);
@@ -151,7 +155,7 @@ export class Process {
     this.input(() => this.core.setElectable(true));
   }
 
-  /** One turn: waiting requests go into the core, and everything that the core hands out is carried out. */
+  /** Runs one iteration: submits queued requests to the core and performs all effects. */
   turn(): void {
     this.#submit();
     while (this.core.hasReady()) {
@@ -192,7 +196,7 @@ export class Process {
     this.#wake();
   }
 
-  /** Calls the core, and then checks what must always hold. */
+  /** Calls the core and then checks the invariants. */
   #take(take: () => void): void {
     take();
     this.#world.checks.observe(this);
@@ -201,7 +205,7 @@ export class Process {
   #wake(): void {
     if (this.#woken) return;
     const { random } = this.#world;
-    // At once, or after a few milliseconds together with whatever else arrives by then, as in a busy event loop.
+    // Run immediately, or after a few milliseconds along with other input, as in a busy event loop.
     if (random.chance(0.6)) {
       this.turn();
       return;
@@ -222,7 +226,7 @@ export class Process {
         this.#requests.appended(result.firstIndex, this.core.hard.term);
         continue;
       }
-      // The request stays in the queue until there is room, or another leader.
+      // The request stays queued until the core accepts it or the leader changes.
       if (result.refusal === "transferring" || result.refusal === "full") return;
       if (result.refusal === "not-leader" || result.refusal === "not-member") this.#requests.refuseQueued();
       else this.#requests.refused();
@@ -271,10 +275,14 @@ export class Process {
     this.#machine.log.append({ hard, mark, entries, mustSync, done });
   }
 
-  /** Stores a received snapshot and replaces the state with it; later Readys wait until that is done. */
+  /** Stores and restores a received snapshot. Later Readys wait until that is complete. */
   #install(saving: Saving, mark: SnapshotMark): void {
     const { received } = saving;
-    must(received?.mark.index === mark.index, this.id, () => "the core takes only snapshots that were received");
+    must(
+      received?.mark.index === mark.index,
+      this.id,
+      () => "a snapshot that the core accepts must have been received",
+    );
     this.#held = [];
     this.#machine.after(this.disk.drawSyncMs(this.#world.random), () => {
       this.disk.snapshot = received;
@@ -343,7 +351,7 @@ export class Process {
     else this.#world.send(message);
   }
 
-  /** Sends this member's newest snapshot, which may be newer than the one that the core had in mind. */
+  /** Sends this member's newest snapshot, which may be newer than the snapshot that the core requested. */
   #ship(message: Message & { readonly kind: "snapshot" }): void {
     const { snapshot } = this.disk;
     if (snapshot === undefined) return;
@@ -362,9 +370,9 @@ export class Process {
 }
 
 /**
- * Without pre-vote and check-quorum a member does not answer a leader of an older term, but makes its own term known by
- * campaigning. If only processes outside of the cluster hear that, it may ignore its leader for ever. Nothing unsafe
- * comes of it, but to get well after healing, such a cluster is given both options.
+ * Without pre-vote and check-quorum, a member ignores a stale leader and announces its higher term only by campaigning.
+ * If its campaign reaches only non-members, it may ignore its leader forever. That is safe but prevents convergence, so
+ * both options are enabled after healing.
  */
 function coreOptions(id: number, { climate, troubled }: World): CoreOptions {
   const mended = !troubled && isRough(climate);

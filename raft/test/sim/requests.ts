@@ -1,6 +1,6 @@
 import type { ConfigChange, Proposal } from "../../core/types.ts";
 
-/** How a request ended, as its client learns it. `fail` means that it certainly has no effect, now or later. */
+/** The outcome of a request as the client sees it. `fail` guarantees that the request never takes effect. */
 export type Outcome = "ok" | "fail" | "unknown";
 
 export interface WriteRequest {
@@ -16,7 +16,7 @@ export interface ReadRequest {
   readonly answer: (outcome: Outcome, value: string | undefined) => void;
 }
 
-/** The writes that a process has not answered yet: first in a queue, then by the index where they were appended. */
+/** A process's pending writes. They are queued until they are appended, and then tracked by index. */
 export class Requests {
   #queue: WriteRequest[] = [];
   readonly #appended = new Map<number, { readonly term: number; readonly request: WriteRequest }>();
@@ -29,7 +29,7 @@ export class Requests {
     return this.#queue[0];
   }
 
-  /** The first request of the queue is in the log now. */
+  /** Records that the first queued request has been appended to the log. */
   appended(index: number, term: number): void {
     const request = this.#queue.shift();
     if (request !== undefined) this.#appended.set(index, { term, request });
@@ -48,7 +48,7 @@ export class Requests {
     return undefined;
   }
 
-  /** Another leader may still commit the appended writes, so their outcome is unknown; the queued ones have failed. */
+  /** Appended writes have an unknown outcome, because another leader may still commit them. Queued writes fail. */
   lostLeadership(): void {
     const appended = [...this.#appended.values()];
     this.#appended.clear();
@@ -62,7 +62,7 @@ export class Requests {
     for (const request of queue) request.answer("fail", 0);
   }
 
-  /** The process was killed: its clients get no answer, and cannot know how their writes ended. */
+  /** Called when the process is killed. All pending writes complete with an unknown outcome. */
   gone(): void {
     const all = [...[...this.#appended.values()].map(({ request }) => request), ...this.#queue];
     this.#appended.clear();

@@ -1,7 +1,7 @@
 import type { SeedResult } from "./crew.ts";
 import { type SimOptions, simulate } from "./simulation.ts";
 
-/** Runs one seed; a failure is returned as a result, and not thrown. */
+/** Runs one seed, and returns a failure as a result instead of throwing. */
 export function runSeed(seed: number, options: SimOptions = {}): SeedResult {
   try {
     return { kind: "ran", report: simulate(seed, options) };

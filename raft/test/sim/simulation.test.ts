@@ -7,17 +7,17 @@ import { Summary } from "./summary.ts";
 
 const seedsPerTest = 50;
 const seeds = soakSize({ sample: 50, full: 500 });
-/** The share of the counts in `least` that the seeds must reach. A sample varies more, so it needs half its share. */
+/**
+ * The fraction of `minimumCounts` that the seeds must reach. A sample has more variance, so it needs only half its
+ * proportional share.
+ */
 const share = soakSize({ sample: 0.05, full: 1 });
 const chunks = Array.from({ length: seeds / seedsPerTest }, (_, at) => ({
   from: at * seedsPerTest + 1,
   to: (at + 1) * seedsPerTest,
 }));
 
-/**
- * The least number of times that each thing must have happened in 500 seeds together: a simulation in which nothing
- * happens proves nothing.
- */
+/** The minimum count of each event over 500 seeds, because a simulation in which nothing happens proves nothing. */
 const least: Omit<Record<keyof Counts, number>, "simulatedMs" | "recoveryMs"> = {
   acknowledged: 20_000,
   failedWrites: 5_000,
@@ -64,7 +64,7 @@ describe(`${seeds} seeds`, () => {
   const summary = new Summary();
 
   test.each(chunks)(
-    "$from to $to keep what Raft promises, and recover",
+    "upholds Raft's safety properties and converges for seeds $from to $to",
     ({ from, to }) => {
       for (let seed = from; seed <= to; seed += 1) summary.add(simulate(seed));
       expect(summary.seeds).toBe(to);
@@ -72,7 +72,7 @@ describe(`${seeds} seeds`, () => {
     300_000,
   );
 
-  test("enough of everything has happened", () => {
+  test("exercises every kind of event often enough", () => {
     const scarce = Object.entries(least).filter(
       ([name, count]) => summary.counts[name as keyof Counts] < count * share,
     );
@@ -85,7 +85,7 @@ describe(`${seeds} seeds`, () => {
   });
 });
 
-test.each([1, 6, 16, 18])("seed %i gives the same run, event by event", (seed) => {
+test.each([1, 6, 16, 18])("reproduces the same events for seed %i", (seed) => {
   const digest = (): { readonly text: string; readonly hash: number } => {
     const text = createHash("sha256");
     const { hash } = simulate(seed, { onEvent: (line) => text.update(line) });
@@ -93,10 +93,10 @@ test.each([1, 6, 16, 18])("seed %i gives the same run, event by event", (seed) =
   };
   const first = digest();
   expect(digest()).toEqual(first);
-  // Listening to the events does not change the run.
+  // Observing the events does not change the run.
   expect(simulate(seed).hash).toBe(first.hash);
 });
 
-test("different seeds give different runs", () => {
+test("produces different runs for different seeds", () => {
   expect(simulate(1).hash).not.toBe(simulate(2).hash);
 });

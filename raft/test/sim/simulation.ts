@@ -30,15 +30,15 @@ export interface SimReport {
 }
 
 export interface SimOptions {
-  /** Used instead of the climate that the seed draws. */
+  /** Overrides the seed's random profile. */
   readonly climate?: Climate;
-  /** Called at the beginning, to plan events in addition to those of the climate. */
+  /** Called at the start, to schedule events in addition to the profile's random faults. */
   readonly script?: (scene: Scene) => void;
   /** Receives every event as a line of text. */
   readonly onEvent?: (line: string) => void;
 }
 
-/** A hundred times as many as a busy seed has. */
+/** A hundred times the event count of a busy seed. */
 const eventsMax = 3_000_000;
 
 /** The parts of the simulation that a script may use. */
@@ -48,7 +48,7 @@ export interface Scene {
   readonly after: (delayMs: number, run: () => void) => void;
 }
 
-/** A promise was broken under this seed; the message contains everything that is needed to investigate it. */
+/** Thrown when a seed violates a guarantee. The message contains everything needed to investigate. */
 class SimFailure extends Error {
   readonly seed: number;
 
@@ -59,7 +59,7 @@ class SimFailure extends Error {
   }
 }
 
-/** Runs a cluster through the events that the seed decides. Throws a SimFailure if it breaks a promise of Raft. */
+/** Simulates a cluster with the events determined by the seed. Throws SimFailure if a Raft guarantee is violated. */
 export function simulate(seed: number, options: SimOptions = {}): SimReport {
   const simulation = new Simulation(seed, options);
   try {
@@ -125,7 +125,11 @@ class Simulation implements World {
   }
 
   note(what: string, who: number, detail?: string | number | Message): void {
-    must(this.trace.count < eventsMax, who, () => `more than ${eventsMax} events: this goes round in circles`);
+    must(
+      this.trace.count < eventsMax,
+      who,
+      () => `more than ${eventsMax} events: the simulation is probably in a livelock`,
+    );
     this.trace.note(this.agenda.now, what, who, detail);
   }
 
@@ -144,13 +148,13 @@ class Simulation implements World {
     return [
       `seed ${this.#seed} (${this.climate.name}) at ${this.agenda.now} ms: ${who === 0 ? "" : `member ${who}: `}${what}`,
       ...[...this.#members.values()].map((member) => `  ${describeMember(member)}`),
-      "the last events:",
+      "most recent events:",
       ...this.trace.last().map((line) => `  ${line}`),
-      `again: npm run sim -- --seed ${this.#seed}${at}`,
+      `to reproduce: npm run sim -- --seed ${this.#seed}${at}`,
     ].join("\n");
   }
 
-  /** Creates the members. Founding ones share a snapshot; a newcomer knows nothing until a leader contacts it. */
+  /** Creates the members. Initial members share a snapshot, and the others stay empty until a leader contacts them. */
   #found(): void {
     const { members, founders, foundingLearners } = this.climate;
     const config = { ...emptyConfigState, voters: founders, learners: foundingLearners };

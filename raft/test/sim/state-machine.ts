@@ -1,4 +1,4 @@
-/** A client's change: a write replaces a register, an append extends a list. Values contain no blanks and no commas. */
+/** A client command: a write replaces a register, and an append extends a list. Values contain no spaces or commas. */
 export interface Command {
   readonly kind: "write" | "append";
   readonly key: string;
@@ -49,7 +49,7 @@ export class StateMachine {
   }
 }
 
-/** `padBytes` makes entries of different sizes, so that writes cross the ends of sectors and files in many ways. */
+/** `padBytes` varies the entry size, so that writes cross sector and segment boundaries in many ways. */
 export function encodeCommand(command: Command, padBytes: number): Uint8Array {
   return Buffer.from(`${command.kind} ${command.key} ${command.value} ${"-".repeat(padBytes)}`, "latin1");
 }

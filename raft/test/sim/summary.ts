@@ -1,14 +1,14 @@
 import { addCounts, type Counts, noCounts } from "./counts.ts";
 import type { SimReport } from "./simulation.ts";
 
-/** The results of many seeds together. */
+/** The aggregated results of many seeds. */
 export class Summary {
   readonly counts: Counts = noCounts();
   readonly climates = new Map<string, number>();
   readonly sizes = new Map<number, number>();
   seeds = 0;
   events = 0;
-  /** Depends on the runs of the seeds alone, and not on their order or on the threads that ran them. */
+  /** Depends only on the seeds' events, not on their order or on the threads that ran them. */
   fingerprint = 0;
 
   add(report: SimReport): void {
@@ -29,7 +29,7 @@ export class Summary {
         .join(", ");
     return [
       `${this.seeds} seeds, ${this.events} events in ${(simulatedMs / 3_600_000).toFixed(1)} simulated hours`,
-      `climates: ${table(this.climates)}; members: ${table(this.sizes)}`,
+      `profiles: ${table(this.climates)}; members: ${table(this.sizes)}`,
       ...Object.entries(rest).map(([name, count]) => `  ${words(name).padEnd(22)}${String(count).padStart(10)}`),
       `slowest recovery after healing: ${recoveryMs} ms`,
       `fingerprint of all runs: ${this.fingerprint.toString(16).padStart(8, "0")}`,

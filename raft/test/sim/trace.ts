@@ -1,6 +1,6 @@
 import type { Message } from "../../core/types.ts";
 
-/** An event as it was recorded. Its text is made only when somebody reads it. */
+/** A recorded event. It is formatted lazily. */
 interface Happening {
   readonly at: number;
   readonly what: string;
@@ -12,7 +12,7 @@ type Detail = string | number | Message | undefined;
 
 const keptCount = 40;
 
-/** Records a run: the last events, to explain a failure, and a fingerprint of all events. */
+/** Records the most recent events of a run for debugging, and a hash of all events. */
 export class Trace {
   readonly #kept: Happening[] = [];
   readonly #sink: ((line: string) => void) | undefined;
@@ -85,7 +85,7 @@ function lineOf({ at, what, who, detail }: Happening): string {
   return `${where} ${typeof detail === "object" ? textOf(detail) : detail}`;
 }
 
-/** A message in one line. */
+/** Formats a message as one line. */
 function textOf(message: Message): string {
   const head = `${message.from}->${message.to} ${message.kind} t${message.term}`;
   switch (message.kind) {

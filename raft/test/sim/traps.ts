@@ -10,8 +10,8 @@ interface Ground {
 }
 
 /**
- * Situations that chance alone causes too rarely: a leader goes on while another one is elected without its knowledge,
- * at the moment when its lease would do most harm.
+ * Sets up scenarios that random faults produce too rarely: a leader keeps running while another is elected, at the
+ * moment when a stale lease would do the most harm.
  */
 export class Traps {
   readonly #world: World;
@@ -42,7 +42,7 @@ export class Traps {
     this.#later(random.below(4_000), () => this.#network.mend());
   }
 
-  /** The leader hands over to a successor, and then hears nothing from the other members. */
+  /** The leader transfers leadership, and then stops receiving messages. */
   #successorUnheard(leader: Member, heir: Member): void {
     const { random, counts } = this.#world;
     leader.process?.input(() => leader.process?.core.transferLeadership(heir.id));
@@ -50,7 +50,7 @@ export class Traps {
     this.#later(random.below(15), () => this.#deafen(leader));
   }
 
-  /** One voter has not heard from the leader for long. The others did, but they restart and forget it. */
+  /** One voter has had no leader contact for a long time. The other voters restart and forget their recent contact. */
   #forgetfulVoters(leader: Member, heir: Member, others: readonly Member[]): void {
     const { random } = this.#world;
     this.#network.cut(leader.id, heir.id);
@@ -65,7 +65,7 @@ export class Traps {
     });
   }
 
-  /** The leader stops for about as long as a lease or an election lasts, while calls wait for its answer. */
+  /** The leader pauses for about one lease or election timeout while client calls are pending. */
   #longSleep(leader: Member): void {
     leader.pause(1 + this.#world.random.below(2.5 * electionTicks * tickMs));
   }
@@ -79,7 +79,7 @@ export class Traps {
     for (const { id } of this.#members) if (id !== leader.id) this.#network.cut(leader.id, id);
   }
 
-  /** Makes the leader's clock as slow, and the others' clocks as fast, as this climate allows. */
+  /** Makes the leader's clock as slow, and the other clocks as fast, as the profile allows. */
   #spreadClocks(leader: Member, others: readonly Member[]): void {
     const { climate, agenda } = this.#world;
     leader.clock.setRate(1 - climate.drift, agenda.now);

@@ -7,7 +7,7 @@ import type { Counts } from "./counts.ts";
 import type { StoredSnapshot } from "./disk.ts";
 import type { Trace } from "./trace.ts";
 
-/** What all parts of one simulation share. */
+/** The context shared by all parts of a simulation. */
 export interface World {
   readonly climate: Climate;
   readonly random: Random;
@@ -15,13 +15,13 @@ export interface World {
   readonly trace: Trace;
   readonly counts: Counts;
   readonly checks: Checks;
-  /** True as long as faults may happen, until the healing. */
+  /** True during the fault phase, until the cluster is healed. */
   readonly troubled: boolean;
-  /** Checks that a leader that was replaced no longer answers reads on its own. */
+  /** Checks that a replaced leader no longer serves lease reads. */
   judgeLeases(): void;
   note(what: string, who: number, detail?: string | number | Message): void;
   send(message: Message): void;
-  /** Sends a snapshot. The sender always learns whether it arrived, though maybe late. */
+  /** Sends a snapshot. The sender is always notified of the result, possibly late. */
   ship(shipment: Shipment): void;
 }
 

@@ -7,7 +7,7 @@ import { ScenarioError } from "../scenario-error.ts";
 import type { Handler, World } from "../world.ts";
 import { setLevel } from "./set-up.ts";
 
-/** Commands that let members do their work, and move their messages. */
+/** Commands that process pending work and deliver messages. */
 export const driveCommands: Readonly<Record<string, Handler>> = {
   "process-ready": eachMember("handling Ready", (member) => member.processReady()),
   "process-append-thread": eachMember("processing append thread", (member) => member.processAppendThread()),
@@ -16,7 +16,7 @@ export const driveCommands: Readonly<Record<string, Handler>> = {
   stabilize,
 };
 
-/** More rounds than any scenario needs: members that get this far will never settle. */
+/** More rounds than any scenario needs. A cluster that reaches this limit will never stabilize. */
 const roundsMax = 10_000;
 
 function eachMember(what: string, work: (member: Member) => readonly string[]): Handler {
@@ -37,7 +37,7 @@ function headed(world: World, head: string, print: () => void): void {
 function deliverMessages(world: World, given: Arguments): void {
   given.onlyOptions("drop", "type", "reverse", "keep");
   const type = given.value("type");
-  if (type !== undefined && !isTypeName(type)) throw new ScenarioError(`there is no message type ${type}`);
+  if (type !== undefined && !isTypeName(type)) throw new ScenarioError(`unknown message type ${type}`);
   const both = given.ids.find((id) => given.numbers("drop").includes(id));
   if (both !== undefined) throw new ScenarioError(`messages to ${both} cannot be both delivered and dropped`);
   const way = { reverse: given.flag("reverse"), keep: given.flag("keep") };
@@ -49,14 +49,14 @@ function deliverMessages(world: World, given: Arguments): void {
   if (handled === 0) world.output.print("no messages");
 }
 
-/** Delivers or drops the selected messages, and returns how many. With `keep` a copy of each stays on the network. */
+/** Delivers or drops the selected messages and returns their count. With `keep`, a copy of each stays in flight. */
 function deliver(world: World, selection: Selection, way = { reverse: false, keep: false }): number {
   const taken = world.network.take(selection);
   if (way.keep) world.network.send(taken);
   for (const envelope of way.reverse ? taken.toReversed() : taken) {
     const [head = "", ...rest] = describeEnvelope(envelope);
     world.output.print(`${selection.drop === true ? "dropped: " : ""}${head}`, ...rest);
-    // `world.member` throws if the receiver does not exist yet: messages to it can be dropped, but not delivered.
+    // The member lookup throws if the receiver does not exist yet, so such messages can be dropped but not delivered.
     const answer = selection.drop === true ? undefined : world.member(selection.to).receive(envelope);
     if (answer !== undefined) world.output.print(answer);
   }
@@ -71,7 +71,7 @@ function stabilize(world: World, given: Arguments): void {
   try {
     if (level !== undefined) setLevel(world, level);
     for (let round = 0; stabilizeOnce(world, members); round += 1) {
-      if (round === roundsMax) throw new ScenarioError(`nothing settles within ${roundsMax} rounds`);
+      if (round === roundsMax) throw new ScenarioError(`the cluster did not stabilize within ${roundsMax} rounds`);
     }
   } finally {
     world.output.level = before;

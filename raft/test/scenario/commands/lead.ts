@@ -5,7 +5,7 @@ import { CommandError, ScenarioError } from "../scenario-error.ts";
 import type { Handler, World } from "../world.ts";
 import { showLog } from "./show.ts";
 
-/** Commands about leadership, and about what an application tells a leader or does without the core. */
+/** Commands for leadership, for application reports to the leader, and for actions that bypass the core. */
 export const leadCommands: Readonly<Record<string, Handler>> = {
   campaign: (world, given) => world.member(given.number(0)).act((core) => core.campaign()),
   "transfer-leadership": (world, given) => {
@@ -14,7 +14,7 @@ export const leadCommands: Readonly<Record<string, Handler>> = {
   },
   "forget-leader": (world, given) => {
     const member = world.member(given.number(0));
-    // Reads by lease rely on it that no member turns to another leader early.
+    // Lease reads depend on members not switching to another leader early.
     if (!member.options.leaseBased) member.act((core) => core.forgetLeader());
   },
   "suspect-leader": (world, given) => {
@@ -41,11 +41,11 @@ export const leadCommands: Readonly<Record<string, Handler>> = {
 
 function reportSnapshot(world: World, given: Arguments): void {
   const status = given.value("status");
-  if (status !== "delivered" && status !== "failed") throw new ScenarioError("status= is delivered or failed");
+  if (status !== "delivered" && status !== "failed") throw new ScenarioError("status= must be delivered or failed");
   world.member(given.number(0)).act((core) => core.reportSnapshot(given.number(1), status === "delivered"));
 }
 
-/** Sends the newest snapshot without asking the core, as an application may do. */
+/** Sends the newest snapshot without a request from the core, as an application may do. */
 function sendSnapshot(world: World, given: Arguments): void {
   const member = world.member(given.number(0));
   const to = world.member(given.number(1)).id;

@@ -4,10 +4,10 @@ import type { LegacyChange } from "../describe.ts";
 import { CommandError, ScenarioError } from "../scenario-error.ts";
 import type { Handler, World } from "../world.ts";
 
-/** Commands that propose entries and changes of the configuration. */
+/** Commands that propose entries and configuration changes. */
 export const proposeCommands: Readonly<Record<string, Handler>> = {
   propose: (world, given) => {
-    if (given.all.length !== 2) throw new ScenarioError("propose takes a member and one word");
+    if (given.all.length !== 2) throw new ScenarioError("propose requires a member ID and one value");
     const data = new TextEncoder().encode(given.word(1));
     world.member(given.number(0)).propose({ kind: "normal", data });
   },
@@ -51,7 +51,7 @@ const kinds: ReadonlyMap<string, MemberChange["kind"]> = new Map([
   ["u", "update"],
 ]);
 
-/** Reads changes such as `v1 l2 r3 u4`, which may also be separated by commas or plus signs. */
+/** Parses changes such as `v1 l2 r3 u4`, which may also be separated by commas or plus signs. */
 function changesOf(input: string): readonly MemberChange[] {
   const words = input.split(/[\s,+]+/).filter((word) => word !== "");
   return words.map((word) => {

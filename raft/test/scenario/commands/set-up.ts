@@ -7,7 +7,7 @@ import { CommandError, ScenarioError } from "../scenario-error.ts";
 import { emptySnapshot, Storage } from "../storage.ts";
 import type { Handler, World } from "../world.ts";
 
-/** Commands that add or restart members, or set how much is printed. */
+/** Commands that add or restart members, or set the log level. */
 export const setUpCommands: Readonly<Record<string, Handler>> = {
   "add-nodes": addNodes,
   restart: (world, given) => {
@@ -17,7 +17,7 @@ export const setUpCommands: Readonly<Record<string, Handler>> = {
   _breakpoint: () => undefined,
 };
 
-/** Sets how much is printed from now on. */
+/** Sets the output level for subsequent commands. */
 export function setLevel(world: World, word: string): void {
   const level = levelNamed(word);
   if (level === undefined) throw new CommandError(`log levels must be either of [${levelNames}]`);
@@ -57,7 +57,7 @@ function snapshotOf(given: Arguments): SnapshotMark {
 }
 
 function coreOptions(given: Arguments): Omit<CoreOptions, "id"> {
-  // Zero means no limit, just as a missing option does.
+  // Zero means no limit, the same as omitting the option.
   const limit = (key: string): number => given.numberOf(key) || Number.POSITIVE_INFINITY;
   return {
     ...scenarioOptions,
@@ -84,6 +84,6 @@ function stepDownOf(given: Arguments): CoreOptions["stepDownOnRemoval"] {
     case "false":
       return "never";
     default:
-      throw new ScenarioError(`step-down-on-removal= is true, false or after-handover, not "${value}"`);
+      throw new ScenarioError(`step-down-on-removal= must be true, false or after-handover, got "${value}"`);
   }
 }

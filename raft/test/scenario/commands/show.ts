@@ -9,7 +9,7 @@ export const showCommands: Readonly<Record<string, Handler>> = {
   status: (world, given) => world.output.print(...describeProgress(world.member(given.number(0)))),
 };
 
-/** Prints the log as the member has saved it. */
+/** Prints the member's saved log. */
 export function showLog(world: World, { storage }: Member): void {
   const { firstIndex, lastIndex, entries } = storage;
   if (entries.length > 0) world.output.print(...entries.map(describeEntry));
@@ -22,7 +22,7 @@ function describeState({ id, core }: Member): string {
   return `${id}: ${roleNames[core.soft.role]} ${voter} Term:${core.hard.term} Lead:${core.soft.leader}`;
 }
 
-/** How far the leader believes each member's log to be; other members do not keep count. */
+/** Formats the leader's replication progress for each member. Followers do not track progress. */
 function describeProgress({ core }: Member): readonly string[] {
   if (core.soft.role !== "leader") return [];
   const names = { probe: "StateProbe", replicate: "StateReplicate", snapshot: "StateSnapshot" } as const;

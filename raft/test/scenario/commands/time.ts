@@ -1,7 +1,7 @@
 import { ScenarioError } from "../scenario-error.ts";
 import type { Handler } from "../world.ts";
 
-/** Commands that let time pass. */
+/** Commands that advance time. */
 export const timeCommands: Readonly<Record<string, Handler>> = {
   "tick-election": (world, given) => {
     const member = world.member(given.number(0));
@@ -13,7 +13,7 @@ export const timeCommands: Readonly<Record<string, Handler>> = {
   },
   "set-randomized-election-timeout": (world, given) => {
     const ticks = given.requiredNumber("timeout");
-    if (ticks === 0) throw new ScenarioError("timeout= is at least 1");
+    if (ticks === 0) throw new ScenarioError("timeout= must be at least 1");
     world.member(given.number(0)).setPatience(ticks);
   },
 };

@@ -1,6 +1,6 @@
 import { must } from "../broken.ts";
 
-/** Checks that no acknowledged write is lost, and that reads see every write acknowledged before they were asked. */
+/** Checks that no acknowledged write is lost, and that a read sees every write acknowledged before it started. */
 export class AcknowledgementCheck {
   readonly #acknowledged = new Map<string, number>();
   /** The highest index of any acknowledged write. */
@@ -12,20 +12,28 @@ export class AcknowledgementCheck {
     this.highest = Math.max(this.highest, index);
   }
 
-  /** `before` is the highest acknowledged index at the time when the read was asked. */
+  /** `before` is the highest acknowledged index at the time the read started. */
   read(id: number, read: { readonly point: number; readonly applied: number }, before: number): void {
-    must(read.point >= before, id, () => `stale read: ${id} reads at ${read.point}, acknowledged before was ${before}`);
+    must(
+      read.point >= before,
+      id,
+      () => `stale read: ${id} reads at index ${read.point}, but index ${before} was already acknowledged`,
+    );
     must(
       read.applied >= read.point,
       id,
-      () => `${id} reads at ${read.point} what it applied up to ${read.applied} only`,
+      () => `${id} reads at index ${read.point}, but has only applied up to ${read.applied}`,
     );
   }
 
-  /** At the end: every acknowledged value is still at the index where it was acknowledged. */
+  /** Final check that every acknowledged value is still at its acknowledged index. */
   allAmong(valueAt: (index: number) => string | undefined): void {
     for (const [value, index] of this.#acknowledged) {
-      must(valueAt(index) === value, 0, () => `acknowledged ${value} is lost: at ${index} is ${valueAt(index)}`);
+      must(
+        valueAt(index) === value,
+        0,
+        () => `acknowledged value ${value} is lost: index ${index} holds ${valueAt(index)}`,
+      );
     }
   }
 }

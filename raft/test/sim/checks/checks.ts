@@ -10,15 +10,15 @@ import { LogCheck } from "./logs.ts";
 import { MatchCheck } from "./matches.ts";
 import { PromiseCheck } from "./promises.ts";
 
-/** What the checks may see of the simulation. */
+/** The view of the simulation that the checks use. */
 export interface Watched {
-  /** The processes that run at this moment. */
+  /** Returns the currently running processes. */
   processes(): readonly Process[];
-  /** Whether a member has an entry, or a snapshot that covers it, on disk, so that no power failure can take it. */
+  /** Returns true if a member has durably stored an entry, or a snapshot that covers it. */
   readonly hasOnDisk: (id: number, index: number, term: number) => boolean;
   readonly termOnDisk: (id: number) => number;
   onLeader(process: Process): void;
-  /** Called when a leader commits something while other members believe that they lead. */
+  /** Called when a leader commits an entry while other members also consider themselves leader. */
   onRivals(): void;
 }
 
@@ -28,7 +28,7 @@ interface Seen {
   leads: boolean;
 }
 
-/** Checks what must never happen, whatever fails. Each check throws as soon as it sees a violation. */
+/** Checks the safety properties that must hold under any fault. Each check throws on the first violation. */
 export class Checks {
   readonly elections = new ElectionCheck();
   readonly logs = new LogCheck();
@@ -45,16 +45,16 @@ export class Checks {
     this.matches = new MatchCheck({ has: watched.hasOnDisk, term: watched.termOnDisk });
   }
 
-  /** Checks that a process starts from what its disk says. */
+  /** Checks that a process starts from the state on its disk. */
   starts(process: Process, saved: SavedState): void {
     const { id, disk } = process;
     const { hard } = saved;
     const kept = disk.durable.hard;
-    must(hard.term >= kept.term, id, () => `${id} starts in term ${hard.term}; on disk is ${kept.term}`);
+    must(hard.term >= kept.term, id, () => `${id} starts in term ${hard.term}, but its disk has term ${kept.term}`);
     must(
       hard.term > kept.term || hard.vote === kept.vote,
       id,
-      () => `${id} starts with vote ${hard.vote} in term ${hard.term}; on disk is ${kept.vote}`,
+      () => `${id} starts with vote ${hard.vote} in term ${hard.term}, but its disk has vote ${kept.vote}`,
     );
     for (const entry of saved.entries) this.logs.isKnown(id, entry);
     const { commit } = process.core.hard;
@@ -64,7 +64,7 @@ export class Checks {
       must(
         known === undefined || known === term,
         id,
-        () => `${id} starts with ${index}@${term}, committed is ${known}`,
+        () => `${id} starts with ${index}@${term}, but the committed term is ${known}`,
       );
     }
     this.#seen.set(process, { term: hard.term, commit, leads: false });
@@ -76,8 +76,8 @@ export class Checks {
     const seen = this.#seen.get(process);
     if (seen === undefined) return;
     const { term, commit } = core.hard;
-    must(term >= seen.term, id, () => `${id} goes back from term ${seen.term} to ${term}`);
-    must(commit >= seen.commit, id, () => `${id} takes back its commit ${seen.commit}: ${commit}`);
+    must(term >= seen.term, id, () => `the term of ${id} decreased from ${seen.term} to ${term}`);
+    must(commit >= seen.commit, id, () => `the commit index of ${id} decreased from ${seen.commit} to ${commit}`);
     const leads = core.soft.role === "leader";
     const elected = leads && !(seen.leads && seen.term === term);
     // A leader may commit its own removal and step down in a single call.
@@ -98,7 +98,7 @@ export class Checks {
     if (rivals.length > 0) this.#watched.onRivals();
   }
 
-  /** Checks that no leader of an earlier term answers reads by its lease once a leader was elected in a later term. */
+  /** Checks that a stale leader serves no lease reads once a leader has been elected in a later term. */
   judgeLease(process: Process): void {
     const { core, id } = process;
     const { term } = core.hard;
@@ -106,17 +106,17 @@ export class Checks {
     must(
       !process.answersAlone(),
       id,
-      () => `lease: ${id} of term ${term} answers alone, after ${this.elections.newestTerm} began`,
+      () => `lease: ${id} serves a lease read in term ${term} after term ${this.elections.newestTerm} started`,
     );
   }
 
-  /** Checks new entries that are on their way to a member's disk. */
+  /** Checks new entries that a member is about to save. */
   enters(process: Process, entries: readonly Entry[]): void {
     const [first] = entries;
     if (first === undefined) return;
     const { core, id } = process;
     this.logs.enters(id, entries, core.termAt(first.index - 1));
-    // The new entries may be committed by now, but they must not replace committed ones.
+    // The new entries may already be committed, but they must not overwrite other committed entries.
     for (const { index, term } of entries) {
       const committed = index <= core.hard.commit ? this.commits.termAt(index) : undefined;
       must(committed === undefined || committed === term, id, () => `${id} overwrites committed ${index}@${committed}`);
@@ -131,14 +131,18 @@ export class Checks {
     must(durable, id, () => `${id} applies ${entry.index}@${entry.term} before it is on its own disk`);
   }
 
-  /** Checks a snapshot that has taken its place on a disk. */
+  /** Checks a snapshot that has been published on a member's disk. */
   snapshot(id: number, mark: SnapshotMark): void {
     const term = this.commits.termAt(mark.index);
-    must(term === mark.term, id, () => `the snapshot ends with ${mark.index}@${mark.term}, committed is ${term}`);
+    must(
+      term === mark.term,
+      id,
+      () => `the snapshot ends with ${mark.index}@${mark.term}, but the committed term is ${term}`,
+    );
     this.configs.inSnapshot(id, mark.index, mark.config);
   }
 
-  /** At the end of the simulation: every acknowledged write is still where it was acknowledged. */
+  /** Final check that every acknowledged write is still at its acknowledged index. */
   ends(): void {
     this.acknowledgements.allAmong((index) => {
       const entry = this.logs.at(index, this.commits.termAt(index) ?? 0);

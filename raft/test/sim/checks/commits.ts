@@ -3,11 +3,11 @@ import { must } from "../broken.ts";
 
 interface Committed {
   readonly term: number;
-  /** The term of the leader that committed the entry: leaders of later terms must have it. */
+  /** The term in which the entry was committed. Leaders of later terms must have the entry. */
   readonly by: number;
 }
 
-/** What the check has to know of a member to judge its commit index. */
+/** The member state that is needed to verify its commit index. */
 export interface Committer {
   readonly id: number;
   readonly term: number;
@@ -17,26 +17,29 @@ export interface Committer {
   durableOnQuorum(index: number, term: number): boolean;
 }
 
-/** Checks leader completeness and state machine safety: committed entries stay, and all members apply the same ones. */
+/**
+ * Checks leader completeness and state machine safety: committed entries are never lost, and all members apply the same
+ * entries.
+ */
 export class CommitCheck {
-  /** By log index. Index 1 may be in a common snapshot, so holes at the beginning are normal. */
+  /** Indexed by log index. Index 1 may be in a shared snapshot, so leading holes are normal. */
   readonly #committed: (Committed | undefined)[] = [];
 
   termAt(index: number): number | undefined {
     return this.#committed[index]?.term;
   }
 
-  /** Records an entry that was committed before the check began, such as the end of the founding snapshot. */
+  /** Records an entry that was committed before the check started, such as the last entry of the bootstrap snapshot. */
   given(index: number, term: number): void {
     this.#committed[index] = { term, by: term };
   }
 
-  /** Checks a member whose commit index moved. `rivals` are the other leaders at this moment. */
+  /** Checks a member whose commit index has advanced. `rivals` are the other current leaders. */
   advances(member: Committer, from: number, to: number, rivals: readonly Committer[]): void {
     for (let index = from + 1; index <= to; index += 1) {
       const term = member.termAt(index);
       const known = this.#committed[index];
-      // The entry was replaced by a snapshot, of which only the last entry can be checked.
+      // The entry was replaced by a snapshot, and only a snapshot's last entry can be checked.
       if (term === undefined) continue;
       if (known !== undefined) {
         must(
@@ -46,7 +49,7 @@ export class CommitCheck {
         );
         continue;
       }
-      must(member.leads, member.id, () => `${member.id} knows ${index}@${term} as committed before any leader does`);
+      must(member.leads, member.id, () => `${member.id} marked ${index}@${term} as committed before any leader did`);
       this.#committed[index] = { term, by: member.term };
       this.#judgeRivals(index, term, member, rivals);
     }
@@ -67,7 +70,8 @@ export class CommitCheck {
       must(
         leader.termAt(index) === known.term,
         leader.id,
-        () => `leader completeness: ${leader.id} leads term ${leader.term} without committed ${index}@${known.term}`,
+        () =>
+          `leader completeness: ${leader.id} is leader of term ${leader.term} but lacks committed entry ${index}@${known.term}`,
       );
     }
   }

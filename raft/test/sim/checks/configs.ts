@@ -20,7 +20,11 @@ export class ConfigCheck {
     const last = this.#known.at(-1);
     if (last !== undefined && last.index >= index) {
       const known = this.#known.find((other) => other.index === index);
-      must(known?.text === text, id, () => `at ${index}, ${id} has configuration ${text}, others ${known?.text}`);
+      must(
+        known?.text === text,
+        id,
+        () => `at index ${index}, ${id} has configuration ${text}, but other members have ${known?.text}`,
+      );
       return;
     }
     const before = this.#newest;
@@ -41,7 +45,7 @@ export class ConfigCheck {
   }
 }
 
-/** Whether every quorum of one configuration shares a member with every quorum of the other. */
+/** Returns true if every quorum of one configuration intersects every quorum of the other. */
 function quorumsMeet(left: ConfigState, right: ConfigState): boolean {
   const everybody = [...new Set([left, right].flatMap(({ voters, outgoing }) => [...voters, ...outgoing]))];
   for (let chosen = 0; chosen < 2 ** everybody.length; chosen += 1) {
@@ -52,7 +56,7 @@ function quorumsMeet(left: ConfigState, right: ConfigState): boolean {
   return true;
 }
 
-/** Written independently of the core, and in another way. */
+/** Deliberately implemented differently from the core, as an independent check. */
 export function isQuorum(config: ConfigState, members: ReadonlySet<number>): boolean {
   const majority = (voters: readonly number[]): boolean =>
     voters.length === 0 || voters.filter((id) => members.has(id)).length * 2 > voters.length;

@@ -1,8 +1,6 @@
 import { must } from "../broken.ts";
 
-/**
- * Checks election safety: a term has one leader at most, and a member that restarts does not lead the same term again.
- */
+/** Checks election safety: a term has at most one leader, and a restarted member never leads the same term again. */
 export class ElectionCheck {
   readonly #leaders = new Map<number, { readonly id: number; readonly run: number }>();
 
@@ -17,7 +15,7 @@ export class ElectionCheck {
       return true;
     }
     must(known.id === id, id, () => `election safety: term ${term} has two leaders, ${known.id} and ${id}`);
-    must(known.run === run, id, () => `election safety: ${id} leads term ${term} again after a restart`);
+    must(known.run === run, id, () => `election safety: ${id} is leader of term ${term} again after a restart`);
     return false;
   }
 

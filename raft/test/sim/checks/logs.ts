@@ -7,8 +7,8 @@ interface Known {
 }
 
 /**
- * Checks log matching: an index and a term identify one entry, and the one before it. If that holds for each entry as
- * it enters a log, it holds for whole prefixes.
+ * Checks log matching: an index and term identify an entry and its predecessor. If that holds for each appended entry,
+ * it holds for whole prefixes by induction.
  */
 export class LogCheck {
   readonly #known = new Map<number, Known>();
@@ -21,10 +21,10 @@ export class LogCheck {
     }
   }
 
-  /** Checks an entry that was read back from a disk, or applied: it must have entered some log before. */
+  /** Checks that a recovered or applied entry was previously appended to some log. */
   isKnown(id: number, entry: Entry): void {
     const known = this.#known.get(keyOf(entry));
-    must(known !== undefined, id, () => `log matching: nobody ever appended ${describe(entry)}`);
+    must(known !== undefined, id, () => `log matching: ${describe(entry)} was never appended`);
     must(same(known.entry, entry), id, () => `log matching: ${describe(entry)} differs from ${describe(known.entry)}`);
   }
 

@@ -1,11 +1,14 @@
 import { must } from "../broken.ts";
 import type { Process } from "../process.ts";
 
-/** Checks that a member has on disk what the leader believes it to have, unless it follows a later leader by now. */
+/**
+ * Checks that a member's disk has every entry up to the leader's match index, unless the member has moved to a later
+ * term.
+ */
 export class MatchCheck {
   readonly #onDisk: (id: number, index: number, term: number) => boolean;
   readonly #termOnDisk: (id: number) => number;
-  /** The matches that were already checked, by process. */
+  /** The match indexes that were already checked, per process. */
   readonly #seen = new WeakMap<Process, { term: number; readonly matches: Map<number, number> }>();
 
   constructor(disks: {
@@ -26,14 +29,14 @@ export class MatchCheck {
     for (const [id, { match }] of core.progress) {
       if (match === 0 || match === seen.matches.get(id)) continue;
       seen.matches.set(id, match);
-      // A new leader's own log is saved, or on its way to the disk ahead of anything that relies on it.
+      // Skip the leader itself: its log is saved, or queued ahead of anything that depends on it.
       if (id === process.id) continue;
       const entryTerm = core.termAt(match);
       if (entryTerm === undefined) continue;
       must(
         this.#onDisk(id, match, entryTerm) || this.#termOnDisk(id) > term,
         process.id,
-        () => `leader ${process.id} takes ${id} to have ${match}@${entryTerm}, which is not on its disk`,
+        () => `leader ${process.id} has match ${match}@${entryTerm} for ${id}, but that entry is not on its disk`,
       );
     }
   }

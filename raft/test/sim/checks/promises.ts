@@ -2,11 +2,13 @@ import type { Message } from "../../../core/types.ts";
 import { must } from "../broken.ts";
 import type { Disk } from "../disk.ts";
 
-/** Checks that a promise is on disk before its message is sent, and that no member votes twice in a term. */
+/**
+ * Checks that votes and acknowledgements are durable before they are sent, and that no member votes twice in a term.
+ */
 export class PromiseCheck {
   readonly #votes = new Map<number, number>();
 
-  /** `lastTerm` is the term of the last acknowledged entry, as the member saw it. */
+  /** `lastTerm` is the term of the last acknowledged entry in the member's in-memory log. */
   leaves(message: Message, disk: Disk, lastTerm: number | undefined): void {
     switch (message.kind) {
       case "vote":
@@ -27,7 +29,11 @@ export class PromiseCheck {
     this.#voted(from, term, to);
     const { hard } = disk.durable;
     const kept = hard.term > term || (hard.term === term && hard.vote === to);
-    must(kept, from, () => `${from} votes for ${to} in term ${term}; on disk is ${hard.vote} in term ${hard.term}`);
+    must(
+      kept,
+      from,
+      () => `${from} votes for ${to} in term ${term}, but its disk has vote ${hard.vote} in term ${hard.term}`,
+    );
   }
 
   #voted(voter: number, term: number, candidate: number): void {
@@ -45,14 +51,14 @@ export class PromiseCheck {
     const { from, index, term } = reply;
     const { durable, snapshot } = disk;
     if (index === 0 || (snapshot?.mark.index ?? 0) >= index) return;
-    must(disk.term >= term, from, () => `${from} answers in term ${term}; on disk is ${disk.term}`);
-    // A later leader may have replaced the entry in the same write; then this promise no longer counts for anybody.
+    must(disk.term >= term, from, () => `${from} responds in term ${term}, but its disk has term ${disk.term}`);
+    // A later leader may have overwritten the entry in the same write, which makes this acknowledgement irrelevant.
     if (disk.term > term) return;
     const kept = durable.termAt(index);
     must(
       kept !== undefined && (lastTerm === undefined || kept === lastTerm),
       from,
-      () => `${from} acknowledges ${index}@${lastTerm}; on disk is ${kept ?? "nothing"}`,
+      () => `${from} acknowledges ${index}@${lastTerm}, but its disk has ${kept ?? "nothing"}`,
     );
   }
 }
