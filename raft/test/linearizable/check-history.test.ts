@@ -82,8 +82,8 @@ test("explains a violation in readable form", () => {
     kind: "violation",
     key: "k",
     explanation: `key k: no order of the operations has a place for (client 3: read -> "a" [5..6])
-because "a" comes before "b", as (client 1: write "a" [1..2]) ended before (client 2: write "b" [3..4]) began; but \
-"b" comes before "a", as (client 2: write "b" [3..4]) ended before (client 3: read -> "a" [5..6]) began
+because "a" comes before "b", because (client 1: write "a" [1..2]) finished before (client 2: write "b" [3..4]) started; but \
+"b" comes before "a", because (client 2: write "b" [3..4]) finished before (client 3: read -> "a" [5..6]) started
 the shortest failing prefix has 3 operations and ends with:
   client 1: write "a" [1..2]
   client 2: write "b" [3..4]
