@@ -33,13 +33,13 @@ const zone: Zone = {
 
 describe("DNS responses", () => {
   test("rotate the address order", () => {
-    const first = (turn: number) => say("tasks.web", "A", { protocol: "udp", turn }).answers?.[0];
+    const first = (rotation: number) => say("tasks.web", "A", { protocol: "udp", rotation }).answers?.[0];
     expect([first(0), first(1)]).toMatchObject([{ data: "10.0.1.10" }, { data: "10.0.1.11", ttl: 5 }]);
   });
 
   test("account for the larger IPv6 records and support IPv6 reverse lookups", () => {
     expect(say("some", "AAAA")).toMatchObject({ flag_tc: true, answers: { length: 17 } });
-    const { answers = [] } = say("some.app", "AAAA", { protocol: "tcp", turn: 0 });
+    const { answers = [] } = say("some.app", "AAAA", { protocol: "tcp", rotation: 0 });
     expect([answers.length, answers[0]]).toMatchObject([18, { type: "AAAA", data: "fd00::1" }]);
     expect(say(`A.1.${"0.".repeat(28)}d.f.ip6.arpa`, "PTR").answers).toMatchObject([{ data: "web.app" }]);
   });
@@ -63,19 +63,19 @@ describe("DNS responses", () => {
       "a query",
     );
     const answer = assertPresent(answerOf(zone, "10.200.1.10", question), "an answer");
-    const message = messageOf(question, answer, { protocol: "udp", turn: 0 });
+    const message = messageOf(question, answer, { protocol: "udp", rotation: 0 });
     expect(message.length).toBeLessThanOrEqual(udpPayloadSize ?? 512);
     expect(decode(Buffer.from(message))).toMatchObject({ flag_tc: true, answers: { length } });
   });
 
   test.each([1, 2])("return different subsets to a client that sends one in every %d queries", (stride) => {
-    const answers = Array.from({ length: 50 }, (_, at) => say("many", "A", { protocol: "udp", turn: at * stride }));
+    const answers = Array.from({ length: 50 }, (_, at) => say("many", "A", { protocol: "udp", rotation: at * stride }));
     expect(new Set(answers.flatMap(({ answers = [] }) => answers.map((one) => JSON.stringify(one)))).size).toBe(1_500);
   });
 
   test("contain as many records as fit in a TCP message", () => {
     const sizes = (["some", "many"] as const).map(
-      (name) => say(name, "A", { protocol: "tcp", turn: 0 }).answers?.length,
+      (name) => say(name, "A", { protocol: "tcp", rotation: 0 }).answers?.length,
     );
     expect(sizes).toEqual([31, 4_094]);
   });
@@ -107,7 +107,7 @@ describe("external names", () => {
 function say(
   name: string,
   type: "A" | "AAAA" | "PTR",
-  options: ResponseOptions = { protocol: "udp", turn: 0 },
+  options: ResponseOptions = { protocol: "udp", rotation: 0 },
 ): DecodedPacket {
   const question = assertPresent(questionOf(encode({ id: 7, questions: [{ name, type }] })), "a question");
   const answer = assertPresent(answerOf(zone, "10.200.1.10", question), name);

@@ -11,10 +11,10 @@ export interface Answer {
   readonly pointer?: string;
 }
 
-/** Options for encoding a response. `turn` selects the first address and is incremented for each response. */
+/** Options for encoding a response. `rotation` selects the first address and is incremented for each response. */
 export interface ResponseOptions {
   readonly protocol: "udp" | "tcp";
-  readonly turn: number;
+  readonly rotation: number;
 }
 
 const codes = { ok: 0, formatError: 1, serverFailure: 2, unknownName: 3, refused: 5 } as const;
@@ -49,14 +49,14 @@ export function answerOf(
  * Returns the response for a client whose external queries must not be forwarded, or undefined if forwarding is
  * allowed. The callback reports whether a container is also on a non-Skein network.
  */
-export function refusalOf(zone: Zone, client: string, hasWayOut: (client: string) => boolean): Answer | undefined {
+export function refusalOf(zone: Zone, client: string, hasOtherEgress: (client: string) => boolean): Answer | undefined {
   if (client === zone.self) return undefined;
   const task = zone.tasks.get(client);
   // If the service sets DNS servers, REFUSED makes the engine query them from inside the container.
   if (task === undefined || task.hasNameservers) return { code: "refused" };
   // DNS queries could leak data from an internal network. NXDOMAIN is used because musl (Alpine) ignores REFUSED and
   // waits five seconds.
-  return task.confined && !hasWayOut(client) ? { code: "unknownName" } : undefined;
+  return task.confined && !hasOtherEgress(client) ? { code: "unknownName" } : undefined;
 }
 
 /**
@@ -66,7 +66,7 @@ export function refusalOf(zone: Zone, client: string, hasWayOut: (client: string
 export function messageOf(
   { head, datagramMax }: Question,
   answer: Answer,
-  { protocol, turn }: ResponseOptions,
+  { protocol, rotation }: ResponseOptions,
 ): Uint8Array {
   const { addresses = [], pointer } = answer;
   const [type, bytes] = familyOf(addresses[0] ?? "") === 4 ? [recordTypes.A, 4] : [recordTypes.AAAA, 16];
@@ -74,7 +74,7 @@ export function messageOf(
   const fitting = Math.floor(((protocol === "udp" ? datagramMax : messageBytesMax) - head.length) / addressRecordBytes);
   const isCut = protocol === "udp" && addresses.length > fitting;
   const count = Math.min(addresses.length, fitting);
-  const first = count < addresses.length ? scatter(turn, addresses.length) : turn;
+  const first = count < addresses.length ? scatter(rotation, addresses.length) : rotation;
   const chosen = Array.from({ length: count }, (_, index) => addresses[(first + index) % addresses.length] ?? "");
   const records = [
     ...chosen.map((address) => record(type, addressBytes(address))),
@@ -94,8 +94,8 @@ export function messageOf(
 /**
  * Maps consecutive counter values to distant positions (Fibonacci hashing), so that successive subsets overlap little.
  */
-function scatter(turn: number, length: number): number {
-  return Math.floor(((Math.imul(turn, 0x9e3779b1) >>> 0) / 2 ** 32) * length);
+function scatter(rotation: number, length: number): number {
+  return Math.floor(((Math.imul(rotation, 0x9e3779b1) >>> 0) / 2 ** 32) * length);
 }
 
 /** Returns a FORMERR response for a malformed query, or undefined if the message is not a query. */

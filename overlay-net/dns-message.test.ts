@@ -42,7 +42,7 @@ test("handles arbitrary input with a matching response, a FORMERR with the same 
       const answers = (["udp", "tcp"] as const).map((protocol) =>
         question === undefined
           ? formatErrorOf(message)
-          : messageOf(question, { code: "ok", addresses }, { protocol, turn: count }),
+          : messageOf(question, { code: "ok", addresses }, { protocol, rotation: count }),
       );
       for (const answer of answers) {
         if (answer === undefined) continue;
@@ -63,7 +63,7 @@ test.each([
 ])("treats a name with %s as unknown and echoes it exactly", (_, labels) => {
   const question = present(Uint8Array.from([...header, ...labels, 0, 1, 0, 1]));
   expect(["web.app", "web", "w"]).not.toContain(question.name);
-  const answer = messageOf(question, { code: "unknownName" }, { protocol: "udp", turn: 0 });
+  const answer = messageOf(question, { code: "unknownName" }, { protocol: "udp", rotation: 0 });
   expect([...answer.subarray(12)]).toEqual([...labels, 0, 1, 0, 1]);
 });
 
@@ -135,8 +135,8 @@ test("reassembles TCP messages regardless of chunk boundaries", () => {
       const stream = Buffer.concat(sent.map(framed));
       const frames = new FrameReader();
       const received: Uint8Array[] = [];
-      for (let [at, turn] = [0, 0]; at < stream.length; turn += 1) {
-        const end = at + (cuts[turn % cuts.length] ?? 1);
+      for (let [at, rotation] = [0, 0]; at < stream.length; rotation += 1) {
+        const end = at + (cuts[rotation % cuts.length] ?? 1);
         received.push(...frames.take(stream.subarray(at, end)));
         at = end;
       }

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { FairLimiter } from "./fair-limiter.ts";
 
 test("enforces the per-client slot limit", () => {
-  const limiter = new FairLimiter({ eachMax: 2, allMax: 10 });
+  const limiter = new FairLimiter({ perClientMax: 2, totalMax: 10 });
   const [first] = [take(limiter, "a"), take(limiter, "a")];
   expect(take(limiter, "a")).toBeUndefined();
   first?.leave();
@@ -13,7 +13,7 @@ test("enforces the per-client slot limit", () => {
 });
 
 test("evicts the busiest client's oldest slot when full, but only if that makes the shares more equal", () => {
-  const limiter = new FairLimiter({ eachMax: 10, allMax: 4 });
+  const limiter = new FairLimiter({ perClientMax: 10, totalMax: 4 });
   const greedy = ["a", "a", "a", "b"].map((client) => take(limiter, client));
   const lost = (): (boolean | undefined)[] => greedy.map((slot) => slot?.isLost);
   expect(take(limiter, "b")).toBeDefined();
@@ -27,7 +27,7 @@ test("never exceeds a limit and always admits a client that has no slot", () => 
   const move = fc.record({ client: fc.constantFrom("a", "b", "c", "d"), leaves: fc.boolean() });
   fc.assert(
     fc.property(fc.array(move, { maxLength: 60 }), (moves) => {
-      const limiter = new FairLimiter({ eachMax: 5, allMax: 8 });
+      const limiter = new FairLimiter({ perClientMax: 5, totalMax: 8 });
       const taken: Taken[] = [];
       const held = (client: string): Taken[] =>
         taken.filter((one) => one.client === client && !one.isLost && !one.hasLeft);

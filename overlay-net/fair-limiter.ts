@@ -1,8 +1,8 @@
 export interface FairLimiterOptions {
   /** The maximum number of slots per client. */
-  readonly eachMax: number;
+  readonly perClientMax: number;
   /** The maximum number of slots in total. */
-  readonly allMax: number;
+  readonly totalMax: number;
 }
 
 /**
@@ -29,8 +29,8 @@ export class FairLimiter {
    */
   acquire(client: string, giveUp: () => void): (() => void) | undefined {
     const own = this.#taken.get(client)?.size ?? 0;
-    if (own >= this.#options.eachMax) return undefined;
-    if (this.#count >= this.#options.allMax && !this.#makeRoom(own)) return undefined;
+    if (own >= this.#options.perClientMax) return undefined;
+    if (this.#count >= this.#options.totalMax && !this.#makeRoom(own)) return undefined;
     const slots = this.#taken.get(client) ?? new Set();
     this.#taken.set(client, slots);
     const end = (): void => giveUp(); // Wrapped so that each slot has a distinct function, even if the callback is shared.

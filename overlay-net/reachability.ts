@@ -7,8 +7,8 @@ import { tunnelAddress } from "./wireguard.ts";
 /** Liveness probe intervals. */
 const times = {
   /** The interval for a responsive node. It grows with the cluster size to keep the probe rate low. */
-  calmMs: 10_000,
-  calmMsPerNode: 50,
+  healthyMs: 10_000,
+  healthyMsPerNode: 50,
   /** The interval for an unresponsive node. */
   silentMs: 500,
 } as const;
@@ -59,7 +59,7 @@ export class Reachability {
   }
 
   answered(slice: number, now: MonotonicTime): void {
-    this.#settle(slice, { misses: 0, dueAt: now + this.#calmMs });
+    this.#settle(slice, { misses: 0, dueAt: now + this.#healthyMs });
   }
 
   /** Records a probe timeout. The node is probed again immediately, or after a delay if it is already unresponsive. */
@@ -73,8 +73,8 @@ export class Reachability {
     this.#settle(slice, { dueAt: now + times.silentMs });
   }
 
-  get #calmMs(): number {
-    return Math.max(times.calmMs, this.#nodes.size * times.calmMsPerNode);
+  get #healthyMs(): number {
+    return Math.max(times.healthyMs, this.#nodes.size * times.healthyMsPerNode);
   }
 
   #settle(slice: number, change: Partial<Watched>): void {

@@ -36,12 +36,12 @@ describe("resolv.conf parsing", () => {
 
 describe("upstream nameservers", () => {
   const fallback = ["192.0.2.8"];
-  const isOurs = (address: string): boolean => address.startsWith("10.200.");
+  const isSkeinResolver = (address: string): boolean => address.startsWith("10.200.");
   const choose = (host: string, systemd?: string): readonly string[] =>
     nameserversOf({
       host: parseResolvConf(host),
       systemd: systemd === undefined ? undefined : parseResolvConf(systemd),
-      isOurs,
+      isSkeinResolver,
       fallback,
     });
 

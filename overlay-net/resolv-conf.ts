@@ -57,15 +57,15 @@ export interface NameserverChoice {
   /** systemd-resolved's upstream file, if `host` lists only the stub. */
   readonly systemd?: ResolvConf | undefined;
   /** Whether an IPv4 address belongs to Skein's own resolvers, which would forward the query back. */
-  readonly isOurs: (address: string) => boolean;
+  readonly isSkeinResolver: (address: string) => boolean;
   /** Used if the host's file lists no nameservers. */
   readonly fallback: readonly string[];
 }
 
 /** Returns the nameservers to query, in order. */
-export function nameserversOf({ host, systemd, isOurs, fallback }: NameserverChoice): readonly string[] {
+export function nameserversOf({ host, systemd, isSkeinResolver, fallback }: NameserverChoice): readonly string[] {
   const usable = ({ nameservers }: ResolvConf): readonly string[] =>
-    [...new Set(nameservers)].filter((address) => !(isIpv4(address) && isOurs(address))).slice(0, serversMax);
+    [...new Set(nameservers)].filter((address) => !(isIpv4(address) && isSkeinResolver(address))).slice(0, serversMax);
   if (host.nameservers.length === 0) return fallback;
   // As in Docker, the stub's upstream servers come first, because the stub refuses single-label names and serves the
   // host's /etc/hosts, where the hostname maps to a loopback address. The stub is kept as the last resort because only

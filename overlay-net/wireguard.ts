@@ -64,6 +64,6 @@ export function withKnownEncryption(assignments: Assignments, known: SelfItem | 
 }
 
 /** Returns the mount path of the WireGuard namespace. */
-export function tunnelNamespace(folder: string): string {
-  return `${folder}/tunnel`;
+export function tunnelNamespace(directory: string): string {
+  return `${directory}/tunnel`;
 }

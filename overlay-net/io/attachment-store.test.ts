@@ -19,26 +19,26 @@ const self: SelfItem = {
 const app: NetworkRecord = { kind: "overlay", network: asId("n-app"), vni: 4_097 };
 const endpoint = { network: "engine-app", address: "10.0.1.10" };
 
-let folder = "";
+let directory = "";
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "skein-attachments-"));
+  directory = mkdtempSync(join(tmpdir(), "skein-attachments-"));
 });
-afterEach(() => rmSync(folder, { recursive: true }));
+afterEach(() => rmSync(directory, { recursive: true }));
 
 test("may lose endpoints on power loss, but never the networks that the engine announces only once", async () => {
-  const store = new AttachmentStore(folder);
+  const store = new AttachmentStore(directory);
   await store.setSelf(self);
   await store.setNetwork("engine-app", app);
   store.setEndpoint("e1", endpoint);
-  expect(new AttachmentStore(folder).endpointWithNetwork("e1")).toEqual({ endpoint: endpoint, network: app });
-  truncateSync(join(folder, "attachments.json")); // After a power loss, a file that was renamed but not synced can look like this.
-  const after = new AttachmentStore(folder);
+  expect(new AttachmentStore(directory).endpointWithNetwork("e1")).toEqual({ endpoint: endpoint, network: app });
+  truncateSync(join(directory, "attachments.json")); // After a power loss, a file that was renamed but not synced can look like this.
+  const after = new AttachmentStore(directory);
   expect([after.self, after.network("engine-app"), after.endpoints.size]).toEqual([self, app, 0]);
 });
 
 test("keeps everything in the one file that older versions read, and honors their writes to it", async () => {
-  const file = join(folder, "attachments.json");
-  const store = new AttachmentStore(folder);
+  const file = join(directory, "attachments.json");
+  const store = new AttachmentStore(directory);
   await store.setSelf(self);
   await store.setNetwork("engine-app", app);
   store.setEndpoint("e1", endpoint);
@@ -47,14 +47,14 @@ test("keeps everything in the one file that older versions read, and honors thei
   const other: NetworkRecord = { ...app, vni: 4_098 };
   const later = { self: { ...self, slice: 2 }, networks: { "engine-other": other }, endpoints: { e2: endpoint } };
   writeFileSync(file, JSON.stringify(later));
-  const after = new AttachmentStore(folder);
+  const after = new AttachmentStore(directory);
   expect([after.self, after.network("engine-other"), [...after.endpoints.keys()]]).toEqual([later.self, other, ["e2"]]);
 });
 
 test("does not write the file just to remove an endpoint, because stale endpoints are detected after a crash", async () => {
-  const file = join(folder, "attachments.json");
+  const file = join(directory, "attachments.json");
   const written = (): unknown => JSON.parse(readFileSync(file, "utf8")).endpoints;
-  const store = new AttachmentStore(folder);
+  const store = new AttachmentStore(directory);
   store.setEndpoint("e1", { ...endpoint, sandbox: "/run/docker/netns/1" });
   const before = written();
   store.leaveSandbox("e1");
@@ -67,8 +67,8 @@ test("does not write the file just to remove an endpoint, because stale endpoint
 
 test("stores that the mesh is encrypted without storing the swarm's secret", async () => {
   const encryption = { covers: "mesh", port: 4_790, generation: 0, secret: "open sesame" } as const;
-  await new AttachmentStore(folder).setSelf({ ...self, encryption });
-  expect(new AttachmentStore(folder).self?.encryption?.covers).toBe("mesh");
+  await new AttachmentStore(directory).setSelf({ ...self, encryption });
+  expect(new AttachmentStore(directory).self?.encryption?.covers).toBe("mesh");
   for (const name of ["attachments.json", "networks.json"])
-    expect(readFileSync(join(folder, name), "utf8")).not.toContain("sesame");
+    expect(readFileSync(join(directory, name), "utf8")).not.toContain("sesame");
 });

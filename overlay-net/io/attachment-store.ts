@@ -67,7 +67,7 @@ interface Content {
  * attachments.json and may have written it last.
  */
 export class AttachmentStore {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #networksWriter = new CoalescedJob(() => this.#writeNetworks());
   #self: SelfItem | undefined;
   #networks: Table<NetworkRecord>;
@@ -75,11 +75,11 @@ export class AttachmentStore {
   /** Set when the file still lists endpoints that have been removed. */
   #isBehind = false;
 
-  constructor(folder: string) {
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
-    this.#folder = folder;
-    const synced = read(`${folder}/networks.json`) ?? {};
-    const { self = synced.self, networks, endpoints = {} } = read(`${folder}/attachments.json`) ?? {};
+  constructor(directory: string) {
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    this.#directory = directory;
+    const synced = read(`${directory}/networks.json`) ?? {};
+    const { self = synced.self, networks, endpoints = {} } = read(`${directory}/attachments.json`) ?? {};
     this.#self = self;
     // This may restore a network that the engine has removed. That is harmless, because the engine never refers to it
     // again.
@@ -181,7 +181,7 @@ export class AttachmentStore {
   }
 
   #write(): void {
-    const path = `${this.#folder}/attachments.json`;
+    const path = `${this.#directory}/attachments.json`;
     const endpoints = Object.fromEntries(this.#endpoints);
     writeFileSync(`${path}.new`, JSON.stringify({ self: this.#self, networks: this.#networks, endpoints }), {
       mode: 0o600,
@@ -191,7 +191,10 @@ export class AttachmentStore {
   }
 
   #writeNetworks(): Promise<void> {
-    return replaceFile(`${this.#folder}/networks.json`, JSON.stringify({ self: this.#self, networks: this.#networks }));
+    return replaceFile(
+      `${this.#directory}/networks.json`,
+      JSON.stringify({ self: this.#self, networks: this.#networks }),
+    );
   }
 }
 

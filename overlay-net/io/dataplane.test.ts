@@ -15,8 +15,8 @@ import { createDataplane } from "./dataplane.ts";
 import { Sandboxes } from "./sandboxes.ts";
 
 const isRoot = process.getuid?.() === 0;
-const folder = mkdtempSync(join(tmpdir(), "skein-dataplane-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), "skein-dataplane-"));
+afterAll(() => rmSync(directory, { recursive: true }));
 
 /** The node's mesh subnet and its only task are on the loopback interface. */
 const self: SelfItem = {
@@ -60,9 +60,9 @@ const items: readonly AssignmentItem[] = [
 ];
 
 test.runIf(isRoot)("responds to DNS queries after a restart before reconciling the kernel", async () => {
-  await new AttachmentStore(folder).setSelf(self);
-  writeFileSync(join(folder, "netns"), ""); // Creates a file in place of the directory, so that every reconcile fails before changing the kernel.
-  const dataplane = createDataplane({ stateDir: folder, pluginDir: join(folder, "plugins"), log: () => {} });
+  await new AttachmentStore(directory).setSelf(self);
+  writeFileSync(join(directory, "netns"), ""); // Creates a file in place of the directory, so that every reconcile fails before changing the kernel.
+  const dataplane = createDataplane({ stateDir: directory, pluginDir: join(directory, "plugins"), log: () => {} });
   await dataplane.start();
   try {
     await expect(dataplane.apply(new Map(items.map((item) => [getItemKey(item), item])))).rejects.toThrow("ENOTDIR");
@@ -77,7 +77,7 @@ test.runIf(isRoot)("responds to DNS queries after a restart before reconciling t
 test.runIf(isRoot)(
   "forwards external queries from an internal network if the container is also on an engine network",
   async () => {
-    const stateDir = join(folder, "aside");
+    const stateDir = join(directory, "aside");
     const store = new AttachmentStore(stateDir);
     await store.setSelf(self);
     writeFileSync(join(stateDir, "netns"), "");
@@ -111,11 +111,11 @@ test.runIf(isRoot)(
 
 test("logs an invalid item once instead of on every change", async () => {
   const logged: string[] = [];
-  const stateDir = join(folder, "other");
+  const stateDir = join(directory, "other");
   mkdirSync(stateDir);
   writeFileSync(join(stateDir, "netns"), ""); // Creates a file in place of the directory, so that every reconcile fails.
   const log = (message: string): void => void logged.push(message);
-  const dataplane = createDataplane({ stateDir, pluginDir: join(folder, "plugins"), log });
+  const dataplane = createDataplane({ stateDir, pluginDir: join(directory, "plugins"), log });
   const peer = { kind: "peer", nodeId: asId<"node">("n2"), slice: 2, dataPathAddress: "here" } as const;
   for (const more of [[], [peer], [peer], [], [peer]]) {
     const assignments = new Map([...items, ...more].map((item) => [getItemKey(item), item]));
@@ -127,7 +127,7 @@ test("logs an invalid item once instead of on every change", async () => {
 });
 
 test("delays a DNS response until the starting container's rules are written", async () => {
-  const stateDir = join(folder, "starting");
+  const stateDir = join(directory, "starting");
   const store = new AttachmentStore(stateDir);
   await store.setSelf(self);
   store.setEndpoint("e1", { network: "overlay", address: "10.0.1.10", mesh: "127.0.0.1", sandbox: "/sandbox" });
@@ -148,7 +148,7 @@ test.each([
   [3, "10.200.3.7", 32],
   [3, "10.201.44.7", 24], // No node uses this block, so it may belong to a network.
 ])("on node %d, gives %s the prefix length %d", async (slice, address, prefix) => {
-  const stateDir = join(folder, `ipam-${slice}-${prefix}`);
+  const stateDir = join(directory, `ipam-${slice}-${prefix}`);
   await new AttachmentStore(stateDir).setSelf({ ...self, slice, meshPool: "10.200.0.0/16" });
   const dataplane = createDataplane({ stateDir, pluginDir: stateDir, log: () => {} });
   await dataplane.start();

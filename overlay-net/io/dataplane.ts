@@ -154,7 +154,7 @@ class KernelDataplane implements Dataplane {
     );
     this.encryption = new Encryption({
       host: this.#host,
-      folder: `${options.stateDir}/wireguard`,
+      directory: `${options.stateDir}/wireguard`,
       keyDir: options.keyDir ?? `${options.stateDir}/keys`,
       log: options.log,
       isAttached: () => this.#store.hasEncrypted,
@@ -204,11 +204,11 @@ class KernelDataplane implements Dataplane {
       resolvConf: options.resolvConf ?? "/etc/resolv.conf",
       fallback: dockerFallback,
       memory: new NameserverMemory(),
-      isOurs: (address) => this.#isMesh(address),
+      isSkeinResolver: (address) => this.#isMesh(address),
       zone: () => this.#zone,
       ready: (client) => this.#rulesReady(client),
       // Only a standalone container can have its default route on another network. See EndpointRecord.
-      hasWayOut: (client) =>
+      hasOtherEgress: (client) =>
         [...this.#store.endpoints.values()].some(
           ({ address, mesh = address, isAside = false }) => isAside && mesh === client,
         ),
@@ -223,7 +223,7 @@ class KernelDataplane implements Dataplane {
       ...ipamDriver((address) => this.#isMesh(address)),
     };
     await this.#sandboxes.start();
-    this.#plugin = await listenAsPlugin({ folder: pluginDir, name: driverName, methods, log });
+    this.#plugin = await listenAsPlugin({ directory: pluginDir, name: driverName, methods, log });
     await this.#resumeAnswering();
     this.#monitoring = this.#monitorDrift();
   }
@@ -245,7 +245,11 @@ class KernelDataplane implements Dataplane {
     const { Doctor } = await import("./doctor/doctor.ts");
     this.#ended.signal.throwIfAborted();
     const parts = { ...this.#options, host: this.#host, store: this.#store };
-    this.#doctor ??= new Doctor({ ...parts, desired: () => this.#desired, isOurs: (address) => this.#isMesh(address) });
+    this.#doctor ??= new Doctor({
+      ...parts,
+      desired: () => this.#desired,
+      isSkeinResolver: (address) => this.#isMesh(address),
+    });
     return await this.#doctor.take(step);
   }
 

@@ -9,14 +9,20 @@ import { createKeyPair } from "./wireguard-key.ts";
 
 vi.mock("./wireguard-programs.ts", () => ({ missingForWireguard: () => undefined }));
 
-const folder = mkdtempSync(`${tmpdir()}/skein-encryption-`);
-afterAll(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(`${tmpdir()}/skein-encryption-`);
+afterAll(() => rmSync(directory, { recursive: true }));
 
-const options = { host: new NetworkStack(), folder, keyDir: `${folder}/keys`, log: () => {}, isAttached: () => false };
+const options = {
+  host: new NetworkStack(),
+  directory,
+  keyDir: `${directory}/keys`,
+  log: () => {},
+  isAttached: () => false,
+};
 const ensure = vi.spyOn(WireguardDevice.prototype, "ensure").mockResolvedValue();
-const forgo = vi.spyOn(options.host, "forgo").mockResolvedValue();
+const applyIgnoringMissing = vi.spyOn(options.host, "applyIgnoringMissing").mockResolvedValue();
 const node = (slice: number) => ({ nodeId: asId<"node">(`n${slice}`), slice, dataPathAddress: `192.0.2.${slice}` });
-const peers = [{ kind: "peer", ...node(2), wireguard: createKeyPair(`${folder}/other`, 0) }] as const;
+const peers = [{ kind: "peer", ...node(2), wireguard: createKeyPair(`${directory}/other`, 0) }] as const;
 
 /** Returns the preshared keys that a newly started process configures on the device. */
 async function startWith(secret: string): Promise<unknown> {
@@ -38,5 +44,5 @@ test("keeps the swarm's secret across restarts, and configures no peers without 
 
 test("removes a device that was never moved into its namespace", async () => {
   await new Encryption(options).remove();
-  expect(forgo).toHaveBeenCalledWith([{ do: "deleteLink", link: "skein-wg" }]);
+  expect(applyIgnoringMissing).toHaveBeenCalledWith([{ do: "deleteLink", link: "skein-wg" }]);
 });

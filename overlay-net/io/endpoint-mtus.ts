@@ -38,7 +38,7 @@ export class EndpointMtus {
   }
 
   /** Returns the interface MTU for the network. */
-  of(network: NetworkRecord, self: SelfItem, pathMtu = this.#underlay.mtuOf(self.dataPathAddress)): number {
+  of(network: NetworkRecord, self: SelfItem, pathMtu = this.#underlay.getMtu(self.dataPathAddress)): number {
     const inner = innerMtu(pathMtu, self);
     if (network.kind === "gateway") return meshMtu(self, inner);
     return network.mtu ?? mtuForIpv6(network, overlayMtu(inner, network.isEncrypted));
@@ -72,7 +72,7 @@ export class EndpointMtus {
   }
 
   #outdated(self: SelfItem): readonly SizedEndpoint[] {
-    const pathMtu = this.#underlay.mtuOf(self.dataPathAddress);
+    const pathMtu = this.#underlay.getMtu(self.dataPathAddress);
     return [...this.#store.endpoints].flatMap(([id, { network: networkId, sandbox }]) => {
       const network = this.#store.network(networkId);
       if (network === undefined || (sandbox === undefined && !this.#known.has(id))) return [];
@@ -106,11 +106,11 @@ async function resize(
     const inner = inside.find(
       ({ index, peer, name }) => index === outer.peer && peer === outer.index && name !== linkNames.container(id),
     );
-    if (inner !== undefined) await stack.forgo([{ do: "setMtu", link: inner.name, mtu }]);
+    if (inner !== undefined) await stack.applyIgnoringMissing([{ do: "setMtu", link: inner.name, mtu }]);
     return inner !== undefined;
   });
   if (isDone !== true) return false;
-  await outside.forgo([{ do: "setMtu", link, mtu }]);
+  await outside.applyIgnoringMissing([{ do: "setMtu", link, mtu }]);
   // Raising the MTU from below 1280 re-enables IPv6 on the interface with default settings.
   if (overlay === undefined) setSysctls(taskLinkSettings(link));
   return true;

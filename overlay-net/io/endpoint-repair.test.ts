@@ -30,7 +30,7 @@ async function repairedRoutes(
   const host = {
     links: async () => ids.map((id, index) => ({ name: linkNames.gateway(id), index })),
     routes: async () => [{ to: `${address}/32`, link: ids.indexOf(routed) }],
-    forgo: async (more: readonly KernelChange[]) => void changes.push(...more),
+    applyIgnoringMissing: async (more: readonly KernelChange[]) => void changes.push(...more),
   } as unknown as NetworkStack; // Gateway endpoint repair uses no other methods.
   await new EndpointRepair(store, { get: () => expect.unreachable() }, host).check(true);
   return changes.flatMap((change) => (change.do === "replaceRoute" ? [change.link] : []));

@@ -70,7 +70,7 @@ export class EndpointRepair {
       const isIntact = link === undefined || routed.has(`${address}/32 ${link.index}`);
       return isIntact ? [] : gatewayEndpointSetup({ endpointId, address });
     });
-    await this.#host.forgo(changes);
+    await this.#host.applyIgnoringMissing(changes);
   }
 }
 
@@ -85,7 +85,7 @@ async function repairPorts(namespace: string, endpoints: readonly Endpoint[]): P
       const isIntact = port === undefined || (port.isUp && port.master === bridge.index);
       return isIntact ? [] : overlayPortSetup({ endpointId, address });
     });
-    await stack.forgo(changes);
+    await stack.applyIgnoringMissing(changes);
   } catch (error) {
     if (isNamespace(namespace)) throw error;
   } finally {

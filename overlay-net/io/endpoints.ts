@@ -125,6 +125,6 @@ export class Endpoints implements EndpointHandler {
 
   /** Removes a host interface, which also removes its veth peer. */
   async #removeLink(link: string): Promise<void> {
-    if (hostLinks().includes(link)) await this.#parts.host.forgo([{ do: "deleteLink", link }]);
+    if (hostLinks().includes(link)) await this.#parts.host.applyIgnoringMissing([{ do: "deleteLink", link }]);
   }
 }

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { removeEngineNetworks } from "./engine-networks.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "skein-networks-"));
-const socket = join(folder, "engine.sock");
+const directory = mkdtempSync(join(tmpdir(), "skein-networks-"));
+const socket = join(directory, "engine.sock");
 let oldest = 24;
 let newest: number | undefined = 41;
 let asked: string[] = [];
@@ -42,7 +42,7 @@ beforeEach(() => {
 });
 afterAll(() => {
   engine.close();
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 test.each([

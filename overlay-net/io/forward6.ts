@@ -1,13 +1,13 @@
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 
-const folder = "/proc/sys/net/ipv6/conf";
+const directory = "/proc/sys/net/ipv6/conf";
 
 /**
  * Returns false if the kernel was built or booted without IPv6. The per-interface `disable_ipv6` setting is irrelevant
  * here.
  */
 export function kernelHasIpv6(): boolean {
-  return existsSync(folder);
+  return existsSync(directory);
 }
 
 /**
@@ -34,7 +34,7 @@ export class Ipv6Forwarding {
   enable(): void {
     if (read("all/forwarding") !== "0") return;
     writeFileSync(this.#marker, "");
-    const hosts = readdirSync(folder).filter(
+    const hosts = readdirSync(directory).filter(
       (name) => name === "default" || (name !== "all" && read(`${name}/forwarding`) === "0"),
     );
     const advertised = hosts.filter((name) => read(`${name}/accept_ra`) === "1");
@@ -53,11 +53,11 @@ export class Ipv6Forwarding {
 }
 
 function read(setting: string): string | undefined {
-  return unlessGone(() => readFileSync(`${folder}/${setting}`, "utf8").trim());
+  return unlessGone(() => readFileSync(`${directory}/${setting}`, "utf8").trim());
 }
 
 function write(setting: string, value: string): void {
-  unlessGone(() => writeFileSync(`${folder}/${setting}`, value));
+  unlessGone(() => writeFileSync(`${directory}/${setting}`, value));
 }
 
 /** Ignores ENOENT, because container interfaces can disappear at any time. */

@@ -24,7 +24,7 @@ export class UnderlayLink {
    * Returns the MTU of the interface with this address. Falls back to the last known MTU if the interface is missing or
    * has no carrier.
    */
-  mtuOf(address: string): number {
+  getMtu(address: string): number {
     // Cached, because listing all interfaces takes milliseconds and this runs on every change.
     if (this.#address !== address) {
       const name = linkWith(address);

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 
-const folder = "/proc/sys/net/ipv4";
+const directory = "/proc/sys/net/ipv4";
 
 /**
  * Enables IPv4 forwarding per interface instead of setting `ip_forward`. Docker sets the FORWARD policy to DROP only if
@@ -8,10 +8,10 @@ const folder = "/proc/sys/net/ipv4";
  * settings.
  */
 export function enableForwarding(): void {
-  if (isOn(`${folder}/ip_forward`)) return;
-  const interfaces = readdirSync(`${folder}/conf`).filter((name) => name !== "all" && name !== "default");
+  if (isOn(`${directory}/ip_forward`)) return;
+  const interfaces = readdirSync(`${directory}/conf`).filter((name) => name !== "all" && name !== "default");
   // Sets the default first, so that no new interface is missed.
-  for (const name of ["default", ...interfaces]) turnOn(`${folder}/conf/${name}/forwarding`);
+  for (const name of ["default", ...interfaces]) turnOn(`${directory}/conf/${name}/forwarding`);
 }
 
 function turnOn(path: string): void {

@@ -69,7 +69,7 @@ export class Ipv6Router {
     await this.doubt(true);
     await forgetFlows(this.#host, isStaleOnHost6([], new Set()), 6);
     setSysctls(ipv6Settings(linkNames.mesh, false));
-    await this.#host.forgo(meshRemoval6(await this.#host.rules(6)));
+    await this.#host.applyIgnoringMissing(meshRemoval6(await this.#host.rules(6)));
     await disallowForwarding(6);
     rmSync(this.#marker, { force: true });
     this.#isUsed = false;

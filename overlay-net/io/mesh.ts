@@ -84,7 +84,7 @@ export class Mesh {
     if (this.#isLegacyPathRemoved) return;
     const { host } = this.#options;
     for (const family of kernelHasIpv6() ? ([4, 6] as const) : ([4] as const))
-      await host.forgo(legacyRoutingRemoval(await host.rules(family), meshPool, family));
+      await host.applyIgnoringMissing(legacyRoutingRemoval(await host.rules(family), meshPool, family));
     if (await host.hasTables([legacyTable])) await host.nft(joined(deleteTable(legacyTable), "\n"));
     this.#isLegacyPathRemoved = true;
   }
@@ -113,7 +113,7 @@ export class Mesh {
     this.forget();
     await this.removeLegacyReplyPath(meshPool);
     await this.#options.host.nft(deleteHostTables);
-    await this.#options.host.forgo(meshRemoval(await this.#observe(), meshPool));
+    await this.#options.host.applyIgnoringMissing(meshRemoval(await this.#observe(), meshPool));
   }
 
   async #applyLinks(desired: Desired, mtu: number): Promise<void> {

@@ -33,7 +33,12 @@ describe.runIf(process.getuid?.() === 0).each([
   }
   async function measured(dataPathAddress = at(1, 2)): Promise<number | undefined> {
     const { self, peers } = desiredAt(1);
-    const request = { self: { ...self, dataPathAddress }, peers, most: 9_000, namespace: `/run/netns/${nameOf(1)}` };
+    const request = {
+      self: { ...self, dataPathAddress },
+      peers,
+      interfaceMtu: 9_000,
+      namespace: `/run/netns/${nameOf(1)}`,
+    };
     return (await probePathMtus(request, new AbortController().signal)).get(2);
   }
 

@@ -15,7 +15,7 @@ export interface ProbeRequest {
   readonly self: VxlanSender;
   readonly peers: readonly PeerItem[];
   /** The MTU of this node's interface. */
-  readonly most: number;
+  readonly interfaceMtu: number;
   /** Previous results by node index. Confirming an unchanged result takes a single burst. */
   readonly before?: ReadonlyMap<number, number>;
   /** The node's network namespace. Defaults to this process's namespace. */
@@ -49,13 +49,13 @@ async function search(
   answers: Answers,
   signal: AbortSignal,
 ): Promise<number | undefined> {
-  const { self, most, before, namespace, tunnel } = request;
+  const { self, interfaceMtu, before, namespace, tunnel } = request;
   const isEncrypted = tunnel !== undefined && isMeshEncrypted(self);
   const { slice } = peer;
   // Uses one socket per peer, because packets to a dead peer stay in the socket's send buffer.
   const socket = inside(isEncrypted ? tunnel : namespace, () => unfragmentedSocket(vxlanSource(self, isEncrypted)));
   try {
-    const bursts = searchMtu(most, before?.get(slice));
+    const bursts = searchMtu(interfaceMtu, before?.get(slice));
     let burst = bursts.next();
     while (burst.done !== true) {
       for (const size of burst.value) {

@@ -22,10 +22,10 @@ export const overlayNamespaceSettings = {
 };
 
 /** Creates and mounts a named network namespace in the directory unless it exists. Returns its path. */
-export async function ensureNamespace(folder: string, name: string): Promise<string> {
-  const path = `${folder}/${name}`;
+export async function ensureNamespace(directory: string, name: string): Promise<string> {
+  const path = `${directory}/${name}`;
   if (isNamespace(path)) return path;
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
   closeSync(openSync(path, "a"));
   createNamespace(path, () => setSysctls(overlayNamespaceSettings));
   return path;
@@ -38,6 +38,6 @@ export async function removeNamespace(path: string): Promise<void> {
 }
 
 /** Lists the namespaces in a directory, including files that a power loss left unmounted. */
-export function namespacesIn(folder: string): readonly string[] {
-  return existsSync(folder) ? readdirSync(folder) : [];
+export function namespacesIn(directory: string): readonly string[] {
+  return existsSync(directory) ? readdirSync(directory) : [];
 }

@@ -8,8 +8,8 @@ import { engineNetworkAt } from "../container-networking.ts";
 import { AttachmentStore } from "./attachment-store.ts";
 import { networkDriver, networkRecord } from "./network-driver.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "skein-driver-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), "skein-driver-"));
+afterAll(() => rmSync(directory, { recursive: true }));
 
 const items: readonly AssignmentItem[] = [
   {
@@ -36,7 +36,7 @@ const items: readonly AssignmentItem[] = [
 ];
 const assignments: Assignments = new Map(items.map((item) => [getItemKey(item), item]));
 
-const store = new AttachmentStore(folder);
+const store = new AttachmentStore(directory);
 const nothing = async (): Promise<void> => {};
 /** The recorded containers at each call of `added`. */
 const recorded: string[][] = [];
@@ -71,7 +71,7 @@ test("recovers a lost network record when the first container joins the network"
 
 test("does not sync to disk when a container joins a known network", async () => {
   await store.setNetwork("engine-known", { kind: "overlay", network: asId("n-app"), vni: 4_097 });
-  const written = (): number => statSync(join(folder, "networks.json")).ino; // Each write creates a new file.
+  const written = (): number => statSync(join(directory, "networks.json")).ino; // Each write creates a new file.
   const before = written();
   await createEndpoint("engine-known", "10.0.1.11/24");
   expect(written()).toBe(before);

@@ -30,7 +30,7 @@ export interface OverlayContext extends Pick<UplinkOptions, "host" | "listen"> {
 
 /** One overlay network on this node: a network namespace with a bridge and a VXLAN. Each local task has a port on the bridge. */
 export class Overlay {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #name: string;
   readonly #outside: OverlayContext;
   readonly #serial = new SerialQueue();
@@ -46,14 +46,14 @@ export class Overlay {
   /** The gateways for which routing is known to be enabled. */
   #routed: string | undefined;
 
-  constructor(folder: string, name: string, outside: OverlayContext) {
-    this.#folder = folder;
+  constructor(directory: string, name: string, outside: OverlayContext) {
+    this.#directory = directory;
     this.#name = name;
     this.#outside = outside;
   }
 
   get path(): string {
-    return `${this.#folder}/${this.#name}`;
+    return `${this.#directory}/${this.#name}`;
   }
 
   get isIdle(): boolean {
@@ -76,7 +76,7 @@ export class Overlay {
 
   async removeEndpoint(port: string): Promise<void> {
     await this.#serial.run(async () => {
-      if (isNamespace(this.path)) await this.#open().forgo([{ do: "deleteLink", link: port }]);
+      if (isNamespace(this.path)) await this.#open().applyIgnoringMissing([{ do: "deleteLink", link: port }]);
     });
   }
 
@@ -149,7 +149,7 @@ export class Overlay {
     if (this.#shape === wanted && isNamespace(this.path)) return;
     if (!isNamespace(this.path)) await this.#close(); // Any open connections belong to a namespace that another process has removed.
     this.#forget();
-    const namespace = await ensureNamespace(this.#folder, this.#name);
+    const namespace = await ensureNamespace(this.#directory, this.#name);
     const stack = this.#open();
     const setup = overlaySetup(shape, { ...self, isBehindNat }, { namespace, links: await stack.links() });
     await stack.change(setup.before);

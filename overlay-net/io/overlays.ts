@@ -11,24 +11,24 @@ const parallelMax = 4;
  * nodes can share a host.
  */
 export class Overlays {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #context: OverlayContext;
   readonly #known = new Map<NetworkId, Overlay>();
 
-  constructor(folder: string, context: OverlayContext) {
-    this.#folder = folder;
+  constructor(directory: string, context: OverlayContext) {
+    this.#directory = directory;
     this.#context = context;
   }
 
   get(id: NetworkId): Overlay {
-    const known = this.#known.get(id) ?? new Overlay(this.#folder, id, this.#context);
+    const known = this.#known.get(id) ?? new Overlay(this.#directory, id, this.#context);
     this.#known.set(id, known);
     return known;
   }
 
   /** The overlays that exist on this node, including overlays created before a restart. */
   get existing(): readonly NetworkId[] {
-    return namespacesIn(this.#folder).map((name) => asId<"network">(name));
+    return namespacesIn(this.#directory).map((name) => asId<"network">(name));
   }
 
   /** Invalidates the cached kernel state of all overlays. */
@@ -48,7 +48,7 @@ export class Overlays {
 
   async removeAll(): Promise<void> {
     await this.removeUnless(() => false);
-    rmSync(this.#folder, { recursive: true, force: true });
+    rmSync(this.#directory, { recursive: true, force: true });
   }
 
   async #remove(id: NetworkId): Promise<void> {

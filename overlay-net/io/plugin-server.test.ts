@@ -11,13 +11,13 @@ import { brokenCall } from "../../base/docker/broken-call.ts";
 import { listenAsPlugin, type PluginMethod } from "./plugin-server.ts";
 import { EngineClient } from "./test/engine-client.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "skein-plugin-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), "skein-plugin-"));
+afterAll(() => rmSync(directory, { recursive: true }));
 
 function ask(name: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const call = request(
-      { socketPath: join(folder, `${name}.sock`), path: "/Plugin.Activate", method: "POST" },
+      { socketPath: join(directory, `${name}.sock`), path: "/Plugin.Activate", method: "POST" },
       (response) => {
         text(response).then(resolve, reject);
       },
@@ -28,9 +28,14 @@ function ask(name: string): Promise<string> {
 
 test("does not take over the socket of a running plugin when started twice", async () => {
   const start = (who: string) =>
-    listenAsPlugin({ folder, name: "twice", methods: { "/Plugin.Activate": () => ({ who }) }, log: () => undefined });
+    listenAsPlugin({
+      directory,
+      name: "twice",
+      methods: { "/Plugin.Activate": () => ({ who }) },
+      log: () => undefined,
+    });
   const first = await start("first");
-  await expect(start("second")).rejects.toThrow(`another process is listening on ${folder}/twice.sock`);
+  await expect(start("second")).rejects.toThrow(`another process is listening on ${directory}/twice.sock`);
   expect(await ask("twice")).toBe('{"who":"first"}');
   await once(first.close(), "close");
   const second = await start("second");
@@ -43,8 +48,8 @@ const joinCall = "/NetworkDriver.Join";
 /** Starts a plugin with the given Join handler, and returns it with a client that acts as the engine. */
 async function serve(name: string, method: PluginMethod) {
   const methods = { [joinCall]: method, "/NetworkDriver.GetCapabilities": () => ({ Scope: "local" }) };
-  const server = await listenAsPlugin({ folder, name, methods, log: () => undefined });
-  return { server, engine: new EngineClient(join(folder, `${name}.sock`)) };
+  const server = await listenAsPlugin({ directory, name, methods, log: () => undefined });
+  return { server, engine: new EngineClient(join(directory, `${name}.sock`)) };
 }
 
 test("leaves it to the engine to close each connection", async () => {
@@ -123,7 +128,7 @@ test.each([
   ],
 ])("responds to a request that arrives %s", async (_, pieces) => {
   const { server } = await serve("pieces", (call) => call);
-  const socket = connect(join(folder, "pieces.sock")).setEncoding("utf8");
+  const socket = connect(join(directory, "pieces.sock")).setEncoding("utf8");
   const heard = new Promise<string>((resolve) => {
     let all = "";
     socket.on("data", (part: string) => {

@@ -10,7 +10,7 @@ import { callIn, contentType, replyTo } from "../plugin-call.ts";
 export type PluginMethod = (request: Readonly<Record<string, unknown>>) => unknown;
 
 export interface PluginServerOptions {
-  readonly folder: string;
+  readonly directory: string;
   readonly name: string;
   /** The handlers by path, such as "/NetworkDriver.Join". */
   readonly methods: Readonly<Record<string, PluginMethod>>;
@@ -21,9 +21,9 @@ export interface PluginServerOptions {
  * Listens on the named plugin's socket, replacing a stale socket from a killed process. Throws UNAVAILABLE if another
  * process is still listening, such as when skeind is started twice.
  */
-export async function listenAsPlugin({ folder, name, methods, log }: PluginServerOptions): Promise<Server> {
-  mkdirSync(folder, { recursive: true });
-  const path = `${folder}/${name}.sock`;
+export async function listenAsPlugin({ directory, name, methods, log }: PluginServerOptions): Promise<Server> {
+  mkdirSync(directory, { recursive: true });
+  const path = `${directory}/${name}.sock`;
   await removeStaleSocket(path);
   const server = new PluginServer(path, async (method, body) => {
     try {

@@ -7,8 +7,8 @@ import { asId } from "../../base/id.ts";
 import { AttachmentStore } from "./attachment-store.ts";
 import { recoverEndpoints } from "./recover-endpoints.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "skein-recover-"));
-const socket = join(folder, "engine.sock");
+const directory = mkdtempSync(join(tmpdir(), "skein-recover-"));
+const socket = join(directory, "engine.sock");
 
 /** The engine's responses, keyed by request path suffix. */
 const answers: Readonly<Record<string, unknown>> = {
@@ -39,11 +39,11 @@ const engine = createServer(({ url = "" }, response) => {
 beforeAll(() => new Promise<void>((resolve) => engine.listen(socket, resolve)));
 afterAll(() => {
   engine.close();
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 test("restores the lost records of running containers and their networks, and keeps existing records", async () => {
-  const store = new AttachmentStore(join(folder, "state"));
+  const store = new AttachmentStore(join(directory, "state"));
   const recorded = { network: "app", address: "10.0.1.11", sandbox: "/run/docker/netns/c2" };
   store.setEndpoint("e2-app", recorded);
   expect(await recoverEndpoints(store, socket, ["eth0", "skge1-gateway"])).toBe(true);
@@ -58,7 +58,7 @@ test("restores the lost records of running containers and their networks, and ke
 });
 
 test("does not query the engine when all endpoints are known", async () => {
-  const store = new AttachmentStore(join(folder, "known"));
+  const store = new AttachmentStore(join(directory, "known"));
   store.setEndpoint("e1", { network: "gateway", address: "10.200.3.10" });
-  expect(await recoverEndpoints(store, join(folder, "nobody.sock"), ["eth0", "skge1"])).toBe(false);
+  expect(await recoverEndpoints(store, join(directory, "nobody.sock"), ["eth0", "skge1"])).toBe(false);
 });

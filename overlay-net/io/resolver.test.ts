@@ -20,8 +20,8 @@ import { Resolver } from "./resolver.ts";
  */
 
 const isRoot = process.getuid?.() === 0;
-const folder = mkdtempSync(join(tmpdir(), "skein-resolver-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), "skein-resolver-"));
+afterAll(() => rmSync(directory, { recursive: true }));
 
 const [own, upstream] = ["127.0.0.61", "127.0.0.62"];
 const [task, neighbour, confined, stranger] = ["127.0.0.63", "127.0.0.64", "127.0.0.65", "127.0.0.66"];
@@ -53,9 +53,9 @@ beforeEach(async () => {
   if (!isRoot) return;
   clients = [];
   assigned = Promise.withResolvers();
-  const resolvConf = join(folder, "resolv.conf");
+  const resolvConf = join(directory, "resolv.conf");
   writeFileSync(resolvConf, `nameserver ${upstream}\n`);
-  const nothing = { isOurs: () => false, ready: () => Promise.resolve(), hasWayOut: () => false };
+  const nothing = { isSkeinResolver: () => false, ready: () => Promise.resolve(), hasOtherEgress: () => false };
   resolver = new Resolver({ resolvConf, zone: () => assigned.promise, ...nothing });
   await resolver.listen(own, [53]);
   server = await udp(upstream);

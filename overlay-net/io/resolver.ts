@@ -23,7 +23,7 @@ export interface ResolverOptions extends UpstreamOptions {
   /** Resolves when the client's nftables rules are in place, so that it can connect to a virtual IP. */
   readonly ready: (client: string) => Promise<void>;
   /** Returns whether the client's container also has egress through a non-Skein network. */
-  readonly hasWayOut: (client: string) => boolean;
+  readonly hasOtherEgress: (client: string) => boolean;
 }
 
 export interface Listener {
@@ -33,14 +33,17 @@ export interface Listener {
 /** The DNS server for this node's tasks. The client's address determines which networks' names it can resolve. */
 export class Resolver {
   readonly #options: ResolverOptions;
-  readonly #questions = new FairLimiter({ eachMax: limits.nameQuestionsPerTaskMax, allMax: limits.nameQuestionsMax });
+  readonly #questions = new FairLimiter({
+    perClientMax: limits.nameQuestionsPerTaskMax,
+    totalMax: limits.nameQuestionsMax,
+  });
   readonly #connections = new FairLimiter({
-    eachMax: limits.nameConnectionsPerTaskMax,
-    allMax: limits.nameConnectionsMax,
+    perClientMax: limits.nameConnectionsPerTaskMax,
+    totalMax: limits.nameConnectionsMax,
   });
   /** Aborted when the first assignments have arrived. */
   readonly #assigned = new AbortController();
-  #turn = 0;
+  #rotation = 0;
   #host: { readonly address: string; readonly port: number; readonly listener: Listener } | undefined;
   readonly #listeners = new Set<Listener>();
 
@@ -125,19 +128,19 @@ export class Resolver {
     client: string,
     protocol: DnsRequest["protocol"],
   ): Promise<Uint8Array | undefined> {
-    const question = questionOf(message);
-    if (question === undefined) return formatErrorOf(message);
-    this.#turn += 1;
-    const options = { protocol, turn: this.#turn };
+    const query = questionOf(message);
+    if (query === undefined) return formatErrorOf(message);
+    this.#rotation += 1;
+    const options = { protocol, rotation: this.#rotation };
     const given = new AbortController();
     const leave = this.#questions.acquire(client, () => given.abort());
-    if (leave === undefined) return messageOf(question, { code: "refused" }, options);
+    if (leave === undefined) return messageOf(query, { code: "refused" }, options);
     try {
-      const answer = await this.#answerTo({ question, message, protocol }, client, given.signal);
-      return answer instanceof Uint8Array ? answer : messageOf(question, answer, options);
+      const answer = await this.#answerTo({ query, message, protocol }, client, given.signal);
+      return answer instanceof Uint8Array ? answer : messageOf(query, answer, options);
     } catch {
       // The query was evicted in favor of another client's query, or the resolver is closing.
-      return messageOf(question, { code: "serverFailure" }, options);
+      return messageOf(query, { code: "serverFailure" }, options);
     } finally {
       leave();
     }
@@ -148,18 +151,18 @@ export class Resolver {
    * aborts.
    */
   async #answerTo(
-    request: DnsRequest & { readonly question: Question },
+    request: DnsRequest & { readonly query: Question },
     client: string,
     signal: AbortSignal,
   ): Promise<Answer | Uint8Array> {
     const zone = await this.#zone(signal);
     if (zone === undefined) return { code: "serverFailure" };
-    const own = answerOf(zone, client, request.question);
+    const own = answerOf(zone, client, request.query);
     if (own !== undefined) {
       if (hasRecords(own)) await this.#rulesReady(client, signal);
       return own;
     }
-    const denial = refusalOf(zone, client, this.#options.hasWayOut);
+    const denial = refusalOf(zone, client, this.#options.hasOtherEgress);
     return denial ?? (await askUpstream(request, this.#options, signal)) ?? { code: "serverFailure" };
   }
 

@@ -114,7 +114,7 @@ export class SandboxResolver {
     if (question === undefined) return formatErrorOf(message);
     // Uses the random query id to choose which address comes first.
     const say = (answer: Answer): Uint8Array =>
-      messageOf(question, answer, { protocol, turn: viewOf(message).getUint16(0) });
+      messageOf(question, answer, { protocol, rotation: viewOf(message).getUint16(0) });
     if (this.#questions >= limits.nameQuestionsPerTaskMax) return say({ code: "refused" });
     this.#questions += 1;
     try {

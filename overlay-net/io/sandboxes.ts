@@ -225,9 +225,9 @@ async function deleteStaleFlows(stack: NetworkStack, services: readonly VirtualS
 
 /** Resolves when a network namespace is mounted at the path; rejects with the signal's reason. */
 async function untilNamespace(path: string, signal: AbortSignal): Promise<void> {
-  const folder = dirname(path);
-  mkdirSync(folder, { recursive: true }); // The engine does not create this directory until its first container starts.
-  const events = watch(folder);
+  const directory = dirname(path);
+  mkdirSync(directory, { recursive: true }); // The engine does not create this directory until its first container starts.
+  const events = watch(directory);
   try {
     const created = new Promise<void>((resolve, reject) => {
       events.on("change", (_, name) => {

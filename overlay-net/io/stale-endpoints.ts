@@ -39,7 +39,7 @@ export async function removeEndpointLinks(stack: NetworkStack): Promise<void> {
 }
 
 async function removeLinks(stack: NetworkStack, isUnwanted: (link: string) => boolean): Promise<void> {
-  await stack.forgo(
+  await stack.applyIgnoringMissing(
     hostLinks()
       .filter(isUnwanted)
       .map((link) => ({ do: "deleteLink", link })),

@@ -65,8 +65,8 @@ export function taskLinkSettings(link: string, hasIpv6 = false): Readonly<Record
 
 /** Enables or disables IPv6 on a Skein interface, regardless of the host's default. Autoconfiguration is turned off. */
 export function ipv6Settings(link: string, isOn: boolean): Readonly<Record<string, string>> {
-  const folder = `net/ipv6/conf/${link}`;
-  if (!isOn) return { [`${folder}/disable_ipv6`]: "1" };
+  const directory = `net/ipv6/conf/${link}`;
+  if (!isOn) return { [`${directory}/disable_ipv6`]: "1" };
   const names = ["accept_ra", "accept_redirects", "accept_dad", "dad_transmits", "disable_ipv6"];
-  return Object.fromEntries(names.map((name) => [`${folder}/${name}`, "0"]));
+  return Object.fromEntries(names.map((name) => [`${directory}/${name}`, "0"]));
 }

@@ -5,7 +5,7 @@ import { Underlay } from "./underlay.ts";
 test("logs an error instead of crashing when a measurement cannot list the interfaces", async () => {
   const log = vi.fn();
   const underlay = new Underlay({ log, signal: new AbortController().signal, onChange: () => {} });
-  vi.spyOn(underlay.link, "mtuOf").mockImplementation(() => {
+  vi.spyOn(underlay.link, "getMtu").mockImplementation(() => {
     throw new Error("too many open files");
   });
   const place = { slice: 1, dataPathAddress: "127.0.0.1", meshPool: "127.200.0.0/16", dataPathPort: 4789 };

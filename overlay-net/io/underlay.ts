@@ -27,7 +27,7 @@ export class Underlay {
   #measuredAt = Number.NEGATIVE_INFINITY;
   #isInDoubt = false;
   /** The interface's MTU at the last measurement. */
-  #most: number | undefined;
+  #interfaceMtu: number | undefined;
   #failure: string | undefined;
   #onOwnMtu: (mtu: number) => void = () => {};
 
@@ -37,7 +37,7 @@ export class Underlay {
 
   /** Returns the MTU that this node reports: the smallest MTU of its interface and its paths. */
   ownMtu(address: string): number {
-    return Math.min(this.link.mtuOf(address), pathMtuMax, ...this.#narrow.values());
+    return Math.min(this.link.getMtu(address), pathMtuMax, ...this.#narrow.values());
   }
 
   onOwnMtu(listener: (mtu: number) => void): void {
@@ -45,8 +45,8 @@ export class Underlay {
   }
 
   /** Returns the MTU that this node's tunnel packets must fit into. */
-  mtuOf(address: string): number {
-    return sharedMtu(this.ownMtu(address), this.#peers) ?? this.link.mtuOf(address);
+  getMtu(address: string): number {
+    return sharedMtu(this.ownMtu(address), this.#peers) ?? this.link.getMtu(address);
   }
 
   /** Records the path MTUs that other nodes reported, and returns the resulting MTU for this node. */
@@ -60,7 +60,7 @@ export class Underlay {
     this.#isInDoubt ||=
       peers.length !== before.length || peers.some(({ pathMtu }, at) => pathMtu !== before[at]?.pathMtu);
     this.#peers = peers;
-    return this.mtuOf(self?.kind === "self" ? self.dataPathAddress : "");
+    return this.getMtu(self?.kind === "self" ? self.dataPathAddress : "");
   }
 
   /** Starts a measurement if one is due. The flag indicates that interfaces, addresses or routes have changed. */
@@ -83,23 +83,23 @@ export class Underlay {
 
   async #measure({ self, peers: all }: Desired): Promise<void> {
     const { log, signal, tunnel, onChange } = this.#options;
-    const most = Math.min(this.link.mtuOf(self.dataPathAddress), pathMtuMax);
-    const peers = sharedMtu(most, all) === undefined ? [] : probedPeers(self.slice, all);
+    const interfaceMtu = Math.min(this.link.getMtu(self.dataPathAddress), pathMtuMax);
+    const peers = sharedMtu(interfaceMtu, all) === undefined ? [] : probedPeers(self.slice, all);
     const before = this.#narrow;
-    const found = await this.#probe({ self, peers, most, before, tunnel });
+    const found = await this.#probe({ self, peers, interfaceMtu, before, tunnel });
     if (signal.aborted) return;
     const narrow = new Map<number, number>();
     let isChanged = false;
     for (const { slice, nodeId, dataPathAddress } of peers) {
-      const mtu = found.get(slice) ?? before.get(slice) ?? most;
-      if (mtu < most) narrow.set(slice, mtu);
+      const mtu = found.get(slice) ?? before.get(slice) ?? interfaceMtu;
+      if (mtu < interfaceMtu) narrow.set(slice, mtu);
       if (narrow.get(slice) === before.get(slice)) continue;
       log(`path MTU to node ${nodeId} (${dataPathAddress}) is ${mtu} bytes`);
       isChanged = true;
     }
     this.#narrow = narrow;
-    if (isChanged || narrow.size !== before.size || most !== (this.#most ?? most)) onChange();
-    this.#most = most;
+    if (isChanged || narrow.size !== before.size || interfaceMtu !== (this.#interfaceMtu ?? interfaceMtu)) onChange();
+    this.#interfaceMtu = interfaceMtu;
     this.#onOwnMtu(this.ownMtu(self.dataPathAddress));
   }
 

@@ -109,7 +109,7 @@ export class Uplink {
   /** Removes the routes and UDP flows of exited tasks, because their addresses may soon be reused. */
   async #leave(left: ReadonlySet<string>, network: UplinkNetwork): Promise<void> {
     const { host, own } = this.#options;
-    await host.forgo([...left].flatMap((mesh) => taskRouteRemoval(mesh, network.vni)));
+    await host.applyIgnoringMissing([...left].flatMap((mesh) => taskRouteRemoval(mesh, network.vni)));
     for (const family of familiesOf(network)) await forgetFlows(own, ({ address }) => left.has(address), family);
   }
 

@@ -13,8 +13,8 @@ import { run } from "./command.ts";
 import { askUpstream, type DnsRequest, type UpstreamOptions } from "./upstream.ts";
 
 const isRoot = process.getuid?.() === 0;
-const folder = mkdtempSync(join(tmpdir(), "skein-upstream-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), "skein-upstream-"));
+afterAll(() => rmSync(directory, { recursive: true }));
 
 const message = Buffer.from("00010100000100000000000001610000010001", "hex");
 const answer = Buffer.from("00018180000100000000000001610000010001", "hex");
@@ -46,7 +46,7 @@ describe.runIf(isRoot)("in an isolated network namespace", () => {
       "127.0.0.53",
     ],
   ])("%s", async (_, setup, host, answering, from) => {
-    const [resolvConf, systemd] = [join(folder, "host.conf"), join(folder, "systemd.conf")];
+    const [resolvConf, systemd] = [join(directory, "host.conf"), join(directory, "systemd.conf")];
     writeFileSync(resolvConf, host);
     writeFileSync(systemd, "nameserver 127.0.0.9");
     const program = [
@@ -65,7 +65,7 @@ describe.runIf(isRoot)("with multiple nameservers", () => {
     ["refuses", 5],
     ["fails", 2],
     ["does not know the name", 3],
-    ["cannot read the question", 1],
+    ["cannot read the query", 1],
   ])("tries the next nameserver when the first %s", async (_, code) => {
     const [first, second] = [
       await nameserver("127.0.0.76", () => coded(code)),
@@ -164,7 +164,7 @@ function ask(
   protocol: DnsRequest["protocol"],
   { signal = new AbortController().signal, ...more }: Partial<UpstreamOptions> & { signal?: AbortSignal } = {},
 ) {
-  const resolvConf = join(folder, "resolv.conf");
+  const resolvConf = join(directory, "resolv.conf");
   writeFileSync(
     resolvConf,
     [servers]
@@ -172,9 +172,9 @@ function ask(
       .map((server) => `nameserver ${server}\n`)
       .join(""),
   );
-  const question = questionOf(message);
-  if (question === undefined) throw new Error("failed to parse the test query");
-  return askUpstream({ question, message, protocol }, { resolvConf, isOurs: () => false, ...more }, signal);
+  const query = questionOf(message);
+  if (query === undefined) throw new Error("failed to parse the test query");
+  return askUpstream({ query, message, protocol }, { resolvConf, isSkeinResolver: () => false, ...more }, signal);
 }
 
 /** Returns a response with the given error code and no records. */

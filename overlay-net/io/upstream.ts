@@ -20,7 +20,7 @@ export interface UpstreamOptions {
   /** systemd-resolved's upstream nameserver file, used if `resolvConf` lists only the stub resolver. */
   readonly systemdResolvConf?: string;
   /** Whether an IPv4 address belongs to Skein's own resolvers, which would forward the query back. */
-  readonly isOurs: (address: string) => boolean;
+  readonly isSkeinResolver: (address: string) => boolean;
   /** The nameservers to use if the host has none. Without a fallback, such a host resolves no names. */
   readonly fallback?: readonly string[];
   /** Nameserver health learned from earlier queries. */
@@ -29,7 +29,7 @@ export interface UpstreamOptions {
 
 /** A client's query and its transport protocol. */
 export interface DnsRequest {
-  readonly question: Pick<Question, "head"> & Partial<Pick<Question, "datagramMax">>;
+  readonly query: Pick<Question, "head"> & Partial<Pick<Question, "datagramMax">>;
   readonly message: Uint8Array;
   readonly protocol: "udp" | "tcp";
 }
@@ -53,7 +53,7 @@ export async function askUpstream(
   await withTimeout(patienceMs, signal, (patience) => inquire(request, { host, inquiry, replies }, patience));
   signal.throwIfAborted();
   const best = replies.get("answer") ?? replies.get("denial") ?? replies.get("failure");
-  const { head, datagramMax } = request.question;
+  const { head, datagramMax } = request.query;
   const isBounded = request.protocol === "udp" && datagramMax !== undefined;
   return best !== undefined && isBounded ? fitted(best, { head, datagramMax }) : best;
 }
@@ -64,7 +64,12 @@ export function configuredNameservers(options: UpstreamOptions): { host: ResolvC
   const systemd = isSystemdStub(host)
     ? parseResolvConf(read(options.systemdResolvConf ?? "/run/systemd/resolve/resolv.conf"))
     : undefined;
-  const servers = nameserversOf({ host, systemd, isOurs: options.isOurs, fallback: options.fallback ?? [] });
+  const servers = nameserversOf({
+    host,
+    systemd,
+    isSkeinResolver: options.isSkeinResolver,
+    fallback: options.fallback ?? [],
+  });
   return { host, servers };
 }
 
@@ -107,7 +112,7 @@ async function inquire(request: DnsRequest, { host, inquiry, replies }: Course, 
 
 /** Uses a new socket for each query, so that an attacker must guess the source port to forge a response. */
 async function askByUdp(
-  { question, message }: DnsRequest,
+  { query, message }: DnsRequest,
   server: string,
   { attempts, timeoutMs }: ResolvConf,
   signal: AbortSignal,
@@ -118,7 +123,7 @@ async function askByUdp(
   signal.addEventListener("abort", () => reject(signal.reason), { once: true });
   socket.on("error", reject); // ECONNREFUSED is reported here immediately.
   socket.on("message", (reply) => {
-    if (isAnswerTo(question, reply)) resolve(reply);
+    if (isAnswerTo(query, reply)) resolve(reply);
   });
   let left = attempts;
   const send = (): void => {
@@ -154,19 +159,19 @@ async function askByTcp(
   return await askStream(request, server, signal).catch(() => askByUdp(request, server, host, signal));
 }
 
-async function askStream({ question, message }: DnsRequest, server: string, signal: AbortSignal): Promise<Uint8Array> {
+async function askStream({ query, message }: DnsRequest, server: string, signal: AbortSignal): Promise<Uint8Array> {
   const socket = connect({ host: server, port: 53, signal });
   socket.write(framed(message));
   const frames = new FrameReader();
   // Leaving the loop destroys the socket.
   for await (const chunk of socket as AsyncIterable<Buffer>) {
-    for (const reply of frames.take(chunk)) if (isAnswerTo(question, reply)) return reply;
+    for (const reply of frames.take(chunk)) if (isAnswerTo(query, reply)) return reply;
   }
   throw new Error("connection closed without a response");
 }
 
 /** Rotates the nameserver list, using the random query id to choose the first server. */
-function rotated(servers: readonly string[], { question: { head } }: DnsRequest): readonly string[] {
+function rotated(servers: readonly string[], { query: { head } }: DnsRequest): readonly string[] {
   const first = (head[1] ?? 0) % Math.max(1, servers.length);
   return [...servers.slice(first), ...servers.slice(0, first)];
 }

@@ -13,7 +13,7 @@ import { addWireguardLink } from "./wireguard-programs.ts";
 export interface DeviceOptions {
   readonly host: NetworkStack;
   /** The directory where the namespace is mounted. */
-  readonly folder: string;
+  readonly directory: string;
   /** The directory for key files. */
   readonly keyDir: string;
 }
@@ -33,14 +33,14 @@ export class WireguardDevice {
 
   constructor(options: DeviceOptions) {
     this.#options = options;
-    this.#path = tunnelNamespace(options.folder);
+    this.#path = tunnelNamespace(options.directory);
   }
 
   /** Returns the connection to the namespace, creating the namespace if necessary. */
   async namespace(): Promise<NetworkStack> {
     if (!isNamespace(this.#path)) await this.close();
     if (this.#open === undefined) {
-      await ensureNamespace(this.#options.folder, "tunnel");
+      await ensureNamespace(this.#options.directory, "tunnel");
       const news = inside(this.#path, () => netlinkSocket(0));
       subscribe(news, newsGroups);
       this.#open = { stack: new NetworkStack(this.#path), news, buffer: new Uint8Array(newsBytes) };
@@ -74,8 +74,8 @@ export class WireguardDevice {
 
   async remove(): Promise<void> {
     // Deletes the device first, because wireguard-go keeps the namespace alive.
-    if (isNamespace(this.#path)) await (await this.namespace()).forgo([{ do: "deleteLink", link }]);
-    await this.#options.host.forgo([{ do: "deleteLink", link }]); // An interrupted creation may have left the device on the host.
+    if (isNamespace(this.#path)) await (await this.namespace()).applyIgnoringMissing([{ do: "deleteLink", link }]);
+    await this.#options.host.applyIgnoringMissing([{ do: "deleteLink", link }]); // An interrupted creation may have left the device on the host.
     await this.close();
     await removeNamespace(this.#path);
   }

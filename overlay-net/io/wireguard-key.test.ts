@@ -3,16 +3,16 @@ import { tmpdir } from "node:os";
 import { afterAll, expect, test } from "vitest";
 import { createKeyPair, presharedKeys, readKeyPair } from "./wireguard-key.ts";
 
-const folder = mkdtempSync(`${tmpdir()}/skein-key-`);
-afterAll(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(`${tmpdir()}/skein-key-`);
+afterAll(() => rmSync(directory, { recursive: true }));
 
 test("stores the key so that it survives a restart and is unreadable by other users", () => {
-  const pair = createKeyPair(folder, 3);
-  expect([readKeyPair(folder), statSync(`${folder}/key.json`).mode & 0o777]).toEqual([pair, 0o600]);
+  const pair = createKeyPair(directory, 3);
+  expect([readKeyPair(directory), statSync(`${directory}/key.json`).mode & 0o777]).toEqual([pair, 0o600]);
 });
 
 test("derives the same preshared key at both ends, unique to the node pair and the swarm's secret", () => {
-  const [left, right, third] = [createKeyPair(folder, 0), createKeyPair(folder, 0), createKeyPair(folder, 0)];
+  const [left, right, third] = [createKeyPair(directory, 0), createKeyPair(directory, 0), createKeyPair(directory, 0)];
   const key = presharedKeys(left, "secret")(right.publicKey);
   expect(presharedKeys(right, "secret")(left.publicKey)).toBe(key);
   expect(presharedKeys(third, "secret")(left.publicKey)).not.toBe(key);

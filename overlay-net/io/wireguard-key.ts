@@ -12,7 +12,7 @@ export interface KeyPair {
 const derPrefix = { pkcs8: "302e020100300506032b656e04220420", spki: "302a300506032b656e032100" } as const;
 
 /** Generates a key pair and stores it in the directory, replacing any previous key pair. */
-export function createKeyPair(folder: string, generation: number): KeyPair {
+export function createKeyPair(directory: string, generation: number): KeyPair {
   const bytes = randomBytes(32);
   // Clamps the key as WireGuard does, so that the device reports exactly the key that it was given.
   bytes.writeUInt8(bytes.readUInt8(0) & 248, 0);
@@ -20,13 +20,13 @@ export function createKeyPair(folder: string, generation: number): KeyPair {
   const privateKey = bytes.toString("base64");
   const encoded = createPublicKey(createPrivateKey(der("pkcs8", privateKey))).export({ format: "der", type: "spki" });
   const pair = { privateKey, publicKey: encoded.subarray(-32).toString("base64"), generation };
-  store(folder, "key.json", JSON.stringify(pair));
+  store(directory, "key.json", JSON.stringify(pair));
   return pair;
 }
 
-export function readKeyPair(folder: string): KeyPair | undefined {
+export function readKeyPair(directory: string): KeyPair | undefined {
   try {
-    return JSON.parse(readFileSync(`${folder}/key.json`, "utf8")) as KeyPair; // Only createKeyPair writes it.
+    return JSON.parse(readFileSync(`${directory}/key.json`, "utf8")) as KeyPair; // Only createKeyPair writes it.
   } catch {
     return undefined; // No key has been created yet, or the host has rebooted.
   }
@@ -36,17 +36,17 @@ export function readKeyPair(folder: string): KeyPair | undefined {
  * Returns the swarm's secret and stores it next to the key, because the secret is redacted in assignments loaded from
  * disk. Returns undefined after a reboot until a leader is reached.
  */
-export function keepSecret(folder: string, assigned: string): string | undefined {
-  const kept = existsSync(`${folder}/secret`) ? readFileSync(`${folder}/secret`, "utf8") : undefined;
+export function keepSecret(directory: string, assigned: string): string | undefined {
+  const kept = existsSync(`${directory}/secret`) ? readFileSync(`${directory}/secret`, "utf8") : undefined;
   if (assigned === "" || assigned === kept) return kept;
-  store(folder, "secret", assigned);
+  store(directory, "secret", assigned);
   return assigned;
 }
 
-function store(folder: string, name: string, content: string): void {
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  writeFileSync(`${folder}/${name}.new`, content, { mode: 0o600 });
-  renameSync(`${folder}/${name}.new`, `${folder}/${name}`);
+function store(directory: string, name: string, content: string): void {
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  writeFileSync(`${directory}/${name}.new`, content, { mode: 0o600 });
+  renameSync(`${directory}/${name}.new`, `${directory}/${name}`);
 }
 
 /**

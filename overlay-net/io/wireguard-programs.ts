@@ -49,5 +49,5 @@ async function startWireguardGo(link: string): Promise<void> {
 
 function isInstalled(program: string): boolean {
   const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
-  return (process.env["PATH"] ?? "").split(":").some((folder) => isFile(`${folder}/${program}`));
+  return (process.env["PATH"] ?? "").split(":").some((directory) => isFile(`${directory}/${program}`));
 }

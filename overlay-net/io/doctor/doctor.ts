@@ -24,7 +24,7 @@ import { attempt, connectTo, countAddresses } from "./probes.ts";
 import { openTestEndpoint, type TestEndpoint, testEndpointOf } from "./test-endpoint.ts";
 import { type RequireArrival, watchArrivals } from "./udp-ports.ts";
 
-export interface DoctorOptions extends Pick<UpstreamOptions, "isOurs"> {
+export interface DoctorOptions extends Pick<UpstreamOptions, "isSkeinResolver"> {
   readonly resolvConf?: string;
   readonly stateDir: string;
   readonly host: NetworkStack;
@@ -90,7 +90,7 @@ export class Doctor {
 
   async #probe(step: ProbeStep, desired: Desired, run: Run): Promise<readonly ProbeResult[]> {
     const { nodes, managers, egress, neighbourTables, conntrackTable } = step;
-    const { stateDir, store, isOurs, resolvConf = "/etc/resolv.conf" } = this.#options;
+    const { stateDir, store, isSkeinResolver, resolvConf = "/etc/resolv.conf" } = this.#options;
     const [{ self }, { namespace, mtu }] = [desired, run.endpoint];
     const wireguard = [tunnelNamespace(`${stateDir}/wireguard`)].find(isNamespace);
     run.peers = desired.peers.filter(({ nodeId }) => nodes.includes(nodeId));
@@ -110,7 +110,7 @@ export class Doctor {
       probeContainers(store, this.#options.desired),
       neighbourTables === true ? probeNeighbourTables() : [],
       probeOutside(
-        configuredNameservers({ resolvConf, isOurs }).servers,
+        configuredNameservers({ resolvConf, isSkeinResolver }).servers,
         egress,
         namespace,
         familyOf(self.dataPathAddress),

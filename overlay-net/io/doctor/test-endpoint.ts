@@ -46,7 +46,7 @@ export async function openTestEndpoint(
     linkNames.container(endpointId),
     sliceGateway(meshPool, slice),
   ];
-  cleanup.defer(() => host.forgo([{ do: "deleteLink", link: outer }]));
+  cleanup.defer(() => host.applyIgnoringMissing([{ do: "deleteLink", link: outer }]));
   await host.change(
     gatewayEndpointLinks({ endpointId, address, mtu }, slice).map((change) =>
       change.do === "addVeth" ? { ...change, peer: { ...change.peer, namespace } } : change,
@@ -77,8 +77,8 @@ export async function openTestEndpoint(
  * Creates a namespace that only this process holds open, so that the kernel removes it and its interfaces if the
  * process is killed.
  */
-async function unnamedNamespace(folder: string, cleanup: AsyncDisposableStack): Promise<string> {
-  const path = await ensureNamespace(folder, endpointId);
+async function unnamedNamespace(directory: string, cleanup: AsyncDisposableStack): Promise<string> {
+  const path = await ensureNamespace(directory, endpointId);
   try {
     return `/proc/self/fd/${cleanup.adopt(openNamespace(path), (file) => file.close()).descriptor}`;
   } finally {

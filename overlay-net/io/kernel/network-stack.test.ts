@@ -112,7 +112,7 @@ test.runIf(isRoot)("names the failed change and its cause, and ignores missing o
     ]),
   ).rejects.toThrow('up {"link":"none"}: ENODEV');
   expect(await host.routes()).toHaveLength(1); // The preceding change was applied.
-  await host.forgo([{ do: "deleteLink", link: "none" }]);
+  await host.applyIgnoringMissing([{ do: "deleteLink", link: "none" }]);
   await expect(host.nft(script`chain nonsense`)).rejects.toThrow("nft: refused: Error: ");
 });
 

@@ -101,7 +101,7 @@ export class NetworkStack {
   }
 
   /** Applies the changes and ignores errors about objects that no longer exist. */
-  async forgo(changes: readonly KernelChange[]): Promise<void> {
+  async applyIgnoringMissing(changes: readonly KernelChange[]): Promise<void> {
     await routeQueue.run(async () => {
       for (const group of groupedByLinks(changes)) {
         const failures = await this.#changeAtOnce(group).catch((error: unknown) => [error]);

@@ -20,9 +20,9 @@ const sockets = answering.map((address) => {
   return socket;
 });
 await Promise.all(sockets.map((socket) => once(socket, "listening")));
-const question = questionOf(message);
-if (question === undefined) throw new Error("failed to parse the test query");
-const options = { resolvConf, systemdResolvConf, isOurs: () => false };
-const reply = await askUpstream({ question, message, protocol: "udp" }, options, new AbortController().signal);
+const query = questionOf(message);
+if (query === undefined) throw new Error("failed to parse the test query");
+const options = { resolvConf, systemdResolvConf, isSkeinResolver: () => false };
+const reply = await askUpstream({ query, message, protocol: "udp" }, options, new AbortController().signal);
 process.stdout.write(reply === undefined ? "nobody" : Buffer.from(reply).subarray(answer.length).toString());
 for (const socket of sockets) socket.close();
