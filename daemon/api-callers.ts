@@ -5,7 +5,7 @@ import type { Clock } from "../base/clock.ts";
 import { SkeinError } from "../base/error.ts";
 import { wait } from "../base/io/wait.ts";
 import { limits, times } from "../base/limit.ts";
-import type { NodeBackend } from "../manager/api/port.ts";
+import type { NodeBackend } from "../manager/api/backend.ts";
 import type { Caller, Grant } from "../model/cluster/access.ts";
 import type { View } from "../model/cluster/view.ts";
 import { type Credential, certificateOf, findGrant, isSameCredential, takeToken } from "./api-credential.ts";

@@ -1,8 +1,8 @@
 import { assertPresent } from "../base/assert.ts";
-import type { InitRequest } from "../manager/api/port.ts";
+import type { InitRequest } from "../manager/api/backend.ts";
 import { describeTls } from "../manager/ca/io/certificate.ts";
 import { getPublicKey } from "../manager/ca/io/key.ts";
-import { hashPublicKey } from "../manager/ca/io/shown-certificate.ts";
+import { hashPublicKey } from "../manager/ca/io/presented-certificate.ts";
 import { createJoinToken, secretBytes } from "../manager/ca/join-token.ts";
 import { formatUnlockKey, unlockKeyBytes } from "../manager/ca/unlock-key.ts";
 import type { SeedCommand } from "../model/cluster/command.ts";

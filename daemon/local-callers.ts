@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import type { Server, Socket } from "node:net";
 import { hostname } from "node:os";
+import type { NodeBackend } from "../manager/api/backend.ts";
 import type { Authenticator } from "../manager/api/http/server.ts";
-import type { NodeBackend } from "../manager/api/port.ts";
 import type { Caller } from "../model/cluster/access.ts";
 import { peerOf } from "../overlay-net/io/kernel/foreign.ts";
 

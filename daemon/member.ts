@@ -12,7 +12,7 @@ import type {
   CommitListener,
   ForwardedRequest,
   ForwardedResponse,
-} from "../manager/api/port.ts";
+} from "../manager/api/backend.ts";
 import { getValidity, hasSameKey } from "../manager/ca/io/validity.ts";
 import { renewalRetryMs, type Validity } from "../manager/ca/renewal.ts";
 import type { Manager } from "../manager/io/manager.ts";

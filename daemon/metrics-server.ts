@@ -1,13 +1,13 @@
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import { getErrorMessage, SkeinError } from "../base/error.ts";
-import type { NodeBackend } from "../manager/api/port.ts";
+import type { NodeBackend } from "../manager/api/backend.ts";
 import { splitHostPort } from "../model/network/host-port.ts";
 
 /** Serves `GET /metrics` at an address such as "127.0.0.1:9324". Throws UNAVAILABLE if it cannot listen there. */
 export async function serveMetrics(address: string, node: NodeBackend, version: string): Promise<Server> {
   // Imported lazily, because the metrics library takes 50 ms to load and few nodes serve metrics.
-  const { Metrics } = await import("../manager/api/metrics.ts");
+  const { Metrics } = await import("../manager/api/metrics/registry.ts");
   const metrics = new Metrics(node, version);
   const server = createServer((request, response) => {
     if (request.method !== "GET" || request.url?.split("?")[0] !== "/metrics") {

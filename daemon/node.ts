@@ -15,7 +15,7 @@ import type {
   PresumedLeader,
   RestoreRequest,
   SwarmState,
-} from "../manager/api/port.ts";
+} from "../manager/api/backend.ts";
 import type { Credentials } from "../manager/io/trust.ts";
 import type { RestoreResult } from "../model/cluster/backup.ts";
 import type { View } from "../model/cluster/view.ts";

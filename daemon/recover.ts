@@ -1,7 +1,7 @@
 import { assertPresent } from "../base/assert.ts";
 import { SkeinError } from "../base/error.ts";
 import { familyOf } from "../base/ip/address.ts";
-import type { InitRequest } from "../manager/api/port.ts";
+import type { InitRequest } from "../manager/api/backend.ts";
 import { getValidity } from "../manager/ca/io/validity.ts";
 import type { Manager } from "../manager/io/manager.ts";
 import type { Cluster } from "../model/cluster/cluster.ts";

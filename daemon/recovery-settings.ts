@@ -1,6 +1,6 @@
 import { assertPresent } from "../base/assert.ts";
 import { getErrorMessage, SkeinError } from "../base/error.ts";
-import type { InitRequest } from "../manager/api/port.ts";
+import type { InitRequest } from "../manager/api/backend.ts";
 import { prepareCa } from "../manager/ca/io/prepare-root.ts";
 import type { SignerOptions } from "../manager/ca/io/signer.ts";
 import type { Manager } from "../manager/io/manager.ts";

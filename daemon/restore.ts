@@ -1,8 +1,8 @@
 import { assertPresent } from "../base/assert.ts";
 import { getErrorMessage, SkeinError } from "../base/error.ts";
-import type { RestoreRequest } from "../manager/api/port.ts";
+import type { RestoreRequest } from "../manager/api/backend.ts";
+import { findPredecessor, isManager, listScheduledJobs } from "../manager/control/cluster/restore.ts";
 import { execute } from "../manager/control/control.ts";
-import { findPredecessor, isManager, listScheduledJobs } from "../manager/control/restore.ts";
 import { Store } from "../manager/io/store.ts";
 import { draftOf } from "../manager/store/draft.ts";
 import { apply, type State } from "../manager/store/state.ts";

@@ -1,8 +1,8 @@
 import { rmSync } from "node:fs";
 import { cacheDirectory } from "./images/cache.ts";
 import { Lab } from "./lab/lab.ts";
+import { findLeftovers, listLabs } from "./lab/leftovers.ts";
 import { defaultLab } from "./lab/plan.ts";
-import { findLeftovers, listLabs } from "./lab/remains.ts";
 import { createStepPrinter } from "./tools/steps.ts";
 
 // npm stop: removes everything that npm start has started. With --purge, also the built images and downloads.

@@ -7,11 +7,11 @@ import { removeCgroups } from "./cgroups.ts";
 import { formCluster } from "./cluster.ts";
 import { startDaemons } from "./daemons.ts";
 import { ensureImage, type ImageFile, loadImage } from "./engine-images.ts";
+import { findLeftovers, listNetns, removeDirectories } from "./leftovers.ts";
 import { withLock } from "./lock.ts";
 import { getLabPaths, type HostPlan, type LabSize, planHosts, runRoot, stateRoot } from "./plan.ts";
 import { buildHostCommand, powerOff, powerOn } from "./power.ts";
 import { findHostProcesses, findInitProcesses, readProcesses } from "./processes.ts";
-import { findLeftovers, listNetns, removeDirectories } from "./remains.ts";
 import { type HostStatus, readHostStatus } from "./status.ts";
 import { removeNetns, setCable, setDrop } from "./underlay.ts";
 

@@ -1,7 +1,7 @@
 import type { Caller } from "../../model/cluster/access.ts";
+import type { ManagerBackend, NodeBackend, ReadBackend } from "./backend.ts";
 import type { Engine } from "./engine/engine.ts";
-import type { EngineRouter } from "./engine/engines.ts";
-import type { ManagerBackend, NodeBackend, ReadBackend } from "./port.ts";
+import type { EngineRouter } from "./engine/router.ts";
 
 /** A fully received and parsed HTTP request for one of Skein's routes. */
 export interface Call {

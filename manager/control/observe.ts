@@ -6,9 +6,9 @@ import type { TaskReport } from "../../model/task/assignment.ts";
 import { compareStates, isTerminal, type Task, type TaskStatus } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import type { Context } from "./context.ts";
+import { observeStandalone } from "./network/standalone.ts";
 import { withReportedNames } from "./observe-names.ts";
 import { withPullStatus } from "./observe-pull.ts";
-import { observeStandalone } from "./standalone.ts";
 
 /**
  * Applies a node's report, or the fact that it has stopped reporting. A node can report only on its own tasks, and a

@@ -9,7 +9,7 @@ import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
 import type { Availability, Role } from "../../model/node/node.ts";
 import { parseDataPathAddress, parseDescription } from "../../model/parse/node-message.ts";
 import type { skein } from "../../proto/gen/skein.js";
-import { getCallerIdentity } from "../access/access.ts";
+import { getCallerIdentity } from "../authz/node-rpc.ts";
 import { getApiChain } from "../ca/api-chain.ts";
 import type { Identity } from "../ca/identity.ts";
 import { createUnauthenticatedError, decideIssue, type IssueDecision, requireNotRemoved } from "../ca/issue.ts";
@@ -116,7 +116,7 @@ function callerOf({ cluster, call }: Question): Identity | undefined {
 
 /** Identifies the caller from a certificate that TLS no longer accepts. Throws UNAUTHENTICATED. */
 async function shownBy({ cluster, request }: Question, publicKey: Buffer, leading: Leader): Promise<Identity> {
-  const { verifyPresentedCertificate: shownCertificate } = await import("../ca/io/shown-certificate.ts");
+  const { verifyPresentedCertificate: shownCertificate } = await import("../ca/io/presented-certificate.ts");
   const shown = shownCertificate(request.expiredCertificate ?? "", publicKey, cluster);
   const { identity } = shown;
   if (identity.clusterId !== cluster.id) {
@@ -142,7 +142,7 @@ function decide(port: AuthorityPort, { cluster, request }: Question, caller: Ide
  */
 async function recordOf({ call, publicKey, roots, now }: Issued): Promise<IssuedCertificate> {
   const [{ hashPublicKey: keyDigest, hashCertificateKey: keyDigestOf }, { describeTls: tlsOf }] = await Promise.all([
-    import("../ca/io/shown-certificate.ts"),
+    import("../ca/io/presented-certificate.ts"),
     import("../ca/io/certificate.ts"),
   ]);
   const shown = getCallerIdentity(call) === undefined ? undefined : call.getAuthContext().sslPeerCertificate?.raw;

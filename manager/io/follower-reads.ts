@@ -9,7 +9,7 @@ import type { Service } from "../../model/service/service.ts";
 import type { Task } from "../../model/task/task.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import type { RaftNode } from "../../raft/io/types.ts";
-import type { ReadBackend } from "../api/port.ts";
+import type { ReadBackend } from "../api/backend.ts";
 import { isUpToDate } from "./up-to-date.ts";
 
 export interface FollowerReadsOptions {

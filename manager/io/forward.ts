@@ -9,8 +9,8 @@ import {
   toServiceError,
 } from "../../proto/grpc-error.ts";
 import { managers } from "../../proto/rpc.ts";
-import { isRead } from "../api/change-key.ts";
-import type { ForwardedRequest, ForwardedResponse } from "../api/port.ts";
+import type { ForwardedRequest, ForwardedResponse } from "../api/backend.ts";
+import { isRead } from "../api/forwarding/idempotency.ts";
 
 type ForwardCall = grpc.ServerWritableStream<skein.v1.ForwardRequest.$Properties, skein.v1.ForwardResponse.$Properties>;
 type Handle = (request: ForwardedRequest, signal: AbortSignal) => Promise<ForwardedResponse>;

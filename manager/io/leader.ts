@@ -17,7 +17,14 @@ import type { Service } from "../../model/service/service.ts";
 import type { Task } from "../../model/task/task.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import type { RaftNode } from "../../raft/io/types.ts";
-import type { CommittedChange, LogRecord, LogsRequest, ManagerBackend, NodeClient, SwarmEvent } from "../api/port.ts";
+import type {
+  CommittedChange,
+  LogRecord,
+  LogsRequest,
+  ManagerBackend,
+  NodeClient,
+  SwarmEvent,
+} from "../api/backend.ts";
 import { Assigner } from "../assign/assigner.ts";
 import type { Signer, SignerOptions } from "../ca/io/signer.ts";
 import { createJoinToken, secretBytes } from "../ca/join-token.ts";

@@ -5,7 +5,7 @@ import { sanitizeText, sanitizeTimestamp } from "../../model/parse/node-message.
 import type { skein } from "../../proto/gen/skein.js";
 import { toServiceError } from "../../proto/grpc-error.ts";
 import type { dispatcher } from "../../proto/rpc.ts";
-import type { LogRecord, LogsRequest } from "../api/port.ts";
+import type { LogRecord, LogsRequest } from "../api/backend.ts";
 import { LogFollower } from "./logs/log-follower.ts";
 import { LogReader, type LogSource, nodeName, type RelayPort } from "./logs/log-source.ts";
 import { readOnce } from "./logs/read-once.ts";

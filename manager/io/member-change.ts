@@ -6,7 +6,7 @@ import type { skein } from "../../proto/gen/skein.js";
 import { NotLeaderError } from "../../proto/grpc-error.ts";
 import { managers } from "../../proto/rpc.ts";
 import type { RaftNode } from "../../raft/io/types.ts";
-import { requireIdentity } from "../access/access.ts";
+import { requireIdentity } from "../authz/node-rpc.ts";
 import type { Leader } from "./leader.ts";
 import { callOnce, InProgressError } from "./rpc.ts";
 

@@ -5,7 +5,7 @@ import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
 import { PeerRemovedError } from "../../raft/io/errors.ts";
 import type { startRaft } from "../../raft/io/raft-node.ts";
 import type { PeerCall } from "../../raft/io/types.ts";
-import { getCallerIdentity, isDemotedManager } from "../access/access.ts";
+import { getCallerIdentity, isDemotedManager } from "../authz/node-rpc.ts";
 import { commonServerName } from "../ca/identity.ts";
 import type { ManagerOptions } from "./manager.ts";
 import type { Store } from "./store.ts";

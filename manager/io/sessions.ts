@@ -1,7 +1,7 @@
 import { AdaptiveDebounce } from "../../base/adaptive-debounce.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
-import type { CommittedChange } from "../api/port.ts";
+import type { CommittedChange } from "../api/backend.ts";
 import type { Assigner } from "../assign/assigner.ts";
 import { Broadcast } from "./broadcast.ts";
 import { Drains } from "./drains.ts";

@@ -30,7 +30,7 @@ export async function signAgain(
   if (cluster === undefined || !expiredCertificate || !request) return undefined;
   const [{ readRequestKey: publicKeyOf }, { verifyPresentedCertificate: shownCertificate }] = await Promise.all([
     import("../ca/io/request.ts"),
-    import("../ca/io/shown-certificate.ts"),
+    import("../ca/io/presented-certificate.ts"),
   ]);
   const { identity, validity, isFormer, requireLatest } = shownCertificate(
     expiredCertificate,

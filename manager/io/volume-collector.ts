@@ -4,7 +4,7 @@ import { wait } from "../../base/io/wait.ts";
 import type { Command } from "../../model/cluster/command.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import { parseInventoryReply } from "../../model/parse/volume-message.ts";
-import type { NodeClient } from "../api/port.ts";
+import type { NodeClient } from "../api/backend.ts";
 
 interface CollectorPort {
   /** Each session has a distinct object. */

@@ -2,7 +2,7 @@ import * as grpc from "@grpc/grpc-js";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { authority } from "../../proto/rpc.ts";
-import { allowedCallers } from "../access/access.ts";
+import { allowedCallers } from "../authz/node-rpc.ts";
 import { generateKey } from "../ca/io/key.ts";
 import { createRequest } from "../ca/io/request.ts";
 import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";

@@ -4,7 +4,7 @@ import { isIpAddress } from "../../base/ip/address.ts";
 import { parseIpRange } from "../../base/ip/range.ts";
 import { limits } from "../../base/limit.ts";
 import { parseSize } from "../../base/size.ts";
-import { getRequestedEndpoints, toAttachmentRequest } from "../../manager/api/engine/container-legs.ts";
+import { getRequestedEndpoints, toAttachmentRequest } from "../../manager/api/engine/container-endpoints.ts";
 import { translateForOlderEngine } from "../../manager/api/engine/older-engine.ts";
 import { hasLabels, readFilters } from "../../manager/api/filters.ts";
 import { splitVersion } from "../../manager/api/http/api-version.ts";
@@ -16,7 +16,7 @@ import {
   parseStrictBoolean,
   parseTimestamp,
 } from "../../manager/api/http/query.ts";
-import { parseInitRequest, parseJoinRequest } from "../../manager/api/parse-swarm-request.ts";
+import { parseInitRequest, parseJoinRequest } from "../../manager/api/routes/swarm-request.ts";
 import { parseBindings } from "../../manager/api/standalone/port-bindings.ts";
 import { readRequestKey } from "../../manager/ca/io/request.ts";
 import { parseJoinToken } from "../../manager/ca/join-token.ts";

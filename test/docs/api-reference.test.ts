@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { realClock, realRandom } from "../../base/io/real.ts";
 import { createClusterRoutes, createLocalRoutes } from "../../manager/api/api.ts";
-import { requireRole } from "../../manager/rights/route-right.ts";
+import { requireRole } from "../../manager/authz/rbac/routes.ts";
 import { root } from "./code-blocks.ts";
 
 /** Returns the least privileged role that can call the route. */

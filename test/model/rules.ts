@@ -1,5 +1,5 @@
 import { times } from "../../base/limit.ts";
-import { countTasks } from "../../manager/api/convert-service.ts";
+import { countTasks } from "../../manager/api/convert/service.ts";
 import { isFurther } from "../../manager/plan/reconcile/action.ts";
 import { isFenced } from "../../manager/plan/reconcile/away.ts";
 import { isOutdated } from "../../manager/plan/reconcile/outdated.ts";

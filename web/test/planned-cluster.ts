@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { SkeinError } from "../../base/error.ts";
 import { skein } from "../../cli/test/session.ts";
-import { convertEvent } from "../../manager/api/convert-event.ts";
+import { convertEvent } from "../../manager/api/convert/event.ts";
 import { isUpToDate } from "../../manager/io/up-to-date.ts";
 import { explainService } from "../../manager/plan/explain.ts";
 import { outageOf } from "../../manager/plan/outage.ts";

@@ -5,6 +5,7 @@ import { times } from "../../../base/limit.ts";
 import { version } from "../../../base/version.ts";
 import { parseAvailability } from "../../../model/parse/node-spec.ts";
 import { objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
+import type { ManagerBackend } from "../backend.ts";
 import {
   type ApiResponse,
   type Call,
@@ -16,7 +17,6 @@ import {
 } from "../call.ts";
 import { readJson } from "../http/body.ts";
 import { backupContentType } from "../http/upload.ts";
-import type { ManagerBackend } from "../port.ts";
 
 export function clusterBackupRoutes(): readonly ClusterRoute[] {
   return [

@@ -6,9 +6,9 @@ import type { Destination } from "../../../model/network/doctor.ts";
 import { splitHostPort } from "../../../model/network/host-port.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { list, objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
+import type { ManagerBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../call.ts";
 import { readJson } from "../http/body.ts";
-import type { ManagerBackend } from "../port.ts";
 import { findNode } from "../rows.ts";
 
 const body = objectSchema<{ Nodes?: readonly string[]; Egress?: string }>(
@@ -24,7 +24,7 @@ export function doctorRoutes(clock: Clock, random: Random): readonly ClusterRout
     const { Nodes = [], Egress } = call.body.length === 0 ? {} : readDocument(body, readJson(call));
     const egress = Egress === undefined ? undefined : parseDestination(Egress);
     const nodes = selectNodes(manager.view(), Nodes);
-    const { runDoctor: examine } = await import("./examine.ts");
+    const { runDoctor: examine } = await import("./run.ts");
     const report = last.then(() => examine(nodes, { manager, egress, clock, random, signal: call.signal }));
     last = report.catch(() => undefined); // The error reaches this run's caller through `report`.
     return json(200, await report);

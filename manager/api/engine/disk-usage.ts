@@ -1,5 +1,5 @@
 import { asArray, asString, getField } from "../json.ts";
-import type { Document } from "./container-legs.ts";
+import type { Document } from "./container-endpoints.ts";
 
 interface ObjectType {
   /** The field of `GET /system/df` before API 1.52, and the field that replaces it. */

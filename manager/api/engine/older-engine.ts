@@ -3,7 +3,7 @@ import { checkEngineSupport, formatEngineTooOld } from "../../../model/service/e
 import type { Mount } from "../../../model/service/spec.ts";
 import { splitUrl } from "../http/api-version.ts";
 import { asArray, asObject, asString, getField } from "../json.ts";
-import { type Document, type Endpoint, getRequestedEndpoints } from "./container-legs.ts";
+import { type Document, type Endpoint, getRequestedEndpoints } from "./container-endpoints.ts";
 
 /*
  * Clients use the newest API version with Skein, regardless of the local engine's version. Parameters that an older

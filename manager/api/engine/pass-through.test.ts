@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { request as httpRequest } from "node:http";
 import { Worker } from "node:worker_threads";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { dial } from "../test/dial.ts";
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
-import { dial } from "./dial.ts";
 
 let endpoint: FakeEndpoint;
 beforeEach(async () => {

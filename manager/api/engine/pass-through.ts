@@ -6,9 +6,9 @@ import { times } from "../../../base/limit.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { ApiResponse } from "../call.ts";
 import { checkVersion, splitUrl, splitVersion } from "../http/api-version.ts";
-import { commonHeaders, isCommonHeader, writeResponse } from "../http/write-answer.ts";
+import { commonHeaders, isCommonHeader, writeResponse } from "../http/write-response.ts";
 import { type Engine, getEndToEndHeaders, isHopByHop, keepAliveHeader, toEngineUnavailableError } from "./engine.ts";
-import type { EngineRouter } from "./engines.ts";
+import type { EngineRouter } from "./router.ts";
 
 /**
  * Proxies every request that Skein does not serve itself, byte for byte, to the local engine or to the engine that has

@@ -5,10 +5,10 @@ import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import type { Network } from "../../../model/network/network.ts";
 import type { Task } from "../../../model/task/task.ts";
-import { isNamedAfter, listStacks } from "../../rights/stack-name.ts";
-import { isOfOwnStack, isVisible, VisibleView } from "../../rights/visible-view.ts";
+import { isNamedAfter, listStacks } from "../../authz/rbac/stack-name.ts";
+import { isOfOwnStack, isVisible, VisibleView } from "../../authz/rbac/visible-view.ts";
 import { asArray, asString, getField } from "../json.ts";
-import { getSwarmId } from "../network-lookup.ts";
+import { getSwarmId } from "../network/lookup.ts";
 
 /** Labels that Skein sets on the containers of tasks. */
 const taskLabel = "com.docker.swarm.task.id";

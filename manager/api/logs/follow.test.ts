@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { SkeinError } from "../../../base/error.ts";
-import type { ForwardedResponse } from "../port.ts";
+import type { ForwardedResponse } from "../backend.ts";
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
 import { recordsHeader } from "./record-stream.ts";
 

@@ -1,9 +1,9 @@
 import { asId, type TaskId } from "../../../base/id.ts";
 import type { LogPosition, StreamPosition } from "../../../base/log-position.ts";
 import { count, flag, list, objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
+import type { LogRecord, LogResume } from "../backend.ts";
 import type { Call } from "../call.ts";
 import { readJson } from "../http/body.ts";
-import type { LogRecord, LogResume } from "../port.ts";
 
 /*
  * The protocol between the manager that a client is connected to and the leader, for followed logs. The request carries the client's

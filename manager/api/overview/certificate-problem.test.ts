@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { realRandom } from "../../../base/io/real.ts";
+import { VisibleView } from "../../authz/rbac/visible-view.ts";
 import { createRoot } from "../../ca/io/certificate.ts";
 import { dayMs, getRootValidity } from "../../ca/renewal.ts";
-import { VisibleView } from "../../rights/visible-view.ts";
 import { FakeManager, sample } from "../test/fake-manager.ts";
 import { findProblems } from "./problem.ts";
 

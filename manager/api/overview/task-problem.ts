@@ -5,7 +5,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { isAvailable, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
-import { countTasks } from "../convert-service.ts";
+import { countTasks } from "../convert/service.ts";
 
 /** How long a task may take to start before it is reported, unless it has an error. */
 const startTimeoutMs = 60_000;

@@ -1,5 +1,5 @@
 import { requestOption } from "../../../model/task/standalone.ts";
-import type { Document } from "../engine/container-legs.ts";
+import type { Document } from "../engine/container-endpoints.ts";
 import { asArray, asObject, getField } from "../json.ts";
 import { parseLabel } from "./port-bindings.ts";
 

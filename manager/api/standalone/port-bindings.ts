@@ -2,7 +2,7 @@ import { isIP } from "node:net";
 import { SkeinError } from "../../../base/error.ts";
 import { limits } from "../../../base/limit.ts";
 import type { PortBinding } from "../../../model/task/standalone.ts";
-import type { Document } from "../engine/container-legs.ts";
+import type { Document } from "../engine/container-endpoints.ts";
 import { asArray, asObject, asString, getField } from "../json.ts";
 
 /** Label on a container whose ports Skein publishes instead of the engine: `PortBindings` and `PublishAllPorts` of its HostConfig, as JSON. */

@@ -1,5 +1,5 @@
 import type { PortConfig } from "../../../model/service/spec.ts";
-import type { Document } from "../engine/container-legs.ts";
+import type { Document } from "../engine/container-endpoints.ts";
 import { asArray, asObject, asString, getField } from "../json.ts";
 import { parsePortsLabel } from "./port-bindings.ts";
 

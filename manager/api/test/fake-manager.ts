@@ -14,7 +14,7 @@ import type { Config, Secret } from "../../../model/service/secret.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Task } from "../../../model/task/task.ts";
-import type { CommittedChange, LogRecord, LogsRequest, ManagerBackend, NodeClient, SwarmEvent } from "../port.ts";
+import type { CommittedChange, LogRecord, LogsRequest, ManagerBackend, NodeClient, SwarmEvent } from "../backend.ts";
 import { fakeUsage } from "./fake-usage.ts";
 
 /** An in-memory leader. It stores rows in Maps, records commands, and streams whatever the test feeds it. */

@@ -13,7 +13,7 @@ import type {
   NodeBackend,
   PresumedLeader,
   SwarmState,
-} from "../port.ts";
+} from "../backend.ts";
 
 /** An in-memory node backend. Tests set `route` to control where cluster calls go. */
 export class FakeNode implements NodeBackend {

@@ -3,7 +3,7 @@ import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import type { Task, TaskState } from "../../../model/task/task.ts";
 import { sampleNode, sampleTask } from "../../../scheduler/sample.ts";
-import type { CommittedChange, LogsRequest } from "../../api/port.ts";
+import type { CommittedChange, LogsRequest } from "../../api/backend.ts";
 import { stateOf } from "../../store/state.ts";
 import type { Session } from "../session.ts";
 import { followTickMs, LogFollower } from "./log-follower.ts";

@@ -1,6 +1,6 @@
 import type { NodeId, TaskId } from "../../../base/id.ts";
 import { isTerminal, type Task } from "../../../model/task/task.ts";
-import type { CommittedChange, LogsRequest } from "../../api/port.ts";
+import type { CommittedChange, LogsRequest } from "../../api/backend.ts";
 import { hasLog, type LogReader, nodeName, type PlacedTask, type RelayPort, tasksOfTarget } from "./log-source.ts";
 import { type FollowContext, TaskFollower } from "./task-follower.ts";
 

@@ -4,7 +4,7 @@ import type { TimedLine } from "../../../base/log-position.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { compareStates, type Task } from "../../../model/task/task.ts";
-import type { CommittedChange, LogRecord, LogsRequest } from "../../api/port.ts";
+import type { CommittedChange, LogRecord, LogsRequest } from "../../api/backend.ts";
 import { AsyncQueue } from "../async-queue.ts";
 import type { Session } from "../session.ts";
 

@@ -1,4 +1,4 @@
-import type { LogsRequest } from "../../api/port.ts";
+import type { LogsRequest } from "../../api/backend.ts";
 import { hasLog, type LogReader, nodeName, type RelayPort, type SourceEnd, tasksOfTarget } from "./log-source.ts";
 
 /** Docker's message. */

@@ -12,7 +12,7 @@ import {
   timestampNanos,
 } from "../../../base/log-position.ts";
 import { isTerminal } from "../../../model/task/task.ts";
-import type { LogsRequest } from "../../api/port.ts";
+import type { LogsRequest } from "../../api/backend.ts";
 import type { LogReader, LogSource, PlacedTask, RelayPort, SourceEnd } from "./log-source.ts";
 
 export interface FollowContext {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { dial } from "../../../manager/api/engine/dial.ts";
+import { dial } from "../../../manager/api/test/dial.ts";
 import { burstBytes, FakeEngine } from "../../../manager/api/test/fake-engine.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";

@@ -10,7 +10,7 @@ import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from
 import { limits } from "../../../base/limit.ts";
 import { skein } from "../../../cli/test/session.ts";
 import { passOn } from "../../../dashboard/api-proxy.ts";
-import { dial } from "../../../manager/api/engine/dial.ts";
+import { dial } from "../../../manager/api/test/dial.ts";
 import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
 import type { LiveLine } from "../../../model/api/live.ts";
 import { DockerEngine } from "../../../worker/engine/docker/client.ts";

@@ -1,0 +1,146 @@
+import { type ErrorCode, getErrorMessage, SkeinError } from "../../../base/error.ts";
+import type { Caller } from "../../../model/cluster/access.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
+import { authorizeCommand } from "../../authz/rbac/commands.ts";
+import { createNameRedactor } from "../../authz/rbac/redact-names.ts";
+import { getOwner, withOwnerLabel } from "../../authz/rbac/stack-owner.ts";
+import { getVisibleAuthor } from "../../authz/rbac/visible-author.ts";
+import { isVisible, VisibleView } from "../../authz/rbac/visible-view.ts";
+import type { CommittedChange, ManagerBackend, ReadBackend, SwarmEvent } from "../backend.ts";
+import type { ClusterRoute } from "../call.ts";
+import { withSubmit } from "../forwarding/presumed-leader.ts";
+
+/**
+ * Wraps a route with the caller's permissions. The route reads only rows that the caller may see, and submits only
+ * changes that the caller may make.
+ */
+export function withAuthorization(route: ClusterRoute): ClusterRoute {
+  const { read } = route;
+  return {
+    ...route,
+    handle: (manager, call) => {
+      const { caller } = call;
+      const managerWithAuthor = withSubmit(manager, (command, signal) =>
+        manager.submit({ ...command, ...getAuthor(caller) }, signal),
+      );
+      return route.handle(
+        caller.role === "admin" ? managerWithAuthor : restrictManager(caller, managerWithAuthor),
+        call,
+      );
+    },
+    ...(read !== undefined && {
+      read: (rows, call) => {
+        const { caller } = call;
+        return read(caller.role === "admin" ? rows : restrictReads(caller, rows), call);
+      },
+    }),
+  };
+}
+
+function getAuthor({ name, from }: Caller): Pick<Command, "by" | "askedFrom"> {
+  // Older managers forward only root's requests and send no caller name.
+  const by = name === "" ? "root" : name;
+  return from === undefined ? { by } : { by, askedFrom: from };
+}
+
+/**
+ * Hides other stacks' names in the leader's errors, such as the service that already publishes a port. The leader
+ * validates against the full cluster state. Errors without hidden names pass unchanged, because rewriting them would
+ * reveal that something exists.
+ */
+async function withRedactedErrors<Result>(caller: Caller, all: View, work: () => Promise<Result>): Promise<Result> {
+  try {
+    return await work();
+  } catch (error) {
+    if (!(error instanceof SkeinError) || caller.stacks === undefined) throw error;
+    const redacted = createNameRedactor(caller, all)(error.message);
+    throw redacted === error.message
+      ? error
+      : new SkeinError(errorCodesByStatus[error.http] ?? "PRECONDITION", { reason: redacted });
+  }
+}
+
+/** Maps each HTTP status to an error code that takes a free-form message. */
+const errorCodesByStatus: Readonly<Record<number, ErrorCode & ("FORBIDDEN" | "CONFLICT" | "UNKNOWN" | "UNAVAILABLE")>> =
+  {
+    403: "FORBIDDEN",
+    409: "CONFLICT",
+    500: "UNKNOWN",
+    503: "UNAVAILABLE",
+  };
+
+function restrictReads(caller: Caller, rows: ReadBackend): ReadBackend {
+  const all = rows.view();
+  return {
+    view: () => new VisibleView(caller, rows.view()),
+    now: () => rows.now(),
+    managerStates: () => rows.managerStates(),
+    // These functions compare specs, so they need the unredacted rows.
+    isUpToDate: (task) => rows.isUpToDate(all.task(task.id) ?? task),
+    wasAskedAgain: (service) => rows.wasAskedAgain(all.service(service.id) ?? service),
+  };
+}
+
+function restrictManager(caller: Caller, manager: ManagerBackend): ManagerBackend {
+  const authorizingManager = withSubmit(manager, async (requested, signal) => {
+    const command = withOwnerLabel(caller, requested);
+    try {
+      authorizeCommand(caller, command, manager.view());
+    } catch (error) {
+      await manager.submit({ kind: "noteRefusal", refused: command, reason: getErrorMessage(error) }, signal);
+      throw error;
+    }
+    const result = await withRedactedErrors(caller, manager.view(), () => manager.submit(command, signal));
+    if (result.warnings.length === 0) return result;
+    return { ...result, warnings: result.warnings.map(createNameRedactor(caller, manager.view())) };
+  });
+  return {
+    ...authorizingManager,
+    ...restrictReads(caller, manager),
+    noteAskedAgain: (service) => manager.noteAskedAgain(manager.view().service(service.id) ?? service),
+    explain: (service) => {
+      const hide = createNameRedactor(caller, manager.view());
+      const results = manager.explain(manager.view().service(service.id) ?? service);
+      return results.map((nodeResult) => ({ ...nodeResult, reasons: nodeResult.reasons.map(hide) }));
+    },
+    watch: (signal) => filterChanges(caller, manager.watch(signal)),
+    latestEvents: () =>
+      manager
+        .latestEvents()
+        .filter((event) => isVisibleEvent(caller, event))
+        .map((event) => withVisibleAuthor(caller, event)),
+  };
+}
+
+async function* filterChanges(
+  caller: Caller,
+  changes: AsyncIterable<CommittedChange>,
+): AsyncGenerator<CommittedChange> {
+  for await (const { change, before, at, by } of changes) {
+    const isShown = (row: CommittedChange["before"]): boolean =>
+      row !== undefined && isVisible(caller, change.table, row);
+    // An object that moves between stacks appears as removed in the old stack and as created in the new stack.
+    const { row, ...removed } = change;
+    const author = by === undefined ? {} : { by: getVisibleAuthor(caller, by) };
+    const shown = { change: isShown(row) ? change : removed, at, ...author };
+    if (isShown(before)) yield { ...shown, ...(before !== undefined && { before }) };
+    else if (isShown(row)) yield shown;
+  }
+}
+
+function withVisibleAuthor(caller: Caller, event: SwarmEvent): SwarmEvent {
+  const { ID, Attributes } = event.Actor;
+  const { by } = Attributes;
+  if (by === undefined) return event;
+  return { ...event, Actor: { ID, Attributes: { ...Attributes, by: getVisibleAuthor(caller, by) } } };
+}
+
+function isVisibleEvent({ stacks }: Caller, { Type, Actor }: SwarmEvent): boolean {
+  const stack = Actor.Attributes[stackLabel];
+  if (Type === "grant") return false;
+  const isShared = Type === "node" || Type === "swarm" || (Type === "network" && stack === undefined);
+  if (stacks === undefined || isShared) return true;
+  return stacks.includes(Type === "secret" || Type === "config" ? getOwner(Actor.Attributes) : (stack ?? ""));
+}

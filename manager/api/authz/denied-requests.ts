@@ -1,0 +1,116 @@
+import { getErrorMessage } from "../../../base/error.ts";
+import { limits } from "../../../base/limit.ts";
+import type { Caller } from "../../../model/cluster/access.ts";
+import type { DeniedRequest } from "../../../model/cluster/audit.ts";
+import { PermissionDeniedError } from "../../authz/rbac/routes.ts";
+import type { ApiLog } from "../api-log.ts";
+import { type ApiResponse, bufferResponse, type ClusterRoute, empty, type LocalContext } from "../call.ts";
+import { decodeForwardedCall } from "../forwarding/forwarded-call.ts";
+import { splitUrl, splitVersion } from "../http/api-version.ts";
+import { readJson } from "../http/body.ts";
+
+/** An internal route for managers. It is not served on any socket, so clients cannot write to the audit log. */
+export const deniedRequestsRoute: ClusterRoute = {
+  method: "POST",
+  path: "/skein/v1/audit/refusals",
+  handle: async (manager, call): Promise<ApiResponse> => {
+    const requests = readJson(call) as readonly DeniedRequest[]; // The cast is safe because a manager wrote the body.
+    await manager.submit({ kind: "noteRefusedRequests", requests }, call.signal);
+    return empty(204);
+  },
+};
+
+const flushIntervalMs = 5_000;
+/**
+ * Batch limits. Each caller gets a line for each of `kindsMax` distinct requests, and then one per further reason, up
+ * to `linesMax`.
+ */
+const callersMax = 20;
+const kindsMax = 5;
+const linesMax = 25;
+
+type Line = Pick<DeniedRequest, "asked" | "reason">;
+
+function getKey({ asked: requested, reason }: Line): string {
+  return `${requested}\n${reason}`;
+}
+
+/**
+ * Returns the line under which a denied request is counted. Requests with different reasons never share a reason text.
+ */
+function selectLine(lines: ReadonlyMap<string, unknown>, line: Line): Line {
+  if (lines.has(getKey(line)) || lines.size < kindsMax) return line;
+  const byReason = { asked: "other requests", reason: line.reason };
+  if (lines.has(getKey(byReason)) || lines.size < linesMax) return byReason;
+  return { asked: "other requests", reason: "too many different denials to list their reasons" };
+}
+
+interface Request {
+  readonly method?: string | undefined;
+  readonly url?: string | undefined;
+}
+
+/**
+ * Records denied requests in the audit log. They are sent in rate-limited batches, so that read-only callers cannot
+ * flood Raft.
+ */
+export class DeniedRequestRecorder {
+  readonly #cluster: LocalContext["cluster"];
+  readonly #log: ApiLog;
+  readonly #closed = new AbortController();
+  readonly #pending = new Map<string, Map<string, DeniedRequest>>();
+  #isThrottled = false;
+
+  constructor(cluster: LocalContext["cluster"], log: ApiLog) {
+    this.#cluster = cluster;
+    this.#log = log;
+  }
+
+  /** Records the request if it failed with a permission error. */
+  record({ name, from }: Caller, { method, url = "/" }: Request, error: unknown): void {
+    if (!(error instanceof PermissionDeniedError)) return;
+    const by = this.#pending.has(name) || this.#pending.size < callersMax ? name : "other callers";
+    const kinds = this.#pending.get(by) ?? new Map<string, DeniedRequest>();
+    // The query is omitted, because some clients put the whole request content there.
+    const route = `${method} ${splitVersion(splitUrl(url).path).path}`.slice(0, limits.auditedTextMax);
+    const reason = error.message.slice(0, limits.auditedTextMax);
+    const line = selectLine(kinds, { asked: route, reason });
+    const count = (kinds.get(getKey(line))?.count ?? 0) + 1;
+    this.#pending.set(by, kinds.set(getKey(line), { by, ...(from !== undefined && { from }), ...line, count }));
+    if (!this.#isThrottled) void this.#flush();
+  }
+
+  close(): void {
+    this.#closed.abort();
+    this.#logUnrecorded(this.#take(), "skeind is shutting down");
+  }
+
+  async #flush(): Promise<void> {
+    const requests = this.#take();
+    this.#isThrottled = requests.length > 0;
+    if (!this.#isThrottled) return;
+    await this.#send(requests).catch((error: unknown) => this.#logUnrecorded(requests, getErrorMessage(error)));
+    setTimeout(() => void this.#flush(), flushIntervalMs).unref();
+  }
+
+  #take(): readonly DeniedRequest[] {
+    const requests = [...this.#pending.values()].flatMap((kinds) => [...kinds.values()]);
+    this.#pending.clear();
+    return requests;
+  }
+
+  async #send(requests: readonly DeniedRequest[]): Promise<void> {
+    const { method, path } = deniedRequestsRoute;
+    const [headers, body] = [{ "content-type": "application/json" }, Buffer.from(JSON.stringify(requests))];
+    const { status } = await bufferResponse(
+      this.#cluster(decodeForwardedCall({ method, path, headers, body }, this.#closed.signal)),
+    );
+    if (status !== 204) throw new Error(`the leader responded with status ${status}`);
+  }
+
+  /** Falls back to the daemon log, because workers and leaderless managers cannot write to the audit log. */
+  #logUnrecorded(requests: readonly DeniedRequest[], why: string): void {
+    for (const request of requests)
+      this.#log.warn("failed to record a denied request in the audit log", { ...request, why });
+  }
+}

@@ -1,0 +1,339 @@
+import type { Duplex } from "node:stream";
+import type { Instant } from "../../base/clock.ts";
+import type { NodeId, ServiceId, TaskId } from "../../base/id.ts";
+import type { LogPosition } from "../../base/log-position.ts";
+import type { BackupHeader, RestoreResult } from "../../model/cluster/backup.ts";
+import type { CaConfig, SwarmSpec } from "../../model/cluster/cluster.ts";
+import type { Command, CommandResult } from "../../model/cluster/command.ts";
+import type { PreparedCa } from "../../model/cluster/root-ca.ts";
+import type { Change, View } from "../../model/cluster/view.ts";
+import type { ContainerNetworking } from "../../model/network/container-networking.ts";
+import type { Availability } from "../../model/node/node.ts";
+import type { NodeVerdict } from "../../model/node/node-verdict.ts";
+import type { OutageCause, ServiceOutage } from "../../model/node/outage.ts";
+import type { Move } from "../../model/service/rebalance.ts";
+import type { Service } from "../../model/service/service.ts";
+import type { NetworkAttachmentConfig, PortConfig } from "../../model/service/spec.ts";
+import type { AttachedTask, StandaloneContainer } from "../../model/task/attached-task.ts";
+import type { PortBinding } from "../../model/task/standalone.ts";
+import type { Task } from "../../model/task/task.ts";
+import type { UsageBackend } from "./usage-backend.ts";
+
+/** The API's interface to the local node, regardless of its role. The daemon implements it. */
+export interface NodeBackend {
+  state(): SwarmState;
+  /** Returns the new node's id. Throws SkeinError: ALREADY_IN_SWARM, BAD_REQUEST. */
+  init(request: InitRequest, signal: AbortSignal): Promise<NodeId>;
+  join(request: JoinRequest, signal: AbortSignal): Promise<void>;
+  /** Makes this node the only manager of the swarm in a backup. Throws SkeinError: ALREADY_IN_SWARM, BAD_REQUEST. */
+  restore(request: RestoreRequest, signal: AbortSignal): Promise<RestoreResult>;
+  /** Connects this node to a manager of its swarm at a new address. Throws SkeinError. */
+  reconnect(address: string, signal: AbortSignal): Promise<void>;
+  leave(force: boolean, signal: AbortSignal): Promise<void>;
+  /**
+   * Unlocks and starts a manager after a restart. Throws SkeinError: NOT_IN_SWARM, CONFLICT if it is not locked,
+   * UNAUTHENTICATED if the key is wrong.
+   */
+  unlock(unlockKey: string, signal: AbortSignal): Promise<void>;
+  /** Resolves when this manager's disk is encrypted with the given current unlock key. Throws UNAVAILABLE. */
+  waitUntilLockedWith(unlockKey: string, signal: AbortSignal): Promise<void>;
+  /**
+   * Resolves when `state` reliably reports this node's role and leader. That takes a second or two after startup, and
+   * at most five.
+   */
+  waitUntilSettled(): Promise<void>;
+  /**
+   * Returns the destination for cluster calls. Throws SkeinError: NOT_MANAGER, LOCKED, WORKER_ONLY, MANAGER_STARTING,
+   * or NO_LEADER after waiting for a leader.
+   */
+  access(signal: AbortSignal): Promise<ClusterAccess>;
+  /**
+   * Attaches a local standalone container to swarm networks. Resolves once the engine can connect the container. Throws
+   * the leader's NOT_FOUND, FORBIDDEN or BAD_REQUEST error, NO_LEADER, NOT_IN_SWARM, or the signal's reason.
+   */
+  attach(request: AttachmentRequest, signal: AbortSignal): Promise<Attachment>;
+  /** Removes an attachment whose container was not created. Never rejects: without a leader, the node retries later. */
+  detach(id: ServiceId): Promise<void>;
+  /**
+   * Finds a local container's attachment by the container's ID and its `skein.attachment` label, without contacting a
+   * manager.
+   */
+  findAttachment(container: StandaloneContainer, signal: AbortSignal): Promise<AttachedTask | undefined>;
+  /**
+   * Reports the current state of a standalone container, and waits briefly until the leader has committed the report. Does nothing for other
+   * containers. Never rejects: without a leader, the node reports the state later.
+   */
+  reportContainer(container: StandaloneContainer): Promise<void>;
+  /** The host-mode ports of this node's running containers, by container id. */
+  hostPorts(): ReadonlyMap<string, readonly PortConfig[]>;
+  /**
+   * Connects this manager to another node's engine. Like a socket, the stream emits "connect" on success and "error" on
+   * failure. Throws NO_LEADER or NOT_MANAGER.
+   */
+  connectToEngine(node: NodeId): Duplex;
+  /** Returns the local manager if it considers itself the leader, without confirming that with a quorum. */
+  presumedLeader(): PresumedLeader | undefined;
+  /** The rows that this node's manager has applied so far. Undefined on workers, and outside of a swarm. */
+  appliedRows(): View | undefined;
+  /** Calls `listener` after each Raft entry that the local manager applies. Returns an unsubscribe function. */
+  onCommit(listener: CommitListener): () => void;
+}
+
+export interface AttachmentRequest {
+  /** The ID of an existing attachment whose networks are to be replaced. */
+  readonly Id?: string;
+  /** The container's ID, if it already exists. */
+  readonly Container?: string;
+  /** The networks by ID or name, in the container's order, each with the container's aliases. */
+  readonly Networks: readonly NetworkAttachmentConfig[];
+  /** For leaders of older versions, which ignore `Bindings`. */
+  readonly Ports: readonly AttachedPort[];
+  readonly Bindings?: readonly PortBinding[];
+  /** See the "attach" command. */
+  readonly Phase?: "start" | "stopped";
+}
+
+/** A port that is published only on the container's node. */
+export interface AttachedPort {
+  readonly Protocol: PortConfig["Protocol"];
+  readonly TargetPort: number;
+  /** 0 lets the managers choose. */
+  readonly PublishedPort: number;
+}
+
+export interface Attachment {
+  readonly id: ServiceId;
+  readonly taskId: TaskId;
+  /** The network settings that the engine must apply to the container. */
+  readonly networking: ContainerNetworking;
+}
+
+/** An unconfirmed leader. Its state may be stale, because another leader may have been elected. */
+export interface PresumedLeader {
+  readonly manager: ManagerBackend;
+  /**
+   * Confirms with a quorum that this manager has been the leader continuously since this object was created. If so,
+   * earlier reads were up to date.
+   */
+  confirm(signal: AbortSignal): Promise<boolean>;
+}
+
+export type ClusterAccess =
+  | { readonly kind: "leader"; readonly manager: ManagerBackend }
+  | {
+      readonly kind: "follower";
+      forward: Forward;
+      /**
+       * Returns the local state once it includes everything committed before the call. Returns undefined if the call
+       * must be forwarded, because the leader is too old to provide a read index or this follower is far behind.
+       */
+      rows(signal: AbortSignal): Promise<ReadBackend | undefined>;
+    };
+
+/**
+ * Forwards a request to the leader, waiting for an election if necessary. Throws SkeinError: NO_LEADER if the request
+ * had no effect, or OUTCOME_UNKNOWN.
+ */
+type Forward = (request: ForwardedRequest, signal: AbortSignal) => Promise<ForwardedResponse>;
+
+/** An HTTP request that a follower forwards to the leader. */
+export interface ForwardedRequest {
+  readonly method: string;
+  /** The path as the client sent it, including the version prefix and query. */
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: Uint8Array;
+}
+export interface ForwardedResponse {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: AsyncIterable<Uint8Array>;
+}
+
+export interface SwarmState {
+  readonly local: "inactive" | "pending" | "active" | "error" | "locked";
+  readonly role?: "worker" | "manager";
+  readonly error?: string;
+  readonly nodeId?: NodeId;
+  readonly nodeAddress?: string;
+  /** Whether this node is one of the swarm's managers, even if they have no leader. */
+  readonly controlAvailable: boolean;
+  /** Whether this node is a manager with a known leader. */
+  readonly hasLeader: boolean;
+  /** Whether this node is a manager without space for the Raft log, so that `appliedRows` are out of date. */
+  readonly isDiskFull?: boolean;
+  /** A message that names the known managers without disk space for the Raft log. */
+  readonly fullDisks?: string | undefined;
+  readonly remoteManagers: readonly { readonly nodeId: string; readonly address: string }[];
+  readonly clusterId?: string;
+}
+
+export interface InitRequest {
+  readonly listenAddress: string;
+  readonly advertiseAddress: string;
+  readonly dataPathAddress: string;
+  readonly dataPathPort: number;
+  readonly defaultAddressPool: readonly string[];
+  readonly subnetSize: number;
+  readonly forceNewCluster: boolean;
+  readonly availability: Availability;
+  readonly spec: SwarmSpec;
+  /** With `forceNewCluster`, the settings that the client set explicitly. The swarm keeps all other settings. */
+  readonly explicit?: Partial<
+    Pick<InitRequest, "availability" | "dataPathPort" | "defaultAddressPool" | "subnetSize">
+  > & {
+    readonly autolock?: boolean;
+    /** The JSON of the spec. */
+    readonly spec: unknown;
+  };
+}
+export interface JoinRequest {
+  readonly listenAddress: string;
+  readonly advertiseAddress: string;
+  readonly dataPathAddress: string;
+  readonly remoteAddresses: readonly string[];
+  readonly token: string;
+  readonly availability: Availability;
+}
+
+export interface RestoreRequest extends Omit<JoinRequest, "remoteAddresses" | "token"> {
+  readonly header: BackupHeader;
+  readonly snapshot: AsyncIterable<Uint8Array>;
+}
+
+/** Read-only access to the cluster state. Both the leader and followers provide it. */
+export interface ReadBackend {
+  /**
+   * Returns the committed rows. Reads are linearizable, because a quorum confirms the leader before any response is
+   * sent.
+   */
+  view(): View;
+  /** Returns the leader's time, so that all managers give the same response. */
+  now(): Instant;
+  managerStates(): ReadonlyMap<NodeId, { readonly leader: boolean; readonly reachable: boolean }>;
+  /** Whether the task matches its service's current spec, so that a rolling update would not replace it. */
+  isUpToDate(task: Task): boolean;
+  /**
+   * Whether the service's last update was a no-op. A follower throws NO_LEADER if only the leader has this information.
+   */
+  wasAskedAgain(service: Service): boolean;
+}
+
+/** The API's interface to the leader. */
+export interface ManagerBackend extends ReadBackend {
+  readonly usage: UsageBackend;
+  /** Resolves when committed. Throws SkeinError. */
+  submit(command: Command, signal: AbortSignal): Promise<CommandResult>;
+  /**
+   * Records a no-op update. The record is lost on a leader change, which is harmless because tools check right after
+   * their update.
+   */
+  noteAskedAgain(service: Service): void;
+  /** The moves that would spread a service's tasks evenly. */
+  moves(id: ServiceId): readonly Move[];
+  /** Reports for each node whether it could run the service's next task, and if not, why. */
+  explain(service: Service): readonly NodeVerdict[];
+  /** Predicts what would happen to each service's tasks on the node if the node failed. */
+  outage(node: NodeId, cause: OutageCause): readonly ServiceOutage[];
+  /** Returns undefined while the node has no session. */
+  questionsOf(node: NodeId): NodeClient | undefined;
+  /** Generates a join token for this cluster's root CA. */
+  mintToken(): string;
+  /**
+   * Validates new CA settings and creates the root certificate that they require, if any. Throws SkeinError INVALID.
+   */
+  prepareCa(config: CaConfig): Promise<PreparedCa>;
+  /** Generates an autolock unlock key. */
+  mintUnlockKey(): string;
+  /**
+   * Streams the log lines of the requested tasks. Ends when all their logs have ended, except when following a service.
+   * Problems are reported as `error` records, or as `warning` records with `follow`.
+   */
+  logs(request: LogsRequest, signal: AbortSignal): AsyncIterable<LogRecord>;
+  /** Streams future committed changes, each with the previous row. Fails if the reader is too slow. */
+  watch(signal: AbortSignal): AsyncIterable<CommittedChange>;
+  /** Returns recent past events in Docker's format, oldest first. */
+  latestEvents(): readonly SwarmEvent[];
+  /** The whole cluster state at this moment, keys included, in the store's snapshot format. */
+  snapshot(): { readonly index: number; readonly chunks: Iterable<Uint8Array> };
+}
+
+export interface LogsRequest {
+  readonly target:
+    | { readonly kind: "service"; readonly id: ServiceId }
+    | { readonly kind: "task"; readonly id: TaskId };
+  readonly follow: boolean;
+  readonly stdout: boolean;
+  readonly stderr: boolean;
+  /** The number of lines per task, or "all". */
+  readonly tail: string;
+  /** Unix seconds with fraction, or "". */
+  readonly since: string;
+  readonly resume?: LogResume;
+}
+
+/** The progress of a client that follows logs. */
+export interface LogResume {
+  readonly startedAt: Instant;
+  /** False in the client's first request. */
+  readonly isReconnect: boolean;
+  readonly positions: ReadonlyMap<TaskId, LogPosition>;
+  /** Tasks whose logs the client has received completely. */
+  readonly finished: ReadonlySet<TaskId>;
+}
+
+export interface LogOrigin {
+  readonly nodeId: NodeId;
+  readonly serviceId: ServiceId;
+  readonly taskId: TaskId;
+}
+
+export type LogRecord =
+  | (LogOrigin & {
+      readonly kind: "line";
+      readonly stream: "stdout" | "stderr";
+      /** The engine's timestamp, in RFC 3339 with nanoseconds. */
+      readonly timestamp: string;
+      /** The line without its timestamp, including the newline. */
+      readonly text: Uint8Array;
+    })
+  /** The docker CLI exits on an error, and continues after a warning. */
+  | { readonly kind: "error"; readonly message: string }
+  | (LogOrigin & {
+      readonly kind: "warning";
+      readonly at: Instant;
+      readonly message: string;
+      /** Set if this record resolves the previous warning for the same node. */
+      readonly isResumed?: boolean;
+    })
+  /** Informs the resuming manager that the task's log is complete or that the task no longer exists. */
+  | { readonly kind: "finished" | "removed"; readonly taskId: TaskId }
+  | { readonly kind: "heartbeat" };
+
+export interface CommittedChange {
+  readonly change: Change;
+  readonly before?: NonNullable<Change["row"]>;
+  /** The user who requested the change. Undefined for automatic changes by managers or nodes. */
+  readonly by?: string;
+  /** The time of the Raft entry. */
+  readonly at: number;
+}
+
+export type CommitListener = (changes: readonly CommittedChange[]) => void;
+
+/** A swarm event in Docker's API format. */
+export interface SwarmEvent {
+  /** "swarm" and "grant" are Skein extensions. */
+  readonly Type: "node" | "service" | "network" | "secret" | "config" | "swarm" | "grant";
+  readonly Action: "create" | "update" | "remove";
+  readonly Actor: { readonly ID: string; readonly Attributes: Readonly<Record<string, string>> };
+  readonly scope: "swarm";
+  readonly time: number;
+  readonly timeNano: number;
+}
+
+/** Sends requests from the leader to a single node over its session. */
+export interface NodeClient {
+  knows(topic: string): boolean;
+  ask(topic: string, body: unknown, signal: AbortSignal): Promise<unknown>;
+}

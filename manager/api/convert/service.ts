@@ -1,0 +1,163 @@
+import type * as answer from "../../../model/api/responses.ts";
+import { parseSchedule } from "../../../model/labels/schedule.ts";
+import { isStopped } from "../../../model/labels/stopped.ts";
+import { findActiveRun } from "../../../model/service/job-run.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { getMode, type Mode } from "../../../model/service/service.ts";
+import type { ServiceSpec, UpdateConfig } from "../../../model/service/spec.ts";
+import type { Task } from "../../../model/task/task.ts";
+import { withTaskNetworks } from "./adjust-spec.ts";
+import { buildResponse, convertMeta, formatOptionalRfc3339, formatRfc3339, zeroTime } from "./meta.ts";
+import { convertTaskSpec } from "./task.ts";
+
+export interface ServiceOptions {
+  /** Fill in Docker's defaults where the user gave no value. */
+  readonly insertDefaults?: boolean;
+  /** Whether the last update was a no-op. Docker then reports the current spec as the previous spec too. */
+  readonly wasAskedAgain?: boolean;
+  /** The service's tasks. Set only if the client requested task counts. */
+  readonly tasks?: Iterable<Task>;
+}
+
+/** Converts a service to Docker's API format. */
+export function convertService(service: Service, options: ServiceOptions = {}): answer.Service {
+  const show = (spec: ServiceSpec): ServiceSpec => {
+    const moved = withTaskNetworks(spec);
+    const shown = { ...moved, TaskTemplate: convertTaskSpec(moved.TaskTemplate) };
+    return options.insertDefaults ? withDefaults(shown) : shown;
+  };
+  const { endpoint } = service;
+  const previous = options.wasAskedAgain ? service.spec : service.previousSpec;
+  return buildResponse<answer.Service>({
+    ...convertMeta(service.id, service.meta),
+    Spec: show(service.spec),
+    PreviousSpec: previous && show(previous),
+    Endpoint: buildResponse<answer.Service["Endpoint"]>({
+      Spec: service.spec.EndpointSpec ?? {},
+      Ports: endpoint.ports.length === 0 ? undefined : endpoint.ports,
+      VirtualIPs:
+        endpoint.virtualIps.length === 0
+          ? undefined
+          : endpoint.virtualIps.map((ip) => ({
+              NetworkID: ip.networkId,
+              Addr: ip.address,
+              ...(ip.ipv6Address && { IPv6Addr: ip.ipv6Address }),
+            })),
+    }),
+    UpdateStatus: getIdleUpdateStatus(service) ?? convertUpdate(service),
+    AutoscaleStatus: convertScale(service),
+    ServiceStatus: options.tasks && countTasks(service, options.tasks),
+    JobStatus: convertJob(service),
+  });
+}
+
+function convertUpdate({ updateStatus: update }: Service): answer.UpdateStatus | undefined {
+  if (update === undefined) return undefined;
+  return buildResponse<answer.UpdateStatus>({
+    State: update.state,
+    StartedAt: formatRfc3339(update.startedAt),
+    CompletedAt: formatOptionalRfc3339(update.completedAt),
+    Message: update.message,
+  });
+}
+
+function convertScale({ scale }: Service): answer.Service["AutoscaleStatus"] {
+  if (scale?.chosen === undefined) return undefined;
+  return { ChangedAt: formatRfc3339(scale.chosen.at), Message: scale.chosen.reason };
+}
+
+function convertJob(service: Service): answer.JobStatus | undefined {
+  if (service.jobIteration === undefined) return undefined;
+  return buildResponse<answer.JobStatus>({
+    JobIteration: { Index: service.jobIteration },
+    LastExecution: formatOptionalRfc3339(service.jobLastExecution) ?? zeroTime,
+    NextExecution: getNextExecution(service),
+  });
+}
+
+/**
+ * Reports a completed update for a stopped service and for a job between runs. Otherwise the docker CLI would wait
+ * forever for tasks to start.
+ */
+function getIdleUpdateStatus({ spec, runs }: Service): answer.UpdateStatus | undefined {
+  if (isStopped(spec)) return { State: "completed", Message: "the service is stopped" };
+  if (runs === undefined || findActiveRun(runs) !== undefined) return undefined;
+  const next = runs.due === undefined ? "" : ` at ${formatRfc3339(runs.due)}`;
+  const isSuspended = parseSchedule(spec.Labels)?.suspend === true;
+  const Message = isSuspended ? "the schedule is suspended" : `waiting for its next run${next}`;
+  return { State: "completed", Message };
+}
+
+function getNextExecution({ spec, runs }: Service): string | undefined {
+  return parseSchedule(spec.Labels)?.suspend === false ? formatOptionalRfc3339(runs?.due) : undefined;
+}
+
+/** Counts tasks for `docker service ls`. For a job, only the current iteration is counted. */
+export function countTasks(service: Service, tasks: Iterable<Task>): answer.TaskCounts {
+  const mode = getMode(service.spec.Mode);
+  const isJob = mode.kind === "replicated-job" || mode.kind === "global-job";
+  const counted = [...tasks].filter((task) => !isJob || task.jobIteration === service.jobIteration);
+  const count = (accepts: (task: Task) => boolean): number => counted.filter(accepts).length;
+  const desired = (): number => {
+    switch (mode.kind) {
+      case "replicated":
+        return mode.replicas;
+      case "replicated-job":
+        return mode.concurrent;
+      case "global":
+        return count((task) => task.desiredState === "running" && task.away === undefined);
+      case "global-job":
+        return count(
+          (task) => task.desiredState === "complete" && task.away === undefined && task.status.state !== "complete",
+        );
+    }
+  };
+  // Counts each slot or node once, because both a task on a failed node and its replacement may have completed.
+  const completed = (): number => {
+    const complete = isJob ? counted.filter((task) => task.status.state === "complete") : [];
+    return new Set(complete.map((task) => getCompletionKey(mode.kind, task))).size;
+  };
+  return {
+    RunningTasks: count((task) => task.status.state === "running" && task.away === undefined),
+    DesiredTasks: desired(),
+    CompletedTasks: completed(),
+  };
+}
+
+/** Returns the slot of a replicated job's task, or the node of a global job's task. */
+function getCompletionKey(kind: Mode["kind"], task: Task): string | number | undefined {
+  return kind === "replicated-job" ? task.slot : task.nodeId;
+}
+
+const second = 1_000_000_000;
+
+function withDefaults(spec: ServiceSpec): ServiceSpec {
+  const { TaskTemplate: task } = spec;
+  const isJob = spec.Mode.ReplicatedJob !== undefined || spec.Mode.GlobalJob !== undefined;
+  const update: UpdateConfig = {
+    Parallelism: 1,
+    FailureAction: "pause",
+    Monitor: 5 * second,
+    MaxFailureRatio: 0,
+    Order: "stop-first",
+  };
+  return {
+    ...spec,
+    TaskTemplate: {
+      ...task,
+      ContainerSpec: { StopGracePeriod: 10 * second, DNSConfig: {}, ...task.ContainerSpec },
+      Resources: { Limits: {}, Reservations: {}, ...task.Resources },
+      RestartPolicy: {
+        Condition: isJob ? "on-failure" : "any",
+        Delay: 5 * second,
+        MaxAttempts: 0,
+        ...task.RestartPolicy,
+      },
+      Placement: task.Placement ?? {},
+    },
+    ...(!isJob && {
+      UpdateConfig: { ...update, ...spec.UpdateConfig },
+      RollbackConfig: { ...update, ...spec.RollbackConfig },
+    }),
+  };
+}

@@ -1,0 +1,150 @@
+import type { Instant } from "../../../base/clock.ts";
+import { formatWaitTime } from "../../../base/duration.ts";
+import type { NetworkId } from "../../../base/id.ts";
+import { isIpAddress } from "../../../base/ip/address.ts";
+import type * as answer from "../../../model/api/responses.ts";
+import { parseOnLost } from "../../../model/labels/service.ts";
+import { getPools } from "../../../model/network/addressing.ts";
+import { getVni } from "../../../model/network/encryption.ts";
+import type { Network } from "../../../model/network/network.ts";
+import type { TaskSpec } from "../../../model/service/spec.ts";
+import { type DesiredState, isTerminal, type Task } from "../../../model/task/task.ts";
+import type { IngressLookup } from "./ingress-attachment.ts";
+import { buildResponse, convertMeta, formatRfc3339, vniOption } from "./meta.ts";
+
+interface TaskContext {
+  /** Looks up the network of an attachment. */
+  readonly networkOf: (id: NetworkId) => Network | undefined;
+  readonly ingressOf?: IngressLookup;
+  readonly now: Instant;
+}
+
+/** Converts a task to Docker's API format. */
+export function convertTask(task: Task, { networkOf, ingressOf, now }: TaskContext): answer.Task {
+  const ingress = ingressOf?.(task);
+  const attachments = (ingress === undefined ? task.attachments : [ingress]).flatMap((attachment) => {
+    const network = networkOf(attachment.networkId);
+    if (network === undefined) return [];
+    const { address } = attachment; // The address is empty on an engine-local network. It is then omitted, because clients cannot parse an empty address.
+    const ipv6 = attachment.ipv6Address && { IPv6Addresses: [attachment.ipv6Address] };
+    return [{ Network: convertAttachedNetwork(network), ...(address !== "" && { Addresses: [address] }), ...ipv6 }];
+  });
+  return buildResponse<answer.Task>({
+    ...convertMeta(task.id, task.meta),
+    Labels: {},
+    Spec: convertTaskSpec(task.spec),
+    ServiceID: task.serviceId,
+    Slot: task.slot === 0 ? undefined : task.slot,
+    NodeID: task.nodeId,
+    Status: convertStatus(task, now),
+    DesiredState: getReportedDesiredState(task, now),
+    NetworksAttachments: attachments.length === 0 ? undefined : attachments,
+    GenericResources: task.genericResources,
+    JobIteration: task.jobIteration === undefined ? undefined : { Index: task.jobIteration },
+  });
+}
+
+/**
+ * Omits nameservers that are not IP addresses. Older versions stored such values, and a single one makes Go clients
+ * reject the whole list.
+ */
+export function convertTaskSpec(spec: TaskSpec): TaskSpec {
+  const { DNSConfig } = spec.ContainerSpec;
+  if (DNSConfig?.Nameservers === undefined || DNSConfig.Nameservers.every(isIpAddress)) return spec;
+  const Nameservers = DNSConfig.Nameservers.filter(isIpAddress);
+  return { ...spec, ContainerSpec: { ...spec.ContainerSpec, DNSConfig: { ...DNSConfig, Nameservers } } };
+}
+
+/**
+ * Returns the desired state to report. Clients assume that a task with the desired state "running" can serve traffic. A
+ * task on a down node is therefore reported as "shutdown" while it is being replaced, even though it is kept if the
+ * node returns.
+ */
+export function getReportedDesiredState(
+  { desiredState, away, status, serviceLabels }: Task,
+  now: Instant,
+): DesiredState {
+  if (away === undefined || isTerminal({ status }) || desiredState === "remove") return desiredState;
+  const onLost = parseOnLost(serviceLabels);
+  return onLost.kind === "replace" && away + onLost.afterMs <= now ? "shutdown" : desiredState;
+}
+
+function convertStatus(task: Task, now: Instant): answer.TaskStatus {
+  const { status } = task;
+  // An exited task has no PID or ports, although its row keeps the last reported values.
+  const { hostPorts = [], pid = 0 } = isTerminal(task) ? {} : status;
+  const error = describeRetry(task, now) ?? ((status.error ?? "") === "" ? describeWait(task, now) : status.error);
+  // Docker's clients show a task's error, but not its message.
+  const imageWarning = isTerminal(task) && status.state !== "complete" ? undefined : status.imageWarning;
+  const hasContainer = status.containerId !== undefined || status.exitCode !== undefined;
+  return buildResponse<answer.TaskStatus>({
+    Timestamp: formatRfc3339(status.timestamp),
+    State: status.state,
+    Message: status.message,
+    Err: error ?? imageWarning,
+    ImageWarning: imageWarning,
+    ContainerStatus: hasContainer
+      ? { ContainerID: status.containerId ?? "", PID: pid, ExitCode: status.exitCode ?? 0 }
+      : undefined,
+    PortStatus: hostPorts.length === 0 ? {} : { Ports: hostPorts },
+  });
+}
+
+/**
+ * Returns the restart message for a task that failed before its start time. The managers retry its slot at that time.
+ */
+function describeRetry(
+  { desiredState, status, startAfter = 0, restart, away }: Task,
+  now: Instant,
+): string | undefined {
+  const willRetry = isTerminal({ status }) && away === undefined && desiredState === "ready" && startAfter > now;
+  if (!willRetry) return undefined;
+  const attempt = (restart?.attempt ?? 0) + 1;
+  return `restarting in ${formatWaitTime(startAfter - now)}, attempt ${attempt}: ${status.error ?? status.message}`;
+}
+
+/** Explains why a task is waiting. The text goes into the error field, because task lists show that field. */
+function describeWait(
+  { desiredState, status, startAfter = 0, restart, away, serviceLabels }: Task,
+  now: Instant,
+): string | undefined {
+  if (isTerminal({ status })) return undefined;
+  if (away !== undefined) return `node has been down for ${formatWaitTime(now - away)}; task state is unknown`;
+  if (desiredState !== "ready") return undefined;
+  if (restart !== undefined && startAfter > now) {
+    return `restarting in ${formatWaitTime(startAfter - now)}, attempt ${restart.attempt}: ${restart.error}`;
+  }
+  const isFenced = parseOnLost(serviceLabels).kind === "fence" && startAfter <= now;
+  return isFenced ? "waiting for confirmation that the previous task has stopped" : undefined;
+}
+
+function convertAttachedNetwork(network: Network): answer.AttachedNetwork {
+  const { spec } = network;
+  const configs = getPools(network).map(({ subnet, gateway }) => ({ Subnet: subnet, Gateway: gateway }));
+  // Like Swarm, the spec shows the allocated gateway for a subnet that was requested without a gateway.
+  const requested = spec.IPAM.Config.flatMap(({ Subnet, IPRange }) =>
+    configs.filter((pool) => pool.Subnet === Subnet).map((pool) => ({ ...pool, ...(IPRange && { Range: IPRange }) })),
+  );
+  return {
+    ...convertMeta(network.id, network.meta),
+    Spec: {
+      Name: spec.Name,
+      Labels: spec.Labels,
+      DriverConfiguration: {
+        Name: spec.Driver,
+        ...(Object.keys(spec.Options).length > 0 && { Options: spec.Options }),
+      },
+      ...(spec.Ingress && { Ingress: true }),
+      ...(spec.Attachable && { Attachable: true }),
+      ...(spec.Internal && { Internal: true }),
+      ...(network.ipv6 !== undefined && { IPv6Enabled: true }),
+      IPAMOptions: { Driver: { Name: "default" }, ...(requested.length > 0 && { Configs: requested }) },
+      Scope: "swarm",
+    },
+    DriverState: {
+      Name: spec.Driver,
+      ...(network.vni !== 0 && { Options: { [vniOption]: String(getVni(network)) } }),
+    },
+    IPAMOptions: { Driver: { Name: "default" }, ...(configs.length > 0 && { Configs: configs }) },
+  };
+}

@@ -1,0 +1,179 @@
+import type { Clock, Random } from "../../../base/clock.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import {
+  type Destination,
+  type DoctorReport,
+  type DoctorStep,
+  doctorGroupMax,
+  type ProbeKind,
+  type ProbeResult,
+  type ProbeStep,
+  probeKinds,
+} from "../../../model/network/doctor.ts";
+import { splitHostPort } from "../../../model/network/host-port.ts";
+import { formatFullDiskMessage } from "../../../model/node/full-disk.ts";
+import type { Node } from "../../../model/node/node.ts";
+import { boundedString, choice, integer, list, objectSchema, readDocument } from "../../../model/parse/schema.ts";
+import { getDisabledControllers } from "../../../model/service/unsupported-limits.ts";
+import type { ManagerBackend } from "../backend.ts";
+import { type ClockReading, checkClocks } from "./clocks.ts";
+import { evaluateProbes } from "./evaluate.ts";
+import { Report } from "./report.ts";
+
+export interface DoctorOptions {
+  readonly manager: Pick<ManagerBackend, "view" | "questionsOf">;
+  readonly egress: Destination | undefined;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly signal: AbortSignal;
+}
+
+const concurrentGroupsMax = 16;
+const stepTimeoutsMs = { clock: 5_000, prepare: 15_000, probe: 30_000, finish: 15_000 } as const;
+
+const shortString = boundedString(1_000);
+const kind = choice(...(Object.keys(probeKinds) as ProbeKind[])); // The cast is needed because Object.keys loses the key type.
+const result = objectSchema<ProbeResult>(
+  { kind, peer: shortString, subject: shortString, failure: shortString },
+  { defaults: { kind: "mesh", subject: "" } },
+);
+const reply = objectSchema<{ results: readonly ProbeResult[] }>(
+  { results: list(result, 500) },
+  { defaults: { results: [] } },
+);
+const time = objectSchema<{ now: number }>({ now: integer }, { defaults: { now: 0 } });
+
+/** Runs connectivity tests between the given nodes. */
+export async function runDoctor(nodes: readonly Node[], options: DoctorOptions): Promise<DoctorReport> {
+  const run = new DoctorRun(options);
+  const groups = splitIntoGroups(
+    nodes.filter((node) => run.canTest(node)),
+    options.random,
+  );
+  const waiting = groups.values();
+  const work = async (): Promise<void> => {
+    for (const group of waiting) if (!options.signal.aborted) await run.test(group);
+  };
+  await Promise.all(Array.from({ length: concurrentGroupsMax }, work));
+  options.signal.throwIfAborted();
+  checkClocks(run.clocks, run.report);
+  return run.report.build({ Nodes: nodes.length, Groups: groups.length });
+}
+
+/** Splits the nodes into random groups, so that each run tests different pairs. */
+function splitIntoGroups(nodes: readonly Node[], random: Random): readonly (readonly Node[])[] {
+  const count = Math.ceil(nodes.length / doctorGroupMax);
+  const shuffled = nodes.map((node) => ({ node, lot: random.fraction() })).sort((left, right) => left.lot - right.lot);
+  return [
+    ...Map.groupBy(
+      shuffled.map(({ node }) => node),
+      (_, at) => at % count,
+    ).values(),
+  ];
+}
+
+class DoctorRun {
+  readonly report = new Report();
+  readonly clocks: ClockReading[] = [];
+  readonly #options: DoctorOptions;
+  readonly #managers: ProbeStep["managers"];
+
+  constructor(options: DoctorOptions) {
+    this.#options = options;
+    this.#managers = [...options.manager.view().nodes()].flatMap(({ id, manager, status }) => {
+      const { host, port } = splitHostPort(manager?.address ?? "");
+      return port === undefined || status.state === "down" ? [] : [{ id, host, port }];
+    });
+  }
+
+  /** Whether the node can be tested. If not, the reason is added to the report. */
+  canTest(node: Node): boolean {
+    const client = this.#options.manager.questionsOf(node.id);
+    const { state, message } = node.status;
+    if (client === undefined || state !== "ready") {
+      const cause = state === "ready" ? "is not connected to the leader" : `is ${state}${message && ` (${message})`}`;
+      this.report.add("node", [node], { cause, remedy: this.#getConnectionHint() });
+      return false;
+    }
+    const fullDisk = formatFullDiskMessage(node);
+    if (fullDisk !== undefined) {
+      const remedy = "free disk space on the node (see `docker system df`); it recovers automatically";
+      this.report.add("node", [node], { cause: `was not tested: ${fullDisk}`, remedy });
+      return false;
+    }
+    for (const { cause, fix } of getDisabledControllers(node))
+      this.report.add("node", [node], { cause, remedy: fix, isWarning: true });
+    if (client.knows("doctor")) return true;
+    const cause = "runs an older version of Skein and was not tested";
+    this.report.add("node", [node], { cause, remedy: "upgrade the node", isWarning: true });
+    return false;
+  }
+
+  async test(group: readonly Node[]): Promise<void> {
+    const { manager, egress } = this.#options;
+    const results = new Map<Node, ProbeResult[]>(group.map((node) => [node, []]));
+    /** A node that fails a step is dropped from the run, and other nodes' results about it are discarded. */
+    const runOnAll = async (work: (node: Node) => Promise<readonly ProbeResult[]>): Promise<void> => {
+      const runOnNode = async ([node, nodeResults]: [Node, ProbeResult[]]): Promise<void> => {
+        try {
+          nodeResults.push(...(await work(node)));
+        } catch (error) {
+          results.delete(node);
+          this.#recordFailure(node, error);
+        }
+      };
+      await Promise.all([...results].map(runOnNode));
+    };
+    await runOnAll((node) => this.#readClock(node).then(() => this.#step(node, { step: "prepare" })));
+    const nodes = [...results.keys()].map(({ id }) => id);
+    await runOnAll((node) =>
+      this.#step(node, {
+        step: "probe",
+        nodes,
+        managers: this.#managers,
+        neighbourTables: true,
+        conntrackTable: true,
+        ...(egress && { egress }),
+      }),
+    );
+    await runOnAll((node) => this.#step(node, { step: "finish" }));
+    for (const node of results.keys()) this.report.add("node", [node], undefined);
+    evaluateProbes(results, manager.view(), this.report);
+  }
+
+  async #readClock(node: Node): Promise<void> {
+    const { clock } = this.#options;
+    const before = clock.now();
+    const { now } = readDocument(time, await this.#request(node, "clock", null, stepTimeoutsMs.clock));
+    const errorMs = (clock.now() - before) / 2;
+    this.clocks.push({ node, aheadMs: now - before - errorMs, errorMs });
+  }
+
+  async #step(node: Node, step: DoctorStep): Promise<readonly ProbeResult[]> {
+    return readDocument(reply, await this.#request(node, "doctor", step, stepTimeoutsMs[step.step])).results;
+  }
+
+  /** Ignores client disconnects, so that nodes can still clean up their test resources. */
+  async #request({ id }: Node, topic: string, body: unknown, ms: number): Promise<unknown> {
+    const client = this.#options.manager.questionsOf(id);
+    if (client === undefined) throw new Error("the node lost its connection to the leader");
+    return await withTimeout(ms, new AbortController().signal, (signal) => client.ask(topic, body, signal));
+  }
+
+  #recordFailure(node: Node, error: unknown): void {
+    const isTimeout = error instanceof Error && error.name === "TimeoutError";
+    const problem = isTimeout
+      ? { cause: "does not respond to the leader", remedy: this.#getConnectionHint() }
+      : {
+          cause: `could not be tested: ${getErrorMessage(error)}`,
+          remedy: "check the node's skeind log and try again",
+        };
+    this.report.add("node", [node], problem);
+  }
+
+  #getConnectionHint(): string {
+    const ports = [...new Set(this.#managers.map(({ port }) => port))].join(", ");
+    return `check that skeind is running on the node and can reach the managers on TCP ${ports}; run \`docker info\` on the node for details`;
+  }
+}

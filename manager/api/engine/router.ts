@@ -1,0 +1,97 @@
+import type { NodeId } from "../../../base/id.ts";
+import type { Caller } from "../../../model/cluster/access.ts";
+import type { Call, LocalContext } from "../call.ts";
+import { tryCluster } from "../forwarding/try-cluster.ts";
+import { asString, getField } from "../json.ts";
+import { createEngine, type Engine } from "./engine.ts";
+import { restrictEngine } from "./restricted-engine.ts";
+import { restrictTarget } from "./restricted-target.ts";
+import { type EngineTarget, normalizeUrl, targetUrlPattern } from "./target.ts";
+import { VisibleObjects } from "./visible-objects.ts";
+
+/**
+ * The number of exec sessions to cache. Each is used three or four times in quick succession, unless it is an
+ * interactive shell.
+ */
+const sessionsMax = 1_000;
+
+/**
+ * Finds the engine that has a container: the local engine or, on a manager, the engine of the node that runs the task.
+ * This makes `docker exec`, `logs`, `cp` and similar commands work for every task from any manager.
+ */
+export class EngineRouter {
+  readonly #context: Omit<LocalContext, "engines">;
+  readonly #remoteEngines = new Map<NodeId, Engine>();
+  /** Maps exec sessions created through this node to their nodes, in least recently used order. */
+  readonly #sessions = new Map<string, NodeId>();
+
+  constructor(context: Omit<LocalContext, "engines">) {
+    this.#context = context;
+  }
+
+  /**
+   * Throws UNAVAILABLE if the local engine does not respond, and NOT_FOUND or FORBIDDEN if the caller may not see or
+   * use the container.
+   */
+  async resolveTarget(url: string, caller: Caller, signal: AbortSignal): Promise<EngineTarget> {
+    if (caller.role === "admin") return await this.#resolveTarget(url, signal);
+    return await restrictTarget(
+      await this.#resolveTarget(normalizeUrl(url), signal),
+      this.#getVisibleObjects(caller),
+      signal,
+    );
+  }
+
+  /** Returns the local engine, restricted to the caller's permissions. */
+  getLocalEngine(caller: Caller): Engine {
+    const { engine } = this.#context;
+    return caller.role === "admin" ? engine : restrictEngine(engine, this.#getVisibleObjects(caller));
+  }
+
+  #getVisibleObjects(caller: Caller): VisibleObjects {
+    return new VisibleObjects(caller, () => this.#context.node.appliedRows());
+  }
+
+  async #resolveTarget(url: string, signal: AbortSignal): Promise<EngineTarget> {
+    const local = { engine: this.#context.engine, url };
+    const [, version = "", noun, key = "", rest = ""] = targetUrlPattern.exec(url) ?? [];
+    if (noun === undefined) return local;
+    await this.#context.node.waitUntilSettled();
+    if (!this.#context.node.state().hasLeader) return local;
+    if (noun === "exec") {
+      const nodeId = this.#sessions.get(key);
+      if (nodeId === undefined) return local;
+      this.recordSession(key, nodeId);
+      return { engine: this.#getEngine(nodeId), url, nodeId };
+    }
+    if ((await this.#context.engine.get(`/containers/${key}/json`, signal)).status !== 404) return local;
+    const path = `/skein/v1/containers/${key}`;
+    const found = await tryCluster(this.#context, createInternalCall(path, signal));
+    const [nodeId, id] = [getField(found.value, "NodeID") as NodeId, asString(getField(found.value, "ID"))];
+    if (found.refusal !== undefined) throw found.refusal;
+    if (found.status !== 200) return local; // The managers cannot find the container either, so let the local engine return 404.
+    const named = { engine: local.engine, url: `${version}/containers/${id}${rest}` };
+    // The container may be local after all, if the client used a name that the engine does not recognize.
+    return nodeId === this.#context.node.state().nodeId ? named : { ...named, engine: this.#getEngine(nodeId), nodeId };
+  }
+
+  /** Records the node of an exec session and marks the session as recently used. */
+  recordSession(session: string, nodeId: NodeId): void {
+    this.#sessions.delete(session);
+    const [oldest] = this.#sessions.keys();
+    if (oldest !== undefined && this.#sessions.size >= sessionsMax) this.#sessions.delete(oldest);
+    this.#sessions.set(session, nodeId);
+  }
+
+  #getEngine(nodeId: NodeId): Engine {
+    const engine = this.#remoteEngines.get(nodeId) ?? createEngine(() => this.#context.node.connectToEngine(nodeId));
+    this.#remoteEngines.set(nodeId, engine);
+    return engine;
+  }
+}
+
+function createInternalCall(path: string, signal: AbortSignal): Call {
+  const caller = { name: "skeind", role: "admin" } as const;
+  const defaults = { params: {}, query: new URLSearchParams(), headers: {}, body: new Uint8Array(), caller };
+  return { ...defaults, method: "GET", url: path, path, minor: 0, signal };
+}

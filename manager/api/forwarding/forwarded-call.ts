@@ -1,0 +1,59 @@
+import type { Caller } from "../../../model/cluster/access.ts";
+import type { ForwardedRequest } from "../backend.ts";
+import type { Call } from "../call.ts";
+import { checkVersion, splitUrl, splitVersion } from "../http/api-version.ts";
+
+/** Identifies the client in requests between managers. It is stripped from client requests. */
+export const callerHeader = "skein-caller";
+
+/**
+ * The URL prefix for non-admin clients. Older leaders without access control would run their requests as root, and the
+ * prefix makes those leaders return 404 instead.
+ */
+const nonAdminPrefix = "/skein/v1/as/";
+
+/**
+ * Older leaders reject a URL with an API version above 1.50. So a forwarded URL has at most that version, and this header
+ * has the client's minor version.
+ */
+const minorHeader = "skein-api-minor";
+const forwardedMinorMax = 50;
+
+/** Encodes a client's call for forwarding from a follower to the leader. */
+export function encodeForwardedCall(call: Call): ForwardedRequest {
+  const { method, body, caller, minor } = call;
+  const url = minor > forwardedMinorMax ? call.url.replace(/^\/v\d+\.\d+/, `/v1.${forwardedMinorMax}`) : call.url;
+  const headers = { ...call.headers, [minorHeader]: String(minor) };
+  const encodedCaller = Buffer.from(JSON.stringify(caller)).toString("base64url");
+  if (caller.role !== "admin") return { method, path: `${nonAdminPrefix}${encodedCaller}${url}`, headers, body };
+  return { method, path: url, headers: { ...headers, [callerHeader]: encodedCaller }, body };
+}
+
+/** Decodes a call that a follower forwarded. Throws BAD_REQUEST. */
+export function decodeForwardedCall(request: ForwardedRequest, signal: AbortSignal): Call {
+  const { method, body } = request;
+  const { [callerHeader]: encodedCaller, [minorHeader]: minor, ...headers } = request.headers;
+  const [, limited, rest = ""] = /^\/skein\/v1\/as\/([\w-]+)(\/.*)$/s.exec(request.path) ?? [];
+  const url = limited === undefined ? request.path : rest;
+  const { path, query } = splitUrl(url);
+  const version = splitVersion(path);
+  checkVersion(version);
+  return {
+    method,
+    url,
+    path: version.path,
+    params: {},
+    query: new URLSearchParams(query),
+    headers,
+    body,
+    minor: Number(minor) || version.minor,
+    caller: decodeCaller(limited ?? encodedCaller),
+    signal,
+  };
+}
+
+/** Older followers without access control serve only root and send no caller. */
+function decodeCaller(encodedCaller: string | undefined): Caller {
+  if (encodedCaller === undefined) return { name: "", role: "admin" };
+  return JSON.parse(Buffer.from(encodedCaller, "base64url").toString("utf8")) as Caller; // The cast is safe because another manager wrote the value.
+}

@@ -1,0 +1,142 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { SkeinError } from "../../../base/error.ts";
+import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import type { TableName } from "../../../model/cluster/view.ts";
+import { FakeEndpoint, type Reply } from "../test/fake-endpoint.ts";
+import { sample } from "../test/fake-manager.ts";
+
+let endpoint: FakeEndpoint;
+beforeEach(async () => {
+  endpoint = await FakeEndpoint.start();
+  endpoint.manager.put("service", sample.service("svconesvconesvconesvconesvc", sample.spec("web")));
+  endpoint.manager.put("network", sample.network("netonenetonenetonenetonen", "shop"));
+  endpoint.manager.put("node", sample.node("nodeone", "one"));
+  endpoint.manager.put("secret", sample.secret("secone", "key"));
+  endpoint.manager.put("config", sample.config("conone", "conf"));
+  endpoint.manager.answer = () => result;
+});
+afterEach(() => endpoint.stop());
+
+const result: CommandResult = { id: "idofwhatwasmade0000000000", warnings: ["careful", "slow"] };
+const key = "0123456789abcdefghijkl";
+const body = { Name: "web", TaskTemplate: { ContainerSpec: { Image: "busybox" } } };
+
+/** Stores the result of the change, as the leader does when it commits the change. */
+function storeResult(command: Command | undefined): void {
+  const { id = "", digest = "" } = command?.key ?? {};
+  endpoint.manager.put("keyedChange", { id, meta: { version: 1, createdAt: 0, updatedAt: 0 }, digest, result });
+}
+
+function change(
+  line: string,
+  sent: unknown,
+  headers: Record<string, string> = { "idempotency-key": key },
+): Promise<Reply> {
+  const [method = "", path = ""] = line.split(" ");
+  return endpoint.send(method, path, sent, { "content-type": "application/json", ...headers });
+}
+
+const changes: readonly (readonly [string, unknown?])[] = [
+  ["POST /services/create", body],
+  ["POST /services/web/update?version=7", body],
+  ["DELETE /services/web"],
+  ["POST /skein/v1/services/web/stop"],
+  ["POST /skein/v1/services/web/start"],
+  ["POST /skein/v1/services/web/restart"],
+  ["POST /skein/v1/services/web/rebalance"],
+  ["POST /skein/v1/services/web/rollback?to=1"],
+  ["POST /networks/create", { Name: "back", Driver: "overlay" }],
+  ["DELETE /networks/shop"],
+  ["POST /nodes/one/update?version=7", { Role: "worker", Availability: "drain" }],
+  ["DELETE /nodes/one?force=1"],
+  ["POST /secrets/create", { Name: "a", Data: "eA==" }],
+  ["POST /secrets/key/update?version=7", { Name: "key" }],
+  ["DELETE /secrets/key"],
+  ["POST /configs/create", { Name: "a", Data: "eA==" }],
+  ["POST /configs/conf/update?version=7", { Name: "conf" }],
+  ["DELETE /configs/conf"],
+  ["POST /swarm/update?version=7&rotateWorkerToken=1", { Name: "default" }],
+];
+
+test.each(changes)(
+  "%s returns the first response and is not repeated when retried with the same key",
+  async (line, sent) => {
+    const first = await change(line, sent);
+    expect(first.status).toBeLessThan(300);
+    expect(endpoint.manager.commands).toHaveLength(1);
+    storeResult(endpoint.manager.commands[0]);
+    // By the time of a retry, the target object may have been changed or removed.
+    const tables: readonly TableName[] = ["service", "network", "node", "secret", "config"];
+    for (const table of tables) endpoint.manager.tables[table].clear();
+    const { headers: _, ...again } = await change(line, sent);
+    expect(again).toEqual({ status: first.status, text: first.text, value: first.value });
+    expect(endpoint.manager.commands).toHaveLength(1);
+  },
+);
+
+test("rejects a different request that reuses a key", async () => {
+  await change("POST /services/create", body);
+  storeResult(endpoint.manager.commands[0]);
+  for (const [line, sent] of [
+    ["POST /services/create", { ...body, Name: "other" }],
+    ["DELETE /services/web", undefined],
+  ] as const) {
+    const reply = await change(line, sent);
+    expect(reply).toMatchObject({
+      status: 409,
+      value: { message: expect.stringContaining("use a new key for each request") },
+    });
+  }
+  expect(endpoint.manager.commands).toHaveLength(1);
+});
+
+test("rejects a guessable key and ignores a key on a read request", async () => {
+  const headers = { "idempotency-key": "1" };
+  const reply = await change("POST /services/create", body, headers);
+  expect(reply).toMatchObject({ status: 400, value: { message: expect.stringContaining("invalid Idempotency-Key") } });
+  expect((await endpoint.get("/services", headers)).status).toBe(200);
+});
+
+test("submits no key when the request has none", async () => {
+  await change("POST /services/create", body, {});
+  expect(endpoint.manager.commands[0]).not.toHaveProperty("key");
+});
+
+test("ignores a request digest sent by the client", async () => {
+  const forged = { "idempotency-key": key, "skein-change-digest": "forged" };
+  await change("POST /services/create", body, forged);
+  expect(endpoint.manager.commands[0]?.key?.digest).toMatch(/^[\w-]{22}$/);
+});
+
+/** Makes the leader fail once with that error, and then work again. */
+function failLeaderOnce(code: "NO_LEADER" | "OUTCOME_UNKNOWN"): void {
+  endpoint.manager.answer = () => {
+    endpoint.manager.answer = () => result;
+    throw new SkeinError(code, {});
+  };
+}
+
+test("retries at the next leader when the change was definitely not applied", async () => {
+  failLeaderOnce("NO_LEADER");
+  expect((await change("POST /services/create", body, {})).status).toBe(201);
+});
+
+test("retries a change with an unknown outcome only if it has an idempotency key", async () => {
+  failLeaderOnce("OUTCOME_UNKNOWN");
+  expect((await change("POST /services/create", body)).status).toBe(201);
+  failLeaderOnce("OUTCOME_UNKNOWN");
+  const reply = await change("POST /services/create", body, {});
+  expect(reply).toMatchObject({ status: 503, value: { message: expect.stringContaining("outcome unknown") } });
+  expect(reply.headers["retry-after"]).toBeUndefined();
+});
+
+test("tells the client when a retry is safe", async () => {
+  endpoint.node.route = () => {
+    throw new SkeinError("NO_LEADER", {});
+  };
+  expect((await endpoint.get("/services")).headers["retry-after"]).toBe("1");
+  endpoint.node.route = () => {
+    throw new SkeinError("NOT_MANAGER", {});
+  };
+  expect((await endpoint.get("/services")).headers["retry-after"]).toBeUndefined();
+});

@@ -1,0 +1,95 @@
+import { createHash } from "node:crypto";
+import { SkeinError } from "../../../base/error.ts";
+import type { CommandResult } from "../../../model/cluster/command.ts";
+import { getStoredResult, type IdempotencyKey } from "../../../model/cluster/idempotency.ts";
+import { type ApiResponse, type Call, type ClusterRoute, empty, json } from "../call.ts";
+import { withSubmit } from "./presumed-leader.ts";
+
+/** A client that repeats a write with the same value in this header gets the response to the first attempt. */
+const keyHeader = "idempotency-key";
+/**
+ * Sent between managers. Holds the digest of the client's original request, because some requests are rewritten on the
+ * way, for example to resolve a name.
+ */
+const digestHeader = "skein-change-digest";
+
+interface RequestHead {
+  readonly method: string;
+  readonly headers: object;
+}
+type ClientRequest = Pick<Call, "method" | "url" | "headers" | "body">;
+
+export function isRead({ method }: Pick<Call, "method">): boolean {
+  return method === "GET" || method === "HEAD";
+}
+
+/** Whether the call is a write with an idempotency key, which managers apply at most once. */
+export function hasIdempotencyKey(call: RequestHead): boolean {
+  return !isRead(call) && keyHeader in call.headers;
+}
+
+/** Whether the call can safely reach the managers twice. */
+export function isIdempotent(call: RequestHead): boolean {
+  return isRead(call) || hasIdempotencyKey(call);
+}
+
+/**
+ * Returns the client's headers with the request digest added. Only the receiving manager may set the digest, so a
+ * client's value is dropped.
+ */
+export function withDigest({ method, url, headers, body }: ClientRequest): Call["headers"] {
+  const { [digestHeader]: _, ...clientHeaders } = headers;
+  const id = clientHeaders[keyHeader];
+  if (id === undefined) return digestHeader in headers ? clientHeaders : headers;
+  return { ...clientHeaders, [digestHeader]: hashRequest({ method, url, headers, body }) };
+}
+
+/**
+ * Wraps the route so that a write with an idempotency key is applied once, and retries get the stored response. Throws
+ * BAD_REQUEST for an invalid key.
+ */
+export function withIdempotency(route: ClusterRoute, call: Call): ClusterRoute {
+  const key = isRead(call) ? undefined : parseIdempotencyKey(call);
+  if (key === undefined) return route;
+  return {
+    ...route,
+    handle: async (manager, matched) => {
+      // Checked before the route looks up its target, which the first attempt may have removed.
+      const stored = getStoredResult(key, manager.view().keyedChange(key.id));
+      if (stored !== undefined) return rebuildResponse(route, stored);
+      const managerWithKey = withSubmit(manager, (command, signal) => manager.submit({ ...command, key }, signal));
+      return await route.handle(managerWithKey, matched);
+    },
+  };
+}
+
+function parseIdempotencyKey(call: ClientRequest): IdempotencyKey | undefined {
+  const id = call.headers[keyHeader];
+  if (id === undefined) return undefined;
+  if (!/^[\w.:+/="-]{16,128}$/.test(id)) {
+    const reason =
+      "invalid Idempotency-Key: use 16 to 128 letters, digits or dashes, generated randomly for each change";
+    throw new SkeinError("BAD_REQUEST", { reason });
+  }
+  return { id, digest: call.headers[digestHeader] ?? hashRequest(call) };
+}
+
+/** The digest includes the key, so that it cannot reveal whether two secrets are equal. */
+function hashRequest({ method, url, headers, body }: ClientRequest): string {
+  const head = JSON.stringify([headers[keyHeader], method, url]);
+  return createHash("sha256").update(head).update(body).digest("base64url").slice(0, 22);
+}
+
+/** Reconstructs the response to the first attempt from the route and the command's stored result. */
+function rebuildResponse({ method, path }: ClusterRoute, { id, warnings }: CommandResult): ApiResponse {
+  const noun = path.split("/")[1] ?? "";
+  const isSecretOrConfig = noun === "secrets" || noun === "configs";
+  const reportedWarnings = warnings.length === 0 ? null : warnings;
+  if (method === "DELETE") return empty(isSecretOrConfig || noun === "networks" ? 204 : 200);
+  if (path === "/networks/create") return json(201, { Id: id, Warning: warnings.join("; ") });
+  if (path.endsWith("/create"))
+    return json(201, isSecretOrConfig ? { ID: id } : { ID: id, Warnings: reportedWarnings });
+  return isSecretOrConfig || noun === "nodes" || noun === "swarm"
+    ? empty(200)
+    : json(200, { Warnings: reportedWarnings });
+}

@@ -1,0 +1,73 @@
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { SkeinError } from "../../../base/error.ts";
+import { FakeEndpoint } from "../test/fake-endpoint.ts";
+
+let endpoint: FakeEndpoint;
+/** Records whether the quorum check ran before or after the rows were read. `leads` is the check's result. */
+let quorumChecks: string[];
+let isLeader: boolean;
+
+beforeEach(async () => {
+  endpoint = await FakeEndpoint.start();
+  quorumChecks = [];
+  isLeader = true;
+  const { manager, node } = endpoint;
+  const confirm = (): Promise<boolean> => {
+    quorumChecks.push("after");
+    return Promise.resolve(isLeader);
+  };
+  node.presumed = { manager, confirm };
+  const usual = node.route;
+  node.route = () => {
+    quorumChecks.push("before");
+    return usual();
+  };
+});
+afterEach(() => endpoint.stop());
+
+const secret = { Name: "s1", Labels: {}, Data: "YQ==" };
+
+describe("a write on an unconfirmed leader", () => {
+  test("needs no quorum check because its commit confirms leadership", async () => {
+    const reply = await endpoint.post("/secrets/create", secret);
+    expect(reply.status).toBe(201);
+    expect(quorumChecks).toEqual([]);
+    expect(endpoint.manager.commands.map(({ kind }) => kind)).toEqual(["createSecret"]);
+  });
+
+  test("confirms leadership with a quorum before returning an error raised before submission", async () => {
+    const reply = await endpoint.send("DELETE", "/secrets/none", undefined, {});
+    expect(reply.status).toBe(404);
+    expect(quorumChecks).toEqual(["after"]);
+  });
+
+  test("is retried from scratch when the leader turns out to be stale", async () => {
+    isLeader = false;
+    const reply = await endpoint.send("DELETE", "/secrets/none", undefined, {});
+    expect(reply.status).toBe(404);
+    expect(quorumChecks).toEqual(["after", "before"]);
+    expect(endpoint.manager.commands).toEqual([]);
+  });
+
+  test("is not retried when the commit rejects it", async () => {
+    isLeader = false;
+    endpoint.manager.answer = () => {
+      throw new SkeinError("OUTCOME_UNKNOWN", {});
+    };
+    const reply = await endpoint.post("/secrets/create", secret);
+    expect(reply.status).toBe(503);
+    expect(quorumChecks).toEqual([]);
+    expect(endpoint.manager.commands).toHaveLength(1);
+  });
+});
+
+test("confirms leadership before a read", async () => {
+  await endpoint.get("/secrets");
+  expect(quorumChecks).toEqual(["before"]);
+});
+
+test("takes the normal path on a manager that is not the leader", async () => {
+  endpoint.node.presumed = undefined;
+  await endpoint.post("/secrets/create", secret);
+  expect(quorumChecks).toEqual(["before"]);
+});

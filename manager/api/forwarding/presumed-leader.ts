@@ -1,0 +1,66 @@
+import type { ManagerBackend, NodeBackend, PresumedLeader } from "../backend.ts";
+import type { ApiResponse, Call, ClusterRoute } from "../call.ts";
+
+/**
+ * Runs a write on this node if it considers itself the leader. Returns undefined if nothing was done and the call must
+ * take the normal path, which confirms leadership with a quorum before reading. A write can skip that check: if its
+ * entry was proposed after the read and commits in the leader's own term, no other leader had committed anything by
+ * then (docs/adr/0007). A response without such an entry, such as a validation error, is confirmed with a quorum first.
+ */
+export async function writeOnPresumedLeader(
+  node: NodeBackend,
+  route: ClusterRoute,
+  call: Call,
+): Promise<ApiResponse | undefined> {
+  const leader = call.method === "GET" || call.method === "HEAD" ? undefined : node.presumedLeader();
+  if (leader === undefined) return undefined;
+  const tracker = new SubmitTracker(leader);
+  const isLeadershipConfirmed = async (): Promise<boolean> =>
+    tracker.hasSubmitted || (await leader.confirm(call.signal));
+  let response: ApiResponse;
+  try {
+    response = await route.handle(tracker.manager, call);
+  } catch (error) {
+    if (await isLeadershipConfirmed()) throw error;
+    return undefined;
+  }
+  return (await isLeadershipConfirmed()) ? response : undefined;
+}
+
+/** Records whether the route submitted a command. If so, its response or error is based on up-to-date rows. */
+class SubmitTracker {
+  hasSubmitted = false;
+  readonly manager: ManagerBackend;
+
+  constructor({ manager }: PresumedLeader) {
+    this.manager = withSubmit(manager, (command, signal) => {
+      this.hasSubmitted = true;
+      return manager.submit(command, signal);
+    });
+  }
+}
+
+/** Returns a copy of the manager with `submit` replaced. */
+export function withSubmit(manager: ManagerBackend, submit: ManagerBackend["submit"]): ManagerBackend {
+  return {
+    submit,
+    view: () => manager.view(),
+    now: () => manager.now(),
+    managerStates: () => manager.managerStates(),
+    isUpToDate: (task) => manager.isUpToDate(task),
+    wasAskedAgain: (service) => manager.wasAskedAgain(service),
+    noteAskedAgain: (service) => manager.noteAskedAgain(service),
+    usage: manager.usage,
+    moves: (id) => manager.moves(id),
+    explain: (service) => manager.explain(service),
+    outage: (node, cause) => manager.outage(node, cause),
+    questionsOf: (node) => manager.questionsOf(node),
+    mintToken: () => manager.mintToken(),
+    prepareCa: (config) => manager.prepareCa(config),
+    mintUnlockKey: () => manager.mintUnlockKey(),
+    logs: (request, signal) => manager.logs(request, signal),
+    watch: (signal) => manager.watch(signal),
+    latestEvents: () => manager.latestEvents(),
+    snapshot: () => manager.snapshot(),
+  };
+}

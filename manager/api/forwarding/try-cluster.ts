@@ -1,0 +1,53 @@
+import { SkeinError } from "../../../base/error.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import { type BufferedResponse, bufferResponse, type Call, json, type LocalContext } from "../call.ts";
+
+/** The result of a cluster call, including a failure to reach the cluster. */
+export interface ClusterResult {
+  readonly status: number;
+  /** The JSON body, or `{ message }`. */
+  readonly value: unknown;
+  /** Set if this node could not reach the managers at all. */
+  readonly refusal?: SkeinError;
+}
+
+/**
+ * Long enough for an election, which takes a second or two. After this timeout the node responds with local data only.
+ */
+const clusterTimeoutMs = 3_000;
+
+/**
+ * Runs a cluster route whose result is only one part of a local route's response. Errors are therefore returned rather
+ * than thrown.
+ */
+export async function tryCluster(context: Pick<LocalContext, "cluster" | "node">, call: Call): Promise<ClusterResult> {
+  const { status, body, refusal } = await tryClusterUnparsed(context, call);
+  return { status, value: JSON.parse(body.toString("utf8")), ...(refusal !== undefined && { refusal }) };
+}
+
+/** Like `tryCluster`, for a response that can be too large to parse in one event loop iteration. */
+export async function tryClusterUnparsed(
+  context: Pick<LocalContext, "cluster" | "node">,
+  call: Call,
+): Promise<BufferedResponse & Pick<ClusterResult, "refusal">> {
+  try {
+    return await bufferResponse(
+      withTimeout(clusterTimeoutMs, call.signal, (signal) => context.cluster({ ...call, signal })),
+    );
+  } catch (cause) {
+    const error = isTimeout(cause) && !call.signal.aborted ? createTimeoutError(context) : cause;
+    if (!(error instanceof SkeinError)) throw error;
+    const response = await bufferResponse(Promise.resolve(json(error.http, { message: error.clientText })));
+    // Any other error is the cluster's response to the call, just as if a remote leader had sent it.
+    return error.http === 503 ? { ...response, refusal: error } : response;
+  }
+}
+
+function isTimeout(error: unknown): boolean {
+  return error instanceof Error && error.name === "TimeoutError";
+}
+
+function createTimeoutError({ node }: Pick<LocalContext, "node">): SkeinError {
+  const reason = `the swarm's leader did not respond within ${clusterTimeoutMs / 1_000} seconds`;
+  return node.state().hasLeader ? new SkeinError("UNAVAILABLE", { reason }) : new SkeinError("NO_LEADER", {});
+}

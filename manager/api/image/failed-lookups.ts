@@ -1,0 +1,25 @@
+import type { Caller } from "../../../model/cluster/access.ts";
+
+const keepMs = 60_000;
+const sizeMax = 100;
+
+/**
+ * Recent failures of `GET /distribution`. After such a failure, clients send an update with the tag alone and drop the
+ * registry's error, so this is the only record of why the update has no digest.
+ */
+export class FailedLookups {
+  readonly #failures = new Map<string, { readonly reason: string; readonly until: number }>();
+
+  record({ name }: Caller, image: string, reason: string): void {
+    const [oldest] = this.#failures.keys();
+    if (oldest !== undefined && this.#failures.size >= sizeMax) this.#failures.delete(oldest);
+    this.#failures.set(`${image} ${name}`, { reason, until: performance.now() + keepMs });
+  }
+
+  /** Returns the failure reason and removes it from the cache. */
+  take({ name }: Caller, image: string): string | undefined {
+    const failure = this.#failures.get(`${image} ${name}`);
+    this.#failures.delete(`${image} ${name}`);
+    return failure !== undefined && performance.now() < failure.until ? failure.reason : undefined;
+  }
+}

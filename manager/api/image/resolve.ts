@@ -1,0 +1,109 @@
+import { getErrorMessage } from "../../../base/error.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import { getAuthForImage, getRepository, withBoundAuth } from "../../../model/service/registry-auth.ts";
+import type { Placement } from "../../../model/service/spec.ts";
+import { isVisible } from "../../authz/rbac/visible-view.ts";
+import { type BufferedResponse, bufferResponse, type Call, json, type LocalContext } from "../call.ts";
+import { asArray, asString, getField } from "../json.ts";
+import { listVisibleServices } from "../rows.ts";
+
+const registryTimeoutMs = 30_000;
+/** Registries lock an account after many failed logins. */
+const storedAttemptsMax = 3;
+
+/**
+ * Relays `GET /distribution/{image}/json` to the engine. If the client sent no credentials and the request fails, retries
+ * with the stored credentials of the caller's services in the same repository, `serviceId`'s first.
+ */
+export async function inspectDistribution(
+  context: LocalContext,
+  call: Call,
+  image: string,
+  serviceId = "",
+): Promise<BufferedResponse> {
+  const { "x-registry-auth": sent = "", ...headers } = call.headers;
+  const attempts = async (signal: AbortSignal): Promise<BufferedResponse> => {
+    const relay = (auth: string): Promise<BufferedResponse> => {
+      const withAuth = auth === "" ? headers : { ...headers, "x-registry-auth": toPaddedBase64Url(auth) };
+      return bufferResponse(context.engine.relay({ ...call, headers: withAuth, signal }));
+    };
+    let response = await relay(sent);
+    if (response.status === 200 || !/^(e30=*)?$/.test(sent)) return response;
+    for (const auth of findStoredCredentials(context, call, image, serviceId)) {
+      response = await relay(auth);
+      if (response.status === 200) break;
+    }
+    return response;
+  };
+  return await withTimeout(registryTimeoutMs, call.signal, (signal) =>
+    attempts(signal).catch((error: unknown) => {
+      if (!signal.aborted || call.signal.aborted) throw error;
+      const reason = `no response from the registry in ${registryTimeoutMs / 1_000}s`;
+      return bufferResponse(Promise.resolve(json(503, { message: reason })));
+    }),
+  );
+}
+
+/** Engines silently ignore credentials in any other base64 variant, which older `skein` versions and some SDKs send. */
+function toPaddedBase64Url(auth: string): string {
+  return auth
+    .replaceAll("+", "-")
+    .replaceAll("/", "_")
+    .padEnd(Math.ceil(auth.length / 4) * 4, "=");
+}
+
+function findStoredCredentials(
+  context: LocalContext,
+  { caller }: Call,
+  image: string,
+  serviceId: string,
+): readonly string[] {
+  const rows = context.node.appliedRows();
+  const repository = getRepository(image);
+  const credentials = (rows === undefined ? [] : listVisibleServices(rows))
+    .filter((service) => service.registryAuth !== undefined && isVisible(caller, "service", service))
+    .filter(({ id, spec }) => id === serviceId || getRepository(spec.TaskTemplate.ContainerSpec.Image) === repository)
+    .sort(
+      (left, right) =>
+        Number(right.id === serviceId) - Number(left.id === serviceId) || right.meta.version - left.meta.version,
+    )
+    .flatMap((service) => getAuthForImage(withBoundAuth(service).registryAuth ?? "", image) ?? []);
+  return [...new Set(credentials)].slice(0, storedAttemptsMax);
+}
+
+export function errorMessageOf({ status, body }: BufferedResponse): string {
+  try {
+    return asString(getField(JSON.parse(body.toString("utf8")), "message")) || `status ${status}`;
+  } catch {
+    return body.toString("utf8"); // The body is not JSON, so use it as the message.
+  }
+}
+
+type Resolution =
+  | { readonly digest: string; readonly platforms: NonNullable<Placement["Platforms"]> }
+  | { readonly failure: string };
+
+/** Looks up the digest and platforms of a tag. `call` is a GET request for the tag's distribution route. */
+export async function resolveTag(
+  context: LocalContext,
+  call: Call,
+  image: string,
+  serviceId: string,
+): Promise<Resolution> {
+  try {
+    const response = await inspectDistribution(context, call, image, serviceId);
+    if (response.status !== 200) return { failure: errorMessageOf(response) };
+    const found: unknown = JSON.parse(response.body.toString("utf8"));
+    const digest = asString(getField(getField(found, "Descriptor"), "digest"));
+    if (digest === "") return { failure: "the registry returned no digest" };
+    const platforms = asArray(getField(found, "Platforms")).map((platform) => {
+      const architecture = asString(getField(platform, "architecture"));
+      // Leaves the architecture unconstrained for 32-bit ARM, because nodes report it under many names.
+      return { Architecture: architecture === "arm" ? "" : architecture, OS: asString(getField(platform, "os")) };
+    });
+    return { digest, platforms };
+  } catch (error) {
+    if (call.signal.aborted) throw error;
+    return { failure: getErrorMessage(error) };
+  }
+}

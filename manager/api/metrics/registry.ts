@@ -1,0 +1,146 @@
+import { collectDefaultMetrics, Gauge, Registry } from "prom-client";
+import type { View } from "../../../model/cluster/view.ts";
+import { isStopped } from "../../../model/labels/stopped.ts";
+import { getExhaustedDirectories } from "../../../model/node/full-disk.ts";
+import type { Node } from "../../../model/node/node.ts";
+import { findPreviousEntries } from "../../../model/node/rejoin.ts";
+import { findLastRun } from "../../../model/service/job-run.ts";
+import { getMode, type Service } from "../../../model/service/service.ts";
+import { taskStates } from "../../../model/task/task.ts";
+import type { ManagerBackend, NodeBackend } from "../backend.ts";
+import { parseLenientBoolean } from "../http/query.ts";
+import { countRunning } from "../overview/task-problem.ts";
+import { listVisibleServices } from "../rows.ts";
+import { renderUsageMetrics } from "./usage.ts";
+
+const hourMs = 3_600_000;
+
+/**
+ * This node's Prometheus metrics. Names that begin with `swarm_` match Docker Engine's. Only the leader reports
+ * cluster-wide metrics, so that a sum over all nodes counts them once.
+ */
+export class Metrics {
+  readonly #registry = new Registry();
+  readonly #node: NodeBackend;
+  readonly #gauges = {
+    build: this.#gauge("skein_build_info", "Version of skeind", ["version"]),
+    node: this.#gauge("swarm_node_info", "IDs of this node and its swarm", ["node_id", "swarm_id"]),
+    isManager: this.#gauge("swarm_node_manager", "Whether this node is a manager"),
+    isLocked: this.#gauge("skein_node_locked", "Whether this manager is locked and waiting for docker swarm unlock"),
+    isLeader: this.#gauge("swarm_manager_leader", "Whether this node is the leader"),
+    nodes: this.#gauge("swarm_manager_nodes", "Number of nodes by state", ["state"]),
+    tasks: this.#gauge("swarm_manager_tasks_total", "Number of tasks by state", ["state"]),
+    services: this.#gauge("swarm_manager_services_total", "Number of services"),
+    networks: this.#gauge("swarm_manager_networks_total", "Number of networks"),
+    secrets: this.#gauge("swarm_manager_secrets_total", "Number of secrets"),
+    configs: this.#gauge("swarm_manager_configs_total", "Number of configs"),
+    reachable: this.#gauge("skein_manager_reachable", "Whether a manager counts towards quorum", ["node"]),
+    diskFull: this.#gauge("skein_node_disk_full", "1 for each directory that is out of disk space or inodes", [
+      "node",
+      "directory",
+    ]),
+    logFull: this.#gauge("skein_manager_disk_full", "Whether this manager has no space for the Raft log"),
+    running: this.#gauge("skein_service_tasks_running", "Number of running tasks per service, excluding jobs", [
+      "service",
+    ]),
+    desired: this.#gauge("skein_service_tasks_desired", "Desired number of tasks per service, excluding jobs", [
+      "service",
+    ]),
+    update: this.#gauge("skein_service_update_state", "1 for the state of the service's last update", [
+      "service",
+      "state",
+    ]),
+    run: this.#gauge("skein_job_last_run", "1 for the outcome of a scheduled job's last run", ["service", "outcome"]),
+  } as const;
+
+  constructor(node: NodeBackend, version: string) {
+    this.#node = node;
+    this.#measureProcess();
+    this.#gauges.build.set({ version }, 1);
+  }
+
+  /**
+   * Renders the metrics in the text format of https://prometheus.io/docs/instrumenting/exposition_formats/. With
+   * `usage=1`, the leader adds the resource usage of all nodes and tasks.
+   */
+  async text(query = new URLSearchParams()): Promise<string> {
+    const { build: _, ...current } = this.#gauges;
+    for (const gauge of Object.values(current)) gauge.reset();
+    const { local, role, nodeId = "", clusterId = "", isDiskFull } = this.#node.state();
+    if (nodeId !== "") current.node.set({ node_id: nodeId, swarm_id: clusterId }, 1);
+    current.isManager.set(role === "manager" ? 1 : 0);
+    current.isLocked.set(local === "locked" ? 1 : 0);
+    current.logFull.set(isDiskFull ? 1 : 0);
+    const leader = this.#node.presumedLeader();
+    current.isLeader.set(leader === undefined ? 0 : 1);
+    const view = leader?.manager.view();
+    countStates(current.nodes, nodeStates, view?.nodes() ?? []);
+    countStates(current.tasks, Object.keys(taskStates), view?.tasks() ?? []);
+    if (leader !== undefined && view !== undefined) this.#readCluster(leader.manager, view);
+    const own = await this.#registry.metrics();
+    return leader !== undefined && parseLenientBoolean(query, "usage")
+      ? own + (await renderUsageMetrics(leader.manager))
+      : own;
+  }
+
+  /**
+   * Omits the event loop lag histogram. Node.js samples it with a timer, and waking up a hundred times a second would
+   * dominate an idle node's CPU usage.
+   */
+  #measureProcess(): void {
+    collectDefaultMetrics({ register: this.#registry, eventLoopMonitoringPrecision: hourMs });
+    for (const name of ["min", "max", "mean", "stddev", "p50", "p90", "p99"]) {
+      this.#registry.removeSingleMetric(`nodejs_eventloop_lag_${name}_seconds`);
+    }
+  }
+
+  #readCluster(manager: ManagerBackend, view: View): void {
+    const gauges = this.#gauges;
+    // The previous entry of a rejoined host must not overwrite the samples of the live node.
+    const previous = findPreviousEntries(view.nodes());
+    const nameOf = (node: Node): string => (previous.has(node) ? node.id : (node.description?.hostname ?? node.id));
+    for (const [id, { reachable }] of manager.managerStates()) {
+      const node = view.node(id);
+      gauges.reachable.set({ node: node === undefined ? id : nameOf(node) }, reachable ? 1 : 0);
+    }
+    for (const node of view.nodes()) {
+      const name = nameOf(node);
+      for (const directory of getExhaustedDirectories(node)) gauges.diskFull.set({ node: name, directory }, 1);
+    }
+    const services = listVisibleServices(view);
+    gauges.services.set(services.length);
+    gauges.networks.set([...view.networks()].filter(({ removedAt }) => removedAt === undefined).length);
+    gauges.secrets.set([...view.secrets()].length);
+    gauges.configs.set([...view.configs()].length);
+    for (const service of services) this.#readService(view, service);
+  }
+
+  #readService(view: View, service: Service): void {
+    const { running, desired, update, run } = this.#gauges;
+    const name = { service: service.spec.Name };
+    const last = service.runs && findLastRun(service.runs);
+    if (last !== undefined) run.set({ ...name, outcome: last.outcome }, 1);
+    if (service.updateStatus !== undefined) update.set({ ...name, state: service.updateStatus.state }, 1);
+    if (!["replicated", "global"].includes(getMode(service.spec.Mode).kind)) return;
+    const counted = countRunning(view, service, [...view.tasksOfService(service.id)]);
+    running.set(name, counted.running);
+    desired.set(name, isStopped(service.spec) ? 0 : counted.desired);
+  }
+
+  #gauge<Label extends string>(name: string, help: string, labelNames: readonly Label[] = []): Gauge<Label> {
+    return new Gauge({ name, help, labelNames: [...labelNames], registers: [this.#registry] });
+  }
+}
+
+const nodeStates: readonly Node["status"]["state"][] = ["unknown", "down", "ready", "disconnected"];
+
+/** Counts rows by state. Unused states are reported as 0, so that an alert can distinguish them from missing data. */
+function countStates(
+  gauge: Gauge<"state">,
+  states: readonly string[],
+  rows: Iterable<{ readonly status: { readonly state: string } }>,
+): void {
+  const counts = new Map(states.map((state) => [state, 0]));
+  for (const { status } of rows) counts.set(status.state, (counts.get(status.state) ?? 0) + 1);
+  for (const [state, count] of counts) gauge.set({ state }, count);
+}

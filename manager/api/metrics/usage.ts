@@ -1,0 +1,80 @@
+import { asId } from "../../../base/id.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import { formatTaskName } from "../../../model/service/service.ts";
+import { getEnforcedMemoryLimit } from "../../../model/service/unsupported-limits.ts";
+import type { MachineUsage, TaskUsage } from "../../../model/usage/usage.ts";
+import type { ManagerBackend } from "../backend.ts";
+
+type MetricFamily<Of> = readonly [name: string, help: string, value: (sample: Of) => number];
+type Labelled = { readonly labels: string };
+type HostSample = MachineUsage & Labelled & { readonly cores: number; readonly memorySize: number };
+type TaskSample = TaskUsage & Labelled & { readonly memoryLimit: number };
+
+const commonFamilies: readonly MetricFamily<MachineUsage | TaskUsage>[] = [
+  ["cpu_seconds_total", "Total CPU time in seconds", ({ counters }) => counters.cpu],
+  ["memory_bytes", "Non-reclaimable memory in bytes", ({ usage }) => usage.memory],
+  ["disk_read_bytes_total", "Total bytes read from disk", ({ counters }) => counters.read],
+  ["disk_written_bytes_total", "Total bytes written to disk", ({ counters }) => counters.written],
+  ["network_received_bytes_total", "Total bytes received over the network", ({ counters }) => counters.received],
+  ["network_sent_bytes_total", "Total bytes sent over the network", ({ counters }) => counters.sent],
+];
+const hostFamilies: readonly MetricFamily<HostSample>[] = [
+  ...commonFamilies,
+  ["cpu_cores", "Number of CPU cores on the host", ({ cores }) => cores],
+  ["memory_size_bytes", "Total memory of the host in bytes", ({ memorySize }) => memorySize],
+  ["disk_used_bytes", "Used space on the Docker Engine disk in bytes", ({ usage }) => usage.disk],
+  ["disk_size_bytes", "Size of the Docker Engine disk in bytes", ({ diskSize }) => diskSize],
+];
+const taskFamilies: readonly MetricFamily<TaskSample>[] = [
+  ...commonFamilies,
+  ["memory_limit_bytes", "Memory limit in bytes, or 0 if unlimited", ({ memoryLimit }) => memoryLimit],
+  ["oom_kills_total", "Number of processes killed by the OOM killer", ({ oomKills }) => oomKills],
+];
+
+/**
+ * Collects resource usage from all nodes and renders it as metrics. The text is built directly, because a registry
+ * would keep an object in the leader's memory for each of tens of thousands of lines.
+ */
+export async function renderUsageMetrics(manager: ManagerBackend): Promise<string> {
+  const replies = await manager.usage.current([...manager.view().nodes()].map(({ id }) => id));
+  const view = manager.view();
+  const machines: HostSample[] = [];
+  const tasks: TaskSample[] = [];
+  for (const node of view.nodes()) {
+    const reply = replies.get(node.id);
+    if (reply === undefined) continue;
+    const { nanoCpus = 0, memoryBytes: memorySize = 0 } = node.description ?? {};
+    const nodeLabel = formatLabel("node", getHostname(node));
+    machines.push({
+      ...reply.machine,
+      labels: `${nodeLabel},${formatLabel("node_id", node.id)}`,
+      cores: nanoCpus / 1e9,
+      memorySize,
+    });
+    for (const used of reply.tasks) {
+      const task = view.task(asId(used.id));
+      if (task?.nodeId !== node.id) continue;
+      const name = formatTaskName(task.serviceName, task.slot, node.id, task.id);
+      const labels = `${nodeLabel},${formatLabel("service", task.serviceName)},${formatLabel("task", name)}`;
+      tasks.push({ ...used, labels, memoryLimit: getEnforcedMemoryLimit(task.spec, node) });
+    }
+  }
+  return renderFamilies("skein_machine", hostFamilies, machines) + renderFamilies("skein_task", taskFamilies, tasks);
+}
+
+function renderFamilies<Of extends Labelled>(
+  prefix: string,
+  families: readonly MetricFamily<Of>[],
+  all: readonly Of[],
+): string {
+  const parts = families.map(([suffix, help, value]) => {
+    const name = `${prefix}_${suffix}`;
+    const lines = all.map((one) => `${name}{${one.labels}} ${value(one)}\n`);
+    return `# HELP ${name} ${help}\n# TYPE ${name} ${name.endsWith("_total") ? "counter" : "gauge"}\n${lines.join("")}`;
+  });
+  return parts.join("");
+}
+
+function formatLabel(name: string, value: string): string {
+  return `${name}="${value.replace(/["\\]/g, "\\$&").replaceAll("\n", "\\n")}"`;
+}

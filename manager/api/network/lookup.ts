@@ -1,0 +1,167 @@
+import { SkeinError } from "../../../base/error.ts";
+import { attachmentLabel } from "../../../model/labels/attachment.ts";
+import { localDrivers } from "../../../model/network/local.ts";
+import type { Call, LocalContext } from "../call.ts";
+import type { Engine } from "../engine/engine.ts";
+import { type ClusterResult, tryCluster } from "../forwarding/try-cluster.ts";
+import { parseStrictBoolean } from "../http/query.ts";
+import { asArray, asObject, asString, getField } from "../json.ts";
+
+/**
+ * The label on engine networks that a node creates for swarm networks (see overlay-net). Its value is the swarm
+ * network's ID.
+ */
+const swarmNetworkLabel = "skein.network";
+/**
+ * The label on the node's gateway network. Like Docker's docker_gwbridge, this network is visible to users but must not
+ * be pruned.
+ */
+export const gatewayLabel = "skein.slice";
+
+export function isSwarmNetwork(network: unknown): boolean {
+  return getSwarmId(network) !== "";
+}
+
+/** Returns the swarm ID of an engine network, or "" if it is not a swarm network. */
+export function getSwarmId(network: unknown): string {
+  return getLabel(network, swarmNetworkLabel);
+}
+
+/** Lists the swarm networks that exist on an engine because it has containers on them. */
+export async function listSwarmNetworksOnEngine(engine: Engine, signal: AbortSignal): Promise<readonly unknown[]> {
+  const filters = encodeURIComponent(JSON.stringify({ label: [swarmNetworkLabel] }));
+  return asArray((await engine.get(`/networks?filters=${filters}`, signal)).value);
+}
+
+/** Presents an engine network as its swarm network. Used when no manager is reachable. */
+export function toSwarmNetwork(network: unknown): Readonly<Record<string, unknown>> {
+  const engineNetwork = asObject(network);
+  const ipam = { ...asObject(engineNetwork["IPAM"]), Driver: "default" };
+  const Driver = localDrivers.find((driver) => driver === engineNetwork["Driver"]) ?? "overlay";
+  const [Options, Labels] = [engineNetwork["Options"], engineNetwork["Labels"]].map(withoutSkeinKeys);
+  return { ...engineNetwork, Id: getSwarmId(network), Scope: "swarm", Driver, IPAM: ipam, Options, Labels };
+}
+
+function withoutSkeinKeys(values: unknown): Readonly<Record<string, unknown>> {
+  return Object.fromEntries(Object.entries(asObject(values)).filter(([key]) => !key.startsWith("skein.")));
+}
+
+/** Whether this is a standalone container's private gateway network, which users never refer to. */
+export function isPrivateGateway(network: unknown): boolean {
+  return getLabel(network, attachmentLabel) !== "";
+}
+
+function getLabel(network: unknown, name: string): string {
+  return asString(getField(getField(network, "Labels"), name));
+}
+
+export type FoundNetwork =
+  | { readonly kind: "engine" }
+  | { readonly kind: "swarm"; readonly id: string; readonly value: unknown };
+
+/**
+ * Resolves a network reference on the local engine or in the swarm. The precedence is full ID, then name, then ID
+ * prefix. On a tie, the engine's network wins.
+ */
+export async function resolveNetwork(context: LocalContext, call: Call): Promise<FoundNetwork> {
+  const key = call.params["id"] ?? "";
+  const scope = call.query.get("scope") ?? "";
+  if (scope === "swarm") return toFoundNetwork(await requestSwarmNetwork(context, call, key), key);
+  const local = await context.engine.get(`/networks/${encodeURIComponent(key)}`, call.signal);
+  // Only the scopes "swarm" and "local" exist. The engine's copy of an overlay network has the scope "swarm".
+  if (scope !== "" && (scope !== "local" || isSwarmNetwork(local.value)))
+    throw new SkeinError("NOT_FOUND", { kind: "network", name: key });
+  if (scope === "local") return { kind: "engine" };
+  if (local.status === 200 && isSwarmNetwork(local.value)) {
+    // The engine matched the key as an ID prefix, but it may also be another network's name.
+    const named = getRank(local.value, key) === ranks.start ? await requestSwarmNetwork(context, call, key) : undefined;
+    if (named?.status === 200) return toFoundNetwork(named, key);
+    const swarm = await requestSwarmNetwork(context, call, getSwarmId(local.value));
+    // The engine removes a network slightly later than the swarm does, so a new network may already have its name.
+    return toFoundNetwork(swarm.status === 404 ? await requestSwarmNetwork(context, call, key) : swarm, key);
+  }
+  const swarm = await requestSwarmNetwork(context, call, key);
+  if (local.status !== 200) return isKnownAbsent(swarm) ? notFound(local.status, key) : toFoundNetwork(swarm, key);
+  if (swarm.status !== 200) return { kind: "engine" };
+  return pickBestMatch(key, local.value, swarm);
+}
+
+/**
+ * Throws NETWORK_EXISTS if the name is taken in the other scope (swarm or local engine), because the name would become
+ * ambiguous.
+ */
+export async function rejectTakenName(
+  context: LocalContext,
+  call: Call,
+  name: string,
+  other: "swarm" | "engine",
+): Promise<void> {
+  const lookup =
+    other === "swarm"
+      ? await requestSwarmNetwork(context, call, name)
+      : await context.engine.get(`/networks/${encodeURIComponent(name)}`, call.signal);
+  const isNamed = lookup.status === 200 && getField(lookup.value, "Name") === name;
+  // Predefined networks exist in both scopes. The engine may also still have a network that the swarm is removing.
+  const isShared = predefinedNetworks.includes(name) || (other === "engine" && isSwarmNetwork(lookup.value));
+  if (isNamed && !isShared) throw new SkeinError("NETWORK_EXISTS", { name });
+}
+
+/** The networks that every engine creates. */
+export const predefinedNetworks: readonly string[] = ["bridge", "host", "none"];
+
+/**
+ * Whether the network is definitely not in the swarm: either the leader returned 404, or this node is not a manager and
+ * serves only its own engine. An unreachable swarm may still have the network.
+ */
+function isKnownAbsent({ status, refusal }: ClusterResult): boolean {
+  return refusal === undefined ? status === 404 : refusal.code === "NOT_MANAGER" || refusal.code === "WORKER_ONLY";
+}
+
+function pickBestMatch(key: string, local: unknown, swarm: ClusterResult): FoundNetwork {
+  const [localRank, swarmRank] = [getRank(local, key), getRank(swarm.value, key)];
+  if (localRank === ranks.start && swarmRank === ranks.start) {
+    throw new SkeinError("AMBIGUOUS", { kind: "network", name: key, matches: "2" });
+  }
+  return localRank <= swarmRank ? { kind: "engine" } : toFoundNetwork(swarm, key);
+}
+
+const ranks = { id: 0, name: 1, start: 2 } as const;
+
+function getRank(network: unknown, key: string): number {
+  if (getField(network, "Id") === key) return ranks.id;
+  return getField(network, "Name") === key ? ranks.name : ranks.start;
+}
+
+/**
+ * Requests a network from the managers. If they are unavailable, as on a worker, falls back to the local engine's copy.
+ */
+async function requestSwarmNetwork(context: LocalContext, call: Call, key: string): Promise<ClusterResult> {
+  const path = `/networks/${encodeURIComponent(key)}`;
+  const query = new URLSearchParams({
+    ...(parseStrictBoolean(call.query, "verbose") && { verbose: "true" }),
+    ...(call.query.get("scope") === "swarm" && { scope: "swarm" }),
+  });
+  const url = `/v1.${call.minor}${path}${query.size > 0 ? `?${query}` : ""}`;
+  const lookup = { ...call, method: "GET", path, url, body: new Uint8Array() };
+  const attempt = await tryCluster(context, lookup);
+  if (attempt.refusal === undefined) return attempt;
+  const known = (await listSwarmNetworksOnEngine(context.engine, call.signal)).map(toSwarmNetwork);
+  const exact = known.find((network) => getRank(network, key) !== ranks.start);
+  const [prefixMatch, ...rest] = known.filter((network) => asString(network["Id"]).startsWith(key));
+  const found = exact ?? (rest.length === 0 ? prefixMatch : undefined);
+  return found === undefined ? attempt : { status: 200, value: found };
+}
+
+function toFoundNetwork(swarm: ClusterResult, key: string): FoundNetwork {
+  if (swarm.refusal !== undefined) throw swarm.refusal;
+  if (swarm.status === 200) return { kind: "swarm", id: asString(getField(swarm.value, "Id")), value: swarm.value };
+  if (swarm.status === 404) throw new SkeinError("NOT_FOUND", { kind: "network", name: key });
+  const reason = asString(getField(swarm.value, "message"));
+  throw new SkeinError(swarm.status === 400 ? "BAD_REQUEST" : "UNKNOWN", { reason });
+}
+
+/** For engine errors other than 404, such as an ambiguous ID prefix, lets the engine report the error. */
+function notFound(engineStatus: number, key: string): FoundNetwork {
+  if (engineStatus === 404) throw new SkeinError("NOT_FOUND", { kind: "network", name: key });
+  return { kind: "engine" };
+}

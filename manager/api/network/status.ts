@@ -1,0 +1,56 @@
+import type { View } from "../../../model/cluster/view.ts";
+import { getIpamConfigs, getIpv4Pools } from "../../../model/network/addressing.ts";
+import type { Network } from "../../../model/network/network.ts";
+import { isTerminal } from "../../../model/task/task.ts";
+
+interface SubnetStatus {
+  readonly IPsInUse: number;
+  readonly DynamicIPsAvailable: number;
+}
+
+interface NetworkStatus {
+  readonly IPAM: { readonly Subnets: Readonly<Record<string, SubnetStatus>> };
+}
+
+/** The `Status` of a network from API 1.52 on. As in Docker, reserved addresses count as in use. */
+export function getNetworkStatus(view: View, network: Network): NetworkStatus {
+  const allocated = [
+    ...[...view.services()].flatMap(({ endpoint }) => endpoint.virtualIps),
+    ...[...view.tasks()].filter((task) => !isTerminal(task)).flatMap(({ attachments }) => attachments),
+  ].filter(({ networkId, address }) => networkId === network.id && address !== "");
+  const configs = getIpamConfigs(network.spec, 4);
+  const subnets = getIpv4Pools(network).map(({ subnet, gateway }, index): [string, SubnetStatus] => {
+    const { IPRange, AuxiliaryAddresses = {} } = configs[index] ?? {};
+    const [subnetRange, dynamic] = [getRange(subnet), getRange(IPRange || subnet)];
+    const addresses = [gateway, ...Object.values(AuxiliaryAddresses), ...allocated.map(({ address }) => address)];
+    const used = [...new Set([subnetRange.first, subnetRange.last, ...addresses.map(getNumber)])];
+    const usedIn = ({ first, last }: Range): number => used.filter((one) => first <= one && one <= last).length;
+    return [
+      subnet,
+      { IPsInUse: usedIn(subnetRange), DynamicIPsAvailable: dynamic.last - dynamic.first + 1 - usedIn(dynamic) },
+    ];
+  });
+  if (network.ipv6 !== undefined) {
+    // Each IPv6 address is derived from an IPv4 address, so IPv4 sets the limit. Two are reserved: anycast and gateway.
+    const DynamicIPsAvailable = subnets.reduce((sum, [, status]) => sum + status.DynamicIPsAvailable, 0);
+    const IPsInUse = new Set(allocated.map(({ address }) => address)).size + 2;
+    subnets.push([network.ipv6.subnet, { IPsInUse, DynamicIPsAvailable }]);
+  }
+  return { IPAM: { Subnets: Object.fromEntries(subnets) } };
+}
+
+interface Range {
+  readonly first: number;
+  readonly last: number;
+}
+
+function getRange(cidr: string): Range {
+  const size = 2 ** (32 - Number(cidr.split("/")[1] ?? 32));
+  const first = Math.floor(getNumber(cidr) / size) * size;
+  return { first, last: first + size - 1 };
+}
+
+/** Converts an IPv4 address to a number, ignoring any prefix length. */
+function getNumber(address: string): number {
+  return address.split(/[./]/, 4).reduce((number, octet) => number * 256 + Number(octet), 0);
+}

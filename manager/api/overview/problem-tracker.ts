@@ -1,0 +1,56 @@
+import type { Instant } from "../../../base/clock.ts";
+import type { ServiceId } from "../../../base/id.ts";
+import type { Problem } from "../../../model/api/live.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import type { CommittedChange } from "../backend.ts";
+import { findNodeProblems, findServiceProblems, sortBySeverity } from "./problem.ts";
+
+/** All rows are re-evaluated at this interval, because some problems arise from the passage of time alone. */
+const fullScanIntervalMs = 10_000;
+
+/**
+ * Tracks cluster problems incrementally for a client that polls after every change. Only the changed rows are
+ * re-evaluated.
+ */
+export class ProblemTracker {
+  readonly #changedServices = new Set<ServiceId>();
+  #hasNodeChanges = false;
+  #nodeProblems: readonly Problem[] = [];
+  /** Contains only services that have problems. */
+  #serviceProblems = new Map<ServiceId, readonly Problem[]>();
+  #view: View | undefined;
+  #lastFullScanAt = 0;
+
+  add({ change, before }: CommittedChange): void {
+    if (change.table === "node") this.#hasNodeChanges = true;
+    if (change.table === "service") this.#changedServices.add(change.row?.id ?? (change.id as ServiceId)); // The cast is safe because this is a service change.
+    const row = change.row ?? before;
+    if (change.table === "task" && row !== undefined && "serviceId" in row) this.#changedServices.add(row.serviceId);
+  }
+
+  /** Returns the current problems. `rows` is the full cluster state, and `view` is the part visible to the client. */
+  read(rows: View, view: View, now: Instant): readonly Problem[] {
+    const isFullScan = rows !== this.#view || now - this.#lastFullScanAt >= fullScanIntervalMs;
+    if (isFullScan) {
+      this.#view = rows;
+      this.#lastFullScanAt = now;
+      this.#serviceProblems = new Map();
+      for (const service of view.services())
+        this.#setServiceProblems(service.id, findServiceProblems(view, service, now));
+    } else {
+      for (const id of this.#changedServices) {
+        const service = view.service(id);
+        this.#setServiceProblems(id, service === undefined ? [] : findServiceProblems(view, service, now));
+      }
+    }
+    if (isFullScan || this.#hasNodeChanges) this.#nodeProblems = findNodeProblems(view, now);
+    this.#changedServices.clear();
+    this.#hasNodeChanges = false;
+    return sortBySeverity([...this.#nodeProblems, ...[...this.#serviceProblems.values()].flat()]);
+  }
+
+  #setServiceProblems(id: ServiceId, problems: readonly Problem[]): void {
+    if (problems.length === 0) this.#serviceProblems.delete(id);
+    else this.#serviceProblems.set(id, problems);
+  }
+}

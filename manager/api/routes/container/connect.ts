@@ -1,0 +1,265 @@
+import { SkeinError } from "../../../../base/error.ts";
+import { withTimeout } from "../../../../base/io/with-timeout.ts";
+import { times } from "../../../../base/limit.ts";
+import { attachmentLabel } from "../../../../model/labels/attachment.ts";
+import type { ContainerNetworking } from "../../../../model/network/container-networking.ts";
+import type { NetworkAttachmentConfig } from "../../../../model/service/spec.ts";
+import type { AttachedTask } from "../../../../model/task/attached-task.ts";
+import type { Attachment, AttachmentRequest } from "../../backend.ts";
+import { type ApiResponse, bufferResponse, type Call, empty, type LocalContext, type LocalRoute } from "../../call.ts";
+import {
+  type Document,
+  type Endpoint,
+  toAttachmentRequest,
+  toOriginalRequest,
+} from "../../engine/container-endpoints.ts";
+import { rejectUnsupportedConnectFields } from "../../engine/older-engine.ts";
+import { readJson } from "../../http/body.ts";
+import { asArray, asObject, asString, getField } from "../../json.ts";
+import { getSwarmId, listSwarmNetworksOnEngine } from "../../network/lookup.ts";
+import { type Container, diffConnections, parseContainer } from "../../standalone/connections.ts";
+import { parsePortsLabel } from "../../standalone/port-bindings.ts";
+import { findSwarmTargets, withBody } from "./create.ts";
+
+/** One request to connect or disconnect a container. */
+interface NetworkChange {
+  readonly here: LocalContext;
+  readonly call: Call;
+  readonly body: Document;
+  /** The container's state before the request. */
+  readonly container: Container;
+  readonly held: AttachedTask | undefined;
+}
+
+/** Changes the container's swarm networks. `target` is the name or ID of the requested network. */
+type NetworkAction = (change: NetworkChange, target: string) => Promise<ApiResponse>;
+
+/**
+ * Routes for `docker network connect` and `disconnect`. A container has a single attachment for all its swarm networks.
+ * The managers update the attachment first, and then the engine's connections are reconciled with it.
+ */
+export function connectRoutes(): readonly LocalRoute[] {
+  // Requests are serialized per container, because each depends on the result of the previous request.
+  const queues = new Map<string, Promise<unknown>>();
+  const route = (path: string, action: NetworkAction): LocalRoute => ({
+    method: "POST",
+    path,
+    handle: async (context, call) => {
+      if (call.minor >= 54)
+        rejectUnsupportedConnectFields(asObject(readJson(call)), await context.engine.getApiMinor());
+      const { id } = await inspectContainer(context, call, asString(getField(readJson(call), "Container")));
+      if (id === "") return await relay(context, call);
+      const response = (queues.get(id) ?? Promise.resolve()).then(() => runAction(context, call, id, action));
+      const finished: Promise<unknown> = response
+        .catch(() => {})
+        .then(() => queues.get(id) === finished && queues.delete(id));
+      queues.set(id, finished);
+      return await response;
+    },
+  });
+  return [route("/networks/:id/connect", connect), route("/networks/:id/disconnect", disconnect)];
+}
+
+async function runAction(
+  context: LocalContext,
+  clientCall: Call,
+  id: string,
+  action: NetworkAction,
+): Promise<ApiResponse> {
+  // A client that disconnects must not leave the container partially connected.
+  const call = { ...clientCall, signal: AbortSignal.timeout(4 * times.requestMs) };
+  const container = await inspectContainer(context, call, id);
+  const held = await context.node.findAttachment(
+    { id, taskId: asString(container.labels[attachmentLabel]) },
+    call.signal,
+  );
+  const change = { here: context, call, body: asObject(readJson(call)), container, held };
+  const [target] = (
+    await findSwarmTargets(context, call, [{ network: call.params["id"] ?? "", endpoint: {} }])
+  ).values();
+  try {
+    if (target !== undefined) return await action(change, target);
+  } catch (error) {
+    // The swarm has no such network. The engine either matches the key as an ID prefix or reports the error.
+    if (!(error instanceof SkeinError && error.code === "NOT_FOUND")) throw error;
+  }
+  const response = await relay(context, call);
+  // The container may have gained or lost a network that provides its default route.
+  return response.status === 200 && held !== undefined ? await reconcileConnections(change, held.networking) : response;
+}
+
+async function connect(change: NetworkChange, target: string): Promise<ApiResponse> {
+  const { container, body } = change;
+  if (isTask(container)) {
+    const reason = `container ${container.name} is a task: use "docker service update --network-add ${target}"`;
+    throw new SkeinError("FORBIDDEN", { reason });
+  }
+  const present = findConnection(container, target);
+  if (present !== undefined) {
+    throw new SkeinError("FORBIDDEN", {
+      reason: `endpoint with name ${container.name} already exists in network ${present.network}`,
+    });
+  }
+  const before = getSwarmNetworks(change);
+  // Drops leftovers from an interrupted request, which would otherwise keep their address and aliases.
+  if (before.length < (change.held?.task.attachments.length ?? 0)) await attach(change, before);
+  const endpoint = asObject(body["EndpointConfig"]);
+  const added = { Target: target, ...toAttachmentRequest({ network: target, endpoint }, container.name) };
+  let attachment: Attachment | undefined;
+  let response: ApiResponse | undefined;
+  try {
+    attachment = await attach(change, [...before, added]);
+    response = await reconcileConnections(change, attachment.networking);
+    await change.here.node.reportContainer({ id: container.id, taskId: attachment.taskId });
+    return response;
+  } finally {
+    // Rollback errors are ignored so that the original failure is reported. The container's next change repairs any
+    // leftovers.
+    if (response?.status !== 200) await rollBackConnect(change, attachment, before).catch(() => {});
+  }
+}
+
+async function rollBackConnect(
+  change: NetworkChange,
+  attachment: Attachment | undefined,
+  before: readonly NetworkAttachmentConfig[],
+): Promise<void> {
+  if (change.held === undefined && before.length === 0) {
+    await reconcileConnections(change, noNetworks);
+    if (attachment !== undefined) await change.here.node.detach(attachment.id);
+  } else await reconcileConnections(change, (await attach(change, before, attachment?.id)).networking);
+}
+
+const noNetworks: ContainerNetworking = { attachments: [], dns: [] };
+
+async function disconnect(change: NetworkChange, target: string): Promise<ApiResponse> {
+  const { here: context, call, container, held, body } = change;
+  const present = findConnection(container, target);
+  if (held === undefined) return await relay(context, call);
+  const rest = getSwarmNetworks(change).filter(({ Target }) => Target !== present?.swarmId);
+  if (rest.length === held.task.attachments.length) return await relay(context, call);
+  let networking: ContainerNetworking;
+  try {
+    ({ networking } = await attach(change, rest));
+  } catch (error) {
+    if (body["Force"] !== true) throw error;
+    return await relay(context, call);
+  }
+  const response = await reconcileConnections(change, networking);
+  // A container created on swarm networks keeps its attachment, which provides its DNS server and published ports.
+  if (rest.length === 0 && !(attachmentLabel in container.labels)) await context.node.detach(held.task.serviceId);
+  return response;
+}
+
+function isTask({ labels }: Container): boolean {
+  return "com.docker.swarm.task.id" in labels;
+}
+
+function findConnection({ connections }: Container, target: string): Container["connections"][number] | undefined {
+  const swarmConnections = connections.filter(({ swarmId }) => swarmId !== "");
+  // Requires a minimum prefix length, because another network's short name could match an ID prefix by chance.
+  return (
+    swarmConnections.find(({ network }) => network === target) ??
+    swarmConnections.find(({ swarmId }) => target.length >= 5 && swarmId.startsWith(target))
+  );
+}
+
+/**
+ * Returns the container's swarm networks. Networks missing from its attachment are requested with their current
+ * addresses.
+ */
+function getSwarmNetworks({ container, held }: NetworkChange): readonly NetworkAttachmentConfig[] {
+  const swarmConnections = container.connections.filter(({ swarmId }) => swarmId !== "");
+  const known = (held?.task.spec.Networks ?? []).filter(({ Target }) =>
+    swarmConnections.some(({ swarmId }) => swarmId === Target),
+  );
+  const unknown = swarmConnections.filter(({ swarmId }) => !known.some(({ Target }) => Target === swarmId));
+  const requestOf = container.isRunning ? toAttachmentRequest : toOriginalRequest;
+  return [
+    ...known,
+    ...unknown.map((connection) => ({ Target: connection.swarmId, ...requestOf(connection, container.name) })),
+  ];
+}
+
+function attach(
+  { here: context, call, container, held }: NetworkChange,
+  Networks: readonly NetworkAttachmentConfig[],
+  Id = held?.task.serviceId,
+): Promise<Attachment> {
+  const request: AttachmentRequest = {
+    Networks,
+    Ports: [],
+    ...(Id === undefined ? { Container: container.id } : { Id }),
+    ...(!container.isRunning && { Phase: "stopped" }),
+  };
+  return withTimeout(times.requestMs, call.signal, (signal) => context.node.attach(request, signal)).catch(
+    (error: unknown) => {
+      if (!(error instanceof SkeinError) || error.code !== "UNAVAILABLE") throw error;
+      const reason = `failed to change the networks of ${container.name}; check that the swarm has a leader (${error.message})`;
+      throw new SkeinError("UNAVAILABLE", { reason }, error);
+    },
+  );
+}
+
+/** Reconciles the container's connections with `networking`. Returns the engine's first error response, if any. */
+export async function reconcileConnections(
+  change: NetworkChange,
+  networking: ContainerNetworking,
+  hasBindings = parsePortsLabel(change.container.labels) !== undefined,
+): Promise<ApiResponse> {
+  const { here: context, call, container, held } = change;
+  const hasPorts = hasBindings || (held?.task.ports.length ?? 0) > 0;
+  const changes = diffConnections(await inspectContainer(context, call, container.id), networking, hasPorts);
+  const requests = [
+    ...changes.disconnect.map((network) => ({ network, verb: "disconnect", body: {} })),
+    ...changes.connect.map((connection) => ({
+      network: connection.network,
+      verb: "connect",
+      body: { EndpointConfig: buildEndpointSettings(change, connection) },
+    })),
+  ];
+  for (const { network, verb, body } of requests) {
+    const path = `/networks/${encodeURIComponent(network)}/${verb}`;
+    const response = await bufferResponse(
+      context.engine.relay(withBody(call, { Container: container.id, ...body }), path),
+    );
+    if (response.status !== 200) return response;
+  }
+  return empty(200);
+}
+
+/** Adds the user's engine-only endpoint settings, taken from the request or from the connection being recreated. */
+function buildEndpointSettings({ container, body }: NetworkChange, { network, endpoint }: Endpoint): Document {
+  if (network.startsWith("skein_gateway_")) return endpoint;
+  const existing = container.connections.find((one) => one.network === network);
+  const { Links, MacAddress, GwPriority, IPAMConfig } = existing?.endpoint ?? asObject(body["EndpointConfig"]);
+  // On an overlay network, the MAC address is derived from the IP address, which may have changed.
+  const isDerived = existing !== undefined && "skein.interface" in asObject(endpoint["DriverOpts"]);
+  return {
+    Links,
+    ...(!isDerived && { MacAddress }),
+    GwPriority,
+    ...endpoint,
+    IPAMConfig: { ...asObject(IPAMConfig), ...asObject(endpoint["IPAMConfig"]) },
+  };
+}
+
+/** Inspects a container. The returned ID is "" if the engine has no such container. */
+export async function inspectContainer({ engine }: LocalContext, { signal }: Call, key: string): Promise<Container> {
+  const { value } = await engine.get(`/containers/${encodeURIComponent(key)}/json`, signal);
+  return parseContainer(value, asArray((await engine.get("/networks", signal)).value));
+}
+
+/** Proxies the request to the engine, replacing a swarm network ID with the engine's own ID. */
+async function relay(context: LocalContext, call: Call): Promise<ApiResponse> {
+  const { id = "" } = call.params;
+  const engineNetwork = (await listSwarmNetworksOnEngine(context.engine, call.signal)).find(
+    (network) => getSwarmId(network) === id,
+  );
+  return await bufferResponse(
+    context.engine.relay(
+      call,
+      engineNetwork === undefined ? call.url : call.url.replace(id, asString(getField(engineNetwork, "Id"))),
+    ),
+  );
+}

@@ -1,0 +1,238 @@
+import { SkeinError } from "../../../../base/error.ts";
+import { withTimeout } from "../../../../base/io/with-timeout.ts";
+import { times } from "../../../../base/limit.ts";
+import { attachmentLabel, managedLabel } from "../../../../model/labels/attachment.ts";
+import { PermissionDeniedError } from "../../../authz/rbac/routes.ts";
+import type { Attachment, AttachmentRequest } from "../../backend.ts";
+import {
+  type ApiResponse,
+  type BufferedResponse,
+  bufferResponse,
+  type Call,
+  json,
+  type LocalContext,
+  type LocalRoute,
+} from "../../call.ts";
+import {
+  buildEndpoints,
+  type Document,
+  type Endpoint,
+  getRequestedEndpoints,
+  toAttachmentRequest,
+  withoutGateway,
+  withPrimaryEndpoint,
+} from "../../engine/container-endpoints.ts";
+import { rejectUnsupportedFields, supportsMultipleNetworks, withLegacyMacAddress } from "../../engine/older-engine.ts";
+import { readJson } from "../../http/body.ts";
+import { asArray, asObject, asString, getField } from "../../json.ts";
+import { getSwarmId, isSwarmNetwork } from "../../network/lookup.ts";
+import { formatPortsLabel, parseBindings, portsLabel } from "../../standalone/port-bindings.ts";
+
+/** Routes that create standalone containers, optionally on swarm networks, and exec sessions. */
+export function containerRoutes(): readonly LocalRoute[] {
+  return [
+    { method: "POST", path: "/containers/create", handle: createContainer },
+    { method: "POST", path: "/containers/:id/exec", handle: createExec },
+  ];
+}
+
+/** Creates an exec session and records its node, because later requests contain only the session ID. */
+async function createExec({ engines }: LocalContext, original: Call): Promise<ApiResponse> {
+  const call = original.caller.role === "admin" ? original : withoutPrivileges(original);
+  const { engine, url, nodeId } = await engines.resolveTarget(call.url, call.caller, call.signal);
+  if (nodeId === undefined) return await engine.relay(call, url);
+  const response = await bufferResponse(engine.relay(call, url));
+  if (response.status === 201)
+    engines.recordSession(asString(getField(JSON.parse(response.body.toString("utf8")), "Id")), nodeId);
+  return response;
+}
+
+/**
+ * Re-serializes the body, so that the engine gets exactly what was checked. Throws FORBIDDEN for a privileged session,
+ * which has root access to the node.
+ */
+function withoutPrivileges(call: Call): Call {
+  const body = asObject(readJson(call));
+  // Engines match field names case-insensitively.
+  const wanted = Object.entries(body).some(([name, value]) => name.toLowerCase() === "privileged" && value === true);
+  if (!wanted) return withBody(call, body);
+  const reason = `${call.caller.name} has the role ${call.caller.role}: Privileged requires the admin role`;
+  throw new PermissionDeniedError(reason);
+}
+
+async function createContainer(context: LocalContext, call: Call): Promise<ApiResponse> {
+  const engineMinor = await context.engine.getApiMinor();
+  const original = asObject(readJson(call));
+  if (call.minor > engineMinor) rejectUnsupportedFields(original, engineMinor);
+  const body = withLegacyMacAddress(original, engineMinor);
+  const wanted = getRequestedEndpoints(body);
+  const targets = await findSwarmTargets(context, call, wanted);
+  const attachment = targets.size === 0 ? undefined : await attachToSwarm(context, call, { wanted, targets, body });
+  if (attachment !== undefined) return await createOnSwarm(context, call, { wanted, targets, body, place: attachment });
+  if (wanted.length < 2 || supportsMultipleNetworks(engineMinor)) {
+    return context.engine.relay(body === original ? call : withBody(call, body));
+  }
+  return await createAndConnect(context, call, { body, legs: wanted });
+}
+
+/** Maps each requested non-engine network to the ID or name to look up in the swarm. */
+type SwarmTargets = ReadonlyMap<string, string>;
+
+/** The predefined engine networks. Clients send "default" if the user specified no network. */
+const predefinedNetworkNames: ReadonlySet<string> = new Set(["default", "bridge", "host", "none"]);
+
+/** A name of this length matches an ID prefix by chance at most once in a million times. */
+const shortIdLength = 5;
+
+export async function findSwarmTargets(
+  context: LocalContext,
+  call: Call,
+  wanted: readonly Endpoint[],
+): Promise<SwarmTargets> {
+  if (context.node.state().local !== "active") return new Map();
+  // Engine networks are resolved without the managers, so that they work when there is no leader.
+  const named = wanted.filter(({ network }) => !predefinedNetworkNames.has(network));
+  const found = await Promise.all(
+    named.map(async ({ network }): Promise<readonly [string, string][]> => {
+      const local = await context.engine.get(`/networks/${encodeURIComponent(network)}`, call.signal);
+      if (local.status !== 200) return [[network, network]];
+      const isName = getField(local.value, "Name") === network;
+      // The engine treats an unknown name, such as "db", as an ID prefix.
+      if (!isName && network.length < shortIdLength) return [[network, network]];
+      if (!isSwarmNetwork(local.value)) return [];
+      // If the user gave a name, look up that name in the swarm. The engine removes a network slightly later than the
+      // swarm does, so a new network may already have the name.
+      return [[network, isName ? network : getSwarmId(local.value)]];
+    }),
+  );
+  return new Map(found.flat());
+}
+
+interface CreateRequest {
+  readonly wanted: readonly Endpoint[];
+  readonly targets: SwarmTargets;
+  readonly body: Document;
+}
+
+/**
+ * Attaches the container to swarm networks. Returns undefined if a network does not exist, so that the engine reports
+ * the error.
+ */
+async function attachToSwarm(
+  context: LocalContext,
+  call: Call,
+  { wanted, targets, body }: CreateRequest,
+): Promise<Attachment | undefined> {
+  // If the container is also on an engine network, the engine publishes the ports.
+  const Bindings =
+    targets.size === wanted.length ? parseBindings(asObject(body["HostConfig"]), body["ExposedPorts"]) : [];
+  const request: AttachmentRequest = {
+    Networks: wanted.flatMap((connection) => {
+      const Target = targets.get(connection.network);
+      return Target === undefined ? [] : [{ Target, ...toAttachmentRequest(connection, call.query.get("name")) }];
+    }),
+    // A leader of an older version would publish a port with a HostIp on all addresses.
+    Ports: Bindings.filter(({ HostIps }) => HostIps?.includes("0.0.0.0") ?? true).map(
+      ({ Protocol, TargetPort, PublishedPort }) => ({ Protocol, TargetPort, PublishedPort }),
+    ),
+    Bindings,
+    Phase: "stopped",
+  };
+  try {
+    return await withTimeout(times.requestMs, call.signal, (signal) => context.node.attach(request, signal));
+  } catch (error) {
+    if (error instanceof SkeinError && error.code === "NOT_FOUND") return undefined;
+    throw error;
+  }
+}
+
+async function createOnSwarm(
+  context: LocalContext,
+  call: Call,
+  { wanted, targets, body, place: attachment }: CreateRequest & { readonly place: Attachment },
+): Promise<ApiResponse> {
+  const host = asObject(body["HostConfig"]);
+  const ports = targets.size === wanted.length ? formatPortsLabel(host) : undefined;
+  const needsGateway = attachment.networking.dns.length > 0 || ports !== undefined;
+  const legs = buildEndpoints(
+    wanted,
+    needsGateway ? attachment.networking : withoutGateway(attachment.networking),
+    ({ network }) => targets.has(network),
+  );
+  const { dns, dnsOptions = [] } = attachment.networking;
+  const attached = {
+    ...body,
+    Labels: {
+      ...asObject(body["Labels"]),
+      [managedLabel]: "",
+      [attachmentLabel]: attachment.taskId,
+      [portsLabel]: ports ?? "", // Overrides the label of an image that `docker commit` made from a container with ports.
+    },
+    HostConfig: {
+      ...host,
+      ...(ports !== undefined && { PortBindings: {}, PublishAllPorts: false }), // Skein publishes the ports instead of the engine.
+      Dns: [...dns, ...asArray(host["Dns"])],
+      DnsOptions: [...dnsOptions, ...asArray(host["DnsOptions"])],
+    },
+  };
+  let isCreated = false;
+  try {
+    const response = await createAndConnect(context, call, { body: attached, legs });
+    isCreated = response.status === 201;
+    if (!isCreated) return response;
+    const id = asString(getField(JSON.parse(response.body.toString("utf8")), "Id"));
+    await context.node.reportContainer({ id, taskId: attachment.taskId });
+    return withWarnings(response, getMacWarnings(wanted, legs));
+  } finally {
+    if (!isCreated) await context.node.detach(attachment.id);
+  }
+}
+
+/** Only warns, because tools that recreate a container send the previous container's MAC addresses. */
+function getMacWarnings(wanted: readonly Endpoint[], given: readonly Endpoint[]): readonly string[] {
+  const macOf = ({ endpoint }: Endpoint): string => asString(endpoint["MacAddress"]);
+  return wanted
+    .filter((connection) => macOf(connection) !== "" && !given.some((other) => macOf(other) === macOf(connection)))
+    .map(
+      ({ network }) =>
+        `MacAddress has no effect on ${network}: on an overlay network it is derived from the IP address`,
+    );
+}
+
+function withWarnings(response: BufferedResponse, warnings: readonly string[]): ApiResponse {
+  if (warnings.length === 0) return response;
+  const created = asObject(JSON.parse(response.body.toString("utf8")));
+  return json(response.status, { ...created, Warnings: [...asArray(created["Warnings"]), ...warnings] });
+}
+
+/** Creates the container and connects its networks one at a time. Engine error messages are returned unchanged. */
+async function createAndConnect(
+  context: LocalContext,
+  call: Call,
+  { body, legs: [first, ...rest] }: { readonly body: Document; readonly legs: readonly Endpoint[] },
+): Promise<BufferedResponse> {
+  const response = await bufferResponse(
+    context.engine.relay(withBody(call, first === undefined ? body : withPrimaryEndpoint(body, first))),
+  );
+  // The error is returned unchanged, because a client that gets "no such image" pulls the image and retries.
+  if (response.status !== 201) return response;
+  const Container = asString(getField(JSON.parse(response.body.toString("utf8")), "Id"));
+  for (const { network, endpoint } of rest) {
+    const path = `/networks/${encodeURIComponent(network)}/connect`;
+    const request = withBody(call, { Container, EndpointConfig: endpoint });
+    const connected = await bufferResponse(context.engine.relay(request, path));
+    if (connected.status === 200) continue;
+    const removal = { method: "DELETE", body: new Uint8Array(), signal: AbortSignal.timeout(times.requestMs) };
+    await context.engine.relay({ ...call, ...removal }, `/containers/${Container}?force=1`);
+    // Never returns 404, even for a missing network, because clients would mistake it for a missing image.
+    throw new SkeinError("UNKNOWN", {
+      reason: asString(getField(JSON.parse(connected.body.toString("utf8")), "message")),
+    });
+  }
+  return response;
+}
+
+export function withBody(call: Call, value: unknown): Call {
+  const headers = { ...call.headers, "content-type": "application/json" };
+  return { ...call, headers, body: Buffer.from(JSON.stringify(value)) };
+}

@@ -1,0 +1,101 @@
+import { type ApiResponse, bufferResponse, type Call, type LocalContext, type LocalRoute } from "../../call.ts";
+import { parseExact } from "../../engine/exact-json.ts";
+import { parseBooleanFilter, parseFilters } from "../../filters.ts";
+import { asArray, asObject, asString, getField } from "../../json.ts";
+import { getSwarmId, listSwarmNetworksOnEngine } from "../../network/lookup.ts";
+import { withRequestedEndpoints } from "../../standalone/endpoint-view.ts";
+import { parsePortFilter } from "../../standalone/port-filter.ts";
+import { withInspectedPorts, withListedPorts } from "../../standalone/port-view.ts";
+
+/** Routes that return the engine's view of containers, with engine network IDs replaced by swarm network IDs. */
+export function containerViewRoutes(): readonly LocalRoute[] {
+  return [
+    { method: "GET", path: "/containers/json", handle: listContainers },
+    { method: "GET", path: "/containers/:id/json", handle: getContainer },
+  ];
+}
+
+async function listContainers({ engine, node }: LocalContext, call: Call): Promise<ApiResponse> {
+  const networks = await listSwarmNetworksOnEngine(engine, call.signal);
+  const filters = parseFilters(call.query.get("filters") ?? "");
+  const isTask = parseBooleanFilter(filters, "is-task");
+  const hostPorts = node.hostPorts();
+  // The engine is unaware of the ports that Skein publishes.
+  const hasPort = hostPorts.size === 0 ? undefined : parsePortFilter(filters);
+  const url = buildEngineUrl(call, networks, { isTask, filtersPorts: hasPort !== undefined });
+  const response = await bufferResponse(engine.relay(call, url));
+  if (hostPorts.size === 0 && isTask !== false) return withSwarmIds(response, networks);
+  const limit = Number(call.query.get("limit") ?? 0);
+  const select = (list: unknown): unknown =>
+    asArray(list)
+      .map((container) => withListedPorts(asObject(container), hostPorts))
+      // The engine cannot apply is-task, because its own swarm mode is inactive.
+      .filter((container) => isTask !== false || !(taskLabel in asObject(container["Labels"])))
+      .filter((container) => hasPort?.(container) ?? true)
+      .slice(0, limit > 0 ? limit : undefined);
+  return withSwarmIds(transformBody(response, select), networks);
+}
+
+function transformBody(response: WholeAnswer, change: (value: unknown) => unknown): WholeAnswer {
+  if (response.status !== 200) return response;
+  return { ...response, body: Buffer.from(JSON.stringify(change(parseExact(response.body.toString("utf8"))))) };
+}
+
+/** The label on every container of a task, as in Docker Swarm. */
+const taskLabel = "com.docker.swarm.task.id";
+
+async function getContainer({ engines, node }: LocalContext, call: Call): Promise<ApiResponse> {
+  const { engine, url } = await engines.resolveTarget(call.url, call.caller, call.signal);
+  const response = await bufferResponse(engine.relay(call, url));
+  const asRequested = (container: unknown): unknown =>
+    withRequestedEndpoints(withInspectedPorts(asObject(container), node.hostPorts()));
+  const isManaged = response.body.includes('"skein.');
+  return withSwarmIds(
+    isManaged ? transformBody(response, asRequested) : response,
+    await listSwarmNetworksOnEngine(engine, call.signal),
+  );
+}
+
+/** Replaces network IDs in the response text, so that integers above 2^53 and all other content stay unchanged. */
+function withSwarmIds(response: WholeAnswer, networks: readonly unknown[]): ApiResponse {
+  const ids = new Map(networks.map((network) => [asString(getField(network, "Id")), getSwarmId(network)]));
+  const text = response.body.toString("utf8");
+  const shown = text.replace(/(?<="NetworkID":")\w+(?=")/g, (id) => ids.get(id) ?? id);
+  const { "content-length": _, ...headers } = response.headers;
+  return { ...response, headers, body: Buffer.from(shown) };
+}
+
+/**
+ * Translates filters for the engine: `network=ID` (or an ID prefix) becomes the engine's network ID, and `is-task=true`
+ * becomes a label filter.
+ */
+function buildEngineUrl(
+  { url, query, minor }: Call,
+  networks: readonly unknown[],
+  { isTask, filtersPorts }: { readonly isTask: boolean | undefined; readonly filtersPorts: boolean },
+): string {
+  const omitted = ["is-task", ...(filtersPorts ? ["publish", "expose"] : [])];
+  const filters = Object.fromEntries(
+    [...parseFilters(query.get("filters") ?? "")].filter(([key]) => !omitted.includes(key)),
+  );
+  const networkFilter = filters["network"];
+  if (networkFilter === undefined && isTask === undefined && !filtersPorts) return url;
+  const matching = networks.filter((network) =>
+    networkFilter?.some((key) => key !== "" && getSwarmId(network).startsWith(key)),
+  );
+  const translated = {
+    ...filters,
+    ...(networkFilter && { network: [...networkFilter, ...matching.map((one) => asString(getField(one, "Id")))] }),
+    ...(isTask === true && { label: [...(filters["label"] ?? []), taskLabel] }),
+  };
+  const params = new URLSearchParams(query);
+  params.set("filters", JSON.stringify(translated));
+  // The limit is applied later, because containers that Skein filters out must not count toward it.
+  if ((isTask === false || filtersPorts) && Number(params.get("limit") ?? 0) > 0) {
+    params.delete("limit");
+    params.set("all", "1"); // As in the engine, a limit implies `all`.
+  }
+  return `/v1.${minor}/containers/json?${params}`;
+}
+
+type WholeAnswer = ApiResponse & { readonly body: Buffer };

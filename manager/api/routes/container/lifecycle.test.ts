@@ -1,0 +1,44 @@
+import { request } from "node:http";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { asId } from "../../../../base/id.ts";
+import { sampleNetwork } from "../../../../worker/io/test/recording-data-plane.ts";
+import { parsePortsLabel } from "../../standalone/port-bindings.ts";
+import { FakeEndpoint } from "../../test/fake-endpoint.ts";
+
+let endpoint: FakeEndpoint;
+
+beforeEach(async () => {
+  endpoint = await FakeEndpoint.start();
+  endpoint.node.place = () => ({
+    id: asId("service1"),
+    taskId: asId("task1"),
+    networking: { attachments: [{ network: sampleNetwork, address: "10.0.1.5" }], dns: [] },
+  });
+});
+afterEach(() => endpoint.stop());
+
+test("keeps a container's networks when the docker start client exits during reattachment", async () => {
+  const client = request({ socketPath: endpoint.socketPath, method: "POST", path: "/containers/box/start" });
+  let Networks: object = { blue: { DriverOpts: { "skein.request": "{}" } } };
+  endpoint.engine.replyTo = (path, body) => {
+    if (path.endsWith("/disconnect")) {
+      Networks = {};
+      client.destroy();
+    } else if (path.endsWith("/connect")) Networks = { blue: JSON.parse(body).EndpointConfig };
+    return { status: 200, value: { Id: "box", Name: "/box", NetworkSettings: { Networks } } };
+  };
+  const handled = Promise.withResolvers<void>();
+  endpoint.node.reportContainer = async () => handled.resolve();
+  client.on("error", () => undefined).end();
+  await handled.promise;
+  expect(Networks).toMatchObject({ blue: { IPAMConfig: { IPv4Address: "10.0.1.5" } } });
+  expect(endpoint.node.detached).toEqual([]);
+});
+
+test("does not inherit published ports from an image created by docker commit", async () => {
+  endpoint.engine.replyTo = () => ({ status: 201, value: { Id: "box" } });
+  await endpoint.post("/containers/create", { Image: "committed", HostConfig: { NetworkMode: "blue" } });
+  const imageLabels = { "skein.ports": '{"PortBindings":{"80/tcp":[{"HostPort":"8080"}]}}' };
+  // The engine merges the labels of the image and of the request.
+  expect(parsePortsLabel({ ...imageLabels, ...JSON.parse(endpoint.engine.bodies[0] ?? "").Labels })).toBeUndefined();
+});

@@ -1,0 +1,136 @@
+import { SkeinError } from "../../../../base/error.ts";
+import { withTimeout } from "../../../../base/io/with-timeout.ts";
+import { times } from "../../../../base/limit.ts";
+import { attachmentLabel } from "../../../../model/labels/attachment.ts";
+import type { NetworkAttachmentConfig } from "../../../../model/service/spec.ts";
+import type { AttachedTask, StandaloneContainer } from "../../../../model/task/attached-task.ts";
+import type { PortBinding } from "../../../../model/task/standalone.ts";
+import type { Attachment, AttachmentRequest } from "../../backend.ts";
+import { type ApiResponse, bufferResponse, type Call, type LocalContext, type LocalRoute } from "../../call.ts";
+import { toOriginalRequest } from "../../engine/container-endpoints.ts";
+import { asString } from "../../json.ts";
+import type { Container } from "../../standalone/connections.ts";
+import { checkHostPorts } from "../../standalone/host-port-check.ts";
+import { parseBindings, parsePortsLabel } from "../../standalone/port-bindings.ts";
+import { inspectContainer, reconcileConnections } from "./connect.ts";
+
+/** How long a start waits for the leader if the container still has its addresses and could start without a leader. */
+const optionalReservationMs = 5_000;
+
+/**
+ * Routes that change a container's state. For a standalone container on a swarm network, the response is delayed until
+ * the managers have the new state, so that a following command such as `docker network rm` finds the ports and the
+ * network free.
+ */
+export function lifecycleRoutes(): readonly LocalRoute[] {
+  const starting = ["start", "restart"].map((verb) => route("POST", `/containers/:id/${verb}`, reserve));
+  const otherRoutes = ["stop", "kill", "rename"].map((verb) => route("POST", `/containers/:id/${verb}`));
+  return [...starting, ...otherRoutes, route("DELETE", "/containers/:id")];
+}
+
+/** Runs before the request is sent to the engine. Returns the engine's response if a step failed. */
+type Prepare = (context: LocalContext, call: Call, container: Container) => Promise<ApiResponse | undefined>;
+
+function route(method: "POST" | "DELETE", path: string, prepare?: Prepare): LocalRoute {
+  const handle = async (context: LocalContext, call: Call): Promise<ApiResponse> => {
+    const { engine, url, nodeId } = await context.engines.resolveTarget(call.url, call.caller, call.signal);
+    const isLocal = nodeId === undefined && context.node.state().local === "active";
+    const container = isLocal ? await inspectContainer(context, call, call.params["id"] ?? "") : undefined;
+    if (container === undefined || !isStandalone(container)) return await engine.relay(call, url);
+    try {
+      return (await prepare?.(context, call, container)) ?? (await bufferResponse(engine.relay(call, url)));
+    } finally {
+      await context.node.reportContainer(toContainerKey(container));
+    }
+  };
+  return { method, path, handle };
+}
+
+function isStandalone(container: Container): boolean {
+  if ("com.docker.swarm.task.id" in container.labels) return false;
+  return container.connections.some(({ isSkeins }) => isSkeins);
+}
+
+function toContainerKey({ id, labels }: Container): StandaloneContainer {
+  return { id, taskId: asString(labels[attachmentLabel]) };
+}
+
+/** Reserves the container's addresses and published ports, and attaches the container again if it has lost them while it was stopped. */
+async function reserve(context: LocalContext, call: Call, container: Container): Promise<ApiResponse | undefined> {
+  if (container.isRunning) return undefined;
+  const hostConfig = parsePortsLabel(container.labels);
+  const Bindings = hostConfig && parseBindings(hostConfig, container.exposedPorts);
+  await checkHostPorts(Bindings ?? []);
+  const held = await withTimeout(times.requestMs, call.signal, (signal) =>
+    context.node.findAttachment(toContainerKey(container), signal),
+  );
+  const requestAttachment = (request: Omit<AttachmentRequest, "Ports">, timeoutMs: number): Promise<Attachment> =>
+    withTimeout(timeoutMs, call.signal, (signal) =>
+      context.node.attach({ ...request, Ports: [], Phase: "start", ...(Bindings && { Bindings }) }, signal),
+    );
+  if (held !== undefined && !lacksStaticAddress(held)) {
+    try {
+      await requestAttachment(
+        { Id: held.task.serviceId, Networks: held.task.spec.Networks ?? [] },
+        optionalReservationMs,
+      );
+      return undefined;
+    } catch (error) {
+      // The ports are published when a leader gets the node's report.
+      if (!call.signal.aborted && !(error instanceof SkeinError && leaderErrorCodes.has(error.code))) return undefined;
+      // NOT_FOUND: the addresses were released a moment ago.
+      if (!(error instanceof SkeinError && error.code === "NOT_FOUND")) throw error;
+    }
+  }
+  return await reattach({ here: context, call, container }, { held, bindings: Bindings ?? [], requestAttachment });
+}
+
+/** Error codes that come from the leader itself, as opposed to codes that mean that no leader responded. */
+const leaderErrorCodes: ReadonlySet<string> = new Set(["NOT_FOUND", "UNKNOWN", "BAD_REQUEST", "INVALID", "CONFLICT"]);
+
+/** True for a container that was created while another container had its static address. */
+function lacksStaticAddress({ task }: AttachedTask): boolean {
+  return (task.spec.Networks ?? []).some(({ Address, DriverOpts }) => {
+    const wanted = toOriginalRequest({ network: "", endpoint: { DriverOpts } }, "");
+    return Address === undefined && (wanted.Address ?? wanted.IPv6Address) !== undefined;
+  });
+}
+
+interface Reattachment {
+  readonly held: AttachedTask | undefined;
+  readonly bindings: readonly PortBinding[];
+  requestAttachment(request: Omit<AttachmentRequest, "Ports">, timeoutMs: number): Promise<Attachment>;
+}
+
+async function reattach(
+  context: { readonly here: LocalContext; readonly call: Call; readonly container: Container },
+  { held, bindings, requestAttachment }: Reattachment,
+): Promise<ApiResponse | undefined> {
+  const { here, container } = context;
+  // Requests networks by name, because the engine removes a swarm network when none of its containers is attached.
+  const Networks = container.connections
+    .filter(({ isSkeins, network }) => isSkeins && !network.startsWith("skein_gateway_"))
+    .map(
+      (connection): NetworkAttachmentConfig => ({
+        Target: connection.network,
+        ...toOriginalRequest(connection, container.name),
+      }),
+    );
+  if (held !== undefined) await here.node.detach(held.task.serviceId);
+  const { id } = await requestAttachment({ Container: container.id, Networks }, times.requestMs);
+  try {
+    // Ports are reserved in a second request, because they need the task that the first request creates.
+    const { networking } = await requestAttachment({ Id: id, Networks }, times.requestMs);
+    // A client that disconnects must not leave the container without its networks.
+    const call = { ...context.call, signal: AbortSignal.timeout(4 * times.requestMs) };
+    const change = { here, call, container, body: {}, held: undefined };
+    // Disconnects first, because the old connections may refer to a removed network whose name has been reused.
+    const removal = await reconcileConnections(change, { attachments: [], dns: [] });
+    const response =
+      removal.status === 200 ? await reconcileConnections(change, networking, bindings.length > 0) : removal;
+    return response.status === 200 ? undefined : response;
+  } catch (error) {
+    await here.node.detach(id);
+    throw error;
+  }
+}

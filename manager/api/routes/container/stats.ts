@@ -1,0 +1,120 @@
+import { PassThrough } from "node:stream";
+import type { Clock } from "../../../../base/clock.ts";
+import type { Caller } from "../../../../model/cluster/access.ts";
+import { formatTaskName } from "../../../../model/service/service.ts";
+import type { Task } from "../../../../model/task/task.ts";
+import { isVisible } from "../../../authz/rbac/visible-view.ts";
+import { type ApiResponse, bufferResponse, type Call, json, type LocalContext, type LocalRoute } from "../../call.ts";
+import { mergeStreams } from "../../http/streams.ts";
+import { asArray } from "../../json.ts";
+
+/**
+ * The longest time that `docker stats` may take between subscribing to events and listing containers. In practice it
+ * does so immediately.
+ */
+const listWindowMs = 2_000;
+/**
+ * Limits the remote containers, because the CLI holds a connection for each, and all connections pass through the
+ * leader.
+ */
+const remoteContainersMax = 200;
+
+/** An event stream that may belong to `docker stats`. */
+interface EventSubscription {
+  readonly at: number;
+  readonly call: Call;
+  readonly events: PassThrough;
+}
+
+/**
+ * Lets `docker stats` on a manager include other nodes' tasks. It requests the same list as `docker ps`, which must
+ * stay local because scripts remove the containers it lists. The two commands differ in how they use connections. Every
+ * docker command pings first and sends its next request on the same connection. For `stats`, that request is the
+ * endless event stream, so only its list request arrives first on a new connection.
+ */
+export function withClusterStats(routes: readonly LocalRoute[], clock: Clock): LocalRoute[] {
+  const watches = new Set<EventSubscription>();
+  const watch = async (route: LocalRoute, context: LocalContext, call: Call): Promise<ApiResponse> => {
+    const response = await route.handle(context, call);
+    if (
+      !mayBeDockerStats(call) ||
+      response.status !== 200 ||
+      response.body instanceof Uint8Array ||
+      call.signal.aborted
+    )
+      return response;
+    const watched = { at: clock.monotonic(), call, events: new PassThrough() };
+    watches.add(watched);
+    call.signal.addEventListener("abort", () => watches.delete(watched), { once: true });
+    return { ...response, body: mergeStreams(response.body, watched.events) };
+  };
+  const list = async (route: LocalRoute, context: LocalContext, call: Call): Promise<ApiResponse> => {
+    const watched = [...watches].findLast(
+      (one) => clock.monotonic() - one.at <= listWindowMs && isListForSubscription(one.call, call),
+    );
+    if (watched === undefined) return await route.handle(context, call);
+    watches.delete(watched);
+    const localResponse = await bufferResponse(route.handle(context, call));
+    const remoteTasks = [...(context.node.appliedRows()?.tasks() ?? [])].filter((task) =>
+      runsOnOtherNode(task, context, call.caller),
+    );
+    if (localResponse.status !== 200 || remoteTasks.length > remoteContainersMax) return localResponse;
+    streamRemoteContainerEvents(context, watched, remoteTasks);
+    return json(200, [...asArray(JSON.parse(localResponse.body.toString())), ...remoteTasks.map(toContainerSummary)]);
+  };
+  return routes.map((route) => {
+    const wrap = { "/events": watch, "/containers/json": list }[route.path];
+    return wrap === undefined ? route : { ...route, handle: (context, call) => wrap(route, context, call) };
+  });
+}
+
+function mayBeDockerStats({ headers, query, opensConnection }: Call): boolean {
+  const isDocker = headers["user-agent"]?.startsWith("Docker-Client/") === true;
+  return (
+    isDocker && opensConnection === false && query.size === 1 && query.get("filters") === '{"type":{"container":true}}'
+  );
+}
+
+function isListForSubscription(events: Call, { opensConnection, query, headers, caller }: Call): boolean {
+  if (opensConnection !== true || query.has("filters")) return false;
+  return headers["user-agent"] === events.headers["user-agent"] && caller.name === events.caller.name;
+}
+
+function runsOnOtherNode(task: Task, { node }: LocalContext, caller: Caller): boolean {
+  const { status, away, nodeId } = task;
+  if (task.spec.Runtime === "attachment") return false;
+  if (status.state !== "running" || status.containerId === undefined || away !== undefined) return false;
+  return nodeId !== node.state().nodeId && (caller.role === "admin" || isVisible(caller, "task", task));
+}
+
+function toContainerSummary({ serviceName, slot, nodeId, id, status, spec }: Task): object {
+  const Names = [`/${formatTaskName(serviceName, slot, nodeId, id)}`];
+  return { Id: status.containerId, Names, Image: spec.ContainerSpec.Image, State: "running" };
+}
+
+/** Sends start and die events for other nodes' containers to `docker stats`. */
+function streamRemoteContainerEvents(
+  context: LocalContext,
+  { call, events }: EventSubscription,
+  listed: readonly Task[],
+): void {
+  if (call.signal.aborted) return;
+  const shown = new Map<string, string | undefined>(listed.map(({ id, status }) => [id, status.containerId]));
+  const emit = (Action: "start" | "die", id: string | undefined): void => {
+    events.write(`${JSON.stringify({ Type: "container", Action, id, Actor: { ID: id } })}\n`);
+  };
+  const stop = context.node.onCommit((changes) => {
+    for (const { change } of changes) {
+      if (change.table !== "task") continue;
+      const { id, row } = change;
+      if (row === undefined || !runsOnOtherNode(row, context, call.caller)) {
+        if (shown.has(id)) emit("die", shown.get(id));
+        shown.delete(id);
+      } else if (!shown.has(id) && shown.size < remoteContainersMax && !events.writableNeedDrain) {
+        shown.set(id, row.status.containerId);
+        emit("start", row.status.containerId);
+      }
+    }
+  });
+  call.signal.addEventListener("abort", stop, { once: true });
+}

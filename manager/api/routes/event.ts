@@ -1,0 +1,91 @@
+import type { Clock, Instant } from "../../../base/clock.ts";
+import type { CommittedChange, ManagerBackend, SwarmEvent } from "../backend.ts";
+import type { ApiResponse, Call, ClusterRoute } from "../call.ts";
+import { convertEvent } from "../convert/event.ts";
+import { type Filters, hasExactLabels, matchesAny, parseFilters } from "../filters.ts";
+import { parseTimestamp } from "../http/query.ts";
+
+/** The leader sends the swarm's events, and the receiving node adds its engine's events. */
+export function eventRoutes(clock: Clock): readonly ClusterRoute[] {
+  return [{ method: "GET", path: "/events", streams: true, handle: (...args) => watchEvents(clock, ...args) }];
+}
+
+async function watchEvents(clock: Clock, manager: ManagerBackend, { query, signal }: Call): Promise<ApiResponse> {
+  const filters = parseFilters(query.get("filters") ?? "");
+  const until = parseTimestamp(query, "until");
+  const deadline = until === undefined ? [] : [AbortSignal.timeout(clampTimerMs(until - clock.now()))];
+  const changes = manager.watch(AbortSignal.any([signal, ...deadline]))[Symbol.asyncIterator]();
+  // Subscribes before the response headers are sent, so that the client receives events for changes that it makes right
+  // after the headers arrive.
+  const first = changes.next();
+  first.catch(() => undefined); // The body stream rethrows this error. Without a reader, it must not become an unhandled rejection.
+  // Everything committed from here on arrives through `changes`.
+  const past = getPastEvents(manager, parseTimestamp(query, "since"), until);
+  const body = streamEventLines({ past, changes, first, filters });
+  return { status: 200, headers: { "content-type": "application/json" }, body };
+}
+
+/** As with engines, a client that gives neither `since` nor `until` gets new events only. */
+function getPastEvents(manager: ManagerBackend, since?: Instant, until?: Instant): readonly SwarmEvent[] {
+  if (since === undefined && until === undefined) return [];
+  const first = (since ?? 0) * nanosPerMs;
+  const last = (until ?? Number.POSITIVE_INFINITY) * nanosPerMs;
+  return manager.latestEvents().filter(({ timeNano }) => timeNano >= first && timeNano <= last);
+}
+
+const nanosPerMs = 1_000_000;
+
+/** Clamps the delay to the timer maximum of 24.8 days. A client that watches longer must reconnect. */
+function clampTimerMs(delayMs: number): number {
+  return Math.min(Math.max(0, Math.ceil(delayMs)), 2 ** 31 - 1);
+}
+
+interface EventSource {
+  readonly past: readonly SwarmEvent[];
+  readonly changes: AsyncIterator<CommittedChange>;
+  readonly first: Promise<IteratorResult<CommittedChange>>;
+  readonly filters: Filters;
+}
+
+async function* streamEventLines({ past, changes, first, filters }: EventSource): AsyncGenerator<Uint8Array> {
+  try {
+    for (const event of past) if (matches(event, filters)) yield encodeEvent(event);
+    for (let step = await first; !step.done; step = await changes.next()) {
+      const event = convertEvent(step.value);
+      if (event !== undefined && matches(event, filters)) yield encodeEvent(event);
+    }
+  } finally {
+    await changes.return?.();
+  }
+}
+
+function encodeEvent(event: SwarmEvent): Uint8Array {
+  return Buffer.from(`${JSON.stringify(event)}\n`);
+}
+
+const objectTypes = [
+  "node",
+  "service",
+  "network",
+  "secret",
+  "config",
+  "container",
+  "daemon",
+  "image",
+  "plugin",
+  "volume",
+];
+
+function matches(event: SwarmEvent, filters: Filters): boolean {
+  const { ID: id, Attributes: attributes } = event.Actor;
+  const isActor = (value: string): boolean => id.startsWith(value) || attributes["name"] === value;
+  return (
+    matchesAny(filters, "type", (value) => event.Type === value) &&
+    matchesAny(filters, "event", (value) => event.Action === value) &&
+    matchesAny(filters, "scope", (value) => event.scope === value) &&
+    objectTypes.every((objectType) =>
+      matchesAny(filters, objectType, (value) => event.Type === objectType && isActor(value)),
+    ) &&
+    hasExactLabels(filters, "label", attributes)
+  );
+}

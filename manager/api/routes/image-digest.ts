@@ -1,0 +1,169 @@
+import { isDeepStrictEqual } from "node:util";
+import { SkeinError } from "../../../base/error.ts";
+import { toPrintable } from "../../../base/printable.ts";
+import type * as answer from "../../../model/api/responses.ts";
+import { isImageReference } from "../../../model/parse/image-reference.ts";
+import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
+import { isSameSpec, isTagOf } from "../../../model/service/canonical-spec.ts";
+import { getCredentialsHint } from "../../../model/service/registry-auth.ts";
+import { type ApiResponse, bufferResponse, type Call, json, type LocalContext, type LocalRoute } from "../call.ts";
+import { adjustSpec } from "../convert/adjust-spec.ts";
+import { readJson } from "../http/body.ts";
+import { FailedLookups } from "../image/failed-lookups.ts";
+import { errorMessageOf, inspectDistribution, resolveTag } from "../image/resolve.ts";
+import { asObject, asString } from "../json.ts";
+
+/** Routes that need the current digest of a tag, which this node's engine gets from the registry. */
+export function digestRoutes(): readonly LocalRoute[] {
+  const failures = new FailedLookups();
+  return [
+    { method: "GET", path: "/distribution/*", handle: (context, call) => getDistribution(context, call, failures) },
+    { method: "POST", path: "/services/:id/update", handle: (context, call) => updateService(context, call, failures) },
+  ];
+}
+
+/** Clients pin a service's image to the digest in this response. After an error they send the tag alone. */
+async function getDistribution(context: LocalContext, call: Call, failures: FailedLookups): Promise<ApiResponse> {
+  const image = call.path.replace(/^\/distribution\/|\/json$/g, "");
+  const response = await inspectDistribution(context, call, image);
+  if (response.status !== 200) failures.record(call.caller, image, errorMessageOf(response));
+  return response;
+}
+
+/**
+ * Resolves the tag if a client sends a tag without a digest for a pinned service, as docker 29 always does. The leader
+ * treats the same tag as no change, so without this step a moved tag would leave the old image running.
+ */
+async function updateService(context: LocalContext, call: Call, failures: FailedLookups): Promise<ApiResponse> {
+  const container = asObject(asObject(asObject(readJson(call))["TaskTemplate"])["ContainerSpec"]);
+  const image = asString(container["Image"]);
+  const isRollback = call.query.get("rollback") === "previous";
+  if (isRollback || image.includes("@") || !isImageReference(image)) return context.cluster(call);
+  const lookupError = failures.take(call.caller, image);
+  const service = await readService(context, call);
+  if (service === undefined) return context.cluster(call);
+  if (!getImage(service).includes("@")) return updateUnpinned(context, call, service, lookupError);
+  const tag = /:[^/]+$/.test(image) ? image : `${image}:latest`;
+  const resolution = await resolveTag(context, asGet(call, `/distribution/${tag}/json`), tag, service.ID);
+  if ("failure" in resolution) return updateUnresolved(context, call, { service, tag, reason: resolution.failure });
+  // If the tag has not moved, keeps the stored image reference and platforms so that the update is a no-op.
+  const isUnmoved = isTagOf(image, getImage(service)) && getImage(service).endsWith(`@${resolution.digest}`);
+  return context.cluster(
+    isUnmoved
+      ? withImage(call, getImage(service), service.Spec.TaskTemplate.Placement?.Platforms)
+      : withImage(call, `${tag}@${resolution.digest}`, resolution.platforms),
+  );
+}
+
+/**
+ * The leader sees no change if an unpinned service gets the same tag again, so the user gets a warning. `lookupError` is
+ * set if the client has tried to resolve the tag.
+ */
+async function updateUnpinned(
+  context: LocalContext,
+  call: Call,
+  service: answer.Service,
+  lookupError?: string,
+): Promise<ApiResponse> {
+  const response = await context.cluster(call);
+  const isRepeated = isServiceUpdateCommand(call) && isUnchanged(call, service);
+  if (response.status !== 200 || (lookupError === undefined && !isRepeated)) return response;
+  const updated = await readUpdated(context, call, service);
+  if (!isDeepStrictEqual(updated.Spec.TaskTemplate, service.Spec.TaskTemplate)) return response;
+  const [image, name] = [getImage(service), service.Spec.Name];
+  const cause =
+    lookupError === undefined ? `image ${image} is not pinned to a digest` : describeFailure(image, lookupError);
+  const effect = `The tasks of ${name} keep the image that they started with`;
+  return withWarning(
+    response,
+    `${cause}. ${effect}. To pull the tag again, run: docker service update --force ${name}`,
+  );
+}
+
+function describeFailure(tag: string, reason: string): string {
+  const hint = getCredentialsHint(reason);
+  return `failed to resolve image ${tag}: ${toPrintable(reason.trim())}${hint === undefined ? "" : ` - ${hint}`}`;
+}
+
+interface UnresolvedTag {
+  readonly service: answer.Service;
+  readonly tag: string;
+  readonly reason: string;
+}
+
+/** A stack deploy or an update with other changes must work during a registry outage, so they only get a warning. */
+async function updateUnresolved(
+  context: LocalContext,
+  call: Call,
+  { service, tag, reason }: UnresolvedTag,
+): Promise<ApiResponse> {
+  const failure = describeFailure(tag, reason);
+  const kept = `${failure}. Service ${service.Spec.Name} keeps running ${getImage(service)}`;
+  if (isServiceUpdateCommand(call) && isUnchanged(call, service)) throw new SkeinError("UNAVAILABLE", { reason: kept });
+  const response = await context.cluster(call);
+  if (response.status !== 200) return response;
+  // The leader keeps the digest unless the update replaces the tasks anyway.
+  const updated = await readUpdated(context, call, service);
+  if (isTagOf(tag, getImage(updated))) return withWarning(response, kept, { KeptImage: getImage(updated) });
+  const unpinned = `Service ${service.Spec.Name} is no longer pinned to a digest: each node pulls the tag, or uses its cached image`;
+  return withWarning(response, `${failure}. ${unpinned}`);
+}
+
+/** `service update` sends at least one of these parameters; `stack deploy` sends neither. */
+function isServiceUpdateCommand({ query }: Call): boolean {
+  return query.has("registryAuthFrom") || query.has("rollback");
+}
+
+/** False for a job or a paused update, which the same spec reruns or resumes. */
+function isUnchanged(call: Call, { Spec, UpdateStatus, JobStatus }: answer.Service): boolean {
+  if (JobStatus !== undefined || UpdateStatus?.State?.endsWith("paused")) return false;
+  try {
+    return isSameSpec(Spec, adjustSpec(parseServiceSpec(readJson(call)), call.minor));
+  } catch {
+    return false; // The leader reports an invalid spec.
+  }
+}
+
+/** Undefined if there is no such service, which the leader then reports. Waits for a leader as long as the update would. */
+async function readService(context: LocalContext, call: Call): Promise<answer.Service | undefined> {
+  const path = `/services/${encodeURIComponent(call.params["id"] ?? "")}`;
+  const { status, body } = await bufferResponse(context.cluster(asGet(call, path)));
+  const value: unknown = JSON.parse(body.toString("utf8"));
+  if (status >= 500) throw new SkeinError("UNAVAILABLE", { reason: asString(asObject(value)["message"]) });
+  return status === 200 ? (value as answer.Service) : undefined; // The cast is safe because Skein generated the response.
+}
+
+/** The update is committed, so a failure to read the service again must not fail the request. */
+async function readUpdated(context: LocalContext, call: Call, previous: answer.Service): Promise<answer.Service> {
+  return (await readService(context, call).catch(() => undefined)) ?? previous;
+}
+
+function getImage({ Spec }: answer.Service): string {
+  return Spec.TaskTemplate.ContainerSpec.Image;
+}
+
+function withImage(call: Call, Image: string, Platforms: unknown): Call {
+  const spec = asObject(readJson(call));
+  const task = asObject(spec["TaskTemplate"]);
+  const TaskTemplate = {
+    ...task,
+    ContainerSpec: { ...asObject(task["ContainerSpec"]), Image },
+    Placement: { ...asObject(task["Placement"]), Platforms },
+  };
+  return { ...call, body: Buffer.from(JSON.stringify({ ...spec, TaskTemplate })) };
+}
+
+async function withWarning(
+  response: ApiResponse,
+  warning: string,
+  more: Partial<answer.ServiceUpdateResponse> = {},
+): Promise<ApiResponse> {
+  const { body } = await bufferResponse(Promise.resolve(response));
+  const { Warnings } = JSON.parse(body.toString("utf8")) as answer.Warnings; // The cast is safe because Skein generated the response.
+  return json(200, { Warnings: [...(Warnings ?? []), warning], ...more });
+}
+
+function asGet(call: Call, path: string): Call {
+  const url = `/v1.${call.minor}${path}`;
+  return { ...call, method: "GET", url, path, query: new URLSearchParams(), body: new Uint8Array() };
+}

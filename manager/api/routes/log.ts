@@ -1,0 +1,88 @@
+import { SkeinError } from "../../../base/error.ts";
+import type { LogRecord, LogsRequest, ManagerBackend } from "../backend.ts";
+import type { ApiResponse, Call, ClusterRoute } from "../call.ts";
+import { convertLog, getLogFormat, getLogHeaders } from "../convert/log.ts";
+import { parseLenientBoolean } from "../http/query.ts";
+import { encodeRecord, parseResume, type RecordStreamInfo, recordsHeader } from "../logs/record-stream.ts";
+import { findService, findTask } from "../rows.ts";
+
+export function logRoutes(): readonly ClusterRoute[] {
+  return [
+    { method: "GET", path: "/services/:id/logs", streams: true, handle: getServiceLogs },
+    { method: "GET", path: "/tasks/:id/logs", streams: true, handle: getTaskLogs },
+  ];
+}
+
+async function getServiceLogs(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const options = parseLogOptions(call.query);
+  const service = findService(manager.view(), call.params["id"] ?? "");
+  const isTerminal = service.spec.TaskTemplate.ContainerSpec.TTY === true;
+  return streamLogs(manager, call, {
+    request: { ...options, target: { kind: "service", id: service.id } },
+    isTerminal,
+  });
+}
+
+async function getTaskLogs(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const options = parseLogOptions(call.query);
+  const task = findTask(manager.view(), call.params["id"] ?? "");
+  const isTerminal = task.spec.ContainerSpec.TTY === true;
+  return streamLogs(manager, call, { request: { ...options, target: { kind: "task", id: task.id } }, isTerminal });
+}
+
+/** Responds with records to a manager that can resume the stream, and otherwise in Docker's format. */
+function streamLogs(
+  manager: ManagerBackend,
+  call: Call,
+  logs: { request: LogsRequest; isTerminal: boolean },
+): ApiResponse {
+  const { request, isTerminal } = logs;
+  if (request.follow && call.headers[recordsHeader] !== undefined) {
+    const resume = parseResume(call, manager.now());
+    const info: RecordStreamInfo = { id: request.target.id, isTerminal, startedAt: resume.startedAt };
+    const headers = { "content-type": "application/x-ndjson", [recordsHeader]: JSON.stringify(info) };
+    return {
+      status: 200,
+      headers,
+      body: encodeRecords(() => manager.logs({ ...request, resume }, call.signal), encodeRecord),
+    };
+  }
+  const format = getLogFormat(call, isTerminal);
+  const body = encodeRecords(
+    () => manager.logs(request, call.signal),
+    (record) => convertLog(record, format),
+  );
+  return { status: 200, headers: getLogHeaders(call, format), body };
+}
+
+async function* encodeRecords(
+  read: () => AsyncIterable<LogRecord>,
+  encode: (record: LogRecord) => Uint8Array,
+): AsyncGenerator<Uint8Array> {
+  for await (const record of read()) {
+    const bytes = encode(record);
+    if (bytes.length > 0) yield bytes;
+  }
+}
+
+function parseLogOptions(query: URLSearchParams): Omit<LogsRequest, "target"> {
+  const stdout = parseLenientBoolean(query, "stdout");
+  const stderr = parseLenientBoolean(query, "stderr");
+  if (!stdout && !stderr) throw badRequest("Bad parameters: you must choose at least one stream");
+  const tail = query.get("tail") ?? "";
+  if (!/^(?:|all|\d+)$/.test(tail)) throw badRequest('tail value must be a positive integer or "all"');
+  const since = query.get("since") ?? "";
+  if (!/^(?:|\d+(?:\.\d{1,9})?)$/.test(since)) throw badRequest(`invalid value for "since": ${since}`);
+  const isNone = /^0*(?:\.0*)?$/.test(since);
+  return {
+    follow: parseLenientBoolean(query, "follow"),
+    stdout,
+    stderr,
+    tail: tail === "" ? "all" : tail,
+    since: isNone ? "" : since,
+  };
+}
+
+function badRequest(reason: string): SkeinError {
+  return new SkeinError("BAD_REQUEST", { reason });
+}

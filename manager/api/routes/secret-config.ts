@@ -1,0 +1,111 @@
+import type * as answer from "../../../model/api/responses.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../../model/parse/secret-spec.ts";
+import type { Config, Secret, SecretOrConfigSpec } from "../../../model/service/secret.ts";
+import type { ReadBackend } from "../backend.ts";
+import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "../call.ts";
+import { requireCreatedId } from "../convert/meta.ts";
+import { convertConfig, convertSecret } from "../convert/secret-config.ts";
+import { type Filters, hasLabels, readFilters } from "../filters.ts";
+import { readJson } from "../http/body.ts";
+import { jsonList } from "../http/json-list.ts";
+import { parseObjectVersion } from "../http/query.ts";
+import { findConfig, findSecret } from "../rows.ts";
+
+/** Secrets and configs each have the same five routes. */
+export function secretAndConfigRoutes(): readonly ClusterRoute[] {
+  return [...createRoutes(secrets), ...createRoutes(configs)];
+}
+
+interface ObjectKind<Row extends Secret | Config> {
+  readonly noun: "secret" | "config";
+  readonly filters: readonly string[];
+  rows(view: View): Iterable<Row>;
+  find(view: View, key: string): Row;
+  convert(row: Row): unknown;
+  create(spec: SecretOrConfigSpec): Command;
+  update(row: Row, version: number, spec: SecretOrConfigSpec): Command;
+  remove(row: Row): Command;
+}
+
+const secrets: ObjectKind<Secret> = {
+  noun: "secret",
+  filters: ["names", "name", "id", "label"],
+  rows: (view) => view.secrets(),
+  find: findSecret,
+  convert: convertSecret,
+  create: (spec) => ({ kind: "createSecret", spec }),
+  update: ({ id }, version, spec) => ({ kind: "updateSecret", id, version, spec }),
+  remove: ({ id }) => ({ kind: "removeSecret", id }),
+};
+
+const configs: ObjectKind<Config> = {
+  noun: "config",
+  filters: ["name", "id", "label"],
+  rows: (view) => view.configs(),
+  find: findConfig,
+  convert: convertConfig,
+  create: (spec) => ({ kind: "createConfig", spec }),
+  update: ({ id }, version, spec) => ({ kind: "updateConfig", id, version, spec }),
+  remove: ({ id }) => ({ kind: "removeConfig", id }),
+};
+
+function createRoutes<Row extends Secret | Config>(kind: ObjectKind<Row>): readonly ClusterRoute[] {
+  const base = `/${kind.noun}s`;
+  const find = (manager: ReadBackend, call: Call): Row => kind.find(manager.view(), call.params["id"] ?? "");
+  return [
+    readRoute(base, async (rows, call) => list(kind, rows, call)),
+    {
+      method: "POST",
+      path: `${base}/create`,
+      async handle(manager, call) {
+        const spec = parseSecretOrConfigSpec(readJson(call));
+        validateSecretOrConfigSpec(kind.noun, spec);
+        const { id } = await manager.submit(kind.create(spec), call.signal);
+        const created: answer.CreateResponse = { ID: requireCreatedId(id) };
+        return json(201, created);
+      },
+    },
+    readRoute(`${base}/:id`, async (rows, call) => json(200, kind.convert(find(rows, call)))),
+    {
+      method: "POST",
+      path: `${base}/:id/update`,
+      async handle(manager, call) {
+        const version = parseObjectVersion(call.query, kind.noun);
+        const spec = parseSecretOrConfigSpec(readJson(call));
+        await manager.submit(kind.update(find(manager, call), version, spec), call.signal);
+        return empty(200);
+      },
+    },
+    {
+      method: "DELETE",
+      path: `${base}/:id`,
+      async handle(manager, call) {
+        await manager.submit(kind.remove(find(manager, call)), call.signal);
+        return empty(204);
+      },
+    },
+  ];
+}
+
+function list<Row extends Secret | Config>(kind: ObjectKind<Row>, manager: ReadBackend, { query }: Call): ApiResponse {
+  const filters = readFilters(query, kind.filters);
+  const rows = [...kind.rows(manager.view())].filter(
+    (row) => matchesIdOrName(row, filters) && hasLabels(filters, "label", row.spec.Labels),
+  );
+  return jsonList(rows, (row) => kind.convert(row));
+}
+
+/**
+ * As in Docker Swarm, a match on any given ID or name is enough. For other object types, every filter key must match.
+ */
+function matchesIdOrName({ id, spec }: Secret | Config, filters: Filters): boolean {
+  const values = (key: string): readonly string[] => filters.get(key) ?? [];
+  const matches = [
+    ...values("id").map((value) => id.startsWith(value)),
+    ...values("name").map((value) => spec.Name.startsWith(value)),
+    ...values("names").map((value) => spec.Name === value),
+  ];
+  return matches.length === 0 || matches.includes(true);
+}

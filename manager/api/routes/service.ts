@@ -1,0 +1,165 @@
+import type { Random } from "../../../base/clock.ts";
+import { SkeinError } from "../../../base/error.ts";
+import type * as answer from "../../../model/api/responses.ts";
+import { validateServiceSpec } from "../../../model/parse/service-check.ts";
+import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
+import { getMode, type Service } from "../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+import type { ManagerBackend, ReadBackend } from "../backend.ts";
+import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "../call.ts";
+import { adjustSpec } from "../convert/adjust-spec.ts";
+import { convertWarnings, requireCreatedId } from "../convert/meta.ts";
+import { convertRuns } from "../convert/runs.ts";
+import { convertService } from "../convert/service.ts";
+import { type Filters, hasLabels, matchesAny, readFilters } from "../filters.ts";
+import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
+import { readJson } from "../http/body.ts";
+import { jsonList } from "../http/json-list.ts";
+import { parseObjectVersion, parseStrictBoolean } from "../http/query.ts";
+import { findService, listVisibleServices } from "../rows.ts";
+import { withLimitWarnings } from "./limit-warnings.ts";
+import { generateServiceName } from "./random-name.ts";
+
+export function serviceRoutes(random: Random): readonly ClusterRoute[] {
+  return [
+    readRoute("/services", listServices),
+    { method: "POST", path: "/services/create", handle: (manager, call) => createService(manager, call, random) },
+    readRoute("/services/:id", getService),
+    { method: "POST", path: "/services/:id/update", handle: updateService },
+    { method: "DELETE", path: "/services/:id", handle: removeService },
+    readRoute("/skein/v1/services/:id/runs", listRuns),
+  ];
+}
+
+async function listServices(manager: ReadBackend, { query, minor }: Call): Promise<ApiResponse> {
+  const filters = readFilters(query, ["id", "name", "label", "mode", "runtime"]);
+  const withStatus = minor >= 41 && parseStrictBoolean(query, "status");
+  const view = manager.view();
+  const services = listVisibleServices(view).filter((service) => matches(service, filters));
+  return jsonList(services, (service) =>
+    convertService(service, withStatus ? { tasks: view.tasksOfService(service.id) } : {}),
+  );
+}
+
+function matches(service: Service, filters: Filters): boolean {
+  const { spec } = service;
+  return (
+    matchesAny(filters, "id", (value) => service.id.startsWith(value)) &&
+    matchesAny(filters, "name", (value) => spec.Name.startsWith(value)) &&
+    matchesAny(filters, "mode", (value) => getMode(spec.Mode).kind === value) &&
+    matchesAny(filters, "runtime", (value) => spec.TaskTemplate.Runtime === value) &&
+    hasLabels(filters, "label", spec.Labels)
+  );
+}
+
+async function createService(manager: ManagerBackend, call: Call, random: Random): Promise<ApiResponse> {
+  const parsed = parseSpec(call);
+  const spec = parsed.Name === "" ? { ...parsed, Name: generateServiceName(random) } : parsed;
+  validateServiceSpec(spec);
+  const registryAuth = parseRegistryAuth(call);
+  const auth = registryAuth === undefined ? {} : { registryAuth };
+  const command = { kind: "createService", spec, ...auth, ...parseOverwrite(call) } as const;
+  const { id, warnings } = withLimitWarnings(manager, spec, await manager.submit(command, call.signal));
+  const created: answer.ServiceCreateResponse = { ID: requireCreatedId(id), ...convertWarnings(warnings) };
+  return json(201, created);
+}
+
+async function getService(manager: ReadBackend, { params, query }: Call): Promise<ApiResponse> {
+  const insertDefaults = parseStrictBoolean(query, "insertDefaults");
+  const service = findService(manager.view(), params["id"] ?? "");
+  return json(200, convertService(service, { insertDefaults, wasAskedAgain: manager.wasAskedAgain(service) }));
+}
+
+async function updateService(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const version = parseObjectVersion(call.query, "service");
+  const registryAuthFrom = parseEnumParameter(call.query, "registryAuthFrom", ["spec", "previous-spec"]);
+  const rollback = parseEnumParameter(call.query, "rollback", ["none", "previous"]) === "previous";
+  const spec = parseSpec(call);
+  // A rollback ignores the submitted spec, which may be an invalid spec that an older version accepted.
+  if (!rollback) validateServiceSpec(spec);
+  const registryAuth = parseRegistryAuth(call);
+  const { id, meta, spec: before } = findService(manager.view(), call.params["id"] ?? "");
+  const updated = await manager.submit(
+    {
+      kind: "updateService",
+      id,
+      version,
+      spec,
+      ...(registryAuth !== undefined && { registryAuth }),
+      registryAuthFrom,
+      rollback,
+      ...((spec.Mode.ReplicatedJob ?? spec.Mode.GlobalJob) !== undefined && { rerunsJob: rerunsJob(call) }),
+      ...parseOverwrite(call),
+    },
+    call.signal,
+  );
+  const now = manager.view().service(id);
+  const { warnings } = withLimitWarnings(manager, now?.spec ?? spec, updated);
+  // A job that runs again gets a new version, although its spec is the same.
+  if (now !== undefined && (now.meta.version === meta.version || isSame(now.spec, before))) manager.noteAskedAgain(now);
+  if (now?.meta.version !== meta.version) return json(200, convertWarnings(warnings));
+  // Of the docker commands, only `service update` sends this parameter. A no-op deploy needs no warning.
+  const isServiceUpdateCommand = !rollback && call.query.get("registryAuthFrom") === "spec";
+  return json(200, convertWarnings(isServiceUpdateCommand ? [...warnings, formatNoOpWarning(now)] : warnings));
+}
+
+/**
+ * Returns the warning for a no-op update. If a removal flag matches nothing, the docker CLI reports no error and sends
+ * the spec unchanged.
+ */
+function formatNoOpWarning({ spec }: Service): string {
+  return (
+    `this update does not change service ${spec.Name}. A removal flag may have matched nothing: ` +
+    "the docker CLI matches secrets and configs by name, not by ID"
+  );
+}
+
+async function removeService(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {
+  const { id } = findService(manager.view(), params["id"] ?? "");
+  await manager.submit({ kind: "removeService", id }, signal);
+  return empty(200);
+}
+
+async function listRuns(manager: ReadBackend, { params }: Call): Promise<ApiResponse> {
+  return json(200, convertRuns(findService(manager.view(), params["id"] ?? "")));
+}
+
+function parseSpec(call: Call): ServiceSpec {
+  return adjustSpec(parseServiceSpec(readJson(call)), call.minor);
+}
+
+/**
+ * Parses `overwrite`, a Skein extension. `skein stack deploy` sends "false" after it has waited, because a newer deploy
+ * may have finished by then.
+ */
+function parseOverwrite({ query }: Call): { readonly overwrite?: false } {
+  return query.get("overwrite") === "false" ? { overwrite: false } : {};
+}
+
+/**
+ * Swarm runs a job again on every update, and Docker's clients expect that. Every version of `skein` sends an idempotency key, and expects
+ * an unchanged job to run again only with Skein's parameter `rerun`.
+ */
+function rerunsJob(call: Call): boolean {
+  return call.query.has("rerun") ? parseStrictBoolean(call.query, "rerun") : !hasIdempotencyKey(call);
+}
+
+/** A missing header and "e30=" (an empty object) both mean that no credentials were sent. */
+function parseRegistryAuth({ headers }: Call): string | undefined {
+  const auth = headers["x-registry-auth"] ?? "";
+  return auth === "" || /^e30=*$/.test(auth) ? undefined : auth;
+}
+
+/** Parses an enum parameter. The first allowed value is the default. */
+function parseEnumParameter<Word extends string>(
+  query: URLSearchParams,
+  name: string,
+  allowed: readonly [Word, Word],
+): Word {
+  const value = query.get(name) ?? "";
+  if (value === "") return allowed[0];
+  const match = allowed.find((candidate) => candidate === value);
+  if (match === undefined) throw new SkeinError("BAD_REQUEST", { reason: `unsupported ${name} value: ${value}` });
+  return match;
+}

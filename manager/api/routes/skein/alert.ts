@@ -1,0 +1,71 @@
+import { SkeinError } from "../../../../base/error.ts";
+import type * as answer from "../../../../model/api/responses.ts";
+import { type AlertFormat, alertFormats, detectAlertFormat } from "../../../../model/cluster/alert.ts";
+import { objectSchema, readDocument, text } from "../../../../model/parse/schema.ts";
+import type { ManagerBackend, ReadBackend } from "../../backend.ts";
+import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "../../call.ts";
+import { buildResponse, convertWarnings, requireCreatedId } from "../../convert/meta.ts";
+import { findByIdOrName } from "../../find.ts";
+import { readJson } from "../../http/body.ts";
+
+/** Routes that manage alert webhooks. */
+export function alertRoutes(): readonly ClusterRoute[] {
+  return [
+    readRoute("/skein/v1/alerts", listAlerts),
+    { method: "POST", path: "/skein/v1/alerts", handle: addAlert },
+    { method: "DELETE", path: "/skein/v1/alerts/:id", handle: removeAlert },
+  ];
+}
+
+async function listAlerts(rows: ReadBackend): Promise<ApiResponse> {
+  const alerts = [...rows.view().alerts()].map(({ id, url, format, told, isGreeted, failure }) =>
+    buildResponse<answer.Alert>({
+      ID: id,
+      URL: url,
+      Format: format,
+      Open: told.map(({ title }) => title),
+      Arrives: isGreeted && failure === undefined,
+      Error: failure,
+    }),
+  );
+  return json(200, alerts);
+}
+
+interface AddAlertBody {
+  readonly URL: string;
+  readonly Format: string;
+}
+
+const addAlertSchema = objectSchema<AddAlertBody>({ URL: text, Format: text }, { defaults: { URL: "", Format: "" } });
+
+async function addAlert(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const { URL: url, Format: input } = readDocument(addAlertSchema, readJson(call));
+  if (!/^https?:$/.test(URL.parse(url)?.protocol ?? "")) {
+    throw new SkeinError("BAD_REQUEST", {
+      reason: `URL: "${url}" is not an HTTP or HTTPS URL such as https://example.com/hook`,
+    });
+  }
+  const format = input === "" ? detectAlertFormat(url) : parseFormat(input);
+  const { id, warnings } = await manager.submit({ kind: "addAlert", alert: { url, format } }, call.signal);
+  const created: answer.ServiceCreateResponse = { ID: requireCreatedId(id), ...convertWarnings(warnings) };
+  return json(201, created);
+}
+
+function parseFormat(input: string): AlertFormat {
+  const format = alertFormats.find((one) => one === input);
+  if (format !== undefined) return format;
+  throw new SkeinError("BAD_REQUEST", { reason: `Format: "${input}" is not one of ${alertFormats.join(", ")}` });
+}
+
+/** Removes an alert webhook by ID or URL. */
+async function removeAlert(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {
+  const rows = manager.view().alerts();
+  const { id } = findByIdOrName(params["id"] ?? "", {
+    kind: "alert",
+    rows,
+    id: (row) => row.id,
+    name: (row) => row.url,
+  });
+  await manager.submit({ kind: "removeAlert", id }, signal);
+  return empty(204);
+}

@@ -1,0 +1,35 @@
+import type * as answer from "../../../../model/api/responses.ts";
+import type { AuditBatch, AuditedChange } from "../../../../model/cluster/audit.ts";
+import type { ReadBackend } from "../../backend.ts";
+import { type ApiResponse, type Call, type ClusterRoute, readRoute } from "../../call.ts";
+import { formatRfc3339 } from "../../convert/meta.ts";
+import { jsonList } from "../../http/json-list.ts";
+import { parseTimestamp } from "../../http/query.ts";
+
+/** `GET /skein/v1/audit?since=SECONDS&by=NAME`: returns the audit log, newest first. */
+export function auditRoutes(): readonly ClusterRoute[] {
+  return [readRoute("/skein/v1/audit", getAudit)];
+}
+
+async function getAudit(manager: ReadBackend, { query }: Call): Promise<ApiResponse> {
+  const since = parseTimestamp(query, "since") ?? 0;
+  const by = query.get("by") ?? "";
+  const turns = [...manager.view().auditBatches()].filter(({ meta }) => meta.updatedAt >= since);
+  const newest = turns.sort((left, right) => right.meta.version - left.meta.version);
+  const changes = newest.flatMap((turn) => turn.changes.toReversed().map((change) => convertChange(turn, change)));
+  return jsonList(changes, (change) => (by === "" || change.By === by ? change : undefined));
+}
+
+function convertChange(
+  { meta }: AuditBatch,
+  { by, from, asked: requested, details, refused }: AuditedChange,
+): answer.AuditedChange {
+  return {
+    Time: formatRfc3339(meta.updatedAt),
+    By: by,
+    ...(from !== undefined && { From: from }),
+    Asked: requested,
+    Details: details,
+    ...(refused !== undefined && { Error: refused.reason, Count: refused.count, First: formatRfc3339(meta.createdAt) }),
+  };
+}

@@ -1,0 +1,144 @@
+import { SkeinError } from "../../../../base/error.ts";
+import type { NodeId } from "../../../../base/id.ts";
+import type { VolumeCopy, VolumeDecision, VolumeDetails } from "../../../../model/api/volume-responses.ts";
+import type { View } from "../../../../model/cluster/view.ts";
+import { holdsData, type Volume, type VolumeUsage, volumeId } from "../../../../model/cluster/volume.ts";
+import { findCurrentEntries } from "../../../../model/node/rejoin.ts";
+import { parseVolumeUsage } from "../../../../model/parse/volume-message.ts";
+import { formatTaskName } from "../../../../model/service/service.ts";
+import { availabilityOf, createUserLookup, listCopies, tasksMounting } from "../../../volume/copies.ts";
+import type { ManagerBackend } from "../../backend.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
+import { parseStrictBoolean } from "../../http/query.ts";
+import { findNode } from "../../rows.ts";
+
+/** Routes for the named volumes of all nodes. Docker's `/volumes` covers only one engine. */
+export function clusterVolumeRoutes(): readonly ClusterRoute[] {
+  return [
+    { method: "GET", path: "/skein/v1/volumes", handle: listVolumes },
+    { method: "GET", path: "/skein/v1/volumes/:id", handle: inspectVolume },
+    { method: "POST", path: "/skein/v1/volumes/:id/use", handle: useVolume },
+    { method: "POST", path: "/skein/v1/volumes/:id/forget", handle: forgetVolume },
+  ];
+}
+
+/** A node spends at most eight seconds measuring volume sizes. */
+const usageTimeoutMs = 10_000;
+
+/** `node` selects one node's copies. `size=true` requests the sizes from the nodes. */
+async function listVolumes(manager: ManagerBackend, { query, signal }: Call): Promise<ApiResponse> {
+  const isMeasured = parseStrictBoolean(query, "size");
+  const all = listCopies(manager.view(), manager.now());
+  const node = query.get("node") ?? "";
+  const copies = node === "" ? all : filterCopiesOnCurrentNode(manager.view(), all, node);
+  const usage = isMeasured ? await requestUsage(manager, copies, { withContainers: false, signal }) : new Map();
+  return json(200, convertCopies(manager.view(), copies, usage));
+}
+
+async function inspectVolume(manager: ManagerBackend, { params, caller, signal }: Call): Promise<ApiResponse> {
+  const name = params["id"] ?? "";
+  const copies = requireCopies(manager, name);
+  // Containers of other stacks may mount the volume, too.
+  const usage = await requestUsage(manager, copies, { withContainers: caller.stacks === undefined, signal });
+  const details: VolumeDetails = { Name: name, Copies: convertCopies(manager.view(), copies, usage) };
+  return json(200, details);
+}
+
+async function useVolume(manager: ManagerBackend, { params, query, signal }: Call): Promise<ApiResponse> {
+  const allowEmpty = parseStrictBoolean(query, "empty");
+  const { id: nodeId } = findNode(manager.view(), requireNode(query));
+  const { warnings } = await manager.submit(
+    { kind: "useVolume", name: params["id"] ?? "", nodeId, allowEmpty },
+    signal,
+  );
+  return json(200, { Warnings: warnings } satisfies VolumeDecision);
+}
+
+async function forgetVolume(manager: ManagerBackend, { params, query, signal }: Call): Promise<ApiResponse> {
+  const name = params["id"] ?? "";
+  const node = requireNode(query);
+  const found = filterCopiesOnNode(manager.view(), requireCopies(manager, name), node);
+  // A new host may have the hostname of a removed host.
+  const lost = found.filter((copy) => holdsData(copy) && availabilityOf(manager.view(), copy) !== "available");
+  const [copy, other] = lost.length > 0 ? lost : found;
+  if (copy === undefined) throw new SkeinError("NOT_FOUND", { kind: "volume", name: `${name} on node ${node}` });
+  if (other !== undefined) {
+    const reason = `several nodes named ${node} have volume ${name}: use a node id from "skein volume inspect ${name}"`;
+    throw new SkeinError("BAD_REQUEST", { reason });
+  }
+  const { warnings } = await manager.submit({ kind: "forgetVolume", name, nodeId: copy.nodeId }, signal);
+  return json(200, { Warnings: warnings } satisfies VolumeDecision);
+}
+
+function requireNode(query: URLSearchParams): string {
+  const node = query.get("node") ?? "";
+  if (node === "") throw new SkeinError("BAD_REQUEST", { reason: "node: a hostname or node id is required" });
+  return node;
+}
+
+function requireCopies(manager: ManagerBackend, name: string): readonly Volume[] {
+  const copies = listCopies(manager.view(), manager.now()).filter((copy) => copy.name === name);
+  if (copies.length === 0) throw new SkeinError("NOT_FOUND", { kind: "volume", name });
+  return copies;
+}
+
+/** If a member has the hostname, omits the copies of previous nodes with that hostname. */
+function filterCopiesOnCurrentNode(view: View, copies: readonly Volume[], node: string): readonly Volume[] {
+  const members = new Set(findCurrentEntries(view.nodes(), node).map(({ id }) => id));
+  return members.size === 0
+    ? filterCopiesOnNode(view, copies, node)
+    : copies.filter(({ nodeId }) => members.has(nodeId));
+}
+
+/** The node may have been removed, so the copies themselves are searched first. */
+function filterCopiesOnNode(view: View, copies: readonly Volume[], node: string): readonly Volume[] {
+  const found = copies.filter(({ nodeId, hostname }) => nodeId === node || hostname === node);
+  if (found.length > 0) return found;
+  const { id } = findNode(view, node);
+  return copies.filter(({ nodeId }) => nodeId === id);
+}
+
+/** Returns volume usage by volume ID. Sizes change constantly, so they are requested on demand and never stored. */
+async function requestUsage(
+  manager: ManagerBackend,
+  copies: readonly Volume[],
+  { withContainers, signal }: { readonly withContainers: boolean; readonly signal: AbortSignal },
+): Promise<ReadonlyMap<string, VolumeUsage>> {
+  const usage = new Map<string, VolumeUsage>();
+  const request = async ([nodeId, onNode]: readonly [NodeId, readonly Volume[]]): Promise<void> => {
+    const body = { names: onNode.map(({ name }) => name), withContainers };
+    const within = AbortSignal.any([signal, AbortSignal.timeout(usageTimeoutMs)]);
+    const reply = await manager.questionsOf(nodeId)?.ask("volume-usage", body, within);
+    for (const one of parseVolumeUsage(reply ?? [])) usage.set(volumeId(nodeId, one.name), one);
+  };
+  const available = copies.filter((copy) => availabilityOf(manager.view(), copy) === "available");
+  // The copies of a node that does not respond have no size.
+  await Promise.allSettled([...Map.groupBy(available, ({ nodeId }) => nodeId)].map(request));
+  return usage;
+}
+
+function convertCopies(view: View, copies: readonly Volume[], usage: ReadonlyMap<string, VolumeUsage>): VolumeCopy[] {
+  const usersOf = createUserLookup(view);
+  return copies.map((copy) => {
+    const { bytes, containers } = usage.get(copy.id) ?? {};
+    const users = usersOf(copy);
+    const tasks = users.length === 0 ? [] : tasksMounting(view, copy);
+    return {
+      Name: copy.name,
+      NodeID: copy.nodeId,
+      Hostname: copy.hostname,
+      Availability: availabilityOf(view, copy),
+      Content: copy.content,
+      Stale: copy.isStale === true,
+      Chosen: copy.isChosen === true,
+      ...(bytes !== undefined && { Size: bytes }),
+      ...(copy.stack !== undefined && { Stack: copy.stack }),
+      Services: users.map(({ spec }) => spec.Name).sort(),
+      Tasks: tasks.map(({ id, serviceName, slot, nodeId }) => ({
+        ID: id,
+        Name: formatTaskName(serviceName, slot, nodeId, id),
+      })),
+      ...(containers !== undefined && { Containers: containers }),
+    };
+  });
+}

@@ -1,0 +1,24 @@
+import type * as answer from "../../../../model/api/responses.ts";
+import type { NodeVerdict } from "../../../../model/node/node-verdict.ts";
+import type { ManagerBackend } from "../../backend.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
+import { findService } from "../../rows.ts";
+
+/**
+ * `GET /skein/v1/services/{id}/explain`: reports which nodes could run the service's next task, and why other nodes
+ * cannot.
+ */
+export function explainRoutes(): readonly ClusterRoute[] {
+  return [{ method: "GET", path: "/skein/v1/services/:id/explain", handle: explainService }];
+}
+
+async function explainService(manager: ManagerBackend, { params }: Call): Promise<ApiResponse> {
+  const service = findService(manager.view(), params["id"] ?? "");
+  const Nodes = manager.explain(service).map(convertNodeResult);
+  const explanation: answer.Explanation = { ServiceID: service.id, ServiceName: service.spec.Name, Nodes };
+  return json(200, explanation);
+}
+
+function convertNodeResult({ nodeId, hostname, tasks, reasons }: NodeVerdict): answer.NodeEligibility {
+  return { NodeID: nodeId, Hostname: hostname, Fits: reasons.length === 0, Tasks: tasks, Reasons: reasons };
+}

@@ -1,0 +1,195 @@
+import { setImmediate } from "node:timers/promises";
+import type { Clock } from "../../../../base/clock.ts";
+import { SkeinError } from "../../../../base/error.ts";
+import { wait } from "../../../../base/io/wait.ts";
+import type { LiveLine, LiveRow } from "../../../../model/api/live.ts";
+import type { Caller } from "../../../../model/cluster/access.ts";
+import type { View } from "../../../../model/cluster/view.ts";
+import { isVisible, VisibleView } from "../../../authz/rbac/visible-view.ts";
+import type { CommittedChange } from "../../backend.ts";
+import type { ApiResponse, Call, LocalContext, LocalRoute } from "../../call.ts";
+import { tryCluster } from "../../forwarding/try-cluster.ts";
+import { serializeInBatches } from "../../http/json-list.ts";
+import { getField } from "../../json.ts";
+import { ProblemTracker } from "../../overview/problem-tracker.ts";
+import { type SummaryTable, summaries } from "../../overview/summary.ts";
+
+/**
+ * `GET /skein/v1/live`: streams a summary of the cluster followed by every change, as JSON lines. Any manager serves it
+ * from its applied state, so open dashboards put no load on the leader.
+ */
+export function liveRoutes(clock: Clock): readonly LocalRoute[] {
+  return [{ method: "GET", path: "/skein/v1/live", handle: (context, call) => follow(context, call, clock) }];
+}
+
+/** Changes are batched for this long before they are sent. */
+const batchDelayMs = 250;
+/** The keepalive interval. Keepalives confirm to clients that their data is current. */
+const keepaliveMs = 10_000;
+/** If more rows of a table are pending for a slow client, it gets a full snapshot instead. */
+const pendingRowsMax = 20_000;
+
+async function follow(context: LocalContext, call: Call, clock: Clock): Promise<ApiResponse> {
+  await context.node.waitUntilSettled();
+  // On a worker, this throws the appropriate error.
+  if (context.node.appliedRows() === undefined) await context.node.access(call.signal);
+  const stale = getStaleReason(context);
+  if (stale !== undefined) throw new SkeinError("UNAVAILABLE", { reason: stale });
+  const headers = { "content-type": "application/x-ndjson", "cache-control": "no-store" };
+  return { status: 200, headers, body: streamLines(context, call, clock) };
+}
+
+async function* streamLines(context: LocalContext, call: Call, clock: Clock): AsyncGenerator<Uint8Array> {
+  const { caller, signal } = call;
+  const changes = new PendingChanges(caller, signal);
+  const tracker = new ProblemTracker();
+  const stop = context.node.onCommit((committed) => {
+    for (const change of committed) tracker.add(change);
+    changes.add(committed);
+  });
+  try {
+    yield encodeLine({ kind: "caller", caller, version: context.version });
+    let rows: View | undefined;
+    let problems = "";
+    let managersAt = Number.NEGATIVE_INFINITY;
+    for (;;) {
+      const now = clock.now();
+      const applied = context.node.appliedRows();
+      const view = applied && restrictView(caller, applied);
+      // The state object is replaced when this manager installs a snapshot or has just joined.
+      if (view !== undefined && (applied !== rows || changes.areTooMany)) yield* streamSnapshot(view, changes);
+      else if (view !== undefined) yield* changes.take(view);
+      rows = applied;
+      const found = view && applied ? JSON.stringify(tracker.read(applied, view, now)) : "";
+      if (found !== problems) yield encodeLine({ kind: "problems", problems: JSON.parse(found || "[]") });
+      problems = found;
+      if (now - managersAt >= keepaliveMs) {
+        managersAt = now;
+        yield encodeLine({ kind: "alive", now, ...(await fetchManagerStatus(context, call)) });
+      }
+      await changes.wait(keepaliveMs);
+      await wait(batchDelayMs, signal);
+    }
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  } finally {
+    stop();
+  }
+}
+
+async function* streamSnapshot(view: View, changes: PendingChanges): AsyncGenerator<Uint8Array> {
+  changes.clear();
+  yield encodeLine({ kind: "reset" });
+  for (const table of Object.keys(summaries) as SummaryTable[]) {
+    yield* streamRowLines(table, summaries[table].all(view), []);
+  }
+  yield encodeLine({ kind: "complete" });
+}
+
+/** Yields "rows" lines, one per event loop iteration. Only the last line includes `drop`. */
+async function* streamRowLines(
+  table: SummaryTable,
+  put: Iterable<LiveRow>,
+  drop: readonly string[],
+): AsyncGenerator<Uint8Array> {
+  const batches = serializeInBatches(put, (row) => row);
+  for (;;) {
+    const { done, value } = batches.next();
+    yield Buffer.from(
+      `{"kind":"rows","table":"${table}","put":[${value}],"drop":${JSON.stringify(done ? drop : [])}}\n`,
+    );
+    if (done) return;
+    await setImmediate();
+  }
+}
+
+/**
+ * Tracks the rows changed since the last send. Only IDs are stored, so a slow client misses nothing and uses little
+ * memory.
+ */
+class PendingChanges {
+  areTooMany = false;
+  readonly #reader: Caller;
+  readonly #changedIds = new Map<SummaryTable, Set<string>>();
+  #wake: () => void = () => undefined;
+
+  constructor(reader: Caller, signal: AbortSignal) {
+    this.#reader = reader;
+    signal.addEventListener("abort", () => this.#wake(), { once: true });
+  }
+
+  add(committed: readonly CommittedChange[]): void {
+    for (const one of committed) {
+      const { change } = one;
+      if (this.areTooMany || !Object.hasOwn(summaries, change.table) || !isRelevantTo(this.#reader, one)) continue;
+      const table = change.table as SummaryTable; // The cast is safe because of the check above.
+      const ids = this.#changedIds.get(table) ?? new Set();
+      this.#changedIds.set(table, ids.add(change.id));
+      this.areTooMany = ids.size > pendingRowsMax;
+    }
+    if (this.#changedIds.size > 0 || committed.length === 0) this.#wake();
+  }
+
+  clear(): void {
+    this.areTooMany = false;
+    this.#changedIds.clear();
+  }
+
+  async *take(view: View): AsyncGenerator<Uint8Array> {
+    const written = [...this.#changedIds];
+    this.#changedIds.clear();
+    for (const [table, ids] of written) {
+      const put: LiveRow[] = [];
+      const drop: string[] = [];
+      for (const id of ids) {
+        const summary = summaries[table].get(view, id);
+        if (summary === undefined) drop.push(id);
+        else put.push(summary);
+      }
+      yield* streamRowLines(table, put, drop);
+    }
+  }
+
+  /** Resolves on a change, on timeout, or when the client disconnects. */
+  async wait(ms: number): Promise<void> {
+    if (this.#changedIds.size > 0) return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#wake = resolve;
+    const timer = setTimeout(resolve, ms);
+    await promise;
+    clearTimeout(timer);
+  }
+}
+
+/** Whether the row is or was visible to the client. Even the ID of a hidden row would leak other stacks' activity. */
+function isRelevantTo(reader: Caller, { change, before }: CommittedChange): boolean {
+  const isShown = (row: typeof before): boolean => row !== undefined && isVisible(reader, change.table, row);
+  return reader.role === "admin" || isShown(before) || isShown(change.row);
+}
+
+/** Returns the managers' leadership and reachability as seen by the leader. */
+async function fetchManagerStatus(context: LocalContext, call: Call): Promise<object> {
+  const stale = getStaleReason(context);
+  if (stale !== undefined) return { leaderless: stale };
+  const path = "/skein/v1/status";
+  const statusCall = { ...call, path, url: path, params: {}, query: new URLSearchParams() };
+  const { status, value } = await tryCluster(context, statusCall);
+  return status === 200 ? { managers: getField(value, "Managers") } : { leaderless: getField(value, "message") };
+}
+
+/**
+ * A manager with a full disk applies no changes, so its data is stale. Without a leader nothing changes, and clients
+ * get a separate warning.
+ */
+function getStaleReason(context: LocalContext): string | undefined {
+  const { isDiskFull, fullDisks, hasLeader } = context.node.state();
+  return isDiskFull && hasLeader ? `This manager's data is out of date; use another manager: ${fullDisks}.` : undefined;
+}
+
+function restrictView(caller: Caller, rows: View): View {
+  return caller.role === "admin" ? rows : new VisibleView(caller, rows);
+}
+
+function encodeLine(value: LiveLine): Uint8Array {
+  return Buffer.from(`${JSON.stringify(value)}\n`);
+}

@@ -1,0 +1,51 @@
+import type * as answer from "../../../../model/api/responses.ts";
+import type { View } from "../../../../model/cluster/view.ts";
+import { formatStatusMessage } from "../../../../model/node/full-disk.ts";
+import type { ServiceOutage } from "../../../../model/node/outage.ts";
+import type { ManagerBackend } from "../../backend.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
+import { parseStrictBoolean } from "../../http/query.ts";
+import { findNode, getHostname } from "../../rows.ts";
+
+/**
+ * `GET /skein/v1/nodes/{id}/outage`: predicts the effect on tasks and quorum if the node failed or, with `drain=true`,
+ * were drained.
+ */
+export function outageRoutes(): readonly ClusterRoute[] {
+  return [{ method: "GET", path: "/skein/v1/nodes/:id/outage", handle: getNodeOutage }];
+}
+
+async function getNodeOutage(manager: ManagerBackend, { params, query }: Call): Promise<ApiResponse> {
+  const isDrain = parseStrictBoolean(query, "drain");
+  const view = manager.view();
+  const node = findNode(view, params["id"] ?? "");
+  const states = manager.managerStates();
+  const remaining = [...states].filter(([id, { reachable }]) => reachable && id !== node.id).length;
+  const unhealthy = [...view.nodes()]
+    .filter(({ id }) => id !== node.id && states.get(id)?.reachable === false)
+    .map((other) => `${getHostname(other)}: ${formatStatusMessage(other) || "unreachable"}`);
+  const outage: answer.Outage = {
+    NodeID: node.id,
+    Hostname: getHostname(node),
+    ...(isDrain && { Drain: true }),
+    KeepsMajority: isDrain || !states.has(node.id) || remaining * 2 > states.size,
+    ...(unhealthy.length > 0 && { UnhealthyManagers: unhealthy }),
+    Services: manager.outage(node.id, isDrain ? "drain" : "failure").map((service) => convertOutage(service, view)),
+  };
+  return json(200, outage);
+}
+
+function convertOutage({ serviceId, tasks, moves, reasons }: ServiceOutage, view: View): answer.ServiceOutage {
+  return {
+    ServiceID: serviceId,
+    ServiceName: view.service(serviceId)?.spec.Name ?? "",
+    Tasks: tasks,
+    Moves: [...moves]
+      .map(([id, moved]) => {
+        const node = view.node(id);
+        return { NodeID: id, Hostname: node === undefined ? "" : getHostname(node), Tasks: moved };
+      })
+      .sort((remaining, right) => (remaining.Hostname < right.Hostname ? -1 : 1)),
+    Reasons: reasons,
+  };
+}

@@ -1,0 +1,50 @@
+import { SkeinError } from "../../../../base/error.ts";
+import type * as answer from "../../../../model/api/responses.ts";
+import { getCurrentRevision, listRevisions } from "../../../../model/service/revision.ts";
+import type { Service } from "../../../../model/service/service.ts";
+import { describeChanges } from "../../../../model/service/spec-change.ts";
+import type { ManagerBackend, ReadBackend } from "../../backend.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../../call.ts";
+import { convertWarnings, formatRfc3339 } from "../../convert/meta.ts";
+import { findService } from "../../rows.ts";
+
+/** `GET /skein/v1/services/{id}/history` and `POST /skein/v1/services/{id}/rollback?to=N`. */
+export function serviceHistoryRoutes(): readonly ClusterRoute[] {
+  return [
+    readRoute("/skein/v1/services/:id/history", getHistory),
+    { method: "POST", path: "/skein/v1/services/:id/rollback", handle: rollBack },
+  ];
+}
+
+async function getHistory(manager: ReadBackend, call: Call): Promise<ApiResponse> {
+  return json(200, convertHistory(findService(manager.view(), call.params["id"] ?? "")));
+}
+
+async function rollBack(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const to = call.query.get("to") ?? "";
+  if (!/^[1-9]\d{0,8}$/.test(to)) throw new SkeinError("BAD_REQUEST", { reason: `invalid revision '${to}'` });
+  const { id } = findService(manager.view(), call.params["id"] ?? "");
+  const { warnings } = await manager.submit({ kind: "rollBackService", id, revision: Number(to) }, call.signal);
+  return json(200, convertWarnings(warnings));
+}
+
+/**
+ * Returns the revisions, newest first. The changes in the oldest stored revision are unknown unless it is revision 1.
+ */
+function convertHistory(service: Service): readonly answer.Revision[] {
+  const { number: running } = getCurrentRevision(service);
+  const revisions = listRevisions(service);
+  const rows = revisions.map(({ number, at, by, spec }, index): answer.Revision => {
+    const before = revisions[index - 1];
+    const changes = before === undefined ? [] : describeChanges(before.spec, spec);
+    return {
+      Revision: number,
+      CreatedAt: formatRfc3339(at),
+      ...(by !== undefined && { By: by }),
+      Running: number === running,
+      Changes: number === 1 ? ["created"] : changes,
+      Spec: spec,
+    };
+  });
+  return rows.reverse();
+}

@@ -1,0 +1,92 @@
+import { SkeinError } from "../../../base/error.ts";
+import { times } from "../../../base/limit.ts";
+import type { Cluster } from "../../../model/cluster/cluster.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { parseSwarmSpec, validateSwarmSpec } from "../../../model/parse/swarm-spec.ts";
+import type { ManagerBackend, ReadBackend } from "../backend.ts";
+import {
+  type ApiResponse,
+  type Call,
+  type ClusterRoute,
+  empty,
+  json,
+  type LocalContext,
+  type LocalRoute,
+  readRoute,
+} from "../call.ts";
+import { convertSwarm } from "../convert/swarm.ts";
+import { readJson } from "../http/body.ts";
+import { parseLenientBoolean, parseObjectVersion, parseStrictBoolean } from "../http/query.ts";
+import { parseInitRequest, parseJoinRequest } from "./swarm-request.ts";
+
+/** Routes that make this node create, join or leave a swarm. */
+export function localSwarmRoutes(): readonly LocalRoute[] {
+  return [
+    { method: "POST", path: "/swarm/init", handle: init },
+    { method: "POST", path: "/swarm/join", handle: join },
+    { method: "POST", path: "/swarm/leave", handle: leave },
+  ];
+}
+
+export function clusterSwarmRoutes(): readonly ClusterRoute[] {
+  return [readRoute("/swarm", getSwarm), { method: "POST", path: "/swarm/update", handle: updateSwarm }];
+}
+
+/** Continues if the client disconnects, because a partially created swarm would be unusable. */
+async function init({ node }: LocalContext, call: Call): Promise<ApiResponse> {
+  const request = parseInitRequest(readJson(call));
+  return json(200, await node.init(request, AbortSignal.timeout(times.requestMs)));
+}
+
+async function join({ node }: LocalContext, call: Call): Promise<ApiResponse> {
+  const request = parseJoinRequest(readJson(call));
+  const signal = AbortSignal.timeout(times.requestMs);
+  try {
+    await node.join(request, signal);
+  } catch (error) {
+    if (error instanceof SkeinError || !signal.aborted) throw error;
+    const reason =
+      "Timeout was reached before node joined. The attempt to join the swarm will continue in the background. " +
+      'Use the "docker info" command to see the current swarm status of your node.';
+    throw new SkeinError("UNAVAILABLE", { reason }, error);
+  }
+  return empty(200);
+}
+
+async function leave({ node }: LocalContext, { query }: Call): Promise<ApiResponse> {
+  await node.leave(parseLenientBoolean(query, "force"), AbortSignal.timeout(3 * times.requestMs));
+  return empty(200);
+}
+
+async function getSwarm(manager: ReadBackend): Promise<ApiResponse> {
+  const view = manager.view();
+  return json(200, convertSwarm(getCluster(view), view.nodes()));
+}
+
+async function updateSwarm(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const version = parseObjectVersion(call.query, "swarm");
+  const rotateWorker = parseStrictBoolean(call.query, "rotateWorkerToken");
+  const rotateManager = parseStrictBoolean(call.query, "rotateManagerToken");
+  const rotatesUnlockKey = parseStrictBoolean(call.query, "rotateManagerUnlockKey");
+  const wanted = parseSwarmSpec(readJson(call));
+  validateSwarmSpec(wanted, getCluster(manager.view()).spec);
+  const { config, root } = await manager.prepareCa(wanted.CAConfig);
+  const spec = { ...wanted, CAConfig: config };
+  const newTokens = {
+    ...(rotateWorker && { worker: manager.mintToken() }),
+    ...(rotateManager && { manager: manager.mintToken() }),
+  };
+  const hasTokens = rotateWorker || rotateManager;
+  const unlock = { newUnlockKey: manager.mintUnlockKey(), rotatesUnlockKey };
+  await manager.submit(
+    { kind: "updateCluster", version, spec, ...(hasTokens && { newTokens }), ...unlock, ...(root && { root }) },
+    call.signal,
+  );
+  return empty(200);
+}
+
+function getCluster(view: View): Cluster {
+  const cluster = view.cluster();
+  if (cluster === undefined) throw new SkeinError("MANAGER_STARTING", {});
+  return cluster;
+}

@@ -1,0 +1,68 @@
+import { formatTaskName } from "../../../model/service/service.ts";
+import { type Task, taskStates } from "../../../model/task/task.ts";
+import type { ReadBackend } from "../backend.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../call.ts";
+import { createIngressLookup } from "../convert/ingress-attachment.ts";
+import { convertTask, getReportedDesiredState } from "../convert/task.ts";
+import { type Filters, hasLabels, matchesAny, parseBooleanFilter, parseEnumFilter, readFilters } from "../filters.ts";
+import { jsonList } from "../http/json-list.ts";
+import { findContainer, findNode, findService, findTask } from "../rows.ts";
+
+export function taskRoutes(): readonly ClusterRoute[] {
+  return [
+    readRoute("/tasks", listTasks),
+    readRoute("/tasks/:id", getTask),
+    readRoute("/skein/v1/containers/:id", getContainer),
+  ];
+}
+
+const taskFilterKeys = ["id", "name", "label", "service", "node", "desired-state", "runtime", "_up-to-date"];
+
+async function listTasks(manager: ReadBackend, { query }: Call): Promise<ApiResponse> {
+  const filters = readFilters(query, taskFilterKeys);
+  const view = manager.view();
+  const now = manager.now();
+  const services = new Set(filters.get("service")?.map((key) => findService(view, key).id));
+  const nodes = new Set(filters.get("node")?.map((key) => findNode(view, key).id));
+  const states = parseEnumFilter(filters, "desired-state", Object.keys(taskStates));
+  const upToDate = parseBooleanFilter(filters, "_up-to-date");
+  // Most calls filter by service, which has an index.
+  const candidates = services.size === 0 ? view.tasks() : [...services].flatMap((id) => [...view.tasksOfService(id)]);
+  const isListed = (task: Task): boolean =>
+    (nodes.size === 0 || (task.nodeId !== undefined && nodes.has(task.nodeId))) &&
+    (states.length === 0 || states.includes(getReportedDesiredState(task, now))) &&
+    (upToDate === undefined || manager.isUpToDate(task) === upToDate) &&
+    matches(task, filters);
+  const ingressOf = createIngressLookup(view);
+  return jsonList([...candidates], (task) =>
+    isListed(task) ? convertTask(task, { networkOf: (id) => view.network(id), ingressOf, now }) : undefined,
+  );
+}
+
+async function getTask(manager: ReadBackend, { params }: Call): Promise<ApiResponse> {
+  const view = manager.view();
+  const now = manager.now();
+  const task = findTask(view, params["id"] ?? "");
+  return json(
+    200,
+    convertTask(task, { networkOf: (id) => view.network(id), ingressOf: createIngressLookup(view), now }),
+  );
+}
+
+/** Finds the node and task of a swarm container. */
+async function getContainer(manager: ReadBackend, { params }: Call): Promise<ApiResponse> {
+  const { id, nodeId, status } = findContainer(manager.view(), params["id"] ?? "");
+  return json(200, { ID: status.containerId, NodeID: nodeId, TaskID: id });
+}
+
+function matches(task: Task, filters: Filters): boolean {
+  const name = formatTaskName(task.serviceName, task.slot, task.nodeId, task.id);
+  return (
+    matchesAny(filters, "id", (value) => task.id.startsWith(value)) &&
+    matchesAny(filters, "name", (value) => name.startsWith(value)) &&
+    (filters.has("runtime")
+      ? matchesAny(filters, "runtime", (value) => task.spec.Runtime === value)
+      : task.spec.Runtime === "container") &&
+    (!filters.has("label") || hasLabels(filters, "label", { ...task.spec.ContainerSpec.Labels, ...task.serviceLabels }))
+  );
+}

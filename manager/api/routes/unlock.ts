@@ -1,0 +1,76 @@
+import { SkeinError } from "../../../base/error.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import { times } from "../../../base/limit.ts";
+import type * as answer from "../../../model/api/responses.ts";
+import { getNewestUnlockKey } from "../../../model/cluster/unlock-keys.ts";
+import { objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
+import type { ManagerBackend, ReadBackend } from "../backend.ts";
+import {
+  type ApiResponse,
+  bufferResponse,
+  type Call,
+  type ClusterRoute,
+  empty,
+  json,
+  type LocalContext,
+  type LocalRoute,
+} from "../call.ts";
+import { readJson } from "../http/body.ts";
+import { getField } from "../json.ts";
+
+/** Routes that unlock this manager after a restart and return the unlock key. */
+export function localUnlockRoutes(): readonly LocalRoute[] {
+  return [
+    { method: "POST", path: "/swarm/unlock", handle: unlock },
+    { method: "GET", path: "/swarm/unlockkey", handle: revealUnlockKey },
+  ];
+}
+
+export function clusterUnlockRoutes(): readonly ClusterRoute[] {
+  return [{ method: "GET", path: "/swarm/unlockkey", handle: getUnlockKey, read: readUnlockKey }];
+}
+
+const unlockBody = objectSchema<answer.UnlockKey>({ UnlockKey: text }, { defaults: { UnlockKey: "" } });
+
+/** Continues if the client disconnects, because the manager is already starting. */
+async function unlock({ node }: LocalContext, call: Call): Promise<ApiResponse> {
+  const { UnlockKey } = readDocument(unlockBody, readJson(call));
+  await node.unlock(UnlockKey.trim(), AbortSignal.timeout(times.requestMs));
+  return empty(200);
+}
+
+/**
+ * Waits until the managers' disks are encrypted with the key before returning it, because any manager could fail right
+ * afterwards.
+ */
+async function revealUnlockKey(context: LocalContext, call: Call): Promise<ApiResponse> {
+  const response = await bufferResponse(context.cluster(call));
+  const key = response.status === 200 ? getField(JSON.parse(response.body.toString("utf8")), "UnlockKey") : "";
+  if (typeof key !== "string" || key === "") return response;
+  await withTimeout(times.requestMs, call.signal, (signal) => context.node.waitUntilLockedWith(key, signal));
+  return response;
+}
+
+/** A new key takes effect when it is first revealed to a user. Only the leader can record that. */
+async function getUnlockKey(manager: ManagerBackend, { signal }: Call): Promise<ApiResponse> {
+  const newest = getNewestKey(manager);
+  if (newest?.isTold === false) await manager.submit({ kind: "tellUnlockKey", unlockKey: newest.key }, signal);
+  return toUnlockKeyResponse(newest?.key);
+}
+
+async function readUnlockKey(rows: ReadBackend): Promise<ApiResponse> {
+  const newest = getNewestKey(rows);
+  if (newest?.isTold === false) throw new SkeinError("NO_LEADER", {});
+  return toUnlockKeyResponse(newest?.key);
+}
+
+function getNewestKey(rows: ReadBackend): ReturnType<typeof getNewestUnlockKey> {
+  const cluster = rows.view().cluster();
+  if (cluster === undefined) throw new SkeinError("MANAGER_STARTING", {});
+  return getNewestUnlockKey(cluster);
+}
+
+function toUnlockKeyResponse(UnlockKey = ""): ApiResponse {
+  const key: answer.UnlockKey = { UnlockKey };
+  return json(200, key);
+}

@@ -1,0 +1,52 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { FakeEndpoint } from "../test/fake-endpoint.ts";
+
+/* Tests `docker volume prune` on an old engine, which would remove named volumes, too. */
+
+let endpoint: FakeEndpoint;
+const [unused, used, labelled, taken] = ["a", "b", "c", "d"].map((letter) => letter.repeat(64));
+const volume = (Name: string | undefined, Size: number, RefCount = 0, Labels: object | null = null) => ({
+  Name,
+  Labels,
+  UsageData: { Size, RefCount },
+});
+
+beforeEach(async () => {
+  endpoint = await FakeEndpoint.start();
+  endpoint.engine.replyTo = (path) => {
+    const Volumes = [
+      ...[volume("precious", 9), volume(unused, 3), volume(used, 9, 1)],
+      ...[volume(labelled, 4, 0, { keep: "1" }), volume(taken, 9)],
+    ];
+    if (path.endsWith("/system/df")) return { status: 200, value: { Volumes } };
+    if (path.endsWith(`/${taken}`)) return { status: 409, value: { message: "volume is in use" } };
+    return { status: path.includes("/prune") ? 200 : 204, value: undefined };
+  };
+});
+afterEach(() => endpoint.stop());
+
+const prune = (version: string, filters: object) =>
+  endpoint.post(`${version}/volumes/prune?filters=${encodeURIComponent(JSON.stringify(filters))}`, undefined);
+const removals = () => endpoint.engine.requests.filter((request) => !request.startsWith("GET"));
+
+test("removes only unused anonymous volumes", async () => {
+  const reply = await prune("/v1.50", {});
+  expect(reply).toMatchObject({ status: 200, value: { VolumesDeleted: [unused, labelled], SpaceReclaimed: 7 } });
+  expect(removals()).toEqual([unused, labelled, taken].map((name) => `DELETE /volumes/${name}`));
+});
+
+test.each([
+  [{ label: ["keep"] }, labelled],
+  [{ "label!": { "keep=1": true } }, unused],
+])("applies the filters %j", async (filters, left) => {
+  expect(await prune("/v1.50", filters)).toMatchObject({ value: { VolumesDeleted: [left] } });
+});
+
+test("prunes named volumes too when `all` is set or the client uses an older API version", async () => {
+  await prune("/v1.50", { all: ["true"], label: ["a"] });
+  await prune("/v1.41", {});
+  expect(removals().map(decodeURIComponent)).toEqual([
+    'POST /v1.41/volumes/prune?filters={"label":["a"]}',
+    "POST /v1.41/volumes/prune?filters={}",
+  ]);
+});

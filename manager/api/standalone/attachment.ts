@@ -1,0 +1,118 @@
+import { invalid, SkeinError } from "../../../base/error.ts";
+import { asId, type NodeId, type ServiceId } from "../../../base/id.ts";
+import { limits } from "../../../base/limit.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import {
+  choice,
+  count,
+  keepZero,
+  labels,
+  list,
+  objectSchema,
+  readDocument,
+  text,
+} from "../../../model/parse/schema.ts";
+import type { NetworkAttachmentConfig } from "../../../model/service/spec.ts";
+import type { PortBinding } from "../../../model/task/standalone.ts";
+import type { AttachedPort, AttachmentRequest, ManagerBackend } from "../backend.ts";
+import { findNetwork } from "../rows.ts";
+import { checkBinding } from "./port-bindings.ts";
+
+/**
+ * Attaches a standalone container on the given node to swarm networks. `document` is the node's unvalidated request.
+ * Throws SkeinError: NOT_FOUND for an unknown network, FORBIDDEN for a non-attachable network, CONFLICT for an address
+ * in use, and BAD_REQUEST if no address is free.
+ */
+export async function attach(
+  manager: ManagerBackend,
+  nodeId: NodeId,
+  { document, signal }: { readonly document: unknown; readonly signal: AbortSignal },
+): Promise<{ readonly id: string; readonly taskId: string }> {
+  const { Networks, Ports, Id, Container, Bindings, Phase } = readDocument(attachmentRequestSchema, document);
+  const networks = Networks.map((one) => ({ ...one, Target: findNetwork(manager.view(), one.Target).id }));
+  const ports = Ports.map((port) => ({ ...port, PublishMode: "host" }) as const);
+  const command = {
+    kind: "attach",
+    nodeId,
+    networks,
+    ports,
+    ...(Bindings && { bindings: Bindings }),
+    ...(Phase && { phase: Phase }),
+  } as const;
+  if ((Bindings?.length ?? 0) > limits.portsMax)
+    throw invalid(`a container can publish at most ${limits.portsMax} ports`);
+  for (const binding of Bindings ?? []) checkBinding(binding);
+  if (Id !== undefined) return await updateAttachment(manager, { ...command, id: asId(Id) }, signal);
+  const { id = "" } = await manager.submit(
+    { ...command, ...(Container !== undefined && { containerId: Container }) },
+    signal,
+  );
+  const [task] = manager.view().tasksOfService(asId(id));
+  if (task?.gatewayAddress !== undefined) return { id, taskId: task.id };
+  await manager.submit({ kind: "removeService", id: asId(id) }, signal);
+  throw new SkeinError("BAD_REQUEST", {
+    reason: `failed to attach to the network: ${task?.status.error ?? "no address available"}`,
+  });
+}
+
+async function updateAttachment(
+  manager: ManagerBackend,
+  command: Command & { kind: "attach"; id: ServiceId },
+  signal: AbortSignal,
+) {
+  const { id, networks } = command;
+  await manager.submit(command, signal);
+  const view = manager.view();
+  const [task] = view.tasksOfService(id);
+  const assigned = view.service(id)?.spec.TaskTemplate.Networks ?? [];
+  const exhausted = networks.find(({ Target }) => !assigned.some((one) => one.Target === Target));
+  if (task !== undefined && exhausted === undefined) return { id, taskId: task.id };
+  const name = view.network(asId(exhausted?.Target ?? ""))?.spec.Name ?? "";
+  throw new SkeinError("BAD_REQUEST", { reason: `no free address on network ${name}` });
+}
+
+/** Removes the attachment. Does nothing if it no longer exists or belongs to another node. */
+export async function detach(
+  manager: ManagerBackend,
+  nodeId: NodeId,
+  id: ServiceId,
+  signal: AbortSignal,
+): Promise<void> {
+  if (manager.view().service(id)?.attachedTo !== nodeId) return;
+  await manager.submit({ kind: "removeService", id }, signal);
+}
+
+const attachmentRequestSchema = objectSchema<AttachmentRequest>(
+  {
+    Id: text,
+    Container: text,
+    Phase: choice("start", "stopped"),
+    Bindings: keepZero(
+      list(
+        objectSchema<PortBinding>(
+          {
+            Protocol: choice("tcp", "udp", "sctp"),
+            TargetPort: count,
+            PublishedPort: count,
+            LastPublishedPort: count,
+            HostIps: list(text),
+          },
+          { defaults: { Protocol: "tcp", TargetPort: 0, PublishedPort: 0 } },
+        ),
+      ),
+    ),
+    Networks: list(
+      objectSchema<NetworkAttachmentConfig>(
+        { Target: text, Aliases: list(text), DriverOpts: labels, Address: text, IPv6Address: text },
+        { defaults: { Target: "" } },
+      ),
+    ),
+    Ports: list(
+      objectSchema<AttachedPort>(
+        { Protocol: choice("tcp", "udp", "sctp"), TargetPort: count, PublishedPort: count },
+        { defaults: { Protocol: "tcp", TargetPort: 0, PublishedPort: 0 } },
+      ),
+    ),
+  },
+  { defaults: { Networks: [], Ports: [] } },
+);

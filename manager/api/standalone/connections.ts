@@ -1,0 +1,111 @@
+import { attachmentLabel, connectedOption, defaultRouteOption } from "../../../model/labels/attachment.ts";
+import type { ContainerNetworking } from "../../../model/network/container-networking.ts";
+import { localDrivers } from "../../../model/network/local.ts";
+import { type Document, type Endpoint, toEndpoint, withoutGateway } from "../engine/container-endpoints.ts";
+import { asArray, asObject, asString, getField } from "../json.ts";
+import { getSwarmId, isPrivateGateway, isSwarmNetwork } from "../network/lookup.ts";
+
+/** An existing container and its network connections. */
+export interface Container {
+  readonly id: string;
+  readonly name: string;
+  readonly labels: Document;
+  readonly isRunning: boolean;
+  readonly exposedPorts: Document;
+  /** The DNS servers that the container was created with. */
+  readonly dns: readonly unknown[];
+  readonly connections: readonly Connection[];
+}
+
+interface Connection extends Endpoint {
+  /** The swarm network's ID, or "" for other networks. */
+  readonly swarmId: string;
+  /** Whether Skein created this connection, either to a swarm network or to the container's gateway network. */
+  readonly isSkeins: boolean;
+  readonly isInternal: boolean;
+}
+
+/** Parses the engine's container inspect response. `networks` lists all of the engine's networks. */
+export function parseContainer(inspected: unknown, networks: readonly unknown[]): Container {
+  const endpoints = Object.entries(asObject(getField(getField(inspected, "NetworkSettings"), "Networks")));
+  return {
+    id: asString(getField(inspected, "Id")),
+    name: asString(getField(inspected, "Name")).replace(/^\//, ""),
+    labels: asObject(getField(getField(inspected, "Config"), "Labels")),
+    isRunning: getField(getField(inspected, "State"), "Running") === true,
+    exposedPorts: asObject(getField(getField(inspected, "Config"), "ExposedPorts")),
+    dns: asArray(getField(getField(inspected, "HostConfig"), "Dns")),
+    connections: endpoints.map(([name, endpoint]) => {
+      const network = networks.find((one) => getField(one, "Name") === name);
+      return {
+        network: name,
+        endpoint: asObject(endpoint),
+        swarmId: getSwarmId(network),
+        // A stopped container stays connected to a network that was removed.
+        isSkeins:
+          network === undefined ? hasSkeinOptions(endpoint) : isSwarmNetwork(network) || isPrivateGateway(network),
+        isInternal: getField(network, "Internal") === true,
+      };
+    }),
+  };
+}
+
+function hasSkeinOptions(endpoint: unknown): boolean {
+  return Object.keys(asObject(getField(endpoint, "DriverOpts"))).some((key) => key.startsWith("skein."));
+}
+
+/**
+ * Returns the connects and disconnects that make a container match its attachment. A driver can set routes only while
+ * connecting, so a connection that gains or loses the default route is recreated.
+ */
+export function diffConnections(
+  container: Container,
+  networking: ContainerNetworking,
+  hasPorts: boolean,
+): { readonly disconnect: readonly string[]; readonly connect: readonly Endpoint[] } {
+  const current = container.connections.filter(({ isSkeins }) => isSkeins);
+  const desired = getDesiredEndpoints(container, networking, hasPorts);
+  const lacks = (legs: readonly Endpoint[], connection: Endpoint): boolean =>
+    !legs.some((one) => toEndpointKey(one) === toEndpointKey(connection));
+  return {
+    disconnect: current.filter((connection) => lacks(desired, connection)).map(({ network }) => network),
+    connect: desired.filter((connection) => lacks(current, connection)),
+  };
+}
+
+function getDesiredEndpoints(
+  { connections, dns }: Container,
+  networking: ContainerNetworking,
+  hasPorts: boolean,
+): readonly Endpoint[] {
+  const engineConnections = connections.filter(({ isSkeins, network }) => !isSkeins && network !== "none");
+  const networkingWithoutGateway = withoutGateway(networking);
+  const gateway = networking.attachments.find(({ network }) => attachmentLabel in network.labels);
+  const isOnAny = engineConnections.length + networkingWithoutGateway.attachments.length > 0;
+  const needsGateway = isOnAny && (hasPorts || dns.includes(gateway?.network.gateway));
+  const hasDefaultRoute = engineConnections.some(({ isInternal }) => !isInternal);
+  const skipsDefaultRoute = hasDefaultRoute || networkingWithoutGateway.attachments.length === 0;
+  return (needsGateway ? networking : networkingWithoutGateway).attachments.map((one) => {
+    if (localDrivers.includes(one.network.driver)) return toEndpoint(one);
+    // Keeps eth0 on its current network when the container next starts.
+    const skeinOptions = {
+      [connectedOption]: "true",
+      ...(engineConnections.length > 0 && { "skein.interface": "eth1" }),
+    };
+    return toEndpoint({
+      ...one,
+      driverOptions: {
+        ...(skipsDefaultRoute && { [defaultRouteOption]: "false" }),
+        ...one.driverOptions,
+        ...skeinOptions,
+      },
+    });
+  });
+}
+
+/** Returns a key made of the settings that determine a connection's address and routes. */
+function toEndpointKey({ network, endpoint }: Endpoint): string {
+  const { "skein.mesh-address": mesh, [defaultRouteOption]: route } = asObject(endpoint["DriverOpts"]);
+  const hasRoutes = mesh !== undefined || network.startsWith("skein_gateway_");
+  return JSON.stringify([network, asString(getField(endpoint["IPAMConfig"], "IPv4Address")), mesh, hasRoutes && route]);
+}

@@ -1,0 +1,336 @@
+import { SkeinError } from "../../../base/error.ts";
+import { asId, type ServiceId } from "../../../base/id.ts";
+import type { Caller } from "../../../model/cluster/access.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import type { Labels } from "../../../model/cluster/meta.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { parseAffinity, stackLabel } from "../../../model/labels/affinity.ts";
+import { localDrivers } from "../../../model/network/local.ts";
+import type { NetworkSpec } from "../../../model/network/network.ts";
+import { getRollbackTarget } from "../../../model/service/revision.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { ContainerSpec, ServiceSpec } from "../../../model/service/spec.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+import { listNetworkPrivileges, listServicePrivileges } from "./privileges.ts";
+import { isNamedAfter, listStacks } from "./stack-name.ts";
+import { findStackByPrefix, getOwner, hasStackPrefix } from "./stack-owner.ts";
+import { isOfOwnStack, VisibleView } from "./visible-view.ts";
+
+/**
+ * Throws FORBIDDEN with the missing permission if the caller may not make this change. `all` has the rows of all
+ * stacks.
+ */
+export function authorizeCommand(caller: Caller, command: Command, all: View): void {
+  if (caller.role === "admin") return;
+  if (caller.role === "view") throw permissionError(caller, "the deploy role");
+  const rows = { all, visible: new VisibleView(caller, all) };
+  switch (command.kind) {
+    case "createService":
+    case "updateService":
+    case "rollBackService":
+      authorizeSpec(caller, command, rows);
+      break;
+    case "removeService":
+    case "stopService":
+    case "restartService":
+    case "rebalanceService":
+      requireService(rows, command.id);
+      break;
+    case "createNetwork":
+      requireOverlay(caller, command.spec);
+      requireOwnStack(caller, "network", command.spec, all);
+      break;
+    case "removeNetwork": {
+      const network = rows.visible.network(command.id);
+      if (network !== undefined && network.kind !== "predefined") requireOverlay(caller, network.spec);
+      if (!isOfOwnStack(caller, network?.spec.Labels ?? {}))
+        throw permissionError(
+          caller,
+          `permission to remove network ${network?.spec.Name ?? command.id}, which is not in the granted stacks`,
+        );
+      break;
+    }
+    case "createSecret":
+    case "createConfig":
+      requireOwnStack(caller, command.kind === "createSecret" ? "secret" : "config", command.spec, all);
+      break;
+    case "updateSecret":
+    case "removeSecret":
+      if (rows.visible.secret(command.id) === undefined) throw notFoundError("secret", command.id);
+      if (command.kind === "updateSecret") requireOwnLabels(caller, "secret", command.spec);
+      break;
+    case "updateConfig":
+    case "removeConfig":
+      if (rows.visible.config(command.id) === undefined) throw notFoundError("config", command.id);
+      if (command.kind === "updateConfig") requireOwnLabels(caller, "config", command.spec);
+      break;
+    default:
+      throw permissionError(caller, "the admin role");
+  }
+}
+
+interface Views {
+  readonly all: View;
+  readonly visible: View;
+}
+
+type SpecCommand = Command & { kind: "createService" | "updateService" | "rollBackService" };
+
+/** Throws unless the caller may apply this spec to a service. */
+function authorizeSpec(caller: Caller, command: SpecCommand, rows: Views): void {
+  const before = command.kind === "createService" ? undefined : requireService(rows, command.id);
+  const spec = getResultingSpec(command, before);
+  // The revision does not exist, so the leader will reject the command anyway.
+  if (spec === undefined) return;
+  if (before === undefined) requireOwnStack(caller, "service", spec, rows.all);
+  else requireOwnLabels(caller, "service", spec); // An update cannot rename a service, so only its labels need checking.
+  authorizeSpecContents(caller, spec, { ...rows, ...(before !== undefined && { before: before.spec }) });
+}
+
+function getResultingSpec(command: SpecCommand, before: Service | undefined): ServiceSpec | undefined {
+  if (command.kind === "rollBackService") {
+    return before?.revisions?.find(({ number }) => number === command.revision)?.spec;
+  }
+  const isRollback = command.kind === "updateService" && command.rollback;
+  return isRollback ? before && getRollbackTarget(before)?.spec : command.spec;
+}
+
+function requireService({ visible }: Views, id: ServiceId): Service {
+  const service = visible.service(id);
+  if (service === undefined) throw notFoundError("service", id);
+  return service;
+}
+
+interface NamedObject {
+  readonly Name: string;
+  readonly Labels: Labels;
+}
+
+/**
+ * A new object must be named after one of the caller's stacks, and belong to that stack. Otherwise a name conflict would reveal the objects
+ * of other stacks.
+ */
+function requireOwnStack(caller: Caller, kind: string, object: NamedObject, all: View): void {
+  if (caller.stacks === undefined) return;
+  const given = getStack(kind, object.Labels);
+  const stack = given || (findStackByPrefix(caller, object.Name) ?? caller.stacks[0] ?? "");
+  if (!caller.stacks.includes(stack) || isNamedAfter(stack, object.Name, listStacks(all))) {
+    requireOwnLabels(caller, kind, object);
+    return;
+  }
+  const fix = hasStackPrefix(object.Name, stack)
+    ? "this name is reserved, so choose another name"
+    : `name it ${stack}_${object.Name}${kind === "service" ? "" : `, and set "name: ${stack}_${object.Name}" in the compose file`}`;
+  throw permissionError(
+    caller,
+    `permission to create ${kind} ${object.Name} (names must begin with "${stack}_"): ${fix}`,
+  );
+}
+
+function requireOwnLabels(caller: Caller, kind: string, { Name, Labels }: NamedObject): void {
+  const { stacks } = caller;
+  if (stacks === undefined || stacks.includes(getStack(kind, Labels))) return;
+  const own = `${stacks.length === 1 ? "stack" : "stacks"} ${stacks.join(", ")}`;
+  const label = `${stackLabel}=${findStackByPrefix(caller, Name) ?? stacks[0]}`;
+  throw permissionError(
+    caller,
+    `permission to put ${kind} ${Name} outside ${own}: deploy it with the stack, or create it with --label ${label}`,
+  );
+}
+
+function getStack(kind: string, labels: Labels): string {
+  return kind === "secret" || kind === "config" ? getOwner(labels) : (labels[stackLabel] ?? "");
+}
+
+interface SpecContext extends Views {
+  /** The service's current spec. */
+  readonly before?: ServiceSpec;
+}
+
+/**
+ * Throws unless the spec refers only to objects visible to the caller and requests no privileges that the caller lacks.
+ */
+function authorizeSpecContents(caller: Caller, spec: ServiceSpec, rows: SpecContext): void {
+  const { all, visible, before } = rows;
+  const isPlaced = before !== undefined && isSame(parseAffinity(before.Labels), parseAffinity(spec.Labels));
+  if (caller.stacks !== undefined && !isPlaced) requireOwnAffinityTargets(caller, spec, rows);
+  // A deployer may scale and relabel a service that an admin set up, as long as its containers stay the same.
+  const isUnchanged = before !== undefined && isSame(getContainerInputs(before, all), getContainerInputs(spec, all));
+  if (!isUnchanged) requireVisible(spec, visible);
+  const privileges = caller.privileged === true ? [] : listAllPrivileges(caller, spec, all);
+  const previous = isUnchanged ? listAllPrivileges(caller, before, all) : [];
+  const privilege = privileges.find((one) => !previous.includes(one));
+  if (privilege !== undefined)
+    throw permissionError(caller, `permission to use ${privilege} (\`skein access grant --privileged\`)`);
+  const isLimited = caller.stacks !== undefined && caller.privileged !== true;
+  if (isLimited && !isUnchanged) requireOwnContainers(caller, spec, rows);
+}
+
+/** Returns everything that determines the service's containers, including its labels if templates may read them. */
+function getContainerInputs({ Labels, TaskTemplate, Networks }: ServiceSpec, all: View): object {
+  const isRead = mayReadLabels(TaskTemplate.ContainerSpec, all);
+  return { TaskTemplate: { ...TaskTemplate, ForceUpdate: 0 }, Networks, ...(isRead && { Labels }) };
+}
+
+function mayReadLabels(container: ContainerSpec, all: View): boolean {
+  const { Mounts = [], Env = [], Hostname = "", Secrets = [], Configs = [] } = container;
+  if (JSON.stringify(Mounts).includes("{{")) return true;
+  const files = [
+    ...Secrets.map(({ SecretID }) => all.secret(asId(SecretID))),
+    ...Configs.map(({ ConfigID }) => all.config(asId(ConfigID))),
+  ].flatMap((row) => (row?.spec.Templating === undefined ? [] : [atob(row.spec.Data ?? "")]));
+  return [Hostname, ...Env, ...files].some((text) => text.includes("{{") && text.includes(".Labels"));
+}
+
+/**
+ * Rejects affinity to other stacks' services, because the caller must not discover or influence where their tasks run.
+ */
+function requireOwnAffinityTargets(caller: Caller, spec: ServiceSpec, { all, visible }: Views): void {
+  const { needs = [], prefers = [] } = parseAffinity(spec.Labels) ?? {};
+  for (const { names } of [...needs, ...prefers]) {
+    const written = names.at(-1) ?? "";
+    const resolved = names.find((name) => all.serviceByName(name) !== undefined);
+    if (resolved === undefined ? !mayBeOfOtherStack(caller, written) : visible.serviceByName(resolved) !== undefined)
+      continue;
+    const fix = `specify a service of this stack, such as ${spec.Labels[stackLabel]}_NAME`;
+    throw permissionError(caller, `permission to place tasks relative to service ${written}: ${fix}`);
+  }
+}
+
+/** Whether the name has the form STACK_SERVICE for another stack. It is denied whether or not it exists, so the error reveals nothing. */
+function mayBeOfOtherStack(caller: Caller, name: string): boolean {
+  return name.includes("_") && findStackByPrefix(caller, name) === undefined;
+}
+
+/** An alias or a hostname must not take over the DNS name of another stack's service. */
+function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, before }: SpecContext): void {
+  const attachmentsOf = (one: ServiceSpec | undefined) => [
+    ...(one?.Networks ?? []),
+    ...(one?.TaskTemplate.Networks ?? []),
+  ];
+  const stack = spec.Labels[stackLabel] ?? "";
+  const [hostname, previousHostname] = [getSampleHostname(spec), before && getSampleHostname(before)];
+  // `stack deploy` adds the name in the compose file as an alias, and existing services keep their aliases and hostname.
+  const expected = new Set([
+    spec.Name.slice(stack.length + 1),
+    ...attachmentsOf(before).flatMap(({ Aliases = [] }) => Aliases),
+    previousHostname,
+  ]);
+  for (const { Target, Aliases = [] } of attachmentsOf(spec)) {
+    const network = visible.network(asId(Target)) ?? visible.networkByName(Target);
+    const isShared = network?.spec.Labels[stackLabel] === undefined;
+    const isDenied = (alias: string): boolean => {
+      if (isShared && !expected.has(alias) && mayBeOfOtherStack(caller, alias)) return true;
+      const other = visible.serviceByName(alias) === undefined ? all.serviceByName(alias) : undefined;
+      return other !== undefined && (isShared || hasOtherStacks(network?.id, { all, visible }));
+    };
+    if (isDenied(hostname) || (isShared && hostname.includes("{{") && hostname !== previousHostname)) {
+      const fix = `use a hostname that begins with "${stack}_", and only templates such as {{.Task.Slot}}`;
+      const name = spec.TaskTemplate.ContainerSpec.Hostname;
+      throw permissionError(caller, `permission to use the DNS name ${name} on a network: ${fix}`);
+    }
+    const denied = Aliases.find(isDenied);
+    if (denied === undefined) continue;
+    throw permissionError(
+      caller,
+      `permission to use the DNS name ${denied} on a network: use an alias that begins with "${stack}_"`,
+    );
+  }
+}
+
+/**
+ * Returns the hostname with common templates replaced by sample values. Other templates are kept, and could expand to
+ * any name.
+ */
+function getSampleHostname({ Name, TaskTemplate }: ServiceSpec): string {
+  return (TaskTemplate.ContainerSpec.Hostname ?? "")
+    .replace(/\{\{ *\.(?:Service|Task)\.Name *\}\}/g, () => Name)
+    .replace(/\{\{ *\.(?:Task\.Slot|Node\.Hostname|Node\.Platform\.\w+|\w+\.ID) *\}\}/g, "0");
+}
+
+/** Whether an admin has attached a service of another stack to the network. */
+function hasOtherStacks(networkId: string | undefined, { all, visible }: Views): boolean {
+  return [...all.services()].some(
+    ({ id, spec }) =>
+      visible.service(id) === undefined &&
+      [...(spec.Networks ?? []), ...(spec.TaskTemplate.Networks ?? [])].some(({ Target }) => Target === networkId),
+  );
+}
+
+/** Throws if the containers use another stack's volume, label or DNS name. */
+function requireOwnContainers(caller: Caller, spec: ServiceSpec, rows: SpecContext): void {
+  const stack = spec.Labels[stackLabel] ?? "";
+  const stacks = listStacks(rows.all);
+  const { Labels = {}, Mounts = [] } = spec.TaskTemplate.ContainerSpec;
+  requireOwnStackLabel(caller, "containers", Labels);
+  for (const { Type, Source = "", VolumeOptions } of Mounts) {
+    if (Type !== "volume") continue;
+    requireOwnStackLabel(caller, "a volume", VolumeOptions?.Labels ?? {});
+    if (Source === "" || isOwnVolume(stack, Source, stacks)) continue;
+    throw permissionError(caller, `permission to use volume ${Source}: name it "${stack}_…"`);
+  }
+  requireOwnAliases(caller, spec, rows);
+}
+
+/** Objects without a stack label are allowed. */
+function requireOwnStackLabel(caller: Caller, subject: string, labels: Labels): void {
+  if (labels[stackLabel] === undefined || isOfOwnStack(caller, labels)) return;
+  throw permissionError(caller, `permission to label ${subject} for stack ${labels[stackLabel]}`);
+}
+
+/** A template can expand to anything, so the literal prefix alone must identify the stack. */
+function isOwnVolume(stack: string, source: string, stacks: ReadonlySet<string>): boolean {
+  const [before = "", ...templates] = source.split("{{");
+  const fixed = before.trimEnd(); // "{{- " trims the whitespace before it.
+  if (!isNamedAfter(stack, fixed, stacks)) return false;
+  return templates.length === 0 || (fixed !== stack && ![...stacks].some((other) => other.startsWith(fixed)));
+}
+
+/** Reports hidden objects with the same errors as nonexistent objects. */
+function requireVisible(spec: ServiceSpec, visible: View): void {
+  const { Secrets = [], Configs = [] } = spec.TaskTemplate.ContainerSpec;
+  for (const { SecretID, SecretName } of Secrets) {
+    if (visible.secret(asId<"secret">(SecretID)) === undefined) throw notFoundError("secret", SecretName);
+  }
+  for (const { ConfigID, ConfigName } of Configs) {
+    if (visible.config(asId<"config">(ConfigID)) === undefined) throw notFoundError("config", ConfigName);
+  }
+  for (const { Target } of [...(spec.Networks ?? []), ...(spec.TaskTemplate.Networks ?? [])]) {
+    if (visible.network(asId<"network">(Target)) ?? visible.networkByName(Target)) continue;
+    throw new SkeinError("UNKNOWN", { reason: `network ${Target} not found` });
+  }
+}
+
+/** Only admins may manage engine-driver networks, because those change the hosts' interfaces and routes. */
+function requireOverlay(caller: Caller, { Ingress, Driver }: NetworkSpec): void {
+  if (Ingress) throw permissionError(caller, "the admin role, which is required for the ingress network");
+  if (localDrivers.includes(Driver))
+    throw permissionError(caller, `the admin role, which is required for ${Driver} networks`);
+}
+
+function listAllPrivileges(caller: Caller, spec: ServiceSpec, all: View): readonly string[] {
+  const networks = [...(spec.Networks ?? []), ...(spec.TaskTemplate.Networks ?? [])].map(
+    ({ Target }) => all.network(asId(Target)) ?? all.networkByName(Target),
+  );
+  return [...listServicePrivileges(caller, withNetworkNames(spec, all)), ...listNetworkPrivileges(networks)];
+}
+
+/** Replaces network IDs in the spec with names. */
+function withNetworkNames(spec: ServiceSpec, all: View): ServiceSpec {
+  const named = (networks: ServiceSpec["Networks"] = []): NonNullable<ServiceSpec["Networks"]> =>
+    networks.map((one) => ({ ...one, Target: all.network(asId(one.Target))?.spec.Name ?? one.Target }));
+  const { TaskTemplate, Networks } = spec;
+  return {
+    ...spec,
+    Networks: named(Networks),
+    TaskTemplate: { ...TaskTemplate, Networks: named(TaskTemplate.Networks) },
+  };
+}
+
+function notFoundError(kind: string, name: string): SkeinError {
+  return new SkeinError("NOT_FOUND", { kind, name });
+}
+
+function permissionError({ name, role }: Caller, subject: string): SkeinError {
+  return new SkeinError("FORBIDDEN", { reason: `${name} (role ${role}) lacks ${subject}` });
+}

@@ -1,0 +1,158 @@
+import type { Permissions } from "../../../model/cluster/access.ts";
+import {
+  ipcLabel,
+  isDockerSocket,
+  isPrivileged,
+  keepsEngineSocket,
+  parseDevices,
+  parseGpuCount,
+  pidLabel,
+  usesReadOnlySocket,
+} from "../../../model/labels/container.ts";
+import { takePortsLabel } from "../../../model/labels/service.ts";
+import type { Network } from "../../../model/network/network.ts";
+import type {
+  ContainerSpec,
+  Mount,
+  NetworkAttachmentConfig,
+  ServiceSpec,
+  TaskSpec,
+} from "../../../model/service/spec.ts";
+
+/**
+ * Lists the service's settings that could give root access to its nodes. Empty if the service is confined to its
+ * containers. Networks must be given by name.
+ */
+export function listServicePrivileges(permissions: Permissions, spec: ServiceSpec): readonly string[] {
+  const networks = [...(spec.Networks ?? []), ...(spec.TaskTemplate.Networks ?? [])];
+  return [
+    ...listTaskPrivileges(permissions, { spec: spec.TaskTemplate, networks: networks.map(({ Target }) => Target) }),
+    ...listLogDriverPrivileges(spec.TaskTemplate.LogDriver),
+    ...networks.flatMap((network) => listEndpointPrivileges(network)),
+    ...(spec.Labels[takePortsLabel] === "true" ? [takePortsLabel] : []),
+  ];
+}
+
+interface RunningTask {
+  readonly spec: TaskSpec;
+  /** The network names. */
+  readonly networks: readonly string[];
+}
+
+/** Lists the privileges that a user gains by running commands in the task's container. */
+export function listTaskPrivileges(permissions: Permissions, { spec, networks }: RunningTask): readonly string[] {
+  const { ContainerSpec: container } = spec;
+  return [
+    ...(container.Mounts ?? []).flatMap((mount) => listMountPrivileges(permissions, mount, container)),
+    ...listLabelPrivileges(container),
+    ...listSecurityPrivileges(container),
+    ...(networks.includes("host") ? ["the host network"] : []),
+  ];
+}
+
+/**
+ * Lists the networks that put a task on a host network, where it could take over a neighbor's address. Bridge networks
+ * count, because the host's own interface may be part of the bridge.
+ */
+export function listNetworkPrivileges(networks: readonly (Network | undefined)[]): readonly string[] {
+  return networks.flatMap((one) => (one?.kind === "local" ? [`the ${one.spec.Driver} network ${one.spec.Name}`] : []));
+}
+
+function listMountPrivileges(
+  permissions: Permissions,
+  { Type, Source = "", Target, VolumeOptions }: Mount,
+  container: ContainerSpec,
+) {
+  if (Type === "tmpfs" || Type === "image") return [];
+  if (Type === "bind" && isDockerSocket(Source) && usesReadOnlySocket(container.Labels ?? {})) {
+    return permissions.stacks === undefined ? [] : ["a Docker socket, which exposes all stacks"];
+  }
+  if (Type !== "volume") return [`a bind mount of ${Source} from the host`];
+  const { Name = "", Options = {} } = VolumeOptions?.DriverConfig ?? {};
+  if (!["", "local"].includes(Name)) return [`the volume driver ${Name}`];
+  return Object.keys(Options).length === 0 || isRemoteOrTmpfs(Options)
+    ? []
+    : [`a volume with custom driver options at ${Target}`];
+}
+
+/**
+ * The local volume driver can mount anything, so only remote and in-memory file systems are safe. Flags such as `bind`
+ * override the type, and a template could expand to such a flag.
+ */
+function isRemoteOrTmpfs({ type = "", o = "" }: Readonly<Record<string, string>>): boolean {
+  return /^(?:nfs4?|cifs|tmpfs)$/.test(type) && !/\b(?:r?bind|remount|move)\b|\{\{/.test(o);
+}
+
+function listLabelPrivileges({ Labels = {} }: ContainerSpec): readonly string[] {
+  return [
+    ...(isPrivileged(Labels) ? ["skein.privileged"] : []),
+    ...(parseDevices(Labels).length > 0 ? ["skein.devices"] : []),
+    ...(parseGpuCount(Labels) === undefined ? [] : ["skein.gpus"]),
+    ...(Labels[pidLabel] === "host" ? [pidLabel] : []),
+    ...(Labels[ipcLabel] === "host" ? [ipcLabel] : []),
+    ...(keepsEngineSocket(Labels) ? ["skein.docker-socket"] : []),
+  ];
+}
+
+/** Capabilities that containers have by default or that have no effect outside the container. */
+const safeCapabilities: ReadonlySet<string> = new Set([
+  "AUDIT_WRITE",
+  "CHOWN",
+  "DAC_OVERRIDE",
+  "FOWNER",
+  "FSETID",
+  "IPC_LOCK",
+  "KILL",
+  "MKNOD",
+  "NET_BIND_SERVICE",
+  "NET_RAW",
+  "SETFCAP",
+  "SETGID",
+  "SETPCAP",
+  "SETUID",
+  "SYS_CHROOT",
+]);
+
+function listSecurityPrivileges({
+  CapabilityAdd = [],
+  Privileges = {},
+  OomScoreAdj = 0,
+}: ContainerSpec): readonly string[] {
+  const added = CapabilityAdd.map((name) => name.toUpperCase().replace(/^CAP_/, "")).filter(
+    (name) => !safeCapabilities.has(name),
+  );
+  const { Seccomp, AppArmor, SELinuxContext } = Privileges;
+  return [
+    ...added.map((name) => `the capability ${name}`),
+    ...(Seccomp?.Mode === "unconfined" || Seccomp?.Mode === "custom" ? ["a custom or unconfined seccomp profile"] : []),
+    ...(AppArmor?.Mode === "disabled" ? ["a disabled AppArmor profile"] : []),
+    ...(SELinuxContext === undefined ? [] : ["a custom SELinux context"]),
+    // With a negative score, the OOM killer would kill the node's own processes first.
+    ...(OomScoreAdj < 0 ? [`the OOM score ${OomScoreAdj}`] : []),
+  ];
+}
+
+/** Log drivers that write their own files or send logs to a server named in their options. */
+const logDrivers: readonly string[] = [
+  ...["", "none", "json-file", "local", "journald", "syslog", "gelf", "fluentd", "splunk"],
+];
+
+/** The engine writes logs as root, with access to the node's files, sockets and credentials. */
+function listLogDriverPrivileges({
+  Name = "",
+  Options = {},
+}: NonNullable<TaskSpec["LogDriver"]> = {}): readonly string[] {
+  if (!logDrivers.includes(Name)) return [`the log driver ${Name}`];
+  const onHost = Object.entries(Options).find(([name, value]) => refersToHostFile(name, value.trim()));
+  return onHost === undefined ? [] : [`the log option ${onHost[0]}, which refers to a file on the host`];
+}
+
+/** The engine matches URL schemes case-insensitively and also opens relative paths. */
+function refersToHostFile(option: string, value: string): boolean {
+  return /^(?:unix|\/)/i.test(value) || (value !== "" && /-(?:cert|key|capath)$/.test(option));
+}
+
+/** These options tell Skein's network driver which mesh address a container has. */
+function listEndpointPrivileges({ DriverOpts = {} }: NetworkAttachmentConfig): readonly string[] {
+  return Object.keys(DriverOpts).filter((option) => option.startsWith("skein."));
+}

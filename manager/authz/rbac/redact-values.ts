@@ -1,0 +1,97 @@
+import type { Cluster } from "../../../model/cluster/cluster.ts";
+import type { Labels } from "../../../model/cluster/meta.ts";
+import { withoutSecret } from "../../../model/network/encryption.ts";
+import type { Revision } from "../../../model/service/revision.ts";
+import type { Config, Secret } from "../../../model/service/secret.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { Mount, ServiceSpec, TaskSpec } from "../../../model/service/spec.ts";
+import type { Task } from "../../../model/task/task.ts";
+
+/* Functions that redact sensitive values from rows. Rows are immutable, so the results are memoized. */
+
+/** Removes the keys and join tokens from the cluster row, because they give root access to every node. */
+export const withoutKeys = memoize(({ unlockKeys: _, ...cluster }: Cluster): Cluster => {
+  const { certificate } = cluster.rootCa;
+  const { LogDriver } = cluster.spec.TaskDefaults;
+  const TaskDefaults = LogDriver === undefined ? {} : { LogDriver: redactDriver(LogDriver) };
+  return {
+    ...withoutSecret(cluster),
+    spec: { ...cluster.spec, TaskDefaults },
+    rootCa: { certificate, key: "" },
+    joinTokens: { worker: "", manager: "" },
+  };
+});
+
+/** Redacts a service's environment variable values and driver option values, keeping their names. */
+export const withoutValues = memoize((service: Service): Service => {
+  const { registryAuth: _, previousRegistryAuth: __, previousSpec, revisions, ...rest } = service;
+  return {
+    ...rest,
+    spec: redactSpec(service.spec),
+    ...(previousSpec !== undefined && { previousSpec: redactSpec(previousSpec) }),
+    ...(revisions !== undefined && { revisions: revisions.map(redactRevision) }),
+  };
+});
+
+export const withoutValuesInTask = memoize((task: Task): Task => ({ ...task, spec: redactTaskSpec(task.spec) }));
+
+export const withoutLogOptions = memoize((task: Task): Task => {
+  const { LogDriver } = task.spec;
+  return LogDriver === undefined ? task : { ...task, spec: { ...task.spec, LogDriver: redactDriver(LogDriver) } };
+});
+
+/** Removes the content of a secret or config. */
+export function withoutContent<Row extends Secret | Config>(row: Row): Row {
+  const { Data: _, Driver, ...spec } = row.spec;
+  return { ...row, spec: { ...spec, ...(Driver !== undefined && { Driver: redactDriver(Driver) }) } };
+}
+
+const redactSpec = memoize(
+  (spec: ServiceSpec): ServiceSpec => ({ ...spec, TaskTemplate: redactTaskSpec(spec.TaskTemplate) }),
+);
+
+const redactTaskSpec = memoize((spec: TaskSpec): TaskSpec => {
+  const { ContainerSpec, LogDriver } = spec;
+  const { Env, Mounts } = ContainerSpec;
+  return {
+    ...spec,
+    ContainerSpec: {
+      ...ContainerSpec,
+      ...(Env !== undefined && { Env: Env.map(redactEnvValue) }),
+      ...(Mounts !== undefined && { Mounts: Mounts.map(redactMount) }),
+    },
+    ...(LogDriver !== undefined && { LogDriver: redactDriver(LogDriver) }),
+  };
+});
+
+function redactMount(mount: Mount): Mount {
+  const { VolumeOptions } = mount;
+  const driver = VolumeOptions?.DriverConfig;
+  return driver === undefined
+    ? mount
+    : { ...mount, VolumeOptions: { ...VolumeOptions, DriverConfig: redactDriver(driver) } };
+}
+
+/** Driver options can hold network file system passwords and log server tokens. */
+function redactDriver<Driver extends { readonly Options?: Labels }>(driver: Driver): Driver {
+  if (driver.Options === undefined) return driver;
+  return { ...driver, Options: Object.fromEntries(Object.keys(driver.Options).map((name) => [name, ""])) };
+}
+
+function redactRevision(revision: Revision): Revision {
+  return { ...revision, spec: redactSpec(revision.spec) };
+}
+
+/** Turns "TOKEN=abc" into "TOKEN=". */
+function redactEnvValue(variable: string): string {
+  return variable.replace(/=.*$/s, "=");
+}
+
+function memoize<Row extends object>(convert: (row: Row) => Row): (row: Row) => Row {
+  const converted = new WeakMap<Row, Row>();
+  return (row) => {
+    const known = converted.get(row) ?? convert(row);
+    converted.set(row, known);
+    return known;
+  };
+}

@@ -1,0 +1,43 @@
+import type { Permissions } from "../../../model/cluster/access.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import type { Labels } from "../../../model/cluster/meta.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
+
+/**
+ * Assigns a secret or config to a stack for access control only. Unlike Docker's stack label, it does not make `stack rm` and
+ * `stack deploy --prune` remove the object, so it suits `external: true`.
+ */
+export const ownerLabel = "skein.stack";
+
+/** The stack whose deployers may use a secret or config with these labels; empty if there is none. */
+export function getOwner(labels: Labels): string {
+  return labels[stackLabel] ?? labels[ownerLabel] ?? "";
+}
+
+/** Whether the name begins with the stack's name and a separator. */
+export function hasStackPrefix(name: string, stack: string): boolean {
+  return name === stack || (name.startsWith(stack) && "-_.".includes(name.charAt(stack.length)));
+}
+
+/** The caller's stack that an object of this name would belong to. The longest matching name wins. */
+export function findStackByPrefix({ stacks = [] }: Permissions, name: string): string | undefined {
+  return stacks.filter((stack) => hasStackPrefix(name, stack)).sort((left, right) => right.length - left.length)[0];
+}
+
+/** Adds the owner label when a caller limited to stacks sends a secret or config without a stack label. */
+export function withOwnerLabel(permissions: Permissions, command: Command): Command {
+  switch (command.kind) {
+    case "createSecret":
+    case "createConfig":
+    case "updateSecret":
+    case "updateConfig": {
+      const { Name, Labels } = command.spec;
+      const stack = getOwner(Labels) === "" ? findStackByPrefix(permissions, Name) : undefined;
+      return stack === undefined
+        ? command
+        : { ...command, spec: { ...command.spec, Labels: { ...Labels, [ownerLabel]: stack } } };
+    }
+    default:
+      return command;
+  }
+}

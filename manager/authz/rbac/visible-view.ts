@@ -1,0 +1,177 @@
+import type { Grant, Permissions } from "../../../model/cluster/access.ts";
+import type { Alert } from "../../../model/cluster/alert.ts";
+import type { AuditBatch } from "../../../model/cluster/audit.ts";
+import type { Cluster } from "../../../model/cluster/cluster.ts";
+import type { IdempotencyRecord } from "../../../model/cluster/idempotency.ts";
+import type { Labels } from "../../../model/cluster/meta.ts";
+import type { Rows, TableName, View } from "../../../model/cluster/view.ts";
+import type { Volume } from "../../../model/cluster/volume.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
+import type { Network } from "../../../model/network/network.ts";
+import type { Node } from "../../../model/node/node.ts";
+import type { Config, Secret } from "../../../model/service/secret.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+import type { Task } from "../../../model/task/task.ts";
+import { withoutContent, withoutKeys, withoutLogOptions, withoutValues, withoutValuesInTask } from "./redact-values.ts";
+import { isNamedAfter, listStacks } from "./stack-name.ts";
+import { getOwner } from "./stack-owner.ts";
+import { getVisibleAuthor } from "./visible-author.ts";
+
+/** Whether these permissions cover the stack in an object's labels. */
+export function isOfOwnStack({ stacks }: Permissions, labels: Labels): boolean {
+  return stacks === undefined || stacks.includes(labels[stackLabel] ?? "");
+}
+
+/** Whether a caller with these permissions may see the row. */
+export function isVisible<Table extends TableName>(permissions: Permissions, table: Table, row: Rows[Table]): boolean {
+  if (permissions.role === "admin") return true;
+  switch (table) {
+    case "task":
+      return isOfOwnStack(permissions, (row as Rows["task"]).serviceLabels);
+    case "service":
+      return isOfOwnStack(permissions, (row as Rows["service"]).spec.Labels);
+    case "secret":
+    case "config":
+      return isOfOwnStack(permissions, { [stackLabel]: getOwner((row as Rows["secret" | "config"]).spec.Labels) });
+    case "network":
+      return isSharedNetwork(row as Rows["network"]) || isOfOwnStack(permissions, (row as Rows["network"]).spec.Labels);
+    case "volume":
+      return isOfOwnStack(permissions, { [stackLabel]: (row as Volume).stack ?? "" });
+    case "grant":
+    case "alert":
+    case "audit":
+      return false;
+    default:
+      return true;
+  }
+}
+
+/** Networks that belong to no stack are visible to all callers. */
+function isSharedNetwork({ spec }: Network): boolean {
+  return spec.Labels[stackLabel] === undefined;
+}
+
+/**
+ * A view of the cluster state filtered by permissions. It hides other stacks and the swarm's keys and tokens. For
+ * read-only users it also hides environment variable values and config contents.
+ */
+export class VisibleView implements View {
+  readonly #permissions: Permissions;
+  readonly #all: View;
+
+  constructor(permissions: Permissions, all: View) {
+    this.#permissions = permissions;
+    this.#all = all;
+  }
+
+  cluster(): Cluster | undefined {
+    const cluster = this.#all.cluster();
+    return cluster && withoutKeys(cluster);
+  }
+  node: View["node"] = (id) => this.#all.node(id);
+  nodes(): Iterable<Node> {
+    return this.#all.nodes();
+  }
+  service: View["service"] = (id) => this.#service(this.#all.service(id));
+  serviceByName(name: string): Service | undefined {
+    return this.#service(this.#all.serviceByName(name));
+  }
+  *services(): Generator<Service> {
+    for (const row of this.#all.services()) yield* toArray(this.#service(row));
+  }
+  task: View["task"] = (id) => this.#task(this.#all.task(id));
+  *tasks(): Generator<Task> {
+    for (const row of this.#all.tasks()) yield* toArray(this.#task(row));
+  }
+  tasksOfService: View["tasksOfService"] = (id) => this.#tasks(this.#all.tasksOfService(id));
+  tasksOfNode: View["tasksOfNode"] = (id) => this.#tasks(this.#all.tasksOfNode(id));
+  network: View["network"] = (id) => this.#network(this.#all.network(id));
+  networkByName(name: string): Network | undefined {
+    return this.#network(this.#all.networkByName(name));
+  }
+  *networks(): Generator<Network> {
+    for (const row of this.#all.networks()) yield* toArray(this.#network(row));
+  }
+  secret: View["secret"] = (id) => this.#secretOrConfig("secret", this.#all.secret(id));
+  *secrets(): Generator<Secret> {
+    for (const row of this.#all.secrets()) yield* toArray(this.#secretOrConfig("secret", row));
+  }
+  config: View["config"] = (id) => this.#secretOrConfig("config", this.#all.config(id));
+  *configs(): Generator<Config> {
+    for (const row of this.#all.configs()) yield* toArray(this.#secretOrConfig("config", row));
+  }
+  volume: View["volume"] = (id) => this.#volumes(toArray(this.#all.volume(id)))[0];
+  volumes: View["volumes"] = () => this.#volumes(this.#all.volumes());
+  volumesNamed: View["volumesNamed"] = (name) => this.#volumes(this.#all.volumesNamed(name));
+  volumeReport: View["volumeReport"] = (id) => this.#all.volumeReport(id);
+  servicesMounting: View["servicesMounting"] = (source) =>
+    [...this.#all.servicesMounting(source)].flatMap((row) => toArray(this.#service(row)));
+  *alerts(): Generator<Alert> {
+    if (this.#permissions.role === "admin") yield* this.#all.alerts();
+  }
+  *grants(): Generator<Grant> {
+    if (this.#permissions.role === "admin") yield* this.#all.grants();
+  }
+  *auditBatches(): Generator<AuditBatch> {
+    if (this.#permissions.role === "admin") yield* this.#all.auditBatches();
+  }
+  keyedChange(id: string): IdempotencyRecord | undefined {
+    return this.#all.keyedChange(id);
+  }
+
+  #service(row: Service | undefined): Service | undefined {
+    if (row === undefined || !isVisible(this.#permissions, "service", row)) return undefined;
+    const shown = this.#permissions.role === "view" ? withoutValues(row) : row;
+    return this.#permissions.stacks === undefined ? shown : withVisibleAuthors(this.#permissions, shown);
+  }
+
+  #task(row: Task | undefined): Task | undefined {
+    if (row === undefined || !isVisible(this.#permissions, "task", row)) return undefined;
+    if (this.#permissions.role === "view") return withoutValuesInTask(row);
+    const { LogDriver } = row.spec;
+    if (LogDriver?.Options === undefined) return row;
+    // A log driver that the service did not set is the swarm's default, whose options only admins may see.
+    const own = this.#all.service(row.serviceId)?.spec.TaskTemplate.LogDriver;
+    return isSame(LogDriver, own) ? row : withoutLogOptions(row);
+  }
+
+  *#tasks(rows: Iterable<Task>): Generator<Task> {
+    for (const row of rows) yield* toArray(this.#task(row));
+  }
+
+  /** A volume without a stack label belongs to the stack that it is named after, as in the engine's list. */
+  #volumes(rows: Iterable<Volume>): readonly Volume[] {
+    const { stacks } = this.#permissions;
+    if (stacks === undefined) return [...rows];
+    const allStacks = listStacks(this.#all);
+    return [...rows].filter(({ stack, name }) =>
+      stack === undefined ? stacks.some((own) => isNamedAfter(own, name, allStacks)) : stacks.includes(stack),
+    );
+  }
+
+  #network(row: Network | undefined): Network | undefined {
+    return row !== undefined && isVisible(this.#permissions, "network", row) ? row : undefined;
+  }
+
+  #secretOrConfig<Row extends Secret | Config>(table: "secret" | "config", row: Row | undefined): Row | undefined {
+    if (row === undefined || !isVisible(this.#permissions, table, row)) return undefined;
+    return this.#permissions.role === "view" ? withoutContent(row) : row;
+  }
+}
+
+function toArray<Row>(row: Row | undefined): readonly Row[] {
+  return row === undefined ? [] : [row];
+}
+
+function withVisibleAuthors(permissions: Permissions, service: Service): Service {
+  const { revision, revisions } = service;
+  if (revision?.by === undefined && revisions === undefined) return service;
+  const shown = <Made extends { readonly by?: string | undefined }>(entry: Made): Made =>
+    entry.by === undefined ? entry : { ...entry, by: getVisibleAuthor(permissions, entry.by) };
+  return {
+    ...service,
+    ...(revision && { revision: shown(revision) }),
+    ...(revisions && { revisions: revisions.map(shown) }),
+  };
+}

@@ -1,0 +1,92 @@
+import { expect, test } from "vitest";
+import { asId } from "../../../base/id.ts";
+import { realRandom } from "../../../base/io/real.ts";
+import { dayMs } from "../renewal.ts";
+import { createRoot, Issuer, type Root, signNode } from "./certificate.ts";
+import { generateKey, getPublicKey } from "./key.ts";
+import { hashPublicKey, verifyPresentedCertificate } from "./presented-certificate.ts";
+
+/* Tests how a node proves its identity when TLS no longer accepts its certificate. */
+
+const now = 1_800_000_000_000;
+const [former, current, foreign, givenUp] = Array.from({ length: 4 }, () => createRoot(now, realRandom)) as [
+  Root,
+  Root,
+  Root,
+  Root,
+];
+const successor = new Issuer(former).signRoot(current.certificate, realRandom);
+const cluster = { rootCa: current, formerRoots: [{ certificate: former.certificate, successor }] };
+const key = generateKey();
+const node = { nodeId: asId<"node">("n1"), clusterId: asId<"cluster">("c1"), role: "worker" } as const;
+
+/** Returns an expired certificate signed at the given time. */
+function createExpiredCertificate(root: Root, signedAt = now - 200 * dayMs): string {
+  const validity = { notBefore: signedAt - 3_600_000, notAfter: signedAt + 90 * dayMs };
+  return signNode(root, { ...node, publicKey: getPublicKey(key), validity }, realRandom);
+}
+const present = (pem: string, by = key) => verifyPresentedCertificate(pem, getPublicKey(by), cluster);
+const record = (keys: readonly string[]) => ({ issuedAt: now - 200 * dayMs, keys });
+
+test("identifies a node by an expired certificate from the current or a previous root CA", () => {
+  expect(present(createExpiredCertificate(current)).identity).toEqual(node);
+  expect(present(createExpiredCertificate(former)).identity).toEqual(node);
+});
+
+test("identifies a node by a certificate from a root CA whose rotation was abandoned", () => {
+  const chain = new Issuer(former).signRoot(givenUp.certificate, realRandom);
+  expect(present(createExpiredCertificate(givenUp) + chain).identity).toEqual(node);
+  expect(() => present(createExpiredCertificate(givenUp))).toThrow("it is not signed by any root CA of this swarm");
+});
+
+test.each([
+  [
+    "another swarm's",
+    () => present(createExpiredCertificate(foreign)),
+    "it is not signed by any root CA of this swarm",
+  ],
+  [
+    "another swarm's, with a certificate of ours behind it",
+    () => present(createExpiredCertificate(foreign) + successor),
+    "it is not signed by any root CA of this swarm",
+  ],
+  [
+    "a stolen one, without its key",
+    () => present(createExpiredCertificate(current), generateKey()),
+    "signed with another key",
+  ],
+  ["the root itself", () => present(current.certificate, current.key), "it is not a node certificate"],
+  ["nothing", () => present("x"), "it is not a node certificate"],
+  ["noise", () => present("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"), "cannot be read"],
+])("rejects %s", (_, attempt, reason) => {
+  expect(attempt).toThrow(reason);
+});
+
+test("rejects a certificate signed by another node", () => {
+  const other = { ...node, nodeId: asId<"node">("n2"), publicKey: getPublicKey(key) };
+  const validity = { notBefore: now - dayMs, notAfter: now };
+  const forged = signNode({ certificate: createExpiredCertificate(current), key }, { ...other, validity }, realRandom);
+  expect(() => present(forged + createExpiredCertificate(current))).toThrow(
+    "it is not signed by any root CA of this swarm",
+  );
+});
+
+test("accepts only the node's two most recent certificates", () => {
+  const own = hashPublicKey(getPublicKey(key));
+  const last = present(createExpiredCertificate(current));
+  expect(() => last.requireLatest(record(["other", own]))).not.toThrow();
+  expect(() => last.requireLatest(record([own, "other"]))).not.toThrow();
+  expect(() => last.requireLatest(record(["later", "newest"]))).toThrow(
+    "a newer certificate has been issued to this node",
+  );
+  // Older versions keep no certificate record.
+  expect(() => last.requireLatest(undefined)).not.toThrow();
+});
+
+test("accepts a newer certificate issued by an older leader unless a previous root CA signed it", () => {
+  const later = now - 100 * dayMs;
+  expect(() => present(createExpiredCertificate(current, later)).requireLatest(record(["other"]))).not.toThrow();
+  expect(() => present(createExpiredCertificate(former, later)).requireLatest(record(["other"]))).toThrow(
+    "a newer certificate has been issued",
+  );
+});

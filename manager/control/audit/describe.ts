@@ -1,0 +1,215 @@
+import { omit } from "../../../base/omit.ts";
+import type { Grant } from "../../../model/cluster/access.ts";
+import type { Alert } from "../../../model/cluster/alert.ts";
+import type { Cluster, SwarmSpec } from "../../../model/cluster/cluster.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import type { Rows, TableName, View } from "../../../model/cluster/view.ts";
+import { encryptionLabels } from "../../../model/network/encryption.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import type { NodeSpec } from "../../../model/node/node.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { describeChanges, findChangedFields } from "../../../model/service/spec-change.ts";
+
+/**
+ * The user commands that appear in the audit log, with the table that each changes. All other commands are internal.
+ */
+const auditedCommands = {
+  createService: { table: "service", words: "service create" },
+  updateService: { table: "service", words: "service update" },
+  removeService: { table: "service", words: "service rm" },
+  stopService: { table: "service", words: "service stop" },
+  restartService: { table: "service", words: "service restart" },
+  rollBackService: { table: "service", words: "service rollback" },
+  rebalanceService: { table: "service", words: "service rebalance" },
+  createNetwork: { table: "network", words: "network create" },
+  removeNetwork: { table: "network", words: "network rm" },
+  joinNode: { table: "node", words: "swarm join" },
+  takeOver: { table: "node", words: "swarm init --force-new-cluster" },
+  updateNode: { table: "node", words: "node update" },
+  removeNode: { table: "node", words: "node rm" },
+  updateCluster: { table: "cluster", words: "swarm update" },
+  noteBackup: { table: "cluster", words: "swarm backup" },
+  restoreBackup: { table: "node", words: "swarm restore" },
+  resumeSchedules: { table: "cluster", words: "swarm resume" },
+  createSecret: { table: "secret", words: "secret create" },
+  updateSecret: { table: "secret", words: "secret update" },
+  removeSecret: { table: "secret", words: "secret rm" },
+  createConfig: { table: "config", words: "config create" },
+  updateConfig: { table: "config", words: "config update" },
+  removeConfig: { table: "config", words: "config rm" },
+  useVolume: { table: "volume", words: "volume use" },
+  forgetVolume: { table: "volume", words: "volume forget" },
+  putGrant: { table: "grant", words: "access grant" },
+  addAlert: { table: "alert", words: "alert add" },
+  removeAlert: { table: "alert", words: "alert rm" },
+  removeGrant: { table: "grant", words: "access revoke" },
+} as const satisfies Partial<Record<Command["kind"], { readonly table: TableName; readonly words: string }>>;
+
+export type AuditedCommand = Command & { readonly kind: keyof typeof auditedCommands };
+
+export function isAudited(command: Command): command is AuditedCommand {
+  return Object.hasOwn(auditedCommands, command.kind);
+}
+
+/** The table with the objects that the command changes. */
+export function getTable({ kind }: AuditedCommand): (typeof auditedCommands)[keyof typeof auditedCommands]["table"] {
+  return auditedCommands[kind].table;
+}
+
+/**
+ * A command's target object before and after the command. `after` is undefined if the object was removed or the command
+ * was rejected.
+ */
+export interface RowChange {
+  readonly before: Rows[TableName] | undefined;
+  readonly after: Rows[TableName] | undefined;
+}
+
+/** Formats the command like its CLI equivalent, such as "service update shop_web". */
+export function describeCommand(command: AuditedCommand, { before, after }: RowChange): string {
+  const row = after ?? before;
+  const name = row === undefined ? getNameFromCommand(command) : getName(getTable(command), row);
+  return `${getVerb(command)} ${name}`;
+}
+
+function getVerb(command: AuditedCommand): string {
+  if (command.kind === "updateService" && command.rollback) return auditedCommands.rollBackService.words;
+  if (command.kind === "stopService" && !command.stopped) return "service start";
+  return auditedCommands[command.kind].words;
+}
+
+function getName(table: TableName, row: Rows[TableName]): string {
+  // The casts are safe because callers pass a row of that table.
+  if (table === "node") return getHostname(row as Rows["node"]) || row.id;
+  if (table === "volume") return (row as Rows["volume"]).name;
+  if (table === "grant") return (row as Grant).name;
+  if (table === "alert") return getHost(row as Alert);
+  return (row as Rows["service" | "network" | "secret" | "config" | "cluster"]).spec.Name;
+}
+
+/** Returns only the host, because the rest of a webhook URL is a secret. */
+function getHost({ url }: Pick<Alert, "url">): string {
+  return new URL(url).host;
+}
+
+function getNameFromCommand(command: AuditedCommand): string {
+  if (command.kind === "putGrant") return command.grant.name;
+  if (command.kind === "addAlert") return getHost(command.alert);
+  if (command.kind === "useVolume" || command.kind === "forgetVolume") return command.name;
+  if ("id" in command) return command.id;
+  if (command.kind === "joinNode") return command.description?.hostname ?? command.nodeId;
+  if (command.kind === "takeOver") return command.nodeId;
+  return "spec" in command ? command.spec.Name : "";
+}
+
+/**
+ * Summarizes each change briefly, such as "image web:1 → web:2" or "env TOKEN". Environment variables, settings and
+ * labels are listed by name only, because their values may be secret.
+ */
+export function changeWords(command: AuditedCommand, { before, after }: RowChange, view: View): readonly string[] {
+  // The casts are safe because both rows are from the command's table.
+  switch (command.kind) {
+    case "createService":
+    case "updateService": {
+      const spec = (after as Rows["service"] | undefined)?.spec ?? withNetworkIds(command.spec, view);
+      return describeServiceChanges((before as Rows["service"] | undefined)?.spec, spec);
+    }
+    case "rollBackService":
+      return [`to revision ${command.revision}`];
+    case "updateNode":
+      return describeNodeChanges((before as Rows["node"] | undefined)?.spec, command.spec);
+    case "useVolume":
+    case "forgetVolume": {
+      const node = view.node(command.nodeId);
+      return [`node ${node === undefined ? command.nodeId : getHostname(node)}`];
+    }
+    case "takeOver":
+      return [`failed managers demoted: ${command.lost.length}`];
+    case "noteBackup":
+      return command.recipients.map((recipient) => `recipient ${recipient}`);
+    case "restoreBackup":
+      return [`backup of ${command.backupCreatedAt}`];
+    case "updateCluster":
+      return describeClusterChanges(before as Cluster | undefined, command);
+    case "putGrant":
+      return describeGrant(command.grant);
+    default:
+      return [];
+  }
+}
+
+function describeServiceChanges(before: ServiceSpec | undefined, after: ServiceSpec): readonly string[] {
+  if (before === undefined) return [`image ${after.TaskTemplate.ContainerSpec.Image}`];
+  try {
+    return describeChanges(before, after);
+  } catch {
+    return []; // An older version may have stored an invalid spec, which must still be replaceable.
+  }
+}
+
+/** Replaces network names with IDs, as in a stored service spec. */
+function withNetworkIds(spec: ServiceSpec, view: View): ServiceSpec {
+  const { Networks, TaskTemplate } = spec;
+  const resolved = (networks: ServiceSpec["Networks"]): ServiceSpec["Networks"] =>
+    networks?.map((one) => ({ ...one, Target: view.networkByName(one.Target)?.id ?? one.Target }));
+  return {
+    ...spec,
+    ...(Networks && { Networks: resolved(Networks) }),
+    TaskTemplate: { ...TaskTemplate, ...(TaskTemplate.Networks && { Networks: resolved(TaskTemplate.Networks) }) },
+  } as ServiceSpec; // The cast is safe because defined network lists stay defined.
+}
+
+function describeNodeChanges(
+  before: NodeSpec | undefined,
+  { Availability, Role, Labels }: NodeSpec,
+): readonly string[] {
+  if (before === undefined) return [];
+  return [
+    ...(before.Availability === Availability ? [] : [`availability ${before.Availability} → ${Availability}`]),
+    ...(before.Role === Role ? [] : [`role ${before.Role} → ${Role}`]),
+    ...findChangedFields({ Labels: before.Labels }, { Labels }).map(() => "labels"),
+  ];
+}
+
+function describeClusterChanges(
+  before: Cluster | undefined,
+  command: Command & { kind: "updateCluster" },
+): readonly string[] {
+  const { newTokens, rotatesUnlockKey } = command;
+  return [
+    ...(before === undefined ? [] : describeSettingChanges(before.spec, command.spec)),
+    ...(newTokens?.worker === undefined ? [] : ["worker token"]),
+    ...(newTokens?.manager === undefined ? [] : ["manager token"]),
+    ...(rotatesUnlockKey === true ? ["unlock key"] : []),
+  ];
+}
+
+/** Encryption settings are stored in labels. Their values are not secret, and an omitted label keeps its value. */
+function describeSettingChanges(before: SwarmSpec, after: SwarmSpec): readonly string[] {
+  const names = Object.values(encryptionLabels);
+  const withoutEncryptionLabels = (spec: SwarmSpec): object => ({ ...spec, Labels: omit(spec.Labels, names) });
+  const changed = names.filter((name) => name in after.Labels && after.Labels[name] !== before.Labels[name]);
+  return [
+    ...findChangedFields(withoutEncryptionLabels(before), withoutEncryptionLabels(after)).map(
+      (name) => settingNames[name] ?? name,
+    ),
+    ...changed.map((name) => `${name}=${after.Labels[name]}`),
+  ];
+}
+
+/** User-facing names for swarm settings whose Docker API names are obscure. */
+const settingNames: Readonly<Record<string, string>> = {
+  "container labels": "labels",
+  orchestration: "task history limit",
+  dispatcher: "heartbeat",
+  caconfig: "certificates",
+  "encryption config": "autolock",
+};
+
+function describeGrant({ role, stacks = [], privileged }: Omit<Grant, "id" | "meta">): readonly string[] {
+  return [
+    `role ${role}`,
+    ...(stacks.length === 0 ? [] : [`stacks ${stacks.join(" ")}`]),
+    ...(privileged === true ? ["privileged"] : []),
+  ];
+}

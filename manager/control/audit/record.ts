@@ -1,0 +1,138 @@
+import type { Instant } from "../../../base/clock.ts";
+import { limits } from "../../../base/limit.ts";
+import type { AuditBatch, AuditedChange, DeniedRequest } from "../../../model/cluster/audit.ts";
+import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import { newMeta } from "../../../model/cluster/meta.ts";
+import type { Rows, TableName } from "../../../model/cluster/view.ts";
+import type { Draft } from "../../store/draft.ts";
+import { done } from "../check.ts";
+import type { Context } from "../context.ts";
+import { type AuditedCommand, changeWords, describeCommand, getTable, isAudited, type RowChange } from "./describe.ts";
+
+/**
+ * Records a change in the audit log. It uses the change's own draft, so that a Raft entry contains both or neither.
+ * Internal commands and no-op commands are not recorded.
+ */
+export function recordChange(
+  draft: Draft,
+  command: Command,
+  { result, context }: { readonly result: CommandResult; readonly context: Context },
+): void {
+  if (command.by === undefined || !isAudited(command) || (draft.empty && command.kind !== "noteBackup")) return;
+  const table = getTable(command);
+  const id = result.id ?? getTargetId(command) ?? draft.cluster()?.id ?? "";
+  const description = describeForAudit(draft, command, {
+    before: draft.before(table, id),
+    after: draft.get(table, id),
+  });
+  const change = { ...getAuthor(command), ...description, objects: [id, ...getReplacedGrantIds(draft, command)] };
+  const rowId = getAuditRowId(draft, context.now);
+  const { changes } = draft.get("audit", rowId) ?? { changes: [] };
+  draft.put("audit", { id: rowId, meta: newMeta(context.now), changes: [...changes, change] });
+}
+
+/** Returns the audit row ID for this planning cycle. An earlier cycle may have had the same timestamp. */
+function getAuditRowId(draft: Draft, now: Instant): string {
+  let id = String(now);
+  while (draft.get("audit", id) !== undefined && !draft.touched("audit", id)) id += "+";
+  return id;
+}
+
+/**
+ * Records a rejected change. Repeats with the same user, command and reason share a row, so that retries cannot fill
+ * the audit log.
+ */
+export function recordRejection(
+  draft: Draft,
+  command: Command & { kind: "noteRefusal" },
+  { now }: Pick<Context, "now">,
+): CommandResult {
+  const { refused, reason } = command;
+  if (command.by === undefined || !isAudited(refused)) return done;
+  const author = getAuthor(command);
+  const description = describeForAudit(draft, refused, { before: getTargetRow(draft, refused), after: undefined });
+  countRejection(draft, { ...author, ...description, reason, count: 1 }, now);
+  return done;
+}
+
+/** Records requests that were denied before they became commands. */
+export function recordDeniedRequests(draft: Draft, requests: readonly DeniedRequest[], now: Instant): CommandResult {
+  for (const request of requests) countRejection(draft, { ...request, details: "" }, now);
+  trimRejections(draft, [...draft.auditBatches()].filter(isRejection));
+  return done;
+}
+
+function countRejection(draft: Draft, rejection: DeniedRequest & Pick<AuditedChange, "details">, now: Instant): void {
+  const { reason, count, ...description } = rejection;
+  const id = `${description.by}: ${description.asked}: ${truncate(reason)}`;
+  const existing = draft.get("audit", id);
+  const refused = { reason: truncate(reason), count: (existing?.changes[0]?.refused?.count ?? 0) + count };
+  const meta = { ...newMeta(now), createdAt: existing?.meta.createdAt ?? now };
+  draft.put("audit", { id, meta, changes: [{ ...description, objects: [], refused }] });
+}
+
+/** Returns the ID of the same-named grant that a new grant replaces, because that removal is a separate event. */
+function getReplacedGrantIds(draft: Draft, { kind }: Command): readonly string[] {
+  if (kind !== "putGrant") return [];
+  return draft.changes().flatMap(({ table, id, row }) => (table === "grant" && row === undefined ? [id] : []));
+}
+
+function getAuthor({ by = "", askedFrom }: Pick<Command, "by" | "askedFrom">): Pick<AuditedChange, "by" | "from"> {
+  return { by: truncate(by), ...(askedFrom !== undefined && { from: truncate(askedFrom) }) };
+}
+
+function describeForAudit(
+  draft: Draft,
+  command: AuditedCommand,
+  rowChange: RowChange,
+): Pick<AuditedChange, "asked" | "details"> {
+  return {
+    asked: truncate(describeCommand(command, rowChange)),
+    details: truncate(changeWords(command, rowChange, draft).join(", ")),
+  };
+}
+
+/** Returns the command's target object. */
+function getTargetRow(draft: Draft, command: AuditedCommand): Rows[TableName] | undefined {
+  if (command.kind === "updateCluster") return draft.cluster();
+  const id = getTargetId(command);
+  return id === undefined ? undefined : draft.get(getTable(command), id);
+}
+
+function getTargetId(command: AuditedCommand): string | undefined {
+  if ("nodeId" in command) return command.nodeId;
+  return "id" in command ? command.id : undefined;
+}
+
+function truncate(text: string): string {
+  return text.length <= limits.auditedTextMax ? text : `${text.slice(0, limits.auditedTextMax)}…`;
+}
+
+/** Trims the audit log to its limits, oldest first. Denials are evicted first from the user who has the most. */
+export function trimAuditLog(draft: Draft, now: Instant): void {
+  const rows = [...draft.auditBatches()];
+  const successful = rows.filter((row) => !isRejection(row));
+  // Rows are ordered by creation, so iterating in reverse keeps the newest.
+  let kept = 0;
+  for (const { id, meta, changes } of successful.toReversed()) {
+    // Keeps this cycle's rows, because events take their author from them.
+    if (kept >= limits.auditedChangesMax && meta.createdAt < now) draft.drop("audit", id);
+    kept += changes.length;
+  }
+  if (rows.length - successful.length > limits.auditedRefusalsMax) trimRejections(draft, rows.filter(isRejection));
+}
+
+function isRejection({ changes }: AuditBatch): boolean {
+  return changes[0]?.refused !== undefined;
+}
+
+function trimRejections(draft: Draft, refused: readonly AuditBatch[]): void {
+  const sorted = refused.toSorted((left, right) => left.meta.updatedAt - right.meta.updatedAt);
+  const users = [...Map.groupBy(sorted, ({ changes }) => changes[0]?.by).values()].map((rows) => ({ rows, gone: 0 }));
+  for (let surplus = refused.length - limits.auditedRefusalsMax; surplus > 0; surplus -= 1) {
+    const left = (user: (typeof users)[number]): number => user.rows.length - user.gone;
+    const busiest = users.reduce((most, user) => (left(user) > left(most) ? user : most));
+    draft.drop("audit", busiest.rows[busiest.gone]?.id ?? "");
+    busiest.gone += 1;
+  }
+}

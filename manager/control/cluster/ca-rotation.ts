@@ -1,0 +1,72 @@
+import { SkeinError } from "../../../base/error.ts";
+import type { Cluster } from "../../../model/cluster/cluster.ts";
+import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import type { RootChange } from "../../../model/cluster/root-ca.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import type { Node, TlsDescription } from "../../../model/node/node.ts";
+import type { Draft } from "../../store/draft.ts";
+import { done, getCluster, precondition } from "../check.ts";
+
+/** The leader can sign about 100 certificates per second alongside its other work. */
+const rotationMsPerNode = 10;
+/** Each previous root CA adds half a kilobyte to every TLS handshake. */
+const previousRootsMax = 20;
+
+/** Returns the cluster row after a user changes the root CA. Throws PRECONDITION or OUT_OF_SEQUENCE. */
+export function applyRootChange(draft: Draft, cluster: Cluster, change: RootChange): Cluster {
+  const { nextRoot, ...rest } = cluster;
+  const rootMoveMs = [...draft.nodes()].length * rotationMsPerNode;
+  if (change.kind === "stay") {
+    return { ...rest, rootCa: change.root, ...(nextRoot !== undefined && { rootMoveMs }) };
+  }
+  // An earlier rotation finished after the new root was cross-signed.
+  if (change.from !== cluster.rootCa.certificate) throw new SkeinError("OUT_OF_SEQUENCE", {});
+  if (nextRoot?.certificate !== change.root.certificate) requireRotationSupport(draft);
+  return { ...rest, nextRoot: change.root, rootMoveMs };
+}
+
+/** Completes a CA rotation. The join tokens are replaced too, because they contain the root CA's digest. */
+export function finishRotation(
+  draft: Draft,
+  { certificate, joinTokens }: Command & { kind: "finishRoot" },
+): CommandResult {
+  const { nextRoot, ...cluster } = getCluster(draft);
+  if (nextRoot?.certificate !== certificate) return done;
+  const { crossSigned, ...rootCa } = nextRoot;
+  const retired = { certificate: cluster.rootCa.certificate, successor: crossSigned };
+  // A root CA that is in use again is dropped from the list of previous roots.
+  const previous = (cluster.formerRoots ?? []).filter((root) => root.certificate !== certificate);
+  draft.put("cluster", {
+    ...cluster,
+    rootCa,
+    joinTokens,
+    formerRoots: [...previous, retired].slice(-previousRootsMax),
+  });
+  return done;
+}
+
+/** Marks unreachable nodes as rotated, so that clients waiting for the CA rotation do not wait for those nodes. */
+export function markNodesRotated(draft: Draft, { nodes, tls }: Command & { kind: "expectOnRoot" }): CommandResult {
+  for (const id of nodes) {
+    const node = draft.node(id);
+    if (node !== undefined) draft.put("node", withTlsInfo(node, tls));
+  }
+  return done;
+}
+
+/** Returns the node with its TLS info updated to the given root CA. */
+export function withTlsInfo(node: Node, tls: TlsDescription): Node {
+  return node.description === undefined ? node : { ...node, description: { ...node.description, tls } };
+}
+
+/** Older nodes would keep their old certificates and lose contact with the swarm when the old root CA is dropped. */
+function requireRotationSupport(draft: Draft): void {
+  const older = [...draft.nodes()].filter(
+    ({ status, description }) => status.state !== "down" && description !== undefined && !description.followsRoot,
+  );
+  if (older.length === 0) return;
+  const names = older.slice(0, 5).map((node) => getHostname(node) || node.id);
+  const more = older.length > names.length ? ` and ${older.length - names.length} more` : "";
+  const reason = `nodes running an older version of Skein do not support CA rotation: ${names.join(", ")}${more}`;
+  throw precondition(`${reason}. Upgrade or remove them first`);
+}

@@ -1,0 +1,111 @@
+import { SkeinError } from "../../../base/error.ts";
+import type { NetworkId } from "../../../base/id.ts";
+import type { Command, CommandResult, SeedCommand } from "../../../model/cluster/command.ts";
+import { newMeta } from "../../../model/cluster/meta.ts";
+import type { NetworkSpec } from "../../../model/network/network.ts";
+import { chooseMeshPool } from "../../../overlay-net/slice.ts";
+import { allocateSubnet, gatewayOf, type SubnetRequest } from "../../../overlay-net/subnet.ts";
+import { ingressVni } from "../../../overlay-net/vni.ts";
+import type { Draft } from "../../store/draft.ts";
+import { done, getCluster, requireInSequence } from "../check.ts";
+import type { Context } from "../context.ts";
+import { updateEncryption, withEncryptionLabels } from "../network/encryption.ts";
+import { applyRootChange } from "./ca-rotation.ts";
+import { getLatestCertificateExpiry, joinNode, setManager } from "./node.ts";
+import { getUpdatedUnlockKeys } from "./unlock-keys.ts";
+
+/** Runs the first command of a new cluster, which creates the cluster row, the default networks and the first node. */
+export function seedCluster(draft: Draft, command: SeedCommand, context: Context): CommandResult {
+  if (draft.cluster() !== undefined) throw new SkeinError("ALREADY_IN_SWARM", {});
+  const { clusterId, spec, rootCa, joinTokens, defaultAddressPool, subnetSize, dataPathPort, node } = command;
+  const { unlockKey } = command;
+  const meta = newMeta(context.now);
+  const avoided = node.description?.networks ?? [];
+  const meshPool = chooseMeshPool(avoided);
+  draft.put("cluster", {
+    id: clusterId,
+    meta,
+    spec,
+    rootCa,
+    joinTokens,
+    defaultAddressPool,
+    subnetSize,
+    dataPathPort,
+    meshPool,
+    removedNodes: [],
+    ...(unlockKey !== undefined && { unlockKeys: [unlockKey], toldUnlockKey: unlockKey }),
+  });
+  seedIngress(draft, context, { pools: defaultAddressPool, size: subnetSize, taken: [meshPool], avoided });
+  for (const [name, driver] of Object.entries(predefined)) seedPredefined(draft, context, name, driver);
+  joinNode(draft, node, context);
+  setManager(draft, { kind: "setManager", nodeId: node.nodeId, manager: node.manager });
+  updateEncryption(draft, context);
+  return { ...done, id: node.nodeId };
+}
+
+export function updateCluster(
+  draft: Draft,
+  command: Command & { kind: "updateCluster" },
+  context: Context,
+): CommandResult {
+  const cluster = getCluster(draft);
+  requireInSequence(draft, "cluster", cluster, command.version);
+  if (command.spec.Name !== cluster.spec.Name) {
+    throw new SkeinError("INVALID", { reason: "modification of cluster name is not allowed" });
+  }
+  const joinTokens = { ...cluster.joinTokens, ...command.newTokens };
+  const isShorter = command.spec.CAConfig.NodeCertExpiry < cluster.spec.CAConfig.NodeCertExpiry;
+  const older = isShorter ? { olderCertificatesUntil: getLatestCertificateExpiry(cluster, context.now) } : {};
+  const spec = withEncryptionLabels(command.spec, cluster.spec);
+  const changed = { ...cluster, ...older, ...getUpdatedUnlockKeys(draft, command), spec, joinTokens };
+  draft.put("cluster", command.root === undefined ? changed : applyRootChange(draft, changed, command.root));
+  updateEncryption(draft, context);
+  return done;
+}
+
+/** The networks that every engine has, and that services can refer to by name. */
+const predefined = { bridge: "bridge", host: "host", none: "null" } as const;
+
+function seedIngress(draft: Draft, context: Context, request: SubnetRequest): void {
+  const subnet = allocateSubnet(request);
+  draft.put("network", {
+    id: context.mint<"network">(),
+    meta: newMeta(context.now),
+    spec: networkSpec("ingress", "overlay", true),
+    kind: "ingress",
+    vni: ingressVni,
+    subnet,
+    gateway: gatewayOf(subnet),
+    nextHost: 2,
+  });
+}
+
+function seedPredefined(draft: Draft, context: Context, name: string, driver: string): void {
+  const id: NetworkId = context.mint<"network">();
+  const spec = networkSpec(name, driver, false);
+  draft.put("network", {
+    id,
+    meta: newMeta(context.now),
+    spec,
+    kind: "predefined",
+    vni: 0,
+    subnet: "",
+    gateway: "",
+    nextHost: 0,
+  });
+}
+
+function networkSpec(name: string, driver: string, ingress: boolean): NetworkSpec {
+  return {
+    Name: name,
+    Labels: {},
+    Driver: driver,
+    EnableIPv4: true,
+    EnableIPv6: false,
+    Internal: false,
+    Attachable: false,
+    Ingress: ingress,
+    Options: {},
+    IPAM: { Driver: "default", Config: [] },
+  };
+}

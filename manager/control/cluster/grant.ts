@@ -1,0 +1,48 @@
+import { invalid } from "../../../base/error.ts";
+import type { GrantId } from "../../../base/id.ts";
+import { limits } from "../../../base/limit.ts";
+import type { Grant } from "../../../model/cluster/access.ts";
+import type { CommandResult } from "../../../model/cluster/command.ts";
+import { newMeta } from "../../../model/cluster/meta.ts";
+import type { Draft } from "../../store/draft.ts";
+import { done, requireRow } from "../check.ts";
+import type { Context } from "../context.ts";
+
+/** How long an expired grant is still listed. */
+const expiredRetentionMs = 30 * 24 * 3_600_000;
+
+/**
+ * Creates a grant. An existing grant with the same name is replaced, which revokes its credential. Also removes
+ * long-expired grants.
+ */
+export function putGrant(draft: Draft, grant: Omit<Grant, "id" | "meta">, context: Context): CommandResult {
+  for (const { id, expiresAt } of [...draft.grants()])
+    if (expiresAt !== undefined && expiresAt + expiredRetentionMs <= context.now) draft.drop("grant", id);
+  const grants = [...draft.grants()];
+  const existing = grants.find(({ name }) => name === grant.name);
+  if (existing === undefined && grants.length >= limits.grantsMax)
+    throw invalid(`the limit of ${limits.grantsMax} grants has been reached: revoke some with \`skein access revoke\``);
+  const other = grants.find(
+    ({ name, credential }) => name !== grant.name && credential.digest === grant.credential.digest,
+  );
+  if (other !== undefined) {
+    const credentialKind = other.credential.kind === "key" ? "key" : "token";
+    throw invalid(
+      `Credential.Digest: ${other.name} already uses this ${credentialKind}; create a new ${credentialKind} for ${grant.name}`,
+    );
+  }
+  if (existing !== undefined) draft.drop("grant", existing.id);
+  const id = context.mint<"grant">();
+  draft.put("grant", { ...grant, id, meta: newMeta(context.now) });
+  return { id, warnings: existing === undefined ? [] : [formatReplacedWarning(existing)] };
+}
+
+export function removeGrant(draft: Draft, id: GrantId): CommandResult {
+  draft.drop("grant", requireRow(draft, "grant", id).id);
+  return done;
+}
+
+function formatReplacedWarning({ name, role, credential }: Grant): string {
+  const credentialKind = credential.kind === "key" ? "certificate" : "token";
+  return `replaced the existing grant for ${name} (role ${role}); the previous ${credentialKind} is no longer valid`;
+}

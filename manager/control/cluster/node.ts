@@ -1,0 +1,193 @@
+import type { Instant } from "../../../base/clock.ts";
+import { nanosPerMs } from "../../../base/clock.ts";
+import { familyOf } from "../../../base/ip/address.ts";
+import { overlaps, parseSubnet } from "../../../base/ip/ipv4.ts";
+import { limits } from "../../../base/limit.ts";
+import type { Cluster } from "../../../model/cluster/cluster.ts";
+import type { Command, CommandResult, JoinCommand } from "../../../model/cluster/command.ts";
+import { newMeta } from "../../../model/cluster/meta.ts";
+import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
+import { markOrphaned } from "../../../model/task/orphaned-task.ts";
+import { compareStates } from "../../../model/task/task.ts";
+import { allocateSlice, blockOf, blocksInUse, foreignBlocks } from "../../../overlay-net/slice.ts";
+import type { Draft } from "../../store/draft.ts";
+import { EntrySize } from "../../store/entry-size.ts";
+import {
+  done,
+  getCluster,
+  listHostNetworks,
+  listSubnets,
+  precondition,
+  requireInSequence,
+  requireRow,
+} from "../check.ts";
+import type { Context } from "../context.ts";
+import { requireEncryption } from "../network/encryption.ts";
+import { requireLocalNetworkSupport } from "../network/network.ts";
+import { requireMultiSubnetSupport } from "../network/subnets.ts";
+import { keepsQuorum } from "../quorum.ts";
+import { withTlsInfo } from "./ca-rotation.ts";
+import { isAutolocked, requireAutolock } from "./unlock-keys.ts";
+
+/** Called when a node gets its certificate: creates the node's row, or updates it if the node repeats its request. */
+export function joinNode(draft: Draft, command: JoinCommand, context: Context): CommandResult {
+  const { nodeId, role, availability, dataPathAddress, description, labels = {}, issued } = command;
+  const existing = draft.node(nodeId);
+  const described = description === undefined ? {} : { description };
+  const certified = issued === undefined ? {} : { certificate: issued.record };
+  if (existing !== undefined) {
+    draft.put("node", { ...existing, ...described, ...certified, dataPathAddress });
+    return { ...done, id: nodeId };
+  }
+  rejectOtherIpFamily(draft, dataPathAddress);
+  rejectMeshOverlap(draft, description?.networks ?? []);
+  if (role === "manager" && isAutolocked(draft)) requireAutolock({ id: nodeId, ...described });
+  requireEncryption(draft, { id: nodeId, ...described }, role);
+  if (role === "manager") requireMultiSubnetSupport(draft, described);
+  if (role === "manager") requireLocalNetworkSupport(draft, described);
+  const slice = allocateFreeNodeIndex(draft);
+  draft.put("node", {
+    id: nodeId,
+    meta: newMeta(context.now),
+    spec: { Labels: labels, Role: role, Availability: availability },
+    role,
+    ...described,
+    ...certified,
+    status: { state: "unknown", message: "", address: "" },
+    slice,
+    dataPathAddress,
+  });
+  return { ...done, id: nodeId };
+}
+
+export function updateNode(draft: Draft, command: Command & { kind: "updateNode" }, context: Context): CommandResult {
+  const node = requireRow(draft, "node", command.id);
+  requireInSequence(draft, "node", node, command.version);
+  if (node.spec.Role === "manager" && command.spec.Role === "worker") validateDemotion(draft, node, context);
+  if (node.spec.Role === "worker" && command.spec.Role === "manager") {
+    if (isAutolocked(draft)) requireAutolock(node);
+    requireEncryption(draft, node, "manager");
+    requireMultiSubnetSupport(draft, node);
+    requireLocalNetworkSupport(draft, node);
+  }
+  draft.put("node", { ...node, spec: command.spec });
+  return done;
+}
+
+/** Deletes a node's row. Its tasks become orphaned, and its certificate is rejected from now on. */
+export function removeNode(draft: Draft, command: Command & { kind: "removeNode" }, context: Context): CommandResult {
+  const node = requireRow(draft, "node", command.id);
+  if (node.spec.Role === "manager" || node.manager !== undefined) {
+    const rule =
+      "is a cluster manager and is a member of the raft cluster. It must be demoted to worker before removal";
+    throw precondition(`node ${node.id} ${rule}`);
+  }
+  if (!command.force && !isDownOrLocked(node)) {
+    throw precondition(`node ${node.id} is not down and can't be removed`);
+  }
+  orphanTasks(draft, node, context.now);
+  const cluster = getCluster(draft);
+  const until = getLatestCertificateExpiry(cluster, context.now) + blocklistGraceMs;
+  const current = cluster.removedNodes.filter((removed) => removed.until > context.now);
+  draft.put("cluster", { ...cluster, removedNodes: [...current, { id: node.id, until }] });
+  draft.drop("node", node.id);
+  return done;
+}
+
+/** Records that a node has joined or left the Raft cluster. */
+export function setManager(draft: Draft, command: Command & { kind: "setManager" }): CommandResult {
+  const { manager: _, ...node } = requireRow(draft, "node", command.nodeId);
+  draft.put("node", command.manager === undefined ? node : { ...node, manager: command.manager });
+  return done;
+}
+
+/** Recovers from loss of quorum. One manager continues with a new Raft ID, and the failed managers become workers. */
+export function takeOver(draft: Draft, { nodeId, manager, lost }: Command & { kind: "takeOver" }): CommandResult {
+  for (const id of lost) {
+    const { manager: _, ...node } = requireRow(draft, "node", id);
+    draft.put("node", { ...node, spec: { ...node.spec, Role: "worker" } });
+  }
+  return setManager(draft, { kind: "setManager", nodeId, manager });
+}
+
+/** Records that a node has received a certificate for this role. */
+export function setRole(draft: Draft, command: Command & { kind: "setRole" }): CommandResult {
+  const node = requireRow(draft, "node", command.nodeId);
+  const { role, issued } = command;
+  if (issued !== undefined) draft.put("node", { ...withTlsInfo(node, issued.tls), role, certificate: issued.record });
+  else if (node.role !== role) draft.put("node", { ...node, role });
+  return done;
+}
+
+/**
+ * Rejects a node whose host network overlaps the routing mesh, because the mesh routes would cut the host off from that
+ * network.
+ */
+function rejectMeshOverlap(draft: Draft, networks: readonly string[]): void {
+  const blocks = blocksInUse(getCluster(draft).meshPool, (block) => draft.has("node", "block", `${block}`));
+  for (const network of networks) {
+    const block = blocks.find((one) => overlaps(parseSubnet(one), parseSubnet(network)));
+    if (block === undefined) continue;
+    const hint = "a swarm initialized on this host would avoid that network";
+    throw precondition(`this host's network ${network} overlaps with the swarm's routing mesh range ${block}: ${hint}`);
+  }
+}
+
+/**
+ * All VXLAN endpoints must use the same address family. A manager's address determines it, because a worker could
+ * report any address.
+ */
+function rejectOtherIpFamily(draft: Draft, address: string): void {
+  if (address === "") return;
+  for (const { role, dataPathAddress } of draft.nodes()) {
+    if (role !== "manager" || dataPathAddress === "") continue;
+    const family = familyOf(dataPathAddress);
+    if (family === familyOf(address)) return;
+    const hint = `join with an IPv${family} address as --advertise-addr`;
+    throw precondition(`cannot use ${address}, because the nodes of this swarm communicate over IPv${family}: ${hint}`);
+  }
+}
+
+/** Allocates a node index. Outside the mesh pool, its subnet must not overlap swarm networks or host networks. */
+function allocateFreeNodeIndex(draft: Draft): number {
+  let foreign: ReadonlySet<number> | undefined;
+  const isForeign = (block: number): boolean => {
+    // If nodes already use this block, it was free when they joined, and later networks avoid it.
+    if (block === 0 || draft.has("node", "block", `${block}`)) return false;
+    foreign ??= foreignBlocks(getCluster(draft).meshPool, [...listSubnets(draft), ...listHostNetworks(draft)]);
+    return foreign.has(block);
+  };
+  return allocateSlice((slice) => draft.has("node", "slice", `${slice}`) || isForeign(blockOf(slice)));
+}
+
+/** Returns the latest time at which any currently issued node certificate can expire. */
+export function getLatestCertificateExpiry({ spec, olderCertificatesUntil = 0 }: Cluster, now: Instant): Instant {
+  return Math.max(olderCertificatesUntil, now + spec.CAConfig.NodeCertExpiry / nanosPerMs);
+}
+
+/** Removed nodes stay blocked for this long after their certificate expires, to allow for clock skew. */
+const blocklistGraceMs = 7 * 24 * 3_600_000;
+
+function validateDemotion(draft: Draft, node: Node, { voters }: Context): void {
+  const nodes = [...draft.nodes()];
+  const managers = nodes.filter(({ spec }) => spec.Role === "manager").length;
+  if (managers <= 1) throw precondition("attempting to demote the last manager of the swarm");
+  // A node that has already left Raft has no vote.
+  if (node.manager === undefined) return;
+  // Nodes that were demoted a moment ago may still vote, but soon will not.
+  const leaving = nodes.filter(({ id, spec }) => id === node.id || spec.Role === "worker");
+  if (!keepsQuorum(voters, new Set(leaving.flatMap(({ manager }) => manager?.raftId ?? [])))) {
+    throw precondition("can't remove member from the raft: this would result in a loss of quorum");
+  }
+}
+
+/** Orphans as many tasks as fit into the entry. The planner orphans the remaining tasks (`reapService`). */
+function orphanTasks(draft: Draft, node: Node, now: Instant): void {
+  const size = new EntrySize();
+  for (const task of draft.tasksOfNode(node.id)) {
+    if (compareStates(task.status.state, "complete") >= 0) continue;
+    if (size.bytes >= limits.entryBytesMax) return;
+    size.addTask(task);
+    draft.put("task", markOrphaned(task, now));
+  }
+}

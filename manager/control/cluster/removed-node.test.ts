@@ -1,0 +1,32 @@
+import { expect, test } from "vitest";
+import { asId } from "../../../base/id.ts";
+import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
+import { joining, World } from "../../plan/scenario/world.ts";
+
+const hourMs = 3_600_000;
+const dayMs = 24 * hourMs;
+
+test("blocks a removed node until its certificate expires, even after the expiry setting is shortened", () => {
+  const harness = new World();
+  const expiry = (hours: number): void => {
+    const version = harness.state.cluster()?.meta.version ?? 0;
+    const CAConfig = { NodeCertExpiry: hours * hourMs * 1e6 };
+    harness.must({ kind: "updateCluster", version, spec: { ...defaultSwarmSpec, Name: "default", CAConfig } });
+  };
+  const removed = (id: string): number => {
+    harness.must({ kind: "removeNode", id: asId(id), force: true });
+    const ban = harness.state.cluster()?.removedNodes.find((one) => one.id === id);
+    return (ban?.until ?? 0) - harness.now;
+  };
+  expiry(90 * 24);
+  for (const id of ["w1", "w2", "w3"]) harness.must(joining(id, "worker"));
+  expect(removed("w1")).toBeGreaterThanOrEqual(90 * dayMs);
+  expiry(1);
+  // The other nodes still have certificates that are valid for ninety days.
+  harness.now += dayMs;
+  expect(removed("w2")).toBeGreaterThanOrEqual(89 * dayMs);
+  harness.now += 90 * dayMs;
+  const { CAConfig } = harness.state.cluster()?.spec ?? defaultSwarmSpec;
+  expect(CAConfig.NodeCertExpiry).toBe(hourMs * 1e6);
+  expect(removed("w3")).toBeLessThan(30 * dayMs);
+});

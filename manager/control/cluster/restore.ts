@@ -1,0 +1,56 @@
+import type { CommandResult, JoinCommand } from "../../../model/cluster/command.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import type { Node } from "../../../model/node/node.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { Draft } from "../../store/draft.ts";
+import { done, getCluster } from "../check.ts";
+import type { Context } from "../context.ts";
+import { joinNode, takeOver } from "./node.ts";
+
+/**
+ * Makes a new node the only manager of the state from a backup. The node never takes a previous manager's id: tasks and
+ * volumes refer to that id, and their data is not on this host.
+ */
+export function adoptBackup(
+  draft: Draft,
+  { node, manager }: { readonly node: JoinCommand; readonly manager: NonNullable<Node["manager"]> },
+  context: Context,
+): CommandResult {
+  const backupNodes = [...draft.nodes()];
+  // A rebuilt server keeps its labels, so that placement constraints still match it.
+  const labels = findPredecessor(node, backupNodes)?.spec.Labels ?? {};
+  joinNode(draft, { ...node, labels }, context);
+  const lost = backupNodes.filter(isManager).map(({ id }) => id);
+  takeOver(draft, { kind: "takeOver", nodeId: node.nodeId, manager, lost });
+  if (listScheduledJobs(draft).length > 0)
+    draft.put("cluster", { ...getCluster(draft), schedulesSuspendedAt: context.now });
+  return { ...done, id: node.nodeId };
+}
+
+export function resumeSchedules(draft: Draft): CommandResult {
+  const { schedulesSuspendedAt, ...cluster } = getCluster(draft);
+  if (schedulesSuspendedAt === undefined) return { warnings: ["scheduled jobs are not suspended"] };
+  draft.put("cluster", cluster);
+  return done;
+}
+
+export function listScheduledJobs(view: View): readonly Service[] {
+  return [...view.services()].filter(({ runs, removedAt }) => runs !== undefined && removedAt === undefined);
+}
+
+export function isManager({ spec, manager }: Node): boolean {
+  return spec.Role === "manager" || manager !== undefined;
+}
+
+/**
+ * Finds this host's previous node in the backup. Hostnames need not be unique, so an ambiguous match returns undefined.
+ */
+export function findPredecessor(
+  { description, dataPathAddress }: JoinCommand,
+  nodes: readonly Node[],
+): Node | undefined {
+  const named = nodes.filter((node) => getHostname(node) === description?.hostname);
+  const matches = named.length > 1 ? named.filter((node) => node.dataPathAddress === dataPathAddress) : named;
+  return matches.length === 1 ? matches[0] : undefined;
+}

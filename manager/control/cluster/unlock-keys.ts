@@ -1,0 +1,55 @@
+import { assertPresent } from "../../../base/assert.ts";
+import { SkeinError } from "../../../base/error.ts";
+import { limits } from "../../../base/limit.ts";
+import type { Cluster } from "../../../model/cluster/cluster.ts";
+import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import { getNewestUnlockKey } from "../../../model/cluster/unlock-keys.ts";
+import type { Node } from "../../../model/node/node.ts";
+import type { Draft } from "../../store/draft.ts";
+import { done, getCluster, precondition } from "../check.ts";
+
+/**
+ * Returns the cluster's autolock fields after a swarm update. A new key takes effect only once it is revealed to a
+ * user. Throws PRECONDITION if a manager does not support autolock.
+ */
+export function getUpdatedUnlockKeys(
+  draft: Draft,
+  command: Command & { kind: "updateCluster" },
+): Pick<Cluster, "unlockKeys" | "toldUnlockKey"> {
+  if (!command.spec.EncryptionConfig.AutoLockManagers) return isAutolocked(draft) ? { toldUnlockKey: "" } : {};
+  const isEnabling = !isAutolocked(draft);
+  if (!isEnabling && command.rotatesUnlockKey !== true) return {};
+  if (isEnabling) for (const node of draft.nodes()) if (isManager(node)) requireAutolock(node);
+  const newest = assertPresent(command.newUnlockKey, "a new unlock key");
+  return { unlockKeys: [newest, ...(getCluster(draft).unlockKeys ?? [])].slice(0, limits.unlockKeysMax) };
+}
+
+/** Activates the unlock key, so that managers encrypt their disks with it. Fails if the key has since been replaced. */
+export function activateUnlockKey(draft: Draft, { unlockKey }: Command & { kind: "tellUnlockKey" }): CommandResult {
+  const cluster = getCluster(draft);
+  const newest = getNewestUnlockKey(cluster);
+  if (newest?.key !== unlockKey) throw new SkeinError("UNAVAILABLE", { reason: "the unlock key has just changed" });
+  if (!newest.isTold) draft.put("cluster", { ...cluster, toldUnlockKey: unlockKey });
+  return done;
+}
+
+/** Whether autolock is enabled, even if the key has not been revealed to a user yet. */
+export function isAutolocked(draft: Draft): boolean {
+  return getCluster(draft).spec.EncryptionConfig.AutoLockManagers;
+}
+
+/**
+ * Throws PRECONDITION if the node's version does not support autolock. A node without a description is assumed to be
+ * capable.
+ */
+export function requireAutolock({ id, description }: Pick<Node, "id" | "description">): void {
+  if (description === undefined || description.canLock === true) return;
+  const name = description.hostname === "" ? id : description.hostname;
+  throw precondition(
+    `node ${name} runs a version of Skein without autolock and would store the swarm's secrets unencrypted: upgrade it first`,
+  );
+}
+
+function isManager({ spec, manager }: Node): boolean {
+  return spec.Role === "manager" || manager !== undefined;
+}

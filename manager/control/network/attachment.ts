@@ -1,0 +1,122 @@
+import { invalid, SkeinError } from "../../../base/error.ts";
+import type { NodeId } from "../../../base/id.ts";
+import { limits } from "../../../base/limit.ts";
+import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import { containerLabel } from "../../../model/labels/attachment.ts";
+import { findUnmetRequirements, getNetworkRequirements } from "../../../model/network/requirements.ts";
+import type { NetworkAttachmentConfig } from "../../../model/service/spec.ts";
+import { addressForIpv6, poolAt, reservedAddresses } from "../../../overlay-net/network-address.ts";
+import { hostIn } from "../../../overlay-net/subnet.ts";
+import type { Draft } from "../../store/draft.ts";
+import { addressKey } from "../../store/index.ts";
+import { isAddressTaken } from "../../store/reads.ts";
+import { resolveNetwork } from "../../store/references.ts";
+import { findReleasable, isReleasable, releaseContainer } from "../../store/stopped-containers.ts";
+import { precondition, requireRow } from "../check.ts";
+import type { Context } from "../context.ts";
+import { createService } from "../service/service.ts";
+import { reserveForStart } from "./standalone.ts";
+
+/**
+ * Attaches a standalone container to swarm networks, which gives it an address, DNS names and published ports.
+ * Internally it is the task of a service that is hidden from clients.
+ */
+export function attach(draft: Draft, command: Command & { kind: "attach" }, context: Context): CommandResult {
+  const node = requireRow(draft, "node", command.nodeId);
+  const before = command.id === undefined ? undefined : requireRow(draft, "service", command.id);
+  if (before === undefined) requireAttachmentCapacity(draft, node.id);
+  else if (before.attachedTo !== node.id) throw new SkeinError("NOT_FOUND", { kind: "service", name: before.id });
+  const current = before?.spec.TaskTemplate.Networks ?? [];
+  if (command.networks.length > limits.networksMax)
+    throw invalid(`a container can be connected to at most ${limits.networksMax} networks`);
+  // Keeps the stored entry for a network that the container is already on, because the node's copy may be stale, for
+  // example after a rename.
+  const networks = command.networks.map(
+    (requested) =>
+      current.find(({ Target }) => Target === requested.Target) ??
+      validateAttachment(draft, toIpv4Request(draft, requested), command),
+  );
+  const added = networks.filter((network) => !current.includes(network));
+  const { containerId, bindings, phase } = command;
+  if (before !== undefined) {
+    if (new Set(command.networks.map(({ Target }) => Target)).size < command.networks.length)
+      throw new SkeinError("FORBIDDEN", { reason: "the container is already connected to that network" });
+    const TaskTemplate = { ...before.spec.TaskTemplate, Networks: networks };
+    // Checks the node here, because the scheduler does not re-evaluate a task that is already assigned.
+    const [unmetNeed] = findUnmetRequirements(
+      getNetworkRequirements({ ...TaskTemplate, Networks: added }, draft),
+      node,
+    );
+    if (added.length > 0 && unmetNeed !== undefined)
+      throw precondition(`this node cannot join the network: ${unmetNeed}`);
+    const changed = { ...before, spec: { ...before.spec, TaskTemplate } };
+    draft.put("service", changed);
+    if (phase === "start") reserveForStart(draft, changed, bindings ?? before.standalone?.bindings ?? []);
+    return { id: before.id, warnings: [] };
+  }
+  const spec = {
+    Name: `attachment-${context.mint()}`,
+    Labels: {},
+    TaskTemplate: {
+      ContainerSpec: { Image: "", ...(containerId !== undefined && { Labels: { [containerLabel]: containerId } }) },
+      RestartPolicy: { Condition: "none" },
+      Networks: networks,
+      ForceUpdate: 0,
+      Runtime: "attachment",
+    },
+    Mode: { Replicated: { Replicas: 1 } },
+    EndpointSpec: { Mode: "dnsrr", Ports: bindings === undefined ? command.ports : [] },
+  } as const;
+  const created = createService(draft, { kind: "createService", spec }, context);
+  const service = requireRow(draft, "service", created.id ?? "");
+  draft.put("service", { ...service, attachedTo: node.id, ...(bindings && { standalone: { bindings } }) });
+  return created;
+}
+
+/** Limits the attachments of a node, so that one node cannot fill the swarm's state. */
+function requireAttachmentCapacity(draft: Draft, nodeId: NodeId): void {
+  const { attachmentsPerNodeMax: max } = limits;
+  // Each container also holds one of the node's 253 mesh addresses, which tasks need too.
+  const stopped = findReleasable(draft, draft.tasksOfNode(nodeId));
+  for (const task of stopped.slice(0, 1 - limits.stoppedContainersPerNodeMax)) releaseContainer(draft, task);
+  const attachments = [...draft.tasksOfNode(nodeId)].filter(({ spec }) => spec.Runtime === "attachment");
+  if (attachments.length < max) return;
+  throw new SkeinError("BUSY", {
+    queue: `the list of containers attached to swarm networks on node ${nodeId}`,
+    limit: `${max}`,
+  });
+}
+
+function toIpv4Request(draft: Draft, { IPv6Address, ...requested }: NetworkAttachmentConfig): NetworkAttachmentConfig {
+  if (IPv6Address === undefined) return requested;
+  return {
+    ...requested,
+    Address: addressForIpv6(resolveNetwork(draft, requested.Target), IPv6Address, requested.Address),
+  };
+}
+
+/**
+ * Validates a network that the container joins, and frees its requested static address if a stopped container holds it.
+ */
+function validateAttachment(
+  draft: Draft,
+  requested: NetworkAttachmentConfig,
+  { phase }: Command & { kind: "attach" },
+): NetworkAttachmentConfig {
+  const { Address: address, ...withAnyAddress } = requested;
+  const network = resolveNetwork(draft, requested.Target);
+  const { Name, Attachable } = network.spec;
+  if (!Attachable) throw new SkeinError("FORBIDDEN", { reason: `network ${Name} not manually attachable` });
+  if (address === undefined) return requested;
+  if (network.subnet === "") throw invalid(`--ip: network ${Name} was not created with --subnet`);
+  const { subnet, gateway } = poolAt(network, address);
+  hostIn(subnet, address, "--ip");
+  const [holder] = draft.find("task", "address", addressKey(network.id, address));
+  // docker compose creates the new container before it stops the old container, so the new container gets the address
+  // only when it starts.
+  if (holder?.spec.Runtime === "attachment" && phase === "stopped") return withAnyAddress;
+  if (holder !== undefined && isReleasable(draft, holder)) releaseContainer(draft, holder);
+  if (![gateway, ...reservedAddresses(network)].includes(address) && !isAddressTaken(draft, network.id, address))
+    return requested;
+  throw new SkeinError("CONFLICT", { reason: `address ${address} of network ${Name} is already in use` });
+}

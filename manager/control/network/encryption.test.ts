@@ -1,0 +1,216 @@
+import { expect, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { asId } from "../../../base/id.ts";
+import type { Labels } from "../../../model/cluster/meta.ts";
+import { getVni, type NodeEncryption } from "../../../model/network/encryption.ts";
+import type { Network } from "../../../model/network/network.ts";
+import { parseDescription } from "../../../model/parse/node-message.ts";
+import { isDesiredAlive } from "../../../model/task/task.ts";
+import { word } from "../../../overlay-net/script.ts";
+import { Assigner } from "../../assign/assigner.ts";
+import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
+import { joining, World } from "../../plan/scenario/world.ts";
+
+const capableNode = { problem: "" };
+const incapableNode = { problem: "install it" };
+const getKey = (byte: number): string => Buffer.alloc(32, byte).toString("base64");
+
+class Swarm extends World {
+  /** Omitting `encryption` simulates a node that runs an older version. */
+  node(name: string, encryption?: NodeEncryption, address = "192.168.1.1"): this {
+    const join = joining(name, name.startsWith("m") ? "manager" : "worker", ["192.168.0.0/16"]);
+    const description = { ...assertPresent(join.description, "a description"), ...(encryption && { encryption }) };
+    if (this.state.node(join.nodeId) === undefined) this.must({ ...join, description });
+    this.observe({ kind: "nodeStatus", nodeId: join.nodeId, state: "ready", message: "", address, description });
+    return this;
+  }
+
+  network(name: string, Options: Labels = { encrypted: "" }, Ingress = false): Network {
+    this.must({ kind: "createNetwork", spec: { ...networkSpec(name, []), Options, Ingress } });
+    return assertPresent(this.state.find("network", "name", name)[0], "the network");
+  }
+
+  set(Labels: Labels): this {
+    const { spec, meta } = assertPresent(this.state.cluster(), "the cluster");
+    this.must({ kind: "updateCluster", version: meta.version, spec: { ...spec, Labels } });
+    return this;
+  }
+
+  service(...words: string[]): this {
+    this.must({ kind: "createService", spec: serviceSpec("web", words) });
+    return this;
+  }
+
+  publishUdp(PublishedPort: number, PublishMode: "ingress" | "host" = "ingress"): this {
+    const Ports = [{ Protocol: "udp", TargetPort: 53, PublishedPort, PublishMode }] as const;
+    this.must({ kind: "createService", spec: { ...serviceSpec("dns", []), EndpointSpec: { Mode: "vip", Ports } } });
+    return this;
+  }
+
+  get placed(): unknown[] {
+    return [...new Set([...this.state.tasks()].filter(isDesiredAlive).map((task) => task.nodeId ?? task.status.error))];
+  }
+
+  get encryption() {
+    return this.state.cluster()?.encryption;
+  }
+}
+
+const swarm = (): Swarm => new Swarm().node("m1", capableNode);
+
+test("enables encryption while at least one encrypted network exists", () => {
+  const harness = swarm();
+  harness.network("plain", { encrypted: "false" });
+  expect(harness.encryption).toBeUndefined();
+  const { id } = harness.network("secret");
+  expect(harness.encryption).toMatchObject({ covers: "networks", port: 4790 });
+  harness.must({ kind: "removeNetwork", id });
+  expect(harness.encryption?.covers).toBe("nothing");
+});
+
+test("gives an encrypted network its own VNI, stored in a form that older versions reject", () => {
+  const harness = swarm();
+  const [secret, plain] = [harness.network("secret"), harness.network("plain", {})];
+  expect([getVni(secret), getVni(plain)]).toEqual([4097, 4098]);
+  expect(() => word.vni(secret.vni)).toThrow("is not a VXLAN identifier");
+});
+
+test("an encrypted ingress network encrypts only the routing mesh", () => {
+  const harness = swarm();
+  harness.must({
+    kind: "removeNetwork",
+    id: assertPresent(harness.state.find("network", "name", "ingress")[0], "ingress").id,
+  });
+  harness.network("ingress", { encrypted: "" }, true);
+  expect([harness.encryption?.covers, harness.network("plain", {}).spec.Options]).toEqual(["mesh", {}]);
+});
+
+test("an encrypted swarm encrypts new networks, also after an update without labels", () => {
+  const harness = swarm().set({ "skein.encrypt": "true" }).set({});
+  expect(harness.network("new", {}).spec.Options).toEqual({ encrypted: "" });
+  expect(() => harness.network("plain", { encrypted: "false" })).toThrow("this swarm encrypts all new networks");
+  expect(harness.set({ "skein.encrypt": "false" }).encryption?.covers).toBe("networks");
+});
+
+test.each([
+  ["true", "macvlan", true],
+  ["true", "ipvlan", true],
+  ["true", "bridge", false],
+  ["false", "macvlan", false],
+])("with skein.encrypt=%s, warns that a new %s network is unencrypted: %s", (value, Driver, isWarned) => {
+  const harness = swarm().set({ "skein.encrypt": value });
+  const [result] = harness.turn([{ kind: "createNetwork", spec: { ...networkSpec("lan", []), Driver } }]).results;
+  expect(result).toMatchObject({ warnings: isWarned ? [expect.stringContaining("is unencrypted")] : [] });
+});
+
+test("changes the secret only when the key generation changes", () => {
+  const harness = swarm().set({ "skein.encrypt": "true" });
+  const secret = harness.encryption?.secret;
+  expect(harness.set({ "skein.encryption-port": "5000" }).encryption).toMatchObject({ secret, port: 5000 });
+  expect(harness.set({ "skein.encryption-generation": "1" }).encryption?.secret).not.toBe(secret);
+});
+
+test.each([
+  ["skein.encrypt", "yes"],
+  ["skein.encryption-port", "4789"],
+  ["skein.encryption-port", "65536"],
+  ["skein.encryption-generation", "-1"],
+])("rejects %s=%s", (name, value) => {
+  const harness = swarm();
+  expect(() => harness.set({ [name]: value })).toThrow(`Labels.${name}: "${value}" is n`);
+  expect(harness.state.cluster()?.spec.Labels).toEqual({});
+});
+
+test("rejects conflicts between the WireGuard port and a published port", () => {
+  expect(() => swarm().publishUdp(4790).network("secret")).toThrow("--encryption-port");
+  expect(() => swarm().set({ "skein.encrypt": "true" }).publishUdp(4790)).toThrow("reserved for cluster communication");
+});
+
+test.each(["ingress", "host"] as const)(
+  "never assigns the WireGuard port as a dynamic port in mode %s",
+  (PublishMode) => {
+    const harness = swarm()
+      .set({ "skein.encrypt": "true", "skein.encryption-port": "30000" })
+      .publishUdp(0, PublishMode);
+    expect([...harness.state.tasks()].flatMap(({ ports }) => ports)).toMatchObject([{ PublishedPort: 30_001 }]);
+  },
+);
+
+test("does not allow encrypted networks together with older managers", () => {
+  const refusal = /node [mw]2 cannot: .* upgrade it/;
+  expect(() => swarm().node("m2").network("secret")).toThrow(refusal);
+  const harness = swarm().node("w2");
+  harness.network("secret");
+  expect(() => harness.node("m2")).toThrow(refusal);
+  const { id, meta, spec } = assertPresent(harness.state.node(asId("w2")), "w2");
+  const promotion = { kind: "updateNode", id, version: meta.version, spec: { ...spec, Role: "manager" } } as const;
+  expect(() => harness.must(promotion)).toThrow(refusal);
+});
+
+test.each([incapableNode, undefined])(
+  "does not allow an encrypted routing mesh together with a node that reports %o",
+  (reported) => {
+    expect(() => swarm().node("w1", reported).set({ "skein.encrypt": "true" })).toThrow("node w1 cannot");
+    expect(() => swarm().set({ "skein.encrypt": "true" }).node("w1", reported)).toThrow("node w1 cannot");
+  },
+);
+
+test("schedules tasks only on nodes that can encrypt and moves them off a node that no longer can", () => {
+  const harness = swarm().node("m1", incapableNode).node("w1");
+  harness.network("secret");
+  harness.service("replicas=3", "network=secret");
+  expect(harness.placed).toEqual(["no suitable node (network features not available on 2 nodes)"]);
+  expect(harness.node("w1", capableNode).placed).toEqual(["w1"]);
+  expect(harness.node("m1", capableNode).node("w1").placed).toEqual(["m1"]);
+});
+
+test("requires encryption-capable nodes for all tasks while the routing mesh is encrypted", () => {
+  const harness = swarm().set({ "skein.encrypt": "true" }).node("m1", incapableNode).service("replicas=1");
+  expect(harness.placed).toEqual([expect.stringContaining("no suitable node")]);
+  expect(harness.set({ "skein.encrypt": "false" }).placed).toEqual(["m1"]);
+});
+
+function follow(harness: Swarm) {
+  const assigner = new Assigner(() => harness.state);
+  const urgent: boolean[] = [];
+  harness.onApplied = (changes) => urgent.push(!assigner.committed(changes).canWait);
+  const assigned = (node: string, key: string) =>
+    assigner.wantedOf(asId(node))?.shared.flatMap((part) => part.get(key)?.item ?? [])[0];
+  const self = (node: string) => assigner.wantedOf(asId(node))?.own.get("self");
+  return { told: assigned, urgent, self };
+}
+
+test("distributes a new key immediately, with the observed address of a node behind NAT", () => {
+  const harness = swarm().node("w1", { ...capableNode, publicKey: getKey(1) }, "192.168.7.7");
+  const { told: assigned, urgent } = follow(harness);
+  expect(assigned("m1", "peer/w1")).toHaveProperty("wireguard", { publicKey: getKey(1), generation: 0 });
+  const next = { publicKey: getKey(2), generation: 1 };
+  harness.node("w1", { ...capableNode, ...next }, "203.0.113.9");
+  expect(assigned("m1", "peer/w1")).toHaveProperty("wireguard", { ...next, translatedTo: "203.0.113.9" });
+  expect(urgent).toEqual([true]);
+  harness.observe({ kind: "nodeStatus", nodeId: asId("w1"), state: "down", message: "" });
+  expect(assigned("m1", "peer/w1")).not.toHaveProperty("wireguard.generation");
+});
+
+test("assigns no ports of an encrypted routing mesh to a downgraded node", () => {
+  const harness = swarm().node("w1", capableNode).set({ "skein.encrypt": "true" }).service("port=8080:80");
+  const { told: assigned } = follow(harness);
+  expect(assigned("w1", "port/tcp/8080")).toBeDefined();
+  harness.node("w1");
+  expect(assigned("w1", "port/tcp/8080")).toBeUndefined();
+});
+
+test("validates the key that a node reports", () => {
+  const parsed = (encryption?: unknown) => parseDescription(Buffer.from(JSON.stringify({ encryption }))).encryption;
+  expect([parsed(), parsed(capableNode)]).toEqual([undefined, capableNode]);
+  expect(() => parsed({ publicKey: `${getKey(1)}\n[Peer]` })).toThrow("32 bytes in base64");
+});
+
+test("withholds the secret from an older node, which would write it to disk, until it is upgraded", () => {
+  const harness = swarm().node("w1");
+  harness.network("secret");
+  const { self } = follow(harness);
+  expect(self("w1")).toHaveProperty("encryption.secret", "");
+  harness.node("w1", capableNode);
+  expect(self("w1")).toHaveProperty("encryption", harness.encryption);
+});

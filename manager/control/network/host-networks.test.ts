@@ -1,0 +1,56 @@
+import { expect, test } from "vitest";
+import { SkeinError } from "../../../base/error.ts";
+import { asId } from "../../../base/id.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import { networkSpec } from "../../plan/scenario/spec.ts";
+import { joining, World } from "../../plan/scenario/world.ts";
+
+test("chooses default networks and a routing mesh range that avoid the first node's host network", () => {
+  const foundOn = (...networks: string[]) => {
+    const { state } = new World({ networks });
+    const [ingress] = [...state.networks()].filter(({ kind }) => kind === "ingress");
+    return [ingress?.subnet, state.cluster()?.meshPool];
+  };
+  expect(foundOn()).toEqual(["10.0.0.0/24", "10.200.0.0/16"]);
+  expect(foundOn("10.0.5.0/24")).toEqual(["10.1.0.0/24", "10.200.0.0/16"]);
+  expect(foundOn("10.200.3.0/24")).toEqual(["10.0.0.0/24", "10.168.0.0/16"]);
+});
+
+test("rejects a node whose host network overlaps the routing mesh, and later mesh ranges avoid host networks", () => {
+  const harness = new World();
+  const join = (...networks: string[]) => outcome(harness, joining("w1", "worker", networks));
+  expect(join("192.168.1.0/24", "10.200.3.0/24")).toContain(
+    "this host's network 10.200.3.0/24 overlaps with the swarm's routing mesh",
+  );
+  expect(harness.state.node(asId("w1"))).toBeUndefined();
+  expect(join("10.1.3.0/24")).toMatchObject({ warnings: [] });
+  const create = (Subnet: string) =>
+    outcome(harness, {
+      kind: "createNetwork",
+      spec: { ...networkSpec("lan", []), IPAM: { Driver: "", Config: [{ Subnet }] } },
+    });
+  expect(create("10.1.0.0/16")).toContain("subnet 10.1.0.0/16 overlaps with 10.1.3.0/24, which node w1 is on: tasks");
+  expect(create("10.1.4.0/24")).toMatchObject({ warnings: [] });
+});
+
+test("rejects a node whose address is in a different IP family than the swarm", () => {
+  const harness = new World();
+  const refusal = outcome(harness, { ...joining("w1", "worker", []), dataPathAddress: "fd00::7" });
+  expect(refusal).toContain("over IPv4, and so cannot use fd00::7: join with an IPv4 address as --advertise-addr");
+  expect(harness.state.node(asId("w1"))).toBeUndefined();
+});
+
+test("does not block joins when a worker reports an address in the other IP family", () => {
+  const harness = new World();
+  const status = { kind: "nodeStatus", state: "ready", message: "" } as const;
+  // The first node with an address is a worker, as in a swarm whose first managers were replaced.
+  harness.observe({ ...status, nodeId: asId("m1"), dataPathAddress: "" });
+  for (const join of [joining("w1", "worker", []), joining("m2", "manager", [])]) harness.must(join);
+  harness.observe({ ...status, nodeId: asId("w1"), dataPathAddress: "fd00::7" });
+  expect(outcome(harness, joining("w2", "worker", []))).toMatchObject({ id: "w2" });
+});
+
+function outcome(harness: World, command: Command): unknown {
+  const [result] = harness.turn([command]).results;
+  return result instanceof SkeinError ? result.message : result;
+}

@@ -1,0 +1,62 @@
+import { expect, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { asId } from "../../../base/id.ts";
+import { omit } from "../../../base/omit.ts";
+import { findUnmetRequirements, getNetworkRequirements } from "../../../model/network/requirements.ts";
+import { parseNetworkSpec } from "../../../model/parse/network-spec.ts";
+import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
+import { joining, World } from "../../plan/scenario/world.ts";
+
+const lan = parseNetworkSpec({ Name: "lan", Driver: "macvlan", ConfigFrom: { Network: "config" } });
+
+function withOlderNode(role: "manager" | "worker"): World {
+  const harness = new World();
+  const node = joining("old", role);
+  harness.must({ ...node, description: omit(assertPresent(node.description, "a description"), ["hasLocalNetworks"]) });
+  return harness;
+}
+
+function serviceOn(targets: readonly string[], Ports: readonly object[] = []) {
+  const TaskTemplate = { ContainerSpec: { Image: "x" }, Networks: targets.map((Target) => ({ Target })) };
+  return parseServiceSpec({ Name: "web", TaskTemplate, EndpointSpec: { Ports } });
+}
+
+test("rejects a local network while an older manager could become the leader", () => {
+  expect(() => withOlderNode("manager").must({ kind: "createNetwork", spec: lan })).toThrow(
+    "manager old knows no macvlan",
+  );
+});
+
+test("rejects promoting an older node while a local network exists", () => {
+  const harness = withOlderNode("worker");
+  const { id, meta, spec, description } = assertPresent(harness.state.node(asId("old")), "the node");
+  harness.must({ kind: "createNetwork", spec: lan });
+  const promotion = { kind: "updateNode", id, version: meta.version, spec: { ...spec, Role: "manager" } } as const;
+  const join = { ...joining("next", "manager"), description: assertPresent(description, "a description") };
+  for (const command of [promotion, join]) expect(() => harness.must(command)).toThrow("knows no macvlan networks");
+  harness.must({ kind: "removeNetwork", id: assertPresent(harness.state.find("network", "name", "lan")[0], "lan").id });
+  harness.must(promotion);
+});
+
+test("rejects publishing ports from the bridge network while an older node could get the task", () => {
+  const spec = serviceOn(["bridge"], [{ TargetPort: 80 }]);
+  expect(() => withOlderNode("worker").must({ kind: "createService", spec })).toThrow("node old cannot publish ports");
+});
+
+test.each([
+  [["lan"], ["old"]],
+  [["bridge", "shop"], ["old"]],
+  [["bridge"], []],
+  [["shop"], []],
+])("does not schedule tasks that use %j on %j", (networks, nodes) => {
+  const harness = withOlderNode("worker");
+  for (const spec of [lan, parseNetworkSpec({ Name: "shop" })]) harness.must({ kind: "createNetwork", spec });
+  harness.must({ kind: "createService", spec: serviceOn(networks) });
+  const needs = getNetworkRequirements(
+    assertPresent(harness.state.serviceByName("web"), "the service").spec.TaskTemplate,
+    harness.state,
+  );
+  expect(
+    [...harness.state.nodes()].filter((node) => findUnmetRequirements(needs, node).length > 0).map(({ id }) => id),
+  ).toEqual(nodes);
+});

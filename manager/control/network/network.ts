@@ -1,0 +1,223 @@
+import { invalid, SkeinError } from "../../../base/error.ts";
+import type { NetworkId } from "../../../base/id.ts";
+import type { CommandResult } from "../../../model/cluster/command.ts";
+import { newMeta } from "../../../model/cluster/meta.ts";
+import { getVni, requestsEncryption } from "../../../model/network/encryption.ts";
+import { lacksLocalNetworks, localDrivers } from "../../../model/network/local.ts";
+import type { NetworkSpec } from "../../../model/network/network.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import type { Node } from "../../../model/node/node.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+import { isStoppedContainer } from "../../../model/task/standalone.ts";
+import { compareStates, isDesiredAlive, type Task } from "../../../model/task/task.ts";
+import { mtuOption } from "../../../overlay-net/container-networking.ts";
+import { blocksInUse } from "../../../overlay-net/slice.ts";
+import { allocateSubnet, gatewayOf } from "../../../overlay-net/subnet.ts";
+import { allocateVni, ingressVni, meshVni } from "../../../overlay-net/vni.ts";
+import type { Draft } from "../../store/draft.ts";
+import { nameKey } from "../../store/index.ts";
+import { isReleasable, releaseContainer } from "../../store/stopped-containers.ts";
+import {
+  done,
+  getCluster,
+  getNetworkSubnets,
+  listActiveNetworks,
+  notImplemented,
+  precondition,
+  requireRow,
+} from "../check.ts";
+import type { Context } from "../context.ts";
+import { isSameStackObject } from "../service/stack.ts";
+import { getUnencryptedWarnings, updateEncryption, withSwarmEncryption } from "./encryption.ts";
+import { allocateSubnets, rejectHostNetworkOverlap, rejectRangeOutsideSubnet } from "./subnets.ts";
+
+/**
+ * Creates a network. An overlay's subnet and VNI are allocated immediately, so that an overlap is reported as an error
+ * instead of producing a broken network.
+ */
+export function createNetwork(draft: Draft, requested: NetworkSpec, context: Context): CommandResult {
+  const spec = withSwarmEncryption(draft, requested);
+  rejectUnsupportedDrivers(spec);
+  const [existing] = draft.find("network", "name", nameKey(spec.Name));
+  if (existing !== undefined && isSameStackObject(existing.spec, spec)) {
+    // A deploy that had seen the existing network would also have left it unchanged, regardless of the compose file.
+    const warning = `network ${spec.Name} already exists with different settings and was not changed`;
+    return { id: existing.id, warnings: isSame(existing.spec, spec) ? [] : [warning] };
+  }
+  rejectDuplicate(draft, spec);
+  if (localDrivers.includes(spec.Driver)) {
+    const created = createLocalNetwork(draft, spec, context);
+    return { ...created, warnings: [...created.warnings, ...getUnencryptedWarnings(draft, spec)] };
+  }
+  const subnets = allocateSubnets(draft, spec);
+  const id = context.mint<"network">();
+  const free = chooseVni(draft, spec);
+  const vni = requestsEncryption(spec.Options) ? -free : free;
+  const kind = spec.Ingress ? "ingress" : "overlay";
+  draft.put("network", { id, meta: newMeta(context.now), spec, kind, vni, ...subnets, nextHost: 2 });
+  updateEncryption(draft, context);
+  return { id, warnings: getIgnoredOptionWarnings(spec) };
+}
+
+/**
+ * Removes a network unless a service or an active task uses it. Tasks that are shutting down may still use it, so the
+ * row is hidden immediately and deleted after they exit.
+ */
+export function removeNetwork(draft: Draft, id: NetworkId, context: Context): CommandResult {
+  const network = requireRow(draft, "network", id);
+  const name = network.spec.Name;
+  if (network.kind === "predefined") throw forbidden(`${name} is a pre-defined network and cannot be removed`);
+  if (network.kind === "ingress") rejectIngressInUse(draft);
+  // As in Docker, stopped containers do not keep a network in use.
+  for (const task of draft.find("task", "network", id)) {
+    const owner = draft.service(task.serviceId);
+    // The ports of a container that an older version created are stored only here.
+    const losesNothing = isReleasable(draft, task) || owner?.standalone?.bindings.length === 0;
+    if (isStoppedContainer(owner, task) && losesNothing) releaseContainer(draft, task);
+  }
+  const service = draft.find("service", "network", id).find((user) => user.removedAt === undefined);
+  if (service?.attachedTo !== undefined) {
+    const hostname = draft.get("node", service.attachedTo)?.description?.hostname ?? service.attachedTo;
+    throw precondition(`network ${name} is in use by ${describeContainer(service, id)} on node ${hostname}`);
+  }
+  if (service !== undefined) throw precondition(`network ${id} is in use by service ${service.id}`);
+  const task = draft.find("task", "network", id).find(usesNetwork);
+  if (task !== undefined) throw precondition(`network ${id} is in use by task ${task.id}`);
+  draft.put("network", { ...network, removedAt: context.now });
+  updateEncryption(draft, context);
+  return done;
+}
+
+/**
+ * Describes the standalone container that a hidden service represents. The container's name is its first network alias.
+ */
+function describeContainer({ spec }: Service, id: NetworkId): string {
+  const name = spec.TaskTemplate.Networks?.find(({ Target }) => Target === id)?.Aliases?.[0];
+  return name === undefined ? "a container" : `container ${name}`;
+}
+
+function rejectUnsupportedDrivers(spec: NetworkSpec): void {
+  const { Driver, IPAM } = spec;
+  if (Driver !== "" && Driver !== "overlay" && (spec.Ingress || !localDrivers.includes(Driver))) {
+    const code = spec.Ingress ? "NOT_IMPLEMENTED" : "INVALID";
+    throw new SkeinError(code, { reason: `network driver ${Driver} has no cluster scope: use overlay` });
+  }
+  if (IPAM.Driver !== "" && IPAM.Driver !== "default") {
+    throw notImplemented(`IPAM driver ${IPAM.Driver} is not supported by this version`);
+  }
+}
+
+function rejectDuplicate(draft: Draft, spec: NetworkSpec): void {
+  const [existing] = draft.find("network", "name", nameKey(spec.Name));
+  if (existing?.kind === "predefined") {
+    throw forbidden(`${spec.Name} is a pre-defined network and cannot be created`);
+  }
+  if (existing !== undefined) throw new SkeinError("NETWORK_EXISTS", { name: spec.Name });
+  const ingress = [...draft.networks()].find(
+    (network) => network.kind === "ingress" && network.removedAt === undefined,
+  );
+  if (spec.Ingress && ingress !== undefined) {
+    throw new SkeinError("CONFLICT", { reason: `ingress network (${ingress.id}) is already present` });
+  }
+}
+
+function rejectIngressInUse(draft: Draft): void {
+  const user = draft.find("service", "trait", "ingress")[0];
+  if (user !== undefined) {
+    throw precondition(`ingress network cannot be removed because service ${user.id} depends on it`);
+  }
+}
+
+function usesNetwork(task: Task): boolean {
+  return isDesiredAlive(task) && compareStates(task.status.state, "running") <= 0;
+}
+
+/**
+ * Creates a network that each node implements with an engine driver. If it has a subnet, the managers allocate the
+ * addresses, so that nodes on the same physical network never use the same address.
+ */
+function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): CommandResult {
+  const olderManager = [...draft.nodes()].find(
+    (node) => (node.manager || node.spec.Role === "manager") && lacksLocalNetworks(node),
+  );
+  if (olderManager !== undefined)
+    throw precondition(
+      `Driver: manager ${getHostname(olderManager)} does not support ${spec.Driver} networks: upgrade it first`,
+    );
+  const [{ Subnet = "", Gateway, IPRange = "" } = {}] = spec.IPAM.Config;
+  const row = {
+    id: context.mint<"network">(),
+    meta: newMeta(context.now),
+    spec,
+    kind: "local",
+    vni: 0,
+    nextHost: 2,
+  } as const;
+  const hasParentInterface = spec.Driver !== "bridge" && Object.hasOwn(spec.Options, "parent");
+  if (Subnet === "") {
+    draft.put("network", { ...row, subnet: "", gateway: "" });
+    return {
+      id: row.id,
+      warnings: hasParentInterface ? ["without --subnet, tasks on different nodes may get the same address"] : [],
+    };
+  }
+  const { meshPool, subnetSize: size } = getCluster(draft);
+  const mesh = blocksInUse(meshPool, (block) => draft.has("node", "block", `${block}`));
+  const subnet = allocateSubnet({
+    pools: [],
+    size,
+    taken: [...mesh, ...getNetworkSubnets(listActiveNetworks(draft))],
+    requested: Subnet,
+  });
+  if (spec.Driver === "bridge") rejectHostNetworkOverlap(draft, subnet);
+  rejectRangeOutsideSubnet(subnet, IPRange);
+  draft.put("network", { ...row, subnet, gateway: gatewayOf(subnet, Gateway) });
+  const warning = `without --ip-range, tasks may get addresses in ${subnet} that other hosts already use`;
+  return { id: row.id, warnings: hasParentInterface && IPRange === "" ? [warning] : [] };
+}
+
+/**
+ * Throws PRECONDITION if the node is too old to be a manager, because as the leader it would treat a local network as
+ * an overlay.
+ */
+export function requireLocalNetworkSupport(draft: Draft, node: Pick<Node, "description">): void {
+  if (!lacksLocalNetworks(node)) return;
+  const network = [...draft.networks()].find(({ kind }) => kind === "local");
+  if (network === undefined) return;
+  const { Driver, Name } = network.spec;
+  throw precondition(
+    `node ${node.description?.hostname} cannot be a manager because it does not support ${Driver} networks such as ${Name}: upgrade it first`,
+  );
+}
+
+const vniOption = "com.docker.network.driver.overlay.vxlanid_list";
+
+/** Returns warnings about Docker Swarm options that have no effect in Skein. */
+function getIgnoredOptionWarnings({ Ingress, Options }: NetworkSpec): readonly string[] {
+  if (Ingress) {
+    const unused = [mtuOption, vniOption].filter((option) => Object.hasOwn(Options, option));
+    return unused.map(
+      (option) => `${option} has no effect on the ingress network: the routing mesh sets this value automatically`,
+    );
+  }
+  const isList = Options[vniOption]?.includes(",") === true;
+  return isList ? ["vxlanid_list: each network uses a single VXLAN, so only the first identifier is used"] : [];
+}
+
+/** Returns the requested VNI, or the next free VNI. */
+function chooseVni(draft: Draft, spec: NetworkSpec): number {
+  const requested = spec.Options[vniOption];
+  if (spec.Ingress) return ingressVni;
+  if (requested === undefined || requested === "") return allocateVni(new Set([...draft.networks()].map(getVni)));
+  const vni = Number.parseInt(requested, 10);
+  const usable = requested.split(",").every((one) => /^\d+$/.test(one)) && vni >= 1 && vni < 2 ** 24;
+  if (!usable) throw invalid(`vxlanid_list "${requested}" is not a valid VXLAN identifier from 1 to ${2 ** 24 - 1}`);
+  if (vni === meshVni || vni === ingressVni || listActiveNetworks(draft).some((network) => getVni(network) === vni))
+    throw invalid(`VXLAN identifier ${vni} is used by another network`);
+  return vni;
+}
+
+function forbidden(reason: string): SkeinError<"FORBIDDEN"> {
+  return new SkeinError("FORBIDDEN", { reason });
+}

@@ -1,0 +1,110 @@
+import { invalid } from "../../../base/error.ts";
+import { isIpv6 } from "../../../base/ip/address.ts";
+import { contains, overlaps, parseSubnet, sizeOf } from "../../../base/ip/ipv4.ts";
+import { contains6, parseAddress6, parseSubnet6 } from "../../../base/ip/ipv6.ts";
+import {
+  type Addressing,
+  getIpamConfigs,
+  hasMultipleSubnets,
+  type Pool,
+  requestsIpv6,
+} from "../../../model/network/addressing.ts";
+import type { Network, NetworkSpec } from "../../../model/network/network.ts";
+import { getHostname, getHostSubnets } from "../../../model/node/description.ts";
+import type { Node } from "../../../model/node/node.ts";
+import { blocksInUse } from "../../../overlay-net/slice.ts";
+import { allocateSubnet, gatewayOf } from "../../../overlay-net/subnet.ts";
+import { allocateIpv6Pool } from "../../../overlay-net/subnet6.ts";
+import type { Draft } from "../../store/draft.ts";
+import { getCluster, getNetworkSubnets, listActiveNetworks, listHostNetworks, precondition } from "../check.ts";
+
+/** Allocates the subnets and gateways of a new overlay network. */
+export function allocateSubnets(draft: Draft, spec: NetworkSpec): Addressing {
+  const [config = {}, ...extraConfigs] = getIpamConfigs(spec, 4);
+  if (extraConfigs.length > 0 || requestsIpv6(spec))
+    for (const node of draft.nodes()) if (node.manager || node.spec.Role === "manager") rejectOlderManager(node);
+  const first = allocateIpv4Pool(draft, config, []);
+  const pools = [first];
+  for (const other of extraConfigs) pools.push(allocateIpv4Pool(draft, other, pools));
+  const ipv4 = { ...first, ...(extraConfigs.length > 0 && { morePools: pools.slice(1) }) };
+  if (!requestsIpv6(spec)) return ipv4;
+  const ipv6 = allocateIpv6Pool({
+    clusterId: getCluster(draft).id,
+    config: getIpamConfigs(spec, 6)[0] ?? {},
+    size: pools.reduce((sum, { subnet }) => sum + sizeOf(parseSubnet(subnet)), 0),
+    taken: listCompetingNetworks(draft, getIpamConfigs(spec, 6)[0]?.Subnet).flatMap(
+      (network) => network.ipv6?.subnet ?? [],
+    ),
+  });
+  rejectNodeAddressOverlap(draft, ipv6.subnet);
+  return { ...ipv4, ipv6 };
+}
+
+/** Throws PRECONDITION if the node is too old to be a manager of a cluster with multi-subnet networks. */
+export function requireMultiSubnetSupport(draft: Draft, node: Pick<Node, "description">): void {
+  if ([...draft.networks()].some(hasMultipleSubnets)) rejectOlderManager(node);
+}
+
+/** An older leader would send only the first subnet to nodes. A node without a description is assumed to be capable. */
+function rejectOlderManager({ description }: Pick<Node, "description">): void {
+  if (description === undefined || description.hasIpv6 !== undefined) return;
+  throw precondition(
+    `networks with IPv6 or several subnets need this version of Skein on every manager: upgrade node ${description.hostname}`,
+  );
+}
+
+function allocateIpv4Pool(draft: Draft, config: NetworkSpec["IPAM"]["Config"][number], before: readonly Pool[]): Pool {
+  const cluster = getCluster(draft);
+  const hasNodes = (block: number): boolean => draft.has("node", "block", `${block}`);
+  const subnet = allocateSubnet({
+    pools: cluster.defaultAddressPool,
+    size: cluster.subnetSize,
+    taken: [
+      ...blocksInUse(cluster.meshPool, hasNodes),
+      ...getNetworkSubnets(listCompetingNetworks(draft, config.Subnet)),
+      ...before.map((pool) => pool.subnet),
+    ],
+    avoided: listHostNetworks(draft),
+    ...(config.Subnet === undefined || config.Subnet === "" ? {} : { requested: config.Subnet }),
+  });
+  if (subnet === config.Subnet) rejectHostNetworkOverlap(draft, subnet);
+  const gateway = gatewayOf(subnet, config.Gateway);
+  rejectRangeOutsideSubnet(subnet, config.IPRange ?? "");
+  return { subnet, gateway };
+}
+
+/** An automatically chosen subnet also avoids removed networks, so that tasks need not wait. */
+function listCompetingNetworks(draft: Draft, requestedSubnet = ""): readonly Network[] {
+  return requestedSubnet === "" ? [...draft.networks()] : listActiveNetworks(draft);
+}
+
+function rejectNodeAddressOverlap(draft: Draft, subnet: string): void {
+  const parsed = parseSubnet6(subnet);
+  const node = [...draft.nodes()].find(({ dataPathAddress: at }) => isIpv6(at) && contains6(parsed, parseAddress6(at)));
+  if (node !== undefined)
+    throw invalid(`subnet ${subnet} contains the address of node ${getHostname(node)}: choose another subnet`);
+}
+
+/**
+ * Rejects a user-specified subnet that overlaps a host network. Automatically chosen subnets avoid host networks
+ * whenever possible.
+ */
+export function rejectHostNetworkOverlap(draft: Draft, subnet: string): void {
+  const parsed = parseSubnet(subnet);
+  const network = listHostNetworks(draft).find((one) => overlaps(parseSubnet(one), parsed));
+  if (network === undefined) return;
+  const node = [...draft.nodes()].find((one) => getHostSubnets(one).includes(network));
+  const reason = `overlaps with the host network ${network} of node ${node && getHostname(node)}`;
+  throw invalid(`subnet ${subnet} ${reason}: tasks could not reach hosts on that network; choose another subnet`);
+}
+
+/**
+ * Addresses are allocated only from the IP range, so a range outside the subnet would leave the network without
+ * addresses.
+ */
+export function rejectRangeOutsideSubnet(subnet: string, range: string): void {
+  if (range === "") return;
+  const [outer, part] = [parseSubnet(subnet), parseSubnet(range)];
+  if (part.prefix < outer.prefix || !contains(outer, part.base))
+    throw invalid(`IPRange ${range} is not inside ${subnet}`);
+}

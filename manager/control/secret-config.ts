@@ -1,0 +1,77 @@
+import { invalid, SkeinError } from "../../base/error.ts";
+import type { CommandResult } from "../../model/cluster/command.ts";
+import { type Labels, newMeta } from "../../model/cluster/meta.ts";
+import type { Config, Secret, SecretOrConfigSpec } from "../../model/service/secret.ts";
+import type { Draft } from "../store/draft.ts";
+import { nameKey } from "../store/index.ts";
+import { done, requireInSequence, requireRow } from "./check.ts";
+import type { Context } from "./context.ts";
+import { isSameStackObject } from "./service/stack.ts";
+
+/** Secrets and configs differ in what can be read back, but are created, updated and removed alike. */
+export type SecretOrConfigKind = "secret" | "config";
+
+export function createSecretOrConfig(
+  draft: Draft,
+  kind: SecretOrConfigKind,
+  spec: SecretOrConfigSpec,
+  context: Context,
+): CommandResult {
+  const [existing] = draft.find(kind, "name", nameKey(spec.Name));
+  if (existing !== undefined) {
+    const isDeployed = isSameStackObject(existing.spec, spec) && isSameContent(existing.spec, spec);
+    if (!isDeployed) throw new SkeinError("PAYLOAD_EXISTS", { kind, name: spec.Name });
+    relabel(draft, kind, existing, spec.Labels);
+    return { id: existing.id, warnings: [] };
+  }
+  const meta = newMeta(context.now);
+  if (kind === "secret") {
+    const id = context.mint<"secret">();
+    draft.put("secret", { id, meta, spec });
+    return { id, warnings: [] };
+  }
+  const id = context.mint<"config">();
+  draft.put("config", { id, meta, spec });
+  return { id, warnings: [] };
+}
+
+export function updateSecretOrConfig(
+  draft: Draft,
+  kind: SecretOrConfigKind,
+  command: { readonly id: string; readonly version: number; readonly spec: SecretOrConfigSpec },
+): CommandResult {
+  const row = requireRow(draft, kind, command.id);
+  if (!isSameStackObject(row.spec, command.spec)) requireInSequence(draft, kind, row, command.version);
+  const { Data = row.spec.Data, Templating = row.spec.Templating, ...requested } = command.spec;
+  if (requested.Name !== row.spec.Name || !isSameContent(row.spec, { ...requested, Data, Templating }))
+    throw invalid("only updates to Labels are allowed");
+  relabel(draft, kind, row, requested.Labels);
+  return done;
+}
+
+type Content = { readonly [Field in "Driver" | "Templating" | "Data"]?: SecretOrConfigSpec[Field] | undefined };
+
+function isSameContent(existing: Content, requested: Content): boolean {
+  const textOf = ({ Driver, Templating, Data }: Content): string => JSON.stringify([Driver, Templating, Data]);
+  return textOf(existing) === textOf(requested);
+}
+
+function relabel(draft: Draft, kind: SecretOrConfigKind, { id, spec }: Secret | Config, labels: Labels): void {
+  if (JSON.stringify(labels) === JSON.stringify(spec.Labels)) return; // Skips the write so that no event is emitted.
+  if (kind === "secret") draft.put("secret", { ...requireRow(draft, "secret", id), spec: { ...spec, Labels: labels } });
+  else draft.put("config", { ...requireRow(draft, "config", id), spec: { ...spec, Labels: labels } });
+}
+
+export function removeSecretOrConfig(draft: Draft, kind: SecretOrConfigKind, id: string): CommandResult {
+  const row = requireRow(draft, kind, id);
+  const users = draft
+    .find("service", kind, id)
+    .map((service) => service.spec.Name)
+    .sort();
+  if (users.length > 0) {
+    const noun = users.length === 1 ? "service" : "services";
+    throw invalid(`${kind} '${row.spec.Name}' is in use by the following ${noun}: ${users.join(", ")}`);
+  }
+  draft.drop(kind, id);
+  return done;
+}

@@ -1,0 +1,25 @@
+import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import { clamp, parseAutoscale, withReplicas } from "../../../model/labels/autoscale.ts";
+import { getMode } from "../../../model/service/service.ts";
+import type { Draft } from "../../store/draft.ts";
+import { done, requireRow } from "../check.ts";
+import type { Context } from "../context.ts";
+
+/**
+ * Changes a service's replica count. This is not a service update, so the previous spec and any running update are
+ * unaffected.
+ */
+export function autoscaleService(
+  draft: Draft,
+  { id, from, replicas, reason }: Command & { kind: "autoscaleService" },
+  { now }: Context,
+): CommandResult {
+  const service = requireRow(draft, "service", id);
+  const range = parseAutoscale(service.spec);
+  const mode = getMode(service.spec.Mode);
+  // A user changed the service after the autoscaler read it.
+  if (range === undefined || mode.kind !== "replicated" || mode.replicas !== from) return done;
+  const spec = withReplicas(service.spec, clamp(replicas, range));
+  draft.put("service", { ...service, spec, scale: { asked: from, ...service.scale, chosen: { at: now, reason } } });
+  return done;
+}

@@ -1,0 +1,19 @@
+import { maxOf } from "../../../base/extremes.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import type { Draft } from "../../store/draft.ts";
+
+/**
+ * Raises ForceUpdate above that of every task if the caller has changed it. After a rollback some tasks may have a higher counter than the
+ * spec, and would not be restarted.
+ */
+export function withForcedRestart(
+  draft: Pick<Draft, "tasksOfService">,
+  service: Service,
+  spec: ServiceSpec,
+): ServiceSpec {
+  const { ForceUpdate } = spec.TaskTemplate;
+  if (ForceUpdate === service.spec.TaskTemplate.ForceUpdate) return spec;
+  const used = draft.tasksOfService(service.id).map((task) => task.spec.ForceUpdate + 1);
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate: maxOf([ForceUpdate, ...used]) } };
+}

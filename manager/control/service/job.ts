@@ -1,0 +1,88 @@
+import type { Instant } from "../../../base/clock.ts";
+import { getNextRun, parseSchedule, type Schedule } from "../../../model/labels/schedule.ts";
+import { isStopped } from "../../../model/labels/stopped.ts";
+import { appendRun, endActiveRun, type JobRuns } from "../../../model/service/job-run.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+
+type JobFields = Pick<Service, "jobIteration" | "jobLastExecution" | "runs">;
+
+export function isJob(spec: ServiceSpec): boolean {
+  return spec.Mode.ReplicatedJob !== undefined || spec.Mode.GlobalJob !== undefined;
+}
+
+/** Returns the job fields of a new service. The job either runs immediately or is scheduled. */
+export function getNewJobFields(spec: ServiceSpec, now: Instant): JobFields {
+  if (!isJob(spec)) return {};
+  const schedule = parseSchedule(spec.Labels);
+  if (schedule === undefined) return { jobIteration: 0, jobLastExecution: now };
+  return { jobIteration: 0, runs: { ...getNextDue(schedule, now), history: [] } };
+}
+
+/**
+ * Returns the job fields after an update, which reruns the job. A scheduled job runs immediately only if the update is
+ * forced.
+ */
+export function getUpdatedJobFields(before: Service, spec: ServiceSpec, now: Instant): JobFields {
+  if (!isJob(spec)) return {};
+  const isForced = before.spec.TaskTemplate.ForceUpdate !== spec.TaskTemplate.ForceUpdate;
+  const iteration = (before.jobIteration ?? 0) + 1;
+  const schedule = parseSchedule(spec.Labels);
+  if (schedule === undefined) return { jobIteration: iteration, jobLastExecution: now };
+  const isResumed = isStopped(before.spec) && !isStopped(spec);
+  const runs = reschedule(before, { schedule, isResumed }, now);
+  if (!isForced) return { runs };
+  const history = appendRun(endActiveRun(runs.history, { outcome: "replaced", endedAt: now }), {
+    due: now,
+    iteration,
+    startedAt: now,
+    outcome: "running",
+  });
+  return { jobIteration: iteration, jobLastExecution: now, runs: { ...runs, history } };
+}
+
+/** Returns the job fields after a no-op update, or undefined if the service is not an on-demand job. */
+export function getRerunJobFields(service: Service, now: Instant): JobFields | undefined {
+  const { spec } = service;
+  if (!isJob(spec) || isStopped(spec) || parseSchedule(spec.Labels) !== undefined) return undefined;
+  return getUpdatedJobFields(service, spec, now);
+}
+
+/** Returns the job fields after a rollback, which reruns the job. A scheduled job waits for its next run instead. */
+export function getRolledBackJobFields(before: Service, spec: ServiceSpec, now: Instant): JobFields {
+  const { ForceUpdate } = before.spec.TaskTemplate;
+  return getUpdatedJobFields(before, { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate } }, now);
+}
+
+/** Returns the job fields after a stopped job is started again. Missed runs are skipped. */
+export function getResumedJobFields(before: Service, spec: ServiceSpec, now: Instant): Pick<JobFields, "runs"> {
+  const schedule = parseSchedule(spec.Labels);
+  if (before.runs === undefined || schedule === undefined) return {};
+  return { runs: reschedule(before, { schedule, isResumed: !isStopped(spec) }, now) };
+}
+
+/** Recomputes the next run from now after a schedule change. A run queued by the old schedule is skipped. */
+function reschedule(
+  before: Service,
+  { schedule, isResumed }: { readonly schedule: Schedule; readonly isResumed: boolean },
+  now: Instant,
+): JobRuns {
+  const { runs } = before;
+  if (runs === undefined) return { ...getNextDue(schedule, now), history: createInitialHistory(before) };
+  const isSame = JSON.stringify(parseSchedule(before.spec.Labels)) === JSON.stringify(schedule);
+  if (isSame && !isResumed) return runs;
+  const { queued, history } = runs;
+  const kept = queued === undefined ? history : appendRun(history, { due: queued, outcome: "skipped" });
+  return { ...getNextDue(schedule, now), history: kept };
+}
+
+function getNextDue(schedule: Schedule, now: Instant): Pick<JobRuns, "due"> {
+  const due = getNextRun(schedule, now);
+  return due === undefined ? {} : { due };
+}
+
+/** Creates a history entry for the last run of a previously unscheduled job. That run may still be in progress. */
+function createInitialHistory({ jobIteration, jobLastExecution }: Service): JobRuns["history"] {
+  if (jobIteration === undefined || jobLastExecution === undefined) return [];
+  return [{ due: jobLastExecution, iteration: jobIteration, startedAt: jobLastExecution, outcome: "running" }];
+}

@@ -1,0 +1,23 @@
+import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import { getRebalanceBlocker } from "../../../model/service/rebalance.ts";
+import type { Draft } from "../../store/draft.ts";
+import { done, precondition, requireRow } from "../check.ts";
+import type { Context } from "../context.ts";
+
+/**
+ * Requests an even spread of the service's tasks, which the planner then carries out. Has no effect while a rebalance
+ * is running.
+ */
+export function rebalanceService(
+  draft: Draft,
+  { id }: Command & { kind: "rebalanceService" },
+  { now }: Context,
+): CommandResult {
+  const service = requireRow(draft, "service", id);
+  const reason = getRebalanceBlocker(service);
+  if (reason !== undefined)
+    throw precondition(`service ${service.spec.Name} ${reason}: its tasks cannot be rebalanced`);
+  if (service.rebalance?.state === "running") return done;
+  draft.put("service", { ...service, rebalance: { state: "running", startedAt: now, message: "moving tasks" } });
+  return done;
+}

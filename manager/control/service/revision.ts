@@ -1,0 +1,44 @@
+import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import { keepCurrentReplicas } from "../../../model/labels/autoscale.ts";
+import { isStopped, withStopped } from "../../../model/labels/stopped.ts";
+import { withRollbackAuth } from "../../../model/service/registry-auth.ts";
+import { getCurrentRevision, listRevisions, reviseForRollback } from "../../../model/service/revision.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { Draft } from "../../store/draft.ts";
+import { done, precondition, requireRow } from "../check.ts";
+import type { Context } from "../context.ts";
+import { getRolledBackJobFields } from "./job.ts";
+import { getRollbackStatus, validateAndResolveSpec } from "./service.ts";
+
+/** Changes the service to an earlier or later revision by its number. Does not start or stop the service. */
+export function rollBackTo(
+  draft: Draft,
+  { id, revision, by }: Command & { kind: "rollBackService" },
+  { now }: Context,
+): CommandResult {
+  const service = requireRow(draft, "service", id);
+  const { number, spec, specVersion } = getCurrentRevision(service);
+  if (number === revision) throw precondition(`service ${spec.Name} is already at revision ${revision}`);
+  const target = service.revisions?.find((one) => one.number === revision);
+  if (target === undefined)
+    throw precondition(`service ${spec.Name} has no revision ${revision}; ${formatAvailableRevisions(service)}`);
+  // The networks, secrets and configs of that revision may have been removed.
+  const requested = withStopped(keepCurrentReplicas(target.spec, service), isStopped(spec));
+  const to = { spec: validateAndResolveSpec(draft, requested, service), specVersion: target.specVersion };
+  const { runs: _, ...rest } = withRollbackAuth(service, to.spec);
+  draft.put("service", {
+    ...rest,
+    ...reviseForRollback(service, to, { now, by }),
+    previousSpec: spec,
+    previousSpecVersion: specVersion,
+    ...getRollbackStatus(service, `manually requested rollback to revision ${revision}`, now),
+    ...getRolledBackJobFields(service, to.spec, now),
+  });
+  return done;
+}
+
+function formatAvailableRevisions(service: Service): string {
+  return `available revisions: ${listRevisions(service)
+    .map(({ number }) => number)
+    .join(", ")}`;
+}

@@ -1,0 +1,280 @@
+import type { Instant } from "../../../base/clock.ts";
+import { SkeinError } from "../../../base/error.ts";
+import { maxOf } from "../../../base/extremes.ts";
+import { omit } from "../../../base/omit.ts";
+import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import { newMeta } from "../../../model/cluster/meta.ts";
+import { validateAffinity } from "../../../model/labels/affinity.ts";
+import { applyRequestedReplicas, keepCurrentReplicas, validateAutoscale } from "../../../model/labels/autoscale.ts";
+import { validateSchedule } from "../../../model/labels/schedule.ts";
+import { getStartedAt } from "../../../model/labels/stopped.ts";
+import { validateMinAvailable } from "../../../model/labels/update-order.ts";
+import { validateVolumeAffinity } from "../../../model/labels/volume-affinity.ts";
+import { isExclusive, lacksLocalNetworks } from "../../../model/network/local.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import { hasSameTasks, isSameSpec } from "../../../model/service/canonical-spec.ts";
+import { bindAuth, isSameRegistry, withBoundAuth, withRollbackAuth } from "../../../model/service/registry-auth.ts";
+import {
+  getRollbackTarget,
+  newRevision,
+  type Origin,
+  reviseForRollback,
+  reviseForUpdate,
+} from "../../../model/service/revision.ts";
+import { getMode, type Service } from "../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { validateTaskCount } from "../../../model/service/task-count.ts";
+import { isTerminal } from "../../../model/task/task.ts";
+import { parseConstraints } from "../../../scheduler/constraint.ts";
+import type { Draft } from "../../store/draft.ts";
+import { nameKey, networksOf } from "../../store/index.ts";
+import { resolvedSpec } from "../../store/references.ts";
+import { done, isInSequence, notImplemented, precondition, requireInSequence, requireRow } from "../check.ts";
+import type { Context } from "../context.ts";
+import { getVolumeWarnings } from "../volume.ts";
+import { withForcedRestart } from "./force-update.ts";
+import { getNewJobFields, getRerunJobFields, getRolledBackJobFields, getUpdatedJobFields, isJob } from "./job.ts";
+import { asComposeSpec } from "./stack.ts";
+
+/** Creates a service's row. The planner adds its addresses, dynamic ports and tasks in the same planning cycle. */
+export function createService(
+  draft: Draft,
+  command: Command & { kind: "createService" },
+  context: Context,
+): CommandResult {
+  const { registryAuth, by } = command;
+  const name = command.spec.Name;
+  const [existing] = draft.find("service", "name", nameKey(name));
+  if (existing !== undefined) {
+    const deployed = asComposeSpec(draft, existing, command.spec);
+    if (deployed === undefined) throw new SkeinError("EXISTS", { kind: "service", name });
+    const replacement = { ...command, spec: deployed, registryAuthFrom: "spec" } as const;
+    const { warnings } = replaceUnseen(draft, existing, replacement, context);
+    return { id: existing.id, warnings };
+  }
+  const scaled = applyRequestedReplicas(validateAndResolveSpec(draft, command.spec, undefined));
+  const { spec } = scaled;
+  const id = context.mint<"service">();
+  draft.put("service", {
+    id,
+    meta: newMeta(context.now),
+    ...scaled,
+    specVersion: 1,
+    ...(by === undefined ? {} : { revision: newRevision(1, { now: context.now, by }) }),
+    endpoint: { ports: [], virtualIps: [] },
+    ...getNewJobFields(spec, context.now),
+    ...(registryAuth === undefined ? {} : { registryAuth: bindAuth(registryAuth, spec) }),
+  });
+  return { id, warnings: getVolumeWarnings(draft, requireRow(draft, "service", id)) };
+}
+
+export function updateService(
+  draft: Draft,
+  command: Command & { kind: "updateService" },
+  context: Context,
+): CommandResult {
+  const service = requireRow(draft, "service", command.id);
+  const deployed = command.rollback ? undefined : asComposeSpec(draft, service, command.spec);
+  if (deployed === undefined) requireInSequence(draft, "service", service, command.version);
+  if (command.rollback) return rollBack(draft, service, { now: context.now, by: command.by });
+  if (deployed !== undefined && !isInSequence(draft, "service", service, command.version))
+    return replaceUnseen(draft, service, { ...command, spec: deployed }, context);
+  const reruns = command.rerunsJob === true && !hasUnseenRun(draft, service, command.version);
+  const result = replaceSpec(draft, service, command, context);
+  const updated = requireRow(draft, "service", service.id);
+  const run = reruns && updated.spec === service.spec ? getRerunJobFields(updated, context.now) : undefined;
+  if (run !== undefined) draft.put("service", { ...updated, ...run });
+  return result;
+}
+
+/** Whether a concurrent deploy may have started the job after the caller read it. That run must not be interrupted. */
+function hasUnseenRun(draft: Draft, service: Service, version: number): boolean {
+  if (draft.before("service", service.id)?.jobIteration !== service.jobIteration) return true;
+  return version < service.meta.version && [...draft.tasksOfService(service.id)].some((task) => !isTerminal(task));
+}
+
+/**
+ * Replaces a spec that the caller has not seen. If two deploys with different files run concurrently, the last to reach
+ * a service wins and gets a warning.
+ */
+function replaceUnseen(draft: Draft, service: Service, command: Replacement, context: Context): CommandResult {
+  const { warnings } = replaceSpec(draft, service, command, context);
+  if (draft.get("service", service.id)?.spec === service.spec) return { warnings };
+  if (command.overwrite === false) throw new SkeinError("OUT_OF_SEQUENCE", {});
+  const warning = `service ${service.spec.Name} was modified concurrently; this deploy overwrote that change`;
+  return { warnings: [...warnings, warning] };
+}
+
+type Replacement = Pick<
+  Command & { kind: "updateService" },
+  "spec" | "registryAuth" | "registryAuthFrom" | "overwrite" | "by"
+>;
+
+function replaceSpec(draft: Draft, stored: Service, command: Replacement, context: Context): CommandResult {
+  const service = withBoundAuth(stored);
+  rejectNameOrModeChange(service.spec, command.spec);
+  const { spec: requested, ...scale } = applyRequestedReplicas(
+    withForcedRestart(draft, service, validateAndResolveSpec(draft, command.spec, service)),
+    service,
+  );
+  const sent = command.registryAuth && bindAuth(command.registryAuth, requested);
+  const registryAuth = sent ?? selectRegistryAuth(service, command.registryAuthFrom);
+  if (compareSafely(isSameSpec, service.spec, requested)) return keepSpec(draft, service, registryAuth);
+  const keepsTasks = compareSafely(hasSameTasks, service.spec, requested);
+  const spec = keepsTasks ? withTaskFieldsFrom(service.spec, requested) : requested;
+  const specVersion = keepsTasks ? service.specVersion : nextSpecVersion(draft, service);
+  // A new update cancels any running update.
+  const rest = omit(service, ["updateStatus", "runs", "previousRegistryAuth", "scale"]);
+  draft.put("service", {
+    ...rest,
+    ...reviseForUpdate(service, { spec, specVersion }, { now: context.now, by: command.by }),
+    ...scale,
+    previousSpec: service.spec,
+    previousSpecVersion: service.specVersion,
+    ...getStartedAt(service.spec, spec, context.now),
+    ...getUpdatedJobFields(service, spec, context.now),
+    ...(registryAuth === undefined ? {} : { registryAuth }),
+    ...(service.registryAuth === undefined ? {} : { previousRegistryAuth: service.registryAuth }),
+  });
+  return done;
+}
+
+/** An older version may have stored an invalid spec, which counts as different from any other. */
+function compareSafely(
+  isAlike: (before: ServiceSpec, after: ServiceSpec) => boolean,
+  before: ServiceSpec,
+  after: ServiceSpec,
+) {
+  try {
+    return isAlike(before, after);
+  } catch {
+    return false;
+  }
+}
+
+/** Hides the service at once, which frees its name and ports. Its row is deleted after its last task. */
+export function removeService(
+  draft: Draft,
+  command: Command & { kind: "removeService" },
+  { now }: Context,
+): CommandResult {
+  const service = requireRow(draft, "service", command.id);
+  draft.put("service", { ...service, removedAt: now });
+  return done;
+}
+
+function rollBack(draft: Draft, service: Service, origin: Origin): CommandResult {
+  const { now } = origin;
+  const previous = getRollbackTarget(service);
+  if (previous === undefined) throw precondition(`service ${service.id} does not have a previous spec`);
+  // The networks, secrets and configs of the previous spec may have been removed.
+  const previousSpec = validateAndResolveSpec(draft, keepCurrentReplicas(previous.spec, service), service);
+  const { runs: _, ...rest } = withRollbackAuth(service, previousSpec);
+  draft.put("service", {
+    ...rest,
+    ...reviseForRollback(service, { spec: previousSpec, specVersion: previous.specVersion }, origin),
+    previousSpec: service.spec,
+    previousSpecVersion: service.specVersion,
+    ...getStartedAt(service.spec, previousSpec, now),
+    ...getRollbackStatus(service, "manually requested rollback", now),
+    ...getRolledBackJobFields(service, previousSpec, now),
+  });
+  return done;
+}
+
+/**
+ * Returns the update status at the start of a rollback. Jobs have none, because they are rerun rather than updated task
+ * by task.
+ */
+export function getRollbackStatus({ spec }: Service, message: string, now: Instant): Pick<Service, "updateStatus"> {
+  return isJob(spec) ? {} : { updateStatus: { state: "rollback_started", startedAt: now, message } };
+}
+
+/** Validates a spec against the cluster state and returns it in stored form, with network IDs. */
+export function validateAndResolveSpec(draft: Draft, spec: ServiceSpec, service: Service | undefined): ServiceSpec {
+  parseConstraints(spec.TaskTemplate.Placement?.Constraints ?? []);
+  validateTaskCount(spec);
+  validateSchedule(spec.Labels, isJob(spec));
+  validateVolumeAffinity(spec);
+  validateAffinity(spec);
+  validateMinAvailable(spec);
+  validateAutoscale(spec);
+  const resolved = resolvedSpec(draft, spec, service);
+  rejectExclusiveNetworkConflicts(draft, resolved);
+  rejectBridgePortsOnOlderNodes(draft, resolved);
+  return resolved;
+}
+
+/** The engine cannot connect a container on `host` or `none` to any other network, including the routing mesh. */
+function rejectExclusiveNetworkConflicts(draft: Draft, spec: ServiceSpec): void {
+  const networks = networksOf({ spec }).map(({ Target }) => draft.get("network", Target));
+  const name = networks.find(isExclusive)?.spec.Name;
+  if (name === undefined) return;
+  if (networks.length > 1) throw notImplemented(`Networks: ${name} cannot be combined with other networks`);
+  // A task on the host's network can listen on the host's ports itself.
+  if (name === "host" || (spec.EndpointSpec?.Ports ?? []).length === 0) return;
+  throw notImplemented(`EndpointSpec.Ports: cannot publish ports on network ${name}`);
+}
+
+/** Older versions can run a task on `bridge` but do not route published ports to it. */
+function rejectBridgePortsOnOlderNodes(draft: Draft, spec: ServiceSpec): void {
+  const isOnBridge = networksOf({ spec }).some(({ Target }) => draft.get("network", Target)?.spec.Name === "bridge");
+  if (!isOnBridge || (spec.EndpointSpec?.Ports ?? []).length === 0) return;
+  const previous = [...draft.nodes()].find(lacksLocalNetworks);
+  if (previous !== undefined)
+    throw precondition(
+      `EndpointSpec.Ports: node ${getHostname(previous)} cannot publish ports on network bridge: upgrade it first`,
+    );
+}
+
+function rejectNameOrModeChange(before: ServiceSpec, after: ServiceSpec): void {
+  if (before.Name !== after.Name) throw unsupported("renaming services is not supported");
+  if (getMode(before.Mode).kind !== getMode(after.Mode).kind) throw unsupported("service mode change is not allowed");
+}
+
+/**
+ * Handles a no-op update. It creates no new version or event and keeps the previous spec for rollback. A paused update
+ * resumes.
+ */
+function keepSpec(draft: Draft, service: Service, registryAuth: string | undefined): CommandResult {
+  const { updateStatus, ...rest } = service;
+  const isPaused = updateStatus?.state === "paused" || updateStatus?.state === "rollback_paused";
+  const kept = isPaused ? rest : service;
+  const isNewAuth = registryAuth !== undefined && registryAuth !== service.registryAuth;
+  const { spec, previousSpec = spec } = service;
+  const isReplaced = service.registryAuth !== undefined && isSameRegistry(spec, previousSpec);
+  const previous = isReplaced ? { previousRegistryAuth: service.registryAuth } : {};
+  if (isPaused || isNewAuth) draft.put("service", isNewAuth ? { ...kept, registryAuth, ...previous } : kept);
+  return done;
+}
+
+/**
+ * Returns the new spec with the old spec's TaskTemplate, Networks and EndpointSpec. Used for changes to labels, scale
+ * and update settings, which do not restart tasks.
+ */
+function withTaskFieldsFrom(before: ServiceSpec, after: ServiceSpec): ServiceSpec {
+  const { TaskTemplate, Networks, EndpointSpec } = before;
+  return {
+    ...omit(after, ["Networks", "EndpointSpec"]),
+    TaskTemplate,
+    ...(Networks === undefined ? {} : { Networks }),
+    ...(EndpointSpec === undefined ? {} : { EndpointSpec }),
+  };
+}
+
+/**
+ * Returns a spec version that no revision or remaining task uses, because a task with the same version would count as
+ * up to date.
+ */
+function nextSpecVersion(draft: Draft, service: Service): number {
+  const used = [...draft.tasksOfService(service.id), ...(service.revisions ?? [])].map((one) => one.specVersion);
+  return maxOf([service.specVersion, service.previousSpecVersion ?? 0, ...used]) + 1;
+}
+
+function selectRegistryAuth(service: Service, from: "spec" | "previous-spec"): string | undefined {
+  return from === "spec" ? service.registryAuth : service.previousRegistryAuth;
+}
+
+function unsupported(reason: string): SkeinError<"UNSUPPORTED"> {
+  return new SkeinError("UNSUPPORTED", { reason });
+}

@@ -1,0 +1,163 @@
+import { describe, expect, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { SkeinError } from "../../../base/error.ts";
+import { asId } from "../../../base/id.ts";
+import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
+import { World } from "../../plan/scenario/world.ts";
+
+/*
+ * Simulates two concurrent deploys of one stack, each of which read the services before the other wrote. These are the
+ * requests that the docker CLI sends in that case.
+ */
+
+const labels = { "com.docker.stack.namespace": "shop" };
+
+function fileSpec(words: readonly string[] = [], more: Partial<ServiceSpec> = {}): ServiceSpec {
+  const spec = serviceSpec("shop_web", ["network=shop_default", ...words]);
+  return { ...spec, Labels: { ...spec.Labels, ...labels, "com.docker.stack.image": "web" }, ...more };
+}
+
+const network = { ...networkSpec("shop_default", []), Labels: labels };
+const payload = { Name: "shop_key", Labels: labels, Data: "eA==" };
+const creations = (words: readonly string[] = []): readonly Command[] => [
+  { kind: "createNetwork", spec: network },
+  { kind: "createSecret", spec: payload },
+  { kind: "createConfig", spec: payload },
+  { kind: "createService", spec: fileSpec(words) },
+];
+
+function getWarnings(results: readonly (SkeinError | CommandResult)[]): readonly unknown[] {
+  return results.map((result) => (result instanceof SkeinError ? `${result.http} ${result.clientText}` : result.id));
+}
+
+const web = (harness: World) => assertPresent(harness.state.serviceByName("shop_web"), "the service");
+
+/** An update by a client that has last seen `version`. */
+const update = (harness: World, version: number, spec: ServiceSpec): Command => ({
+  kind: "updateService",
+  id: web(harness).id,
+  version,
+  spec,
+  registryAuthFrom: "spec",
+  rollback: false,
+});
+
+describe("creating an object that a concurrent deploy has already created", () => {
+  test.each([
+    ["in the same turn", true],
+    ["in a turn before", false],
+  ])("returns the existing object for %s", (_, isSameTurn) => {
+    const harness = new World();
+    const turns = isSameTurn ? [[...creations(), ...creations()]] : [creations(), creations()];
+    const ids = turns.flatMap((commands) => getWarnings(harness.turn(commands).results));
+    expect(ids.slice(4)).toEqual(ids.slice(0, 4));
+    expect(new Set(ids).size).toBe(4);
+    expect(web(harness).previousSpec).toBeUndefined();
+    expect(harness.replan()).toEqual([]);
+  });
+
+  test.each([
+    ["in the same turn", true],
+    ["in a turn before", false],
+  ])("replaces %s when the service content differs", (_, isSameTurn) => {
+    const harness = new World();
+    const other = creations(["image=web:2", "replicas=3"]);
+    const turns = isSameTurn ? [[...creations(), ...other]] : [creations(), other];
+    const ids = turns.flatMap((commands) => getWarnings(harness.turn(commands).results));
+    expect(ids[7]).toBe(ids[3]);
+    expect(web(harness).spec).toMatchObject({
+      Mode: { Replicated: { Replicas: 3 } },
+      TaskTemplate: { ContainerSpec: { Image: "web:2" } },
+    });
+    expect(harness.replan()).toEqual([]);
+  });
+
+  test("fails when a later deploy would also fail or the object belongs to another stack", () => {
+    const harness = new World();
+    harness.turn(creations());
+    const foreign = { "com.docker.stack.namespace": "other" };
+    const refused: readonly Command[] = [
+      { kind: "createNetwork", spec: { ...network, Labels: {} } },
+      { kind: "createSecret", spec: { ...payload, Data: "eQ==" } },
+      { kind: "createConfig", spec: { ...payload, Labels: foreign } },
+      { kind: "createConfig", spec: { ...payload, Name: "SHOP_key" } },
+      { kind: "createService", spec: fileSpec([], { Labels: { ...foreign, "com.docker.stack.image": "web" } }) },
+      { kind: "createService", spec: fileSpec([], { Labels: labels }) },
+      { kind: "createService", spec: fileSpec([], { Name: "shop_Web" }) },
+    ];
+    const answers = getWarnings(harness.turn(refused).results);
+    expect(answers.filter((answer) => !/^409 .*already exists$/.test(String(answer)))).toEqual([]);
+  });
+
+  test("leaves a network unchanged, as a later deploy would", () => {
+    const harness = new World();
+    const first = harness.must({ kind: "createNetwork", spec: network }).results;
+    const second = harness.must({ kind: "createNetwork", spec: { ...network, Internal: true } }).results;
+    expect(getWarnings(second)).toEqual(getWarnings(first));
+    expect(second).toMatchObject([
+      { warnings: [expect.stringContaining("with different settings and was not changed")] },
+    ]);
+    expect(harness.state.networkByName(network.Name)?.spec).toEqual(network);
+  });
+
+  test("applies the second deploy's labels", () => {
+    const harness = new World();
+    harness.turn(creations());
+    const Labels = { ...labels, a: "1" };
+    harness.must({ kind: "createSecret", spec: { ...payload, Labels } });
+    expect([...harness.state.secrets()].map(({ spec }) => spec.Labels)).toEqual([Labels]);
+  });
+});
+
+describe("an update based on a stale version", () => {
+  test("succeeds when it comes from a compose file, and preserves a concurrent restart", () => {
+    const harness = new World();
+    harness.turn(creations());
+    const { version } = web(harness).meta;
+    harness.must(update(harness, version, fileSpec(["image=web:2", "force"])));
+    harness.must(update(harness, version, fileSpec(["image=web:3"])));
+    expect(web(harness).spec.TaskTemplate).toMatchObject({ ContainerSpec: { Image: "web:3" }, ForceUpdate: 1 });
+  });
+
+  test("fails when it comes from a compose file with overwrite disabled and the spec differs", () => {
+    const harness = new World();
+    harness.turn(creations());
+    const { version } = web(harness).meta;
+    const later = fileSpec(["image=web:2"]);
+    harness.must(update(harness, version, later));
+    const waited = (spec: ServiceSpec): readonly Command[] => [
+      { ...update(harness, version, spec), overwrite: false } as Command,
+      { kind: "createService", spec, overwrite: false },
+    ];
+    const refused = "500 rpc error: code = Unknown desc = update out of sequence";
+    expect(getWarnings(harness.turn(waited(fileSpec())).results)).toEqual([refused, refused]);
+    expect(getWarnings(harness.turn(waited(later)).results)).toEqual([undefined, web(harness).id]);
+    expect(web(harness).spec.TaskTemplate.ContainerSpec.Image).toBe("web:2");
+  });
+
+  test("fails when the client read and modified the stored spec", () => {
+    const harness = new World();
+    harness.turn(creations());
+    const { spec, meta } = web(harness);
+    harness.must(update(harness, meta.version, fileSpec(["image=web:2"])));
+    const scaled = { ...spec, Mode: { Replicated: { Replicas: 5 } } };
+    expect(getWarnings(harness.turn([update(harness, meta.version, scaled)]).results)).toEqual([
+      "500 rpc error: code = Unknown desc = update out of sequence",
+    ]);
+  });
+
+  test("succeeds for a secret's labels", () => {
+    const harness = new World();
+    harness.turn(creations());
+    const [secret] = harness.state.secrets();
+    const { id, meta } = assertPresent(secret, "the secret");
+    const relabel = (a: string): Command => {
+      const spec = { ...payload, Labels: { ...labels, a } };
+      return { kind: "updateSecret", id: asId(id), version: meta.version, spec };
+    };
+    expect(getWarnings(harness.turn([relabel("1"), relabel("2")]).results)).toEqual([undefined, undefined]);
+    expect([...harness.state.secrets()][0]?.spec.Labels).toEqual({ ...labels, a: "2" });
+  });
+});

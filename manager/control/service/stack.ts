@@ -1,0 +1,47 @@
+import type { Labels } from "../../../model/cluster/meta.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import type { Draft } from "../../store/draft.ts";
+
+/*
+ * `stack deploy` reads a stack's objects, creates the missing objects, and replaces each service's spec with the
+ * compose file's. Two deploys of the same stack may run concurrently, and neither must fail because the other was
+ * faster.
+ */
+
+/**
+ * The docker and skein CLIs set this label only on services from compose files. It holds the image as written in the
+ * file.
+ */
+const imageLabel = "com.docker.stack.image";
+
+interface Named {
+  readonly Name: string;
+  readonly Labels: Labels;
+}
+
+/** Whether an existing object and a requested object have the same name and stack. */
+export function isSameStackObject(existing: Named, requested: Named): boolean {
+  const stack = requested.Labels[stackLabel];
+  return stack !== undefined && stack === existing.Labels[stackLabel] && requested.Name === existing.Name;
+}
+
+/**
+ * Returns the spec if it comes from a compose file and targets a service of the same stack. Such a spec may overwrite
+ * unseen changes, because the file defines all of it. A compose file refers to networks by name, whereas a spec that a
+ * client read and modified has network IDs.
+ */
+export function asComposeSpec(
+  draft: Draft,
+  { spec: existing }: Service,
+  requested: ServiceSpec,
+): ServiceSpec | undefined {
+  if (!isSameStackObject(existing, requested) || requested.Labels[imageLabel] === undefined) return undefined;
+  const { Networks = [], ForceUpdate } = requested.TaskTemplate;
+  if (Networks.length === 0 || Networks.some(({ Target }) => draft.get("network", Target) !== undefined))
+    return undefined;
+  // Keeps a restart that was requested after the deploy had read the service.
+  const newest = Math.max(ForceUpdate, existing.TaskTemplate.ForceUpdate);
+  return { ...requested, TaskTemplate: { ...requested.TaskTemplate, ForceUpdate: newest } };
+}

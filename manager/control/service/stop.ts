@@ -1,0 +1,42 @@
+import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import { getStartedAt, isStopped, withStopped } from "../../../model/labels/stopped.ts";
+import type { Draft } from "../../store/draft.ts";
+import { done, precondition, requireRow } from "../check.ts";
+import type { Context } from "../context.ts";
+import { getResumedJobFields } from "./job.ts";
+import { updateService } from "./service.ts";
+
+/**
+ * Stops or starts a service. This is not a service update, so the previous spec and any running update are unaffected.
+ */
+export function stopService(
+  draft: Draft,
+  { id, stopped }: Command & { kind: "stopService" },
+  { now }: Context,
+): CommandResult {
+  const service = requireRow(draft, "service", id);
+  if (isStopped(service.spec) === stopped) return done;
+  const spec = withStopped(service.spec, stopped);
+  draft.put("service", {
+    ...service,
+    spec,
+    ...getStartedAt(service.spec, spec, now),
+    ...getResumedJobFields(service, spec, now),
+  });
+  return done;
+}
+
+/** Restarts all tasks like `docker service update --force`, but without a version check. */
+export function restartService(
+  draft: Draft,
+  { id }: Command & { kind: "restartService" },
+  context: Context,
+): CommandResult {
+  const service = requireRow(draft, "service", id);
+  const { spec, meta } = service;
+  if (isStopped(spec)) throw precondition(`service ${spec.Name} is stopped: start it first`);
+  const TaskTemplate = { ...spec.TaskTemplate, ForceUpdate: spec.TaskTemplate.ForceUpdate + 1 };
+  const next = { ...spec, TaskTemplate };
+  const update = { kind: "updateService", id, version: meta.version, spec: next, rollback: false } as const;
+  return updateService(draft, { ...update, registryAuthFrom: "spec" }, context);
+}
