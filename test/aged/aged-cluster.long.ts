@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { TestCluster } from "../cluster/harness/cluster.ts";
 import { AgedCluster } from "./aged-cluster.ts";
 
-/** CPU time instead of elapsed time, because elections and timeouts take equally long at every size. */
+/** Measures CPU time instead of elapsed time, because elections and timeouts take equally long at every size. */
 async function measure(scale: number): Promise<{ cpuSeconds: number; peakMiB: number }> {
   const world = new TestCluster();
   let cpuSeconds = 0;
@@ -23,9 +23,9 @@ async function measure(scale: number): Promise<{ cpuSeconds: number; peakMiB: nu
   return { cpuSeconds, peakMiB: process.resourceUsage().maxRSS / 1024 };
 }
 
-test("an aged cluster of ten times the size needs at most ten times the CPU time and memory", async () => {
+test("uses at most ten times the CPU time and memory for an aged cluster of ten times the size", async () => {
   const baseMiB = process.memoryUsage.rss() / 2 ** 20;
-  // The small cluster comes first, because the peak memory of a process never falls.
+  // Measure the small cluster first, because a process's peak memory never decreases.
   const small = await measure(1);
   const large = await measure(10);
   const cpuRatio = large.cpuSeconds / small.cpuSeconds;

@@ -12,8 +12,8 @@ import { digestState } from "./state-digest.ts";
 const fixture = fileURLToPath(new URL("../data/large-snapshot-6b3cf54.tgz", import.meta.url));
 
 /**
- * The life of a cluster, with real managers, Raft logs, gRPC and CLI, and default snapshot settings. Only the Docker
- * Engines are in memory. `scale` multiplies the number of objects and of changes.
+ * Simulates a cluster's lifetime with real managers, Raft logs, gRPC and CLI, and the default snapshot settings. Only
+ * the Docker Engines are faked. `scale` multiplies the number of objects and changes.
  */
 export class AgedCluster {
   readonly #world: TestCluster;
@@ -29,7 +29,7 @@ export class AgedCluster {
     this.#scale = scale;
   }
 
-  /** In order. Each step depends on the steps before it. */
+  /** The steps must run in order, because each depends on the previous steps. */
   get steps(): readonly (readonly [string, () => Promise<void>])[] {
     const steps = [
       ["opens a multi-megabyte snapshot written by 6b3cf54", () => this.#openFixture()],
@@ -110,7 +110,7 @@ export class AgedCluster {
     );
     const installed = this.#logged(name, "installed a snapshot");
     await this.#stop(name);
-    // The log keeps 500 entries before a snapshot. The follower must lack more.
+    // The log keeps 500 entries before a snapshot, so the follower must fall further behind than that.
     await this.#churn(600, 10);
     const taken = this.#logged(leader.name, "took a snapshot");
     while (this.#logged(leader.name, "took a snapshot") === taken) await this.#churn(10, 1_000_000);
@@ -146,7 +146,7 @@ export class AgedCluster {
       .toBe("ready");
   }
 
-  /** The cluster accepts writes, every manager has the expected state, and no container was restarted. */
+  /** Checks that the cluster accepts writes, every manager has the expected state, and no container was restarted. */
   async #check(): Promise<void> {
     await this.#leader();
     await this.#churn(2, 10);
@@ -160,7 +160,7 @@ export class AgedCluster {
     expect(this.#world.logs).not.toMatch(/FATAL|failed verification/);
   }
 
-  /** Commits that many Raft entries, which leave the state as it was. */
+  /** Commits the given number of Raft entries without changing the state. */
   async #churn(entries: number, bytes: number): Promise<void> {
     const leader = await this.#leader();
     for (let done = 0; done < entries; done += 2) {

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { FakeEngine } from "../../manager/api/test/fake-engine.ts";
 import type { TestNode } from "../cluster/harness/cluster.ts";
 
-/** Creates an object through the API and returns its id. */
+/** Creates an object through the API and returns its ID. */
 export async function create(manager: TestNode, kind: string, spec: object): Promise<string> {
   const { status, body } = await manager.request("POST", `/${kind}/create`, spec);
   assert.equal(status, 201, `POST /${kind}/create: ${JSON.stringify(body)}`);

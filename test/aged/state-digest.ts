@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import type { View } from "../../model/cluster/view.ts";
 
 /**
- * One line per object that users have created, with a digest of its content. Statuses are left out, because they follow
- * the nodes that come and go.
+ * Returns one line per user-created object, with a digest of its content. Statuses are omitted, because they change as
+ * nodes join and leave.
  */
 export function digestState(view: View): readonly string[] {
   const { id, spec, rootCa, joinTokens, meshPool } = view.cluster() ?? {};

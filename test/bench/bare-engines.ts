@@ -4,15 +4,15 @@ import { benchImage, Rest } from "./rest.ts";
 
 export interface BareOptions {
   readonly tasks: number;
-  /** `bridge` is Docker's own; any other name is that of a bridge network that is made on every engine for this run. */
+  /** `bridge` is Docker's default network. Any other name creates a bridge network on every engine for this run. */
   readonly network: string;
-  /** Afterwards, replaces the containers one after the other, and measures only that. */
+  /** If true, replaces the containers one at a time afterwards, and measures only the replacement. */
   readonly replace?: boolean;
 }
 
 /**
- * Creates and starts containers directly on a lab's engines, with eight calls at a time on each. Returns the seconds
- * that it took. Removes the containers.
+ * Creates and starts containers directly on a lab's engines, with eight concurrent calls per engine, then removes them.
+ * Returns the elapsed seconds.
  */
 export async function byBareEngines(lab: Lab, options: BareOptions): Promise<number> {
   const engines = lab.nodes.map((host) => new Rest(host.engineSocket, 8));
@@ -47,7 +47,7 @@ async function startOne(engine: Rest | undefined, network: string): Promise<Star
   return { engine, id: Id };
 }
 
-/** Each new container runs before the former one is removed, which the next one does not wait for. */
+/** Starts each new container before removing the old container. The next replacement does not wait for the removal. */
 async function replaceAll(
   former: readonly Started[],
   start: (index: number) => Promise<Started>,

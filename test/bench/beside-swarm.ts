@@ -10,14 +10,17 @@ import { quantile } from "./rest.ts";
 import type { Measures, Row } from "./run.ts";
 
 const restSeconds = 20;
-/** Engines and kernel go on removing a run's networks after they are out of the lists, which would slow the next run down. */
+/**
+ * The engines and the kernel keep cleaning up networks after they disappear from the lists, which would slow down the
+ * next run.
+ */
 const cleanUpMs = 3_000;
 
 interface Scenario {
   readonly name: string;
-  /** The same containers on the engines alone. */
+  /** The equivalent containers for the run on bare engines. */
   readonly bare: { readonly tasks: number; readonly isOnOverlay: boolean; readonly replace?: boolean };
-  /** Returns the seconds that the measured part took. */
+  /** Returns the duration of the measured part in seconds. */
   readonly time: (deployment: Deployment) => Promise<number>;
 }
 
@@ -27,7 +30,9 @@ const scenarios: readonly Scenario[] = [
   update(10),
 ];
 
-/** The comparisons with Docker Swarm, by name. Each runs its rounds in turns on Skein, on Swarm and on bare engines. */
+/**
+ * Returns the comparisons with Docker Swarm, by name. Each alternates its rounds between Skein, Swarm and bare engines.
+ */
 export function besideSwarm(rounds: number): Measures {
   return [
     ["swarm: at rest", async () => [await atRest()]],
@@ -37,7 +42,10 @@ export function besideSwarm(rounds: number): Measures {
   ];
 }
 
-/** What the cluster that is not measured takes from the other one: the processor time of all its hosts without a task. */
+/**
+ * Measures the idle CPU usage of each cluster's hosts, which is the overhead that one cluster adds while the other is
+ * measured.
+ */
 async function atRest(): Promise<Row> {
   const clusters = [skeinCluster, swarmCluster];
   const before = clusters.map(({ lab }) => secondsOfAll(lab));
@@ -48,7 +56,7 @@ async function atRest(): Promise<Row> {
   return { what: "five idle hosts without tasks", result: skein, beside: `of one core; Swarm ${swarm}` };
 }
 
-/** Includes programs that have ended, by way of those who started them. */
+/** Includes exited processes, through their parents' accounting. */
 function secondsOfAll(lab: Lab): number {
   const table = readProcesses();
   const pids = lab.nodes.flatMap((host) => findHostProcesses(table, host).all.map(({ pid }) => pid));
@@ -67,27 +75,27 @@ async function compare(scenario: Scenario, { rounds, say }: CompareOptions): Pro
   const runs = [
     async () => times.skein.push(await timeOn(skeinCluster, scenario)),
     async () => times.swarm.push(await timeOn(swarmCluster, scenario)),
-    // On Swarm's engines, because skeind looks at what changes on its own.
+    // Use Swarm's engines, because skeind reacts to changes on Skein's engines.
     async () => times.bare.push(await byBareEngines(swarmCluster.lab, { ...bare, network })),
   ];
   for (let round = 0; round < rounds; round += 1) {
-    // The order changes, so that none always follows the same.
+    // Alternate the order to avoid bias from the preceding run.
     for (const run of round % 2 === 0 ? runs : [...runs.slice(0, 1), ...runs.slice(1).reverse()]) {
       await wait(cleanUpMs, new AbortController().signal);
       await run();
     }
     const [skein, swarm, engines] = [times.skein, times.swarm, times.bare].map((all) => all.at(-1)?.toFixed(2));
-    say(`Skein ${skein} s, Swarm ${swarm} s, engines alone ${engines} s`);
+    say(`Skein ${skein} s, Swarm ${swarm} s, bare engines ${engines} s`);
   }
   const beside = (name: string, others: readonly number[]): string => {
-    // Of each round, because whatever else the machine does disturbs all three of a round alike.
+    // Compute the ratio per round, because background load affects all three runs of a round equally.
     const ratios = times.skein.map((seconds, round) => seconds / (others[round] ?? Number.NaN));
     return `${name} ${quantile(others, 0.5).toFixed(2)} s, ratio ${quantile(ratios, 0.5).toFixed(2)} (${range(ratios)})`;
   };
   return {
     what: scenario.name,
     result: `${quantile(times.skein, 0.5).toFixed(2)} s`,
-    beside: `${beside("Swarm", times.swarm)}; ${beside("engines alone", times.bare)}`,
+    beside: `${beside("Swarm", times.swarm)}; ${beside("bare engines", times.bare)}`,
   };
 }
 
@@ -114,7 +122,7 @@ function toRunning(tasks: number, isOnOverlay: boolean): Scenario {
   };
 }
 
-/** As `docker stack deploy` does it: the network first, then one service after the other. */
+/** Deploys like `docker stack deploy`: the network first, then the services one at a time. */
 function stack(): Scenario {
   const services = [
     { name: "web", replicas: 3, port: 8080 },

@@ -5,7 +5,7 @@ import { until } from "../../deploy/tools/until.ts";
 import { labName, lab as skeinLab } from "../e2e/world.ts";
 import { benchImage, Rest } from "./rest.ts";
 
-/** A cluster that is asked through Docker's API, whoever answers it. */
+/** A Skein or Swarm cluster that is accessed through the Docker API. */
 export interface Cluster {
   readonly name: string;
   readonly lab: Lab;
@@ -14,7 +14,7 @@ export interface Cluster {
 
 export const skeinCluster: Cluster = { name: "Skein", lab: skeinLab, socketOf: (host) => host.skeinSocket };
 
-/** The same hosts and engines once more, in Docker's own swarm mode. */
+/** A second lab with the same hosts and engines, running Docker Swarm mode. */
 export const swarmCluster: Cluster = {
   name: "Docker Swarm",
   lab: new Lab(`${labName}swarm`),
@@ -23,7 +23,7 @@ export const swarmCluster: Cluster = {
 
 const swarmPort = 2377;
 
-/** Starts the engines of `swarmCluster`, and joins them to a swarm. */
+/** Starts the engines of `swarmCluster`, and joins them into a swarm. */
 export async function startSwarm({ images, steps = silentSteps }: Pick<UpOptions, "images" | "steps">): Promise<void> {
   const { lab } = swarmCluster;
   const needed = images.filter(({ name }) => name === benchImage);
@@ -31,7 +31,7 @@ export async function startSwarm({ images, steps = silentSteps }: Pick<UpOptions
   await steps.step("swarm", () => formSwarm(lab.nodes));
 }
 
-/** Asks the cluster's leader, so that no call is forwarded. */
+/** Connects to the cluster's leader, so that no request is forwarded. */
 export async function askLeader(cluster: Cluster): Promise<Rest> {
   const { lab, socketOf } = cluster;
   const found = await until({ what: `a leader of ${cluster.name}`, timeoutMs: 30_000 }, async () => {
@@ -49,7 +49,7 @@ async function formSwarm(hosts: readonly HostPlan[]): Promise<void> {
   const { JoinTokens } = (await once(first, (rest) => rest.must("GET", "/swarm"))) as {
     JoinTokens: { Manager: string; Worker: string };
   };
-  // One after the other, because each manager changes who must agree to the next.
+  // Join one at a time, because each new manager changes the quorum.
   for (const host of others) {
     const JoinToken = host.role === "manager" ? JoinTokens.Manager : JoinTokens.Worker;
     const body = { ...listening(host), RemoteAddrs: [`${first.address}:${swarmPort}`], JoinToken };
@@ -71,7 +71,7 @@ async function nodesOf(socket: string): Promise<readonly NodeAnswer[]> {
   const rest = new Rest(socket, 1);
   try {
     const { status, body } = await rest.ask("GET", "/nodes");
-    return status === 200 ? (body as readonly NodeAnswer[]) : []; // The shape of Docker's API.
+    return status === 200 ? (body as readonly NodeAnswer[]) : []; // The cast follows the Docker API's response type.
   } finally {
     await rest.close();
   }

@@ -6,8 +6,8 @@ import type { Row } from "./run.ts";
 const perRun = 600;
 
 /**
- * Measures service creates per second by number of clients, on the leader and through a follower. The services have no
- * replicas, so that only the control plane works.
+ * Measures service creates per second for each client count, on the leader and through a follower. The services have no
+ * replicas, so only the control plane is exercised.
  */
 export async function createsPerSecond(): Promise<readonly Row[]> {
   const leading = await leader();

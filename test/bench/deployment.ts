@@ -7,16 +7,13 @@ interface ServiceOptions {
   readonly name: string;
   readonly replicas: number;
   readonly port?: number;
-  /** The host that all of its tasks run on; by default, any. */
+  /** The host to run all tasks on. By default, any host. */
   readonly host?: string;
-  /** Counted up by an update that replaces every task. */
+  /** Incrementing this forces an update that replaces every task. */
   readonly version?: number;
 }
 
-/**
- * The services of one round and their network on a cluster, under a name of their own. The same requests go to every
- * cluster.
- */
+/** The services and network of one benchmark round, under a unique name. Every cluster receives the same requests. */
 export class Deployment {
   readonly #cluster: Cluster;
   readonly #name: string;
@@ -39,7 +36,7 @@ export class Deployment {
     return deployment;
   }
 
-  /** Creates the overlay network that later services are on. */
+  /** Creates the overlay network for the services created afterwards. */
   async createNetwork(Options: Readonly<Record<string, string>> = {}): Promise<void> {
     const made = await this.#rest.must("POST", "/networks/create", { Name: this.#name, Driver: "overlay", Options });
     this.#network = (made as { Id: string }).Id;
@@ -54,10 +51,10 @@ export class Deployment {
     await this.#rest.must("POST", `/services/${id}/update?version=${Version.Index}`, this.#spec(options));
   }
 
-  /** Waits until that many tasks of all services together run. */
+  /** Waits until the given number of tasks is running across all services. */
   async running(count: number): Promise<void> {
     await until({ what: `${count} running tasks`, timeoutMs: 180_000, everyMs: 20 }, async () => {
-      // Questions take processor time from the engines, which engines alone would not have to share.
+      // Polling takes CPU time from the engines, which would bias the comparison with bare engines.
       if (this.#starts.count < count) return false;
       const services = (await this.#rest.must("GET", `/services?status=true&filters=${this.#filter}`)) as {
         ServiceStatus: { RunningTasks: number };
@@ -66,10 +63,10 @@ export class Deployment {
     });
   }
 
-  /** Waits until the update is complete, and until none of the tasks that it replaced runs any more. */
+  /** Waits until the update has completed and all replaced tasks have stopped. */
   async updated(id: string, { replicas, version }: { replicas: number; version: number }): Promise<void> {
     const about = { timeoutMs: 180_000, everyMs: 20 };
-    await until({ ...about, what: "the end of the update" }, async () => {
+    await until({ ...about, what: "the update to complete" }, async () => {
       const { UpdateStatus } = (await this.#rest.must("GET", `/services/${id}`)) as {
         UpdateStatus?: { State: string };
       };
@@ -86,7 +83,7 @@ export class Deployment {
     });
   }
 
-  /** Removes everything, and waits until no engine has anything left of it. */
+  /** Removes everything, and waits until all engines have cleaned up. */
   async remove(): Promise<void> {
     this.#starts.close();
     const services = (await this.#rest.must("GET", `/services?filters=${this.#filter}`)) as { ID: string }[];
@@ -126,12 +123,12 @@ export class Deployment {
   #spec({ name, replicas, port, host, version = 0 }: ServiceOptions): object {
     return {
       Name: `${this.#name}-${name}`,
-      // The image is in every engine. Swarm asks no registry for an image that is named by its id, and Skein none
-      // with this label.
+      // Every engine already has the image. Swarm skips the registry for an image ID, and Skein skips it with this
+      // label.
       Labels: { bench: this.#name, "skein.pull": "missing" },
       Mode: { Replicated: { Replicas: replicas } },
       TaskTemplate: {
-        // What publishes a port listens on it, as Skein waits for that.
+        // A task with a published port must listen on it, because Skein waits for the port to open.
         ContainerSpec: {
           Image: this.#image,
           Command: port === undefined ? ["sleep", "100000"] : ["httpd", "-f", "-p", "80"],
@@ -141,7 +138,7 @@ export class Deployment {
         ...(host === undefined ? {} : { Placement: { Constraints: [`node.hostname==${host}`] } }),
         ...(this.#network === undefined ? {} : { Networks: [{ Target: this.#network }] }),
       },
-      // Tasks are replaced one after the other, as by default. The managers watch for no time after the last one.
+      // Replace tasks one at a time, which is the default, with a negligible monitor period.
       UpdateConfig: { Parallelism: 1, Order: "start-first", Monitor: 1_000_000 },
       ...(port === undefined ? {} : { EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: port }] } }),
     };

@@ -2,7 +2,7 @@ import { type ClientRequest, get } from "node:http";
 import { createInterface } from "node:readline";
 import type { Lab } from "../../deploy/lab/lab.ts";
 
-/** Counts the containers that a lab's engines start, by their events. */
+/** Counts container start events on a lab's engines. */
 export class EngineStarts {
   #count = 0;
   readonly #requests: ClientRequest[] = [];

@@ -5,13 +5,13 @@ import { Deployment } from "./deployment.ts";
 import { familySeconds, residentMb } from "./process-cost.ts";
 import type { Row } from "./run.ts";
 
-/** V8 compiles and collects garbage for a while after the last work. */
+/** V8 keeps compiling and collecting garbage for a while after the last activity. */
 const settleSeconds = 60;
-/** Long enough for all that is done once in a minute. */
+/** Long enough to include all work that runs once a minute. */
 const seconds = 120;
 const tasksOn: Readonly<Record<string, number>> = { w1: 20, w2: 2 };
 
-/** Measures the processor time and memory of every skeind while tasks run on an overlay, with published ports, and no client asks anything. */
+/** Measures the CPU and memory usage of each idle skeind while tasks with published ports run on an overlay network. */
 export async function idleCost(): Promise<readonly Row[]> {
   const deployment = await Deployment.on(skeinCluster, "idle");
   await deployment.createNetwork();

@@ -7,7 +7,7 @@ import type { Row } from "./run.ts";
 const leaderRounds = 7;
 const workerRounds = 5;
 
-/** Cuts the power of the leader's host, and measures the time until a write through another manager is acknowledged. */
+/** Powers off the leader's host, and measures the time until a write through another manager succeeds. */
 export async function leaderLoss(): Promise<readonly Row[]> {
   const times: number[] = [];
   for (let round = 0; round < leaderRounds; round += 1) {
@@ -20,7 +20,7 @@ export async function leaderLoss(): Promise<readonly Row[]> {
       const reply = await rest
         .ask("POST", "/services/create", serviceSpec(`loss-${round}`, 0), 3_000)
         .catch(() => undefined);
-      return reply?.status === 201 || reply?.status === 409; // 409: an earlier try was committed, its answer lost.
+      return reply?.status === 201 || reply?.status === 409; // 409 means that an earlier attempt was committed, but its response was lost.
     });
     times.push((realClock.monotonic() - started) / 1000);
     await rest.close();
@@ -31,7 +31,7 @@ export async function leaderLoss(): Promise<readonly Row[]> {
   return [row("leader lost → next write succeeds", times)];
 }
 
-/** Cuts the power of a worker with tasks, and measures the time until all of its tasks run elsewhere. */
+/** Powers off a worker, and measures the time until all its tasks are running on other nodes. */
 export async function workerLoss(): Promise<readonly Row[]> {
   const times: number[] = [];
   await docker("m1", "service", "create", "--quiet", "--name", "survivor", "--replicas", "5", ...sleeper);
@@ -39,7 +39,7 @@ export async function workerLoss(): Promise<readonly Row[]> {
     await docker("m1", "service", "update", "--quiet", "--force", "--update-parallelism", "0", "survivor");
     const started = realClock.monotonic();
     await lab.kill("w1");
-    await until({ what: "five tasks elsewhere", timeoutMs: 60_000, everyMs: 20 }, async () => {
+    await until({ what: "five tasks on other nodes", timeoutMs: 60_000, everyMs: 20 }, async () => {
       const running = [
         "ps",
         "survivor",

@@ -6,10 +6,11 @@ import { largeCluster } from "../../web/test/large-cluster.ts";
 import { buildPages, MemoryCluster, put } from "../../web/test/memory-cluster.ts";
 
 /*
- * Measures the pages with 1,000 services and 5,000 tasks, and what an open page costs the manager: node test/bench/pages.ts
+ * Benchmarks the dashboard with 1,000 services and 5,000 tasks, including the load that an open page puts on the
+ * manager. Usage: node test/bench/pages.ts
  */
 
-/** Runs in the page, and returns how long each frame took, the shortest first. */
+/** Runs in the browser, and returns the frame durations in ascending order. */
 const scrolling = `(async () => {
   const times = [];
   let before = performance.now();
@@ -44,8 +45,8 @@ try {
     await page.goto(origin + path);
     await page.getByRole("link", { name: "service-0", exact: true }).waitFor();
     const frames = await page.evaluate<number[]>(scrolling);
-    report(`${path}: a frame while scrolling, median`, frames[100] ?? 0, "ms");
-    report(`${path}: a frame while scrolling, slowest of 20`, frames[190] ?? 0, "ms");
+    report(`${path}: median frame time while scrolling`, frames[100] ?? 0, "ms");
+    report(`${path}: p95 frame time while scrolling`, frames[190] ?? 0, "ms");
     const managerBefore = process.cpuUsage();
     const pageBefore = await scriptSeconds(devtools);
     const changes = 20;
@@ -56,25 +57,31 @@ try {
     }
     const { user, system } = process.cpuUsage(managerBefore);
     report(
-      `${path}: the page works for a change`,
+      `${path}: browser CPU time per change`,
       (((await scriptSeconds(devtools)) - pageBefore) * 1_000) / changes,
       "ms",
     );
-    report(`${path}: processor time of the manager for a change`, (user + system) / 1_000 / changes, "ms");
+    report(`${path}: manager CPU time per change`, (user + system) / 1_000 / changes, "ms");
   }
   const managerBefore = process.cpuUsage();
   const pageBefore = await scriptSeconds(devtools);
-  await sleep(60_000); // The overview is open, and asks several times for what the nodes use.
+  await sleep(60_000); // The overview page is open and polls the nodes' resource usage several times.
   const { user, system } = process.cpuUsage(managerBefore);
-  report("an idle page costs the manager", ((user + system) / 1e6 / 60) * 100, "% of a core");
-  report("an idle page works", (((await scriptSeconds(devtools)) - pageBefore) / 60) * 100, "% of a core");
+  report("manager CPU usage with an idle page", ((user + system) / 1e6 / 60) * 100, "% of a core");
+  report(
+    "browser CPU usage of an idle page",
+    (((await scriptSeconds(devtools)) - pageBefore) / 60) * 100,
+    "% of a core",
+  );
 } finally {
   await browser.close();
   await cluster.stop();
   rmSync(pages, { recursive: true });
 }
 
-/** How long tasks of the page's own thread have taken, with what else the machine did meanwhile. */
+/**
+ * Returns the total task duration of the page's main thread. This is wall time, so it includes contention on the host.
+ */
 async function scriptSeconds(devtools: {
   send(method: "Performance.getMetrics"): Promise<{ metrics: { name: string; value: number }[] }>;
 }): Promise<number> {

@@ -2,18 +2,18 @@ import { readFileSync } from "node:fs";
 
 const ticksPerSecond = 100;
 
-/** Seconds of processor time that a process has used so far. */
+/** Returns the CPU seconds that a process has used. */
 export function processorSeconds(pid: number): number {
   const [user = 0, system = 0] = timesOf(pid);
   return (user + system) / ticksPerSecond;
 }
 
-/** The same with the time of the programs that it has started and that have ended. */
+/** Returns the CPU seconds of a process, including its exited child processes. */
 export function familySeconds(pid: number): number {
   return timesOf(pid).reduce((sum, ticks) => sum + ticks, 0) / ticksPerSecond;
 }
 
-/** Ticks in user mode and in the kernel, its own and then its children's. */
+/** Returns the user and system ticks of the process, followed by those of its children. */
 function timesOf(pid: number): readonly number[] {
   const fields = readFileSync(`/proc/${pid}/stat`, "utf8")
     .replace(/^.*\) /, "")

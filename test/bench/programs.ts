@@ -15,15 +15,16 @@ import { startedPrograms } from "./traced.ts";
 const host = "w1";
 const idleTasks = 20;
 const idleSeconds = 60;
-/** What follows the removal of a task: the search for drift, and the removal of a network that no task needs. */
+/** Time for the work that follows a task's removal: the drift check, and the removal of the unused network. */
 const afterwardsMs = 5_000;
 
 /**
- * Counts the programs that are started on one worker for one task, and while nothing changes; and measures the processor
- * time of its skeind meanwhile. Needs strace.
+ * Counts the processes that a worker starts for one task and while idle, and measures the CPU time of its skeind.
+ * Requires strace.
  */
 export async function programs(): Promise<readonly Row[]> {
-  if ((await attempt(["strace", "-V"])).code !== 0) throw new Error("needs strace (on Debian: apt-get install strace)");
+  if ((await attempt(["strace", "-V"])).code !== 0)
+    throw new Error("strace is required (on Debian: apt-get install strace)");
   return [...(await forOneTask(false)), ...(await forOneTask(true)), ...(await whileIdle())];
 }
 
@@ -36,7 +37,7 @@ async function forOneTask(isOnOverlay: boolean): Promise<readonly Row[]> {
   await deployment.remove();
   await pause(afterwardsMs);
   const where = isOnOverlay ? "the first task of an overlay" : "a task without a network";
-  return Promise.all(traces.map((trace) => trace.end(`programs of ${trace.name} for ${where}`)));
+  return Promise.all(traces.map((trace) => trace.end(`processes started by ${trace.name} for ${where}`)));
 }
 
 async function whileIdle(): Promise<readonly Row[]> {
@@ -46,7 +47,7 @@ async function whileIdle(): Promise<readonly Row[]> {
   await deployment.running(idleTasks);
   await pause(afterwardsMs);
   const { pid } = skeind();
-  // The processor's time is measured first, because strace makes everything slower.
+  // Measure the CPU time first, because strace slows everything down.
   const before = { own: processorSeconds(pid), all: familySeconds(pid) };
   await pause(idleSeconds * 1_000);
   const percent = (seconds: number): string => `${((seconds / idleSeconds) * 100).toFixed(2)} %`;
@@ -54,10 +55,10 @@ async function whileIdle(): Promise<readonly Row[]> {
   const all = percent(familySeconds(pid) - before.all);
   const trace = await traceOf("skeind", pid);
   await pause(idleSeconds * 1_000);
-  const started = trace.end(`programs of skeind in ${idleSeconds} idle seconds, ${idleTasks} tasks`);
+  const started = trace.end(`processes started by skeind in ${idleSeconds} idle seconds, ${idleTasks} tasks`);
   await deployment.remove();
   return [
-    { what: `idle worker with ${idleTasks} tasks`, result: all, beside: `of one core; ${own} without its programs` },
+    { what: `idle worker with ${idleTasks} tasks`, result: all, beside: `of one core; ${own} without child processes` },
     await started,
   ];
 }
@@ -67,7 +68,7 @@ interface Trace {
   end(what: string): Promise<Row>;
 }
 
-/** Follows a process of this lab, and all that it starts. */
+/** Traces a lab process and all its children. */
 async function traceOf(name: string, pid: number): Promise<Trace> {
   const file = `${lab.host(host).stateDirectory}/strace-${name}`;
   const flags = ["-f", "-z", "-s", "200", "-e", "trace=execve", "-o", file, "-p", String(pid)];
@@ -77,11 +78,11 @@ async function traceOf(name: string, pid: number): Promise<Trace> {
     said += text;
   });
   const ended = new Promise<void>((resolve) => child.on("close", () => resolve()));
-  await until({ what: `strace to follow ${name}`, timeoutMs: 10_000 }, async () => said.includes("attached"));
+  await until({ what: `strace to attach to ${name}`, timeoutMs: 10_000 }, async () => said.includes("attached"));
   return {
     name,
     async end(what) {
-      child.kill("SIGINT"); // Lets go of the process, which goes on.
+      child.kill("SIGINT"); // Detaches strace. The traced process keeps running.
       await ended;
       const counts = startedPrograms(readFileSync(file, "utf8"));
       rmSync(file);
@@ -94,13 +95,13 @@ async function traceOf(name: string, pid: number): Promise<Trace> {
 function daemons(): readonly { readonly name: string; readonly pid: number }[] {
   const { engine, all } = findHostProcesses(readProcesses(), lab.host(host));
   const containerd = all.find(({ argv }) => basename(argv[0] ?? "") === "containerd");
-  if (engine === undefined || containerd === undefined) throw new Error(`the engine of ${host} does not run`);
+  if (engine === undefined || containerd === undefined) throw new Error(`Docker Engine is not running on ${host}`);
   return [skeind(), { name: "dockerd", pid: engine.pid }, { name: "containerd", pid: containerd.pid }];
 }
 
 function skeind(): { readonly name: string; readonly pid: number } {
   const { agent } = findHostProcesses(readProcesses(), lab.host(host));
-  if (agent === undefined) throw new Error(`skeind of ${host} does not run`);
+  if (agent === undefined) throw new Error(`skeind is not running on ${host}`);
   return { name: "skeind", pid: agent.pid };
 }
 

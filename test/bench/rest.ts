@@ -1,8 +1,8 @@
 import { Pool } from "undici";
 
 /**
- * A client that keeps its connections, so that the cluster is measured and not the dialling. Clients share the machine
- * with what they measure, and this one takes less than half the processor time of Node's own HTTP client.
+ * An HTTP client with persistent connections, so that connection setup is not measured. Clients share the host with the
+ * cluster, and this client uses less than half the CPU time of Node's built-in client.
  */
 export class Rest {
   readonly #pool: Pool;
@@ -11,9 +11,7 @@ export class Rest {
     this.#pool = new Pool("http://localhost", { connections, socketPath });
   }
 
-  /**
-   * Returns the status and the parsed body. Rejects if the connection fails, or if nothing comes within `timeoutMs`.
-   */
+  /** Returns the status and the parsed body. Rejects if the connection fails or the request exceeds `timeoutMs`. */
   async ask(
     method: "GET" | "POST" | "DELETE",
     path: string,
@@ -27,7 +25,7 @@ export class Rest {
     return { status: answer.statusCode, body: text === "" ? undefined : JSON.parse(text) };
   }
 
-  /** Like `ask`, but throws unless the status is a success. */
+  /** Like `request`, but throws unless the status indicates success. */
   async must(method: "GET" | "POST" | "DELETE", path: string, body?: object): Promise<unknown> {
     const reply = await this.ask(method, path, body);
     if (reply.status >= 300) throw new Error(`${method} ${path}: ${reply.status} ${JSON.stringify(reply.body)}`);

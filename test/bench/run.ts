@@ -16,10 +16,10 @@ import { timeToRunning } from "./running.ts";
 import { throughput } from "./throughput.ts";
 
 /*
- * `npm run bench`: the figures of docs/internals/benchmarks.md, measured in one run on a lab of three managers and two workers.
- * Ratios within the run are what counts; absolute figures depend on the machine. Nothing here has a pass or a fail.
- * Words choose the measures whose name has one of them: `-- loss`, `-- swarm`, `-- "swarm: 10"`. Comparisons with Docker
- * Swarm take `rounds=5` as well.
+ * `npm run bench` measures the results in docs/internals/benchmarks.md on a lab of three managers and two workers.
+ * Absolute values depend on the host, so only ratios within a run are meaningful. There are no pass or fail thresholds.
+ * Arguments select benchmarks by name: `-- loss`, `-- swarm`, `-- "swarm: 10"`. Comparisons with Docker Swarm also
+ * accept `rounds=5`.
  */
 
 export interface Row {
@@ -28,7 +28,7 @@ export interface Row {
   readonly beside: string;
 }
 
-/** Returns its rows of the table. It can describe its progress in a few words. */
+/** A benchmark that returns its table rows. It can report progress through the callback. */
 export type Measure = (say: (words: string) => void) => Promise<readonly Row[]>;
 export type Measures = readonly (readonly [string, Measure])[];
 
@@ -46,14 +46,15 @@ const own: Measures = [
   ["programs", programs],
 ];
 const besides: Measures = [...besideSwarm(rounds), ["swarm: throughput", throughput(rounds)]];
-if (!Number.isInteger(rounds) || rounds < 1) refuse("rounds: a whole number from 1, as in rounds=3");
+if (!Number.isInteger(rounds) || rounds < 1) refuse("rounds must be a positive integer, for example rounds=3");
 for (const word of wanted) {
   const names = [...own, ...besides].map(([name]) => name);
-  if (!names.some((name) => name.includes(word))) refuse(`no measure has "${word}" in its name: ${names.join("; ")}`);
+  if (!names.some((name) => name.includes(word)))
+    refuse(`no benchmark name contains "${word}"; available: ${names.join("; ")}`);
 }
 await setUp(steps, [requirements.wg, requirements.wireguard]);
 const images = await steps.step("demo images", buildDemoImages);
-// What is measured is the program that machines install, not its sources.
+// Benchmark the built binary that users install, not the sources.
 await steps.step("build", () => run(["sh", `${root}/deploy/run`, "build"]));
 process.env["SKEIN_LAB_SKEIND"] ??= `${root}/dist/skein/bin/skeind`;
 const downAll = (): Promise<void> => swarmCluster.lab.down().finally(() => lab.down());
@@ -62,7 +63,7 @@ try {
   await lab.up({ managers: 3, workers: 2, agents: true, images, steps });
   const rows = [...(await taken(own.filter(isWanted)))];
   const comparisons = besides.filter(isWanted);
-  // The second lab comes up only now, so that it disturbs none of the measures above.
+  // Start the second lab only now, so that it does not affect the benchmarks above.
   if (comparisons.length > 0) await startSwarm({ images, steps });
   rows.push(...(await taken(comparisons)));
   print(rows);
@@ -82,7 +83,7 @@ function refuse(why: string): never {
 async function taken(measures: Measures): Promise<readonly Row[]> {
   const rows: Row[] = [];
   for (const [name, measure] of measures) {
-    // A measurement that fails is reported in the table; the others are still worth having.
+    // A failed benchmark is reported in the table, and the remaining benchmarks still run.
     const failed = (error: unknown): readonly Row[] => [
       { what: name, result: "failed", beside: getErrorMessage(error) },
     ];
@@ -94,7 +95,7 @@ async function taken(measures: Measures): Promise<readonly Row[]> {
 function print(rows: readonly Row[]): void {
   const width = (key: keyof Row): number => Math.max(...rows.map((row) => row[key].length), key.length);
   console.log();
-  for (const row of [{ what: "what", result: "result", beside: "beside" }, ...rows]) {
+  for (const row of [{ what: "benchmark", result: "result", beside: "details" }, ...rows]) {
     console.log(`${row.what.padEnd(width("what"))}  ${row.result.padStart(width("result"))}  ${row.beside}`.trimEnd());
   }
 }

@@ -8,8 +8,8 @@ import type { Row } from "./run.ts";
 const rounds = 3;
 
 /**
- * Measures the time from `service create` until every task runs, beside the same number of create and start calls on
- * the bare engines.
+ * Measures the time from `service create` until all tasks are running, compared with the same create and start calls on
+ * bare engines.
  */
 export async function timeToRunning(): Promise<readonly Row[]> {
   const rows: Row[] = [];
@@ -25,7 +25,7 @@ export async function timeToRunning(): Promise<readonly Row[]> {
     rows.push({
       what: `${tasks} tasks on five nodes to running`,
       result: `${median(ours).toFixed(2)} s`,
-      beside: `engines alone ${median(raw).toFixed(2)} s, ratio ${ratio.toFixed(2)}`,
+      beside: `bare engines ${median(raw).toFixed(2)} s, ratio ${ratio.toFixed(2)}`,
     });
   }
   return rows;

@@ -4,7 +4,8 @@ import { printTable } from "./scheduler/table.ts";
 import { Bench, large, operations, small as smallest, type TurnsRow } from "./scheduler/turns.ts";
 
 /*
- * `npm run bench:scheduler [-- place|turn] [-- small]`: what the leader's turns cost, without Raft and without sockets.
+ * `npm run bench:scheduler [-- place|turn] [-- small]` measures the cost of the leader's planning cycles, without Raft
+ * or sockets.
  */
 
 const words = process.argv.slice(2);
@@ -14,11 +15,11 @@ const small = words.includes("small");
 
 if (wants("place")) {
   console.log(`
-placing: every task waits in a row of the store; afterwards every task has its node there
-  scheduled: decided and applied, as swarmkit's benchmark of its scheduler measures (its figures: known, not measured here)
-  turns: the same with each turn as the bytes of an entry, encoded and applied: all that a leader does but Raft
-  seconds on the clock, and cpu on this thread: the clock alone is slow on a machine that has other work to do`);
-  measurePlacing({ nodes: 1_000, tasks: 10_000, picky: true }); // Warm-up: a running leader has compiled code.
+placement: all tasks start as pending rows in the store, and end up assigned to nodes
+  scheduled: planned and applied, as in swarmkit's scheduler benchmark (its results are reference values, not measured here)
+  turns: the same, but each planning cycle is also encoded as an entry, which is all of a leader's work except Raft
+  times are wall clock seconds and this thread's CPU seconds; wall clock time is inflated on a busy host`);
+  measurePlacing({ nodes: 1_000, tasks: 10_000, picky: true }); // Warm up the JIT compiler, as on a long-running leader.
   const cases = placingCases.filter(({ nodes }) => !small || nodes <= 1_000);
   const rows = cases.map(measurePlacing).map(({ what, tasks, scheduling, turns, known, verdict }) => ({
     what,
@@ -34,8 +35,8 @@ placing: every task waits in a row of the store; afterwards every task has its n
     result: verdict,
   }));
   printTable(rows);
-  console.log(`peak memory of all that: ${Math.round(process.resourceUsage().maxRSS / 1_024)} MB`);
-  console.log("\nfinding places alone, without rows and entries");
+  console.log(`peak memory: ${Math.round(process.resourceUsage().maxRSS / 1_024)} MB`);
+  console.log("\nnode selection only, without rows or entries");
   const pure = cases.filter(({ picky, tasks, nodes }) => !picky && tasks / nodes <= 100);
   const alone = pure.map(({ nodes, tasks }) => ({ nodes, tasks, ...measurePure(nodes, tasks) }));
   printTable(
@@ -49,7 +50,9 @@ placing: every task waits in a row of the store; afterwards every task has its n
 }
 
 if (wants("turn")) {
-  console.log("\nturns: 10,000 services, 110,000 tasks, 1,000 nodes beside 100 services, 1,000 tasks, 10 nodes");
+  console.log(
+    "\nplanning cycles: 10,000 services, 110,000 tasks, 1,000 nodes compared with 100 services, 1,000 tasks, 10 nodes",
+  );
   const benches = { large: new Bench(large), small: new Bench(smallest) };
   const rows: Record<string, string>[] = [];
   for (const [what, operation] of Object.entries(operations)) {

@@ -1,17 +1,17 @@
 import { existsSync, mkdirSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** Short, so that the group is slow all the time, instead of running at full speed and standing still by turns. */
+/** A short period throttles the group evenly, instead of alternating between full speed and long pauses. */
 const periodUs = 20_000;
-/** High, so that the group gets all that its quota allows, whatever else the machine does. */
+/** A high weight ensures that the group gets its full quota, regardless of other load on the host. */
 const weightFactor = 10;
 const emptyWithinMs = 10_000;
 
-/** A control group, whose processes together get as much processor time as `cores` processors have, and no more. */
+/** A cgroup that limits its processes to a total of `cores` CPUs. */
 export class StarvedGroup {
   readonly #folder: string;
 
-  /** Throws if this process may not create control groups. */
+  /** Throws if this process is not allowed to create cgroups. */
   constructor(name: string, cores: number) {
     const root = "/sys/fs/cgroup";
     const isOld = existsSync(join(root, "cpu/cpu.shares"));
@@ -36,8 +36,8 @@ export class StarvedGroup {
   }
 
   /**
-   * Removes the group; its processes must have been killed. This blocks the thread, because a process that is exiting
-   * cannot wait in any other way.
+   * Removes the cgroup. Its processes must already have been killed. This blocks the thread, because an exit handler
+   * cannot wait asynchronously.
    */
   remove(): void {
     for (const end = performance.now() + emptyWithinMs; ; Atomics.wait(still, 0, 0, 20)) {

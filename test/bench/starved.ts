@@ -20,10 +20,10 @@ import { quantile, Rest } from "./rest.ts";
 import { StarvedGroup } from "./starved-group.ts";
 
 /*
- * npm run bench:starved [-- --minutes 10] [--cores N] [--busy 40] [--payloads]: five complete managers, each in a
- * process of its own, share their processors with forty busy processes per processor. One client per manager writes now
- * and then; with --payloads another client also creates configs and secrets as large as they may be. Needs root,
- * because the processes get a control group, so that the rest of the machine can be left alone (--cores).
+ * Usage: npm run bench:starved [-- --minutes 10] [--cores N] [--busy 40] [--payloads]. Runs five complete manager
+ * processes that compete with forty busy processes per CPU. One client per manager writes periodically. With
+ * --payloads, another client creates configs and secrets of the maximum size. Requires root, because --cores uses a
+ * cgroup to leave the rest of the host unaffected.
  */
 
 interface Manager {
@@ -45,7 +45,7 @@ const managersCount = 5;
 const writeEveryMs = 2_000;
 const payloadEveryMs = 3_000;
 const answerMs = 60_000;
-/** Slower writes are counted: a user hardly notices a shorter wait. */
+/** Writes slower than this are counted. A user would hardly notice a shorter delay. */
 const slowMs = 2_000;
 
 const { values } = parseArgs({
@@ -63,7 +63,7 @@ const busy = Math.round(cores * Number(values.busy));
 exitOnSignals();
 const workshop = new Workshop("skein-starved-");
 const group = new StarvedGroup(`skein-starved-${process.pid}`, cores);
-// Registered after the workshop's own listener, which kills the processes: the group must be empty.
+// Registered after the exit handler that kills the processes, because the cgroup must be empty.
 process.on("exit", () => group.remove());
 
 const waits: number[] = [];
@@ -82,7 +82,7 @@ await Promise.all(values.payloads ? [...clients, repeat(payloadEveryMs, writePay
 clearInterval(progress);
 const used = managers.map(({ process: { pid } }, at) => processorSeconds(pid) - (before[at] ?? 0));
 process.stdout.write(`${minutes} minutes, ${busy} busy processes, ${cores} cores: ${told()}
-processor time of the managers: ${used.map((seconds) => `${seconds.toFixed(0)} s`).join(", ")}
+manager CPU time: ${used.map((seconds) => `${seconds.toFixed(0)} s`).join(", ")}
 `);
 for (const [why, count] of failures) process.stdout.write(`  ${count} × ${why}\n`);
 process.exit();
@@ -97,11 +97,11 @@ function told(): string {
   const slow = waits.filter((ms) => ms > slowMs).length;
   const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
   return [
-    `changes of leader: ${elections}`,
-    `nodes thought to be down: ${down}`,
+    `leader changes: ${elections}`,
+    `nodes marked down: ${down}`,
     `writes: ${waits.length}, failed: ${failed}, slower than ${seconds(slowMs)}: ${slow}`,
     `median ${seconds(quantile(waits, 0.5))}, longest ${seconds(Math.max(...waits))}`,
-    ...(values.payloads ? [`large payloads made: ${payloads}`] : []),
+    ...(values.payloads ? [`large secrets and configs created: ${payloads}`] : []),
   ].join("; ");
 }
 
@@ -110,7 +110,7 @@ async function startManagers(): Promise<readonly Manager[]> {
   for (let number = 1; number <= managersCount; number += 1) started.push(await startManager(`m${number}`));
   const first = assertPresent(started[0], "the first manager");
   await first.rest.must("POST", "/swarm/init", {});
-  // The cast holds because our own API answers so.
+  // The cast follows the API's response type.
   const { JoinTokens } = (await first.rest.must("GET", "/swarm")) as { JoinTokens: { Manager: string } };
   for (const { rest } of started.slice(1)) {
     await rest.must("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: JoinTokens.Manager });
@@ -134,7 +134,7 @@ async function startManager(name: string): Promise<Manager> {
   return { name, address, process: child, rest: new Rest(socket, 8), logFile };
 }
 
-/** Starts a process that keeps a processor busy. It ends with this process, however this one ends. */
+/** Starts a process that keeps a CPU busy. It exits when this process exits, for any reason. */
 function keepBusy(): void {
   const loop = `while kill -0 ${process.pid}; do i=0; while [ $i -lt 1000000 ]; do i=$((i + 1)); done; done`;
   const child = spawn("sh", ["-c", loop], { stdio: "ignore" });
@@ -142,7 +142,7 @@ function keepBusy(): void {
   if (child.pid !== undefined) group.add(child.pid);
 }
 
-/** Repeats `work` until the time is over, and waits for the last call. */
+/** Repeats `work` until the time is up, and waits for the last call. */
 async function repeat(everyMs: number, work: () => Promise<unknown>): Promise<void> {
   while (!over.aborted) {
     await work();
@@ -154,7 +154,7 @@ async function write({ rest }: Manager, config: object, path = "/configs/create"
   const begun = performance.now();
   try {
     const { status, body } = await rest.ask("POST", path, config, answerMs);
-    // The cast holds because our own API answers so.
+    // The cast follows the API's response type.
     const { ID, message } = body as { ID?: string; message?: string };
     if (status >= 300) count(`${status} ${message}`);
     return ID;
@@ -174,7 +174,7 @@ async function writePayload(): Promise<void> {
   const id = await write(manager, payload(bytes - 1), `/${kind}/create`);
   if (id === undefined) return;
   payloads += 1;
-  // The removal is not measured, and may fail: what stays only costs memory.
+  // The removal is not measured and may fail. A leftover object only costs memory.
   await manager.rest.ask("DELETE", `/${kind}/${id}`, undefined, answerMs).catch(() => undefined);
 }
 
@@ -191,7 +191,7 @@ function count(why: string): void {
 }
 
 function linesOf(file: string): readonly LogLine[] {
-  // The cast holds because our own logger writes such lines.
+  // The cast follows the logger's output format.
   return readFileSync(file, "utf8")
     .split("\n")
     .filter(Boolean)
@@ -201,6 +201,6 @@ function linesOf(file: string): readonly LogLine[] {
 function positive(name: string, text: string): number {
   const number = Number(text);
   if (number > 0) return number;
-  process.stderr.write(`--${name} must be a number above 0, and is ${text}\n`);
+  process.stderr.write(`--${name} must be a positive number, got ${text}\n`);
   process.exit(2);
 }

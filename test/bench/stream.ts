@@ -3,14 +3,14 @@ import { readFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
 
 /*
- * One TCP stream. Without arguments this is the sender, which serves one connection as fast as it can. With an address and seconds it is
- * the receiver, which prints a StreamReport.
+ * Runs one end of a TCP stream. Without arguments it is the sender, which writes to one connection as fast as possible.
+ * With an address and a duration it is the receiver, which prints a StreamReport.
  */
 
 export interface StreamReport {
   readonly bytes: number;
   readonly seconds: number;
-  /** Of the whole machine, because the kernel does most of the work outside of any process. */
+  /** The CPU time of the whole host, because the kernel does most of the work outside any process. */
   readonly processorSeconds: number;
 }
 
@@ -24,7 +24,7 @@ function send(): void {
   const server = createServer((socket) => {
     server.close();
     const write = (error?: Error | null): void => void (error ?? socket.write(buffer, write));
-    socket.on("error", () => {}); // The receiver hangs up when its time is over.
+    socket.on("error", () => {}); // The receiver disconnects when its time is up.
     write();
   });
   server.listen(port, "0.0.0.0", () => console.log("listening"));

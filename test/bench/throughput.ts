@@ -11,13 +11,16 @@ import type { StreamReport } from "./stream.ts";
 const streamSeconds = 5;
 const stream = [process.execPath, `${import.meta.dirname}/stream.ts`];
 
-/** One end of a stream: its address, and the words that run a program there. */
+/** One end of a stream: its address, and the command prefix that runs a process there. */
 interface End {
   readonly address: string;
   readonly enter: readonly string[];
 }
 
-/** TCP from w1 to w2 over each kind of overlay in turns, beside a VXLAN between the bare hosts. */
+/**
+ * Measures TCP throughput from w1 to w2 over each kind of overlay network, compared with a plain VXLAN between the
+ * hosts.
+ */
 export function throughput(rounds: number): Measure {
   return async (say) => {
     const [bare, plain, encrypted, swarm]: [StreamReport[], StreamReport[], StreamReport[], StreamReport[]] = [
@@ -37,7 +40,7 @@ export function throughput(rounds: number): Measure {
     return [
       rowOf("a bare VXLAN", bare, {}),
       rowOf("Swarm's overlay", swarm, { "bare VXLAN": bare }),
-      rowOf("a plain overlay", plain, { "bare VXLAN": bare, Swarm: swarm }),
+      rowOf("an unencrypted overlay", plain, { "bare VXLAN": bare, Swarm: swarm }),
       rowOf(`an encrypted overlay (${wireguard})`, encrypted, { plain, Swarm: swarm }),
     ];
   };
@@ -52,9 +55,9 @@ function rowOf(what: string, own: Reports, others: Readonly<Record<string, Repor
   const ratios = Object.entries(others).map(([name, reports]) => {
     const ratio = (figure: typeof cost): string =>
       median(own.map((report, round) => figure(report) / (reports.map(figure)[round] ?? Number.NaN)));
-    return `to ${name}: throughput ${ratio(gigabits)}, processor ${ratio(cost)}`;
+    return `relative to ${name}: throughput ${ratio(gigabits)}, CPU ${ratio(cost)}`;
   });
-  const beside = [`${median(own.map(cost))} processor s/GB`, ...ratios].join("; ");
+  const beside = [`${median(own.map(cost))} CPU s/GB`, ...ratios].join("; ");
   return { what: `TCP over ${what}`, result: `${median(own.map(gigabits))} Gbit/s`, beside };
 }
 
@@ -86,7 +89,7 @@ async function taskOn({ lab }: Cluster, host: string): Promise<End> {
   }
 }
 
-/** On Swarm's hosts, because skeind looks at what changes on its own. */
+/** Uses Swarm's hosts, because skeind reacts to network changes on Skein's hosts. */
 async function overBareVxlan(): Promise<StreamReport> {
   const { lab } = swarmCluster;
   const end = async (host: string, other: string, address: string): Promise<End> => {
@@ -107,7 +110,7 @@ async function measure(from: End, to: End): Promise<StreamReport> {
   try {
     await once(sender.stdout, "readable");
     const { stdout } = await run([...to.enter, ...stream, from.address, `${streamSeconds}`]);
-    return JSON.parse(stdout) as StreamReport; // stream.ts printed it.
+    return JSON.parse(stdout) as StreamReport; // The cast follows the output of stream.ts.
   } finally {
     sender.kill();
   }

@@ -1,7 +1,7 @@
-/** How often each program was started, by what `strace -f -z -e trace=execve` has written. The most frequent comes first. */
+/** Counts how often each command was started in the output of `strace -f -z -e trace=execve`, most frequent first. */
 export function startedPrograms(trace: string): readonly (readonly [string, number])[] {
   const counts = new Map<string, number>();
-  // The name that it is called by, because daemons start themselves anew, from /proc/self/exe, under other names.
+  // Use argv[0], because daemons re-execute /proc/self/exe under other names.
   for (const [, path = ""] of trace.matchAll(/\bexecve\("[^"]*", \["([^"]*)"/g)) {
     const name = path.slice(path.lastIndexOf("/") + 1);
     counts.set(name, (counts.get(name) ?? 0) + 1);

@@ -4,7 +4,10 @@ import { UsageCollector } from "../../manager/io/usage-collector.ts";
 import { minuteMs, UsageHistory } from "../../model/usage/history.ts";
 import { buildUsage } from "../../model/usage/track.ts";
 
-/* What a day of 5,000 tasks on 100 nodes costs the leader, without the network: node --expose-gc test/bench/usage.ts */
+/*
+ * Measures the leader's cost for a day of usage history of 5,000 tasks on 100 nodes, excluding the network. Usage: node
+ * --expose-gc test/bench/usage.ts
+ */
 
 let now = 1_800_000_004_000;
 const history = new UsageHistory();
@@ -35,13 +38,13 @@ const collector = new UsageCollector({
 
 const before = await heldBytes();
 await measure("a new leader's first minute", 1, () => collector.collect());
-await measure("each further minute", 30, () => {
+await measure("each subsequent minute", 30, () => {
   passMinute();
   reply = JSON.stringify({ now, series: history.pack(now - minuteMs) });
   return collector.collect();
 });
 console.log(`memory: ${(((await heldBytes()) - before) / 1e6).toFixed(1)} MB`);
-await measure("the day of a service with 100 tasks", 10, () =>
+await measure("a one-day chart of a service with 100 tasks", 10, () =>
   collector.chart({ service: asId(used[0]?.service ?? "") }, "day"),
 );
 
@@ -49,13 +52,13 @@ async function measure(what: string, rounds: number, work: () => Promise<unknown
   const started = process.cpuUsage();
   for (let round = 0; round < rounds; round += 1) await work();
   const { user, system } = process.cpuUsage(started);
-  console.log(`${what}: ${((user + system) / 1_000 / rounds).toFixed(0)} ms of processor time`);
+  console.log(`${what}: ${((user + system) / 1_000 / rounds).toFixed(0)} ms of CPU time`);
 }
 
 async function heldBytes(): Promise<number> {
   if (globalThis.gc === undefined) throw new Error("start node with --expose-gc");
   globalThis.gc();
-  await setImmediate(); // Buffers are freed after the collection that finds them.
+  await setImmediate(); // Buffers are freed only after the garbage collection that finds them.
   globalThis.gc();
   const { heapUsed, arrayBuffers } = process.memoryUsage();
   return heapUsed + arrayBuffers;

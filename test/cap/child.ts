@@ -2,10 +2,12 @@ import { writeSync } from "node:fs";
 import type { HardCase } from "./hard-case.ts";
 import { tryHard } from "./hard-case.ts";
 
-/* The process that overruns() starts: tries the hard cases of a module from the given one on, and reports progress. */
+/*
+ * The child process of findOverruns(). It runs a module's stress cases from the given index, and reports its progress.
+ */
 
 const [table = "", first = "0"] = process.argv.slice(2);
-// The cast holds because overruns() asks for modules with `hardCases`.
+// The cast is safe because the parent passes only modules that export `stressCases`.
 const { hardCases } = (await import(table)) as { readonly hardCases: readonly HardCase[] };
 for (const [at, hard] of [...hardCases.entries()].slice(Number(first))) {
   const wrong = await tryHard(hard, (attempt) => tell({ at, attempt }));
@@ -13,7 +15,7 @@ for (const [at, hard] of [...hardCases.entries()].slice(Number(first))) {
 }
 tell({ over: true });
 
-/** Writes synchronously, or the last attempt before a crash would be unknown. */
+/** Writes synchronously. Otherwise the last attempt before a crash would be lost. */
 function tell(news: object): void {
   writeSync(1, `${JSON.stringify(news)}\n`);
 }

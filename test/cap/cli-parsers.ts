@@ -25,8 +25,8 @@ import { commaFields, nearest, shellWords } from "../../cli/text/words.ts";
 import type { HardCase } from "./hard-case.ts";
 
 /**
- * Linux starts no program with an argument of 131,072 characters. Texts are also tried at ten times this length, which
- * is four times that.
+ * Linux rejects an argument of 131,072 characters. Inputs are also tried at ten times this length, which is about four
+ * times that limit.
  */
 const argumentLength = 50_000;
 const setting = { directory: "/", variables: { A: "a", LONG: "long ".repeat(10_000) }, readText: () => undefined };
@@ -35,7 +35,7 @@ type Rows = Readonly<Record<string, (text: string) => unknown>>;
 
 const flags: Rows = Object.fromEntries(
   Object.entries({ bytes, cpus, duration, ratio, text, whole }).map(([name, flag]): [string, HardCase["parse"]] => [
-    `a flag of ${name}`,
+    `a ${name} flag`,
     (given) => flag("", "f").read(given, undefined),
   ]),
 );
@@ -71,11 +71,11 @@ const files: Rows = {
   "an env_file": (given) => lastWins(envFileLines(given, { A: "a" }, "env")),
 };
 
-/** Parsers of what daemons answer. */
+/** Parsers for daemon responses. */
 const answers: Rows = {
   "log frames": (given) => frameReader()(Buffer.from(given)),
   "a log message": (given) => [parseLogLine(given, false), parseLogLine(given, true)],
-  "a text for a terminal": (given) => [visible(given), visibleLine(given), visibleLog(given), quoted(given)],
+  "terminal output": (given) => [visible(given), visibleLine(given), visibleLog(given), quoted(given)],
   "a table": (given) => alignColumns(given.split("\n")),
 };
 
@@ -87,28 +87,28 @@ function compose(given: string, readText: (path: string) => string | undefined =
   return loadCompose({ ...setting, readText, files: [{ name: "compose.yml", text: given }], stack: "s" });
 }
 
-/** Short texts that cause much work. Each function makes the line with a given number, from 1 on. */
+/** Short inputs that cause a lot of work. Each function generates the line with the given 1-based number. */
 const lines: Readonly<Record<string, (line: number) => string>> = {
-  "anchors of anchors": (line) => `x-${line}: &a${line} [${`*a${line - 1}, `.repeat(9)}]`,
-  "merge keys in a row": (line) => `x-${line}: &a${line} { <<: *a${line - 1}, k${line}: 1 }`,
-  "merge keys twice in a row": (line) => `x-${line}: &a${line} { <<: [*a${line - 1}, *a${line - 1}] }`,
-  "one anchor everywhere": (line) => `x-${line}: { <<: *a0, k${line}: *a0 }`,
+  "nested anchors": (line) => `x-${line}: &a${line} [${`*a${line - 1}, `.repeat(9)}]`,
+  "chained merge keys": (line) => `x-${line}: &a${line} { <<: *a${line - 1}, k${line}: 1 }`,
+  "doubly chained merge keys": (line) => `x-${line}: &a${line} { <<: [*a${line - 1}, *a${line - 1}] }`,
+  "one anchor used everywhere": (line) => `x-${line}: { <<: *a0, k${line}: *a0 }`,
   "unknown keys": (line) => `wrong${line}: 1`,
-  "equal keys": () => "wrong: 1",
+  "duplicate keys": () => "wrong: 1",
 };
 
 const services: typeof lines = {
-  "services that wait in a row": (line) => `s${line}: { image: a, depends_on: [s${line - 1}] }`,
-  "services that extend in a row": (line) => `s${line}: { extends: s${line - 1}, environment: { E${line}: 1 } }`,
+  "chained depends_on": (line) => `s${line}: { image: a, depends_on: [s${line - 1}] }`,
+  "chained extends": (line) => `s${line}: { extends: s${line - 1}, environment: { E${line}: 1 } }`,
   "services that extend one file": (line) => `s${line}: { extends: { file: /0, service: s0 } }`,
   "published ranges": (line) => `s${line}: { image: a, ports: ["1-65535:1-65535"] }`,
-  "variables that are not there": (line) => `s${line}: { image: "$NO${line}" }`,
+  "unset variables": (line) => `s${line}: { image: "$NO${line}" }`,
   "long variables": (line) => `s${line}: { image: "${"$LONG".repeat(9)}" }`,
 };
 
 /**
- * A case that calls `make` with the length of the text as a number of lines. It ignores the common shapes, which have
- * nothing to do with it.
+ * Creates a case that passes the input length to `make` as a line count. It ignores the common patterns, which do not
+ * apply.
  */
 function built(name: string, make: (count: number) => unknown): HardCase {
   const parse = (given: string): unknown => (given.startsWith("built") ? make(given.length) : undefined);
@@ -128,27 +128,27 @@ const few: readonly HardCase[] = [
       compose(`services:\n  s0: { image: a }\n${repeated(count, line, "  ")}`, () => "services: { s0: { image: a } }"),
     ),
   ),
-  built("files that include two each", (count) =>
+  built("files that each include two more", (count) =>
     compose("include: [/1]", (path) => {
       const next = Number(path.slice(1)) + 1;
       return path.endsWith(".env") ? undefined : next > count ? "services: {}" : `include: [/${next}, /./${next}]`;
     }),
   ),
-  built("variables of variables", (count) =>
+  built("nested variables", (count) =>
     parseDotenv([{ name: ".env", text: `V0=long\n${repeated(count, (at) => `V${at}=$V${at - 1}$V${at - 1}`)}` }], {
       ...setting,
       warnings: [],
       effort: newEffort(),
     }),
   ),
-  built("defaults in defaults", (count) => compose(`name: "${"${A:+".repeat(count)}${"}".repeat(count)}"`)),
-  built("templates that double a text", (count) =>
+  built("nested defaults", (count) => compose(`name: "${"${A:+".repeat(count)}${"}".repeat(count)}"`)),
+  built("templates that double a string", (count) =>
     render(`{{$a := "long"}}${'{{$a := printf "%s%s" $a $a}}'.repeat(count)}{{$a}}`, {}),
   ),
-  built("ranges in ranges", (count) =>
+  built("nested ranges", (count) =>
     render(`${"{{range $.List}}".repeat(30)}x${"{{end}}".repeat(30)}`, { List: Array.from({ length: count }) }),
   ),
-  built("equal flags", (count) =>
+  built("repeated flags", (count) =>
     parseFlags(
       { some: list("") },
       Array.from({ length: count * 50 }, () => "--some=1"),
@@ -156,12 +156,13 @@ const few: readonly HardCase[] = [
   ),
 ];
 
-/** The parsers of what the command reads: texts that others wrote, or that are longer than they should be. */
+/** The CLI's parsers for untrusted or oversized input. */
 export const hardCases: readonly HardCase[] = [
   ...rowsOf(argumentsOf, argumentLength),
   ...rowsOf(files, 100_000),
   ...rowsOf(answers, 100_000),
-  // Ten times this is a tenth of what is accepted: the YAML parser needs seconds for a million of some characters.
+  // Ten times this length is a tenth of the size limit. The YAML parser needs seconds for a million of certain
+  // characters.
   { name: "a compose file", length: 10_000, parse: (given) => compose(given), refusal: CliFailure },
   ...few,
 ];

@@ -1,42 +1,40 @@
 import { SkeinError } from "../../base/error.ts";
 import { soakSize } from "../../raft/test/soak.ts";
 
-/**
- * A parser, and the length of text that it must bear. It is tried with texts of that length, and of ten times as much.
- */
+/** A parser and the input length that it must handle. It is tested at that length and at ten times that length. */
 export interface HardCase {
   readonly name: string;
   readonly length: number;
   /** If this returns a promise, it is awaited. */
   readonly parse: (text: string) => unknown;
-  /** Shapes to try in addition to the common ones. */
+  /** Input patterns to try in addition to the common patterns. */
   readonly shapes?: readonly Shape[];
-  /** The error that the parser may throw; SkeinError by default. */
+  /** The error type that the parser may throw. Defaults to SkeinError. */
   readonly refusal?: abstract new (
     ...details: never[]
   ) => Error;
 }
 
-/** The middle is repeated until the text is long enough. */
+/** The middle is repeated until the input is long enough. */
 type Shape = readonly [start: string, middle: string, end: string];
 
 const middles = [
   ...' \t\n01aAé.,:;/\\-_+=%*@#&|"`$<>()[]{}',
   ...'😀 a. a- a: a/ a= a, 1, 0. :: {{ }} \\\\ \\" [[ {"a": %61'.split(" "),
 ];
-/** Space, tab, and every sixth of the rest. */
+/** Space, tab, and every sixth remaining entry. */
 const sample = middles.filter((_, index) => index < 2 || index % 6 === 0);
 
 /**
- * The shapes that every parser is tried with, because somebody will send them. The ends make a pattern that has matched
- * so far backtrack.
+ * The input patterns that every parser is tested with. The suffixes force a partially matched regular expression to
+ * backtrack.
  */
 const common: readonly Shape[] = soakSize({ sample, full: middles }).flatMap((middle): readonly Shape[] => [
   ["", middle, ""],
   ["a", middle, "!\n"],
 ]);
 
-/** Tries every shape. Calls `tell` before each attempt, so that the listener knows which one did not end. */
+/** Tries every pattern. Calls `onAttempt` before each attempt, so that a hanging attempt can be identified. */
 export async function tryHard(hard: HardCase, tell: (attempt: string) => void): Promise<readonly string[]> {
   const wrong: string[] = [];
   for (const length of [hard.length, hard.length * 10]) {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { overruns } from "./overruns.ts";
 
-test("a parser that does not end is stopped and named, and those after it are tried", async () => {
+test("kills and reports a parser that hangs, then continues with the remaining parsers", async () => {
   const table = `export const hardCases = [
     { name: "endless", length: 1, parse: () => { for (;;); } },
     { name: "strict", length: 1, parse: (text) => { if (text === "\\t") throw new Error("no tabs"); } },

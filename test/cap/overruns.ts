@@ -5,17 +5,16 @@ import { fileURLToPath } from "node:url";
 
 export interface Cap {
   /**
-   * The processor time for one text: how long that takes depends on what else the machine does. A parser that runs away
-   * needs minutes or never ends.
+   * The CPU time limit per input. Wall clock time would depend on host load. A runaway parser takes minutes or never
+   * finishes.
    */
   readonly processorMs: number;
   readonly memoryMb: number;
 }
 
 /**
- * Tries the `hardCases` that a module exports, in processes that are killed if one text takes too long. Returns a line
- * for each attempt that exceeded the cap or threw an error that it may not throw; a case ends with the attempt for
- * which its process was killed.
+ * Runs a module's `stressCases` in child processes, which are killed if an input takes too long. Returns a line for
+ * each attempt that exceeded the limits or threw an unexpected error. After a kill, the rest of that case is skipped.
  */
 export async function overruns(
   table: URL,
@@ -32,11 +31,11 @@ export async function overruns(
 
 interface Run {
   readonly found: readonly string[];
-  /** The case after the one that ended the process; undefined if all were tried. */
+  /** The index of the case after the one that killed the process, or undefined if all cases ran. */
   readonly next: number | undefined;
 }
 
-/** What the child process reports: an attempt that begins, what was wrong with a case, or the end. */
+/** A message from the child process: the start of an attempt, a case's failures, or completion. */
 type News = { readonly at: number; readonly attempt: string } | { readonly wrong: readonly string[] } | { over: true };
 
 async function tryFrom(table: URL, first: number, { processorMs, memoryMb }: Cap): Promise<Run> {
@@ -53,10 +52,10 @@ async function tryFrom(table: URL, first: number, { processorMs, memoryMb }: Cap
     if (processorMsOf(child.pid) - before > processorMs) child.kill("SIGKILL");
   }, 100);
   const found: string[] = [];
-  let latest = { at: first - 1, attempt: "the table" };
+  let latest = { at: first - 1, attempt: "loading the module" };
   for await (const line of createInterface(child.stdout)) {
     before = processorMsOf(child.pid);
-    const news = JSON.parse(line) as News; // The cast: child.ts printed it.
+    const news = JSON.parse(line) as News; // The cast follows the output of child.ts.
     if ("over" in news) latest = { at: Number.POSITIVE_INFINITY, attempt: "" };
     else if ("wrong" in news) found.push(...news.wrong);
     else latest = news;
@@ -64,16 +63,16 @@ async function tryFrom(table: URL, first: number, { processorMs, memoryMb }: Cap
   clearInterval(watch);
   const end = await closed;
   if (latest.at === Number.POSITIVE_INFINITY) return { found, next: undefined };
-  if (latest.at < first) throw new Error(`${table.href} could not be tried: ${complaint}`);
+  if (latest.at < first) throw new Error(`failed to run ${table.href}: ${complaint}`);
   return { found: [...found, `${latest.attempt} ended the process (${end})`], next: latest.at + 1 };
 }
 
-/** The processor time that a process has used, with all its threads; 0 if it has ended. */
+/** Returns the CPU time of a process across all its threads, or 0 if it has exited. */
 function processorMsOf(pid: number | undefined): number {
   try {
     const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ").at(-1)?.split(" ") ?? [];
     const [user, system] = fields.slice(11, 13).map(Number);
-    return ((user ?? 0) + (system ?? 0)) * 10; // Linux counts in hundredths of a second.
+    return ((user ?? 0) + (system ?? 0)) * 10; // Linux reports it in hundredths of a second.
   } catch {
     return 0;
   }

@@ -45,10 +45,10 @@ import { jsonLines } from "../../worker/engine/docker/json-lines.ts";
 import { LogFrames } from "../../worker/engine/docker/log-frames.ts";
 import type { HardCase } from "./hard-case.ts";
 
-/** For texts that are limited only by the size of a whole request, or not at all because they are streams. */
+/** For inputs that are limited only by the request size, or are unlimited streams. */
 const longLength = 100_000;
 
-/** The parsers of what managers, workers and skeind read and others wrote. Whoever adds a parser adds its line here. */
+/** The parsers for untrusted input in managers, workers and skeind. Add an entry here for every new parser. */
 export const hardCases: readonly HardCase[] = [
   { name: "duration", length: limits.quantityLengthMax, parse: parseDurationNanos },
   { name: "size", length: limits.quantityLengthMax, parse: parseSize },
@@ -111,7 +111,7 @@ export const hardCases: readonly HardCase[] = [
     parse: (Image) => isSameRegistry(serviceSpec({ Image: "a" }), serviceSpec({ Image })),
   },
   { name: "constraint", length: limits.constraintLengthMax, parse: (text) => parseConstraints([`a==${text}`]) },
-  { name: "range of addresses", length: limits.constraintLengthMax, parse: parseIpRange },
+  { name: "address range", length: limits.constraintLengthMax, parse: parseIpRange },
   { name: "address", length: limits.textLengthMax, parse: isIpAddress },
   { name: "name", length: limits.textLengthMax, parse: validateName },
   { name: "base64", length: longLength, parse: isBase64 },
@@ -152,7 +152,7 @@ export const hardCases: readonly HardCase[] = [
   { name: "join", length: limits.textLengthMax, parse: (JoinToken) => parseJoinRequest({ JoinToken }) },
   { name: "body", length: longLength, parse: bodyOf },
   {
-    name: "container made by hand",
+    name: "standalone container",
     length: limits.networksMax,
     parse(text) {
       const members = Object.fromEntries([...text].map((_, at) => [`${at}/tcp`, [{ HostPort: text.slice(0, 9) }]]));

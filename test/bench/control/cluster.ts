@@ -32,18 +32,18 @@ interface NodeRow {
 }
 
 const clientsMax = 32;
-/** The most workers in one process. On real machines each has an event loop of its own; here they share one. */
+/** The maximum number of workers per process. Real workers each have their own event loop, but these share one. */
 const crewMax = 450;
 
-/** Three managers, each in a process with its Raft log on disk, and workers in some more processes. */
+/** Three manager processes with Raft logs on disk, plus several processes that host the workers. */
 export class Cluster {
   readonly #workshop: Workshop;
   readonly #folder: string;
   readonly #memory: string;
   readonly #managers: BenchManager[] = [];
-  /** Processes with many workers each. Those in the first one are to be killed. */
+  /** The processes that host the workers. The first process is killed in the recovery phase. */
   readonly #crews: { readonly size: number; readonly process: Worker<WorkersCalls> }[] = [];
-  /** The ids of the nodes in the first crew: a tenth of all workers. */
+  /** The node IDs in the first worker process, which are a tenth of all workers. */
   #doomed: ReadonlySet<string> = new Set();
 
   constructor(workshop: Workshop) {
@@ -53,7 +53,7 @@ export class Cluster {
     process.once("exit", this.#forget);
   }
 
-  /** Starts three managers that run no tasks, as in swarmkit's own measurements. */
+  /** Starts three managers that run no tasks, as in swarmkit's benchmarks. */
   async start(): Promise<void> {
     for (const name of ["m1", "m2", "m3"]) this.#managers.push(await this.#startManager(name));
     const [first, ...others] = this.#managers;
@@ -67,7 +67,7 @@ export class Cluster {
     await until({ what: "three managers", timeoutMs: 30_000 }, async () => (await this.readyNodes()) === 3);
   }
 
-  /** Starts the processes that `join` uses, and waits until they are loaded, so that only the joining is measured. */
+  /** Starts the worker processes and waits until they have loaded, so that only the joins are measured. */
   async prepare(count: number, kind: WorkersSetup["kind"]): Promise<void> {
     const doomed = Math.floor(count / 10);
     const crews = Math.ceil((count - doomed) / crewMax);
@@ -98,7 +98,7 @@ export class Cluster {
     return (performance.now() - started) / 1000;
   }
 
-  /** Waits until the managers name a leader, and returns it. */
+  /** Waits for a leader and returns it. */
   async leader(): Promise<BenchManager> {
     return await until({ what: "a leader", timeoutMs: 60_000, everyMs: 20 }, async () => {
       const rows = await this.#nodes().catch(() => []);
@@ -113,7 +113,7 @@ export class Cluster {
     return counts.reduce((sum, count) => sum + count, 0);
   }
 
-  /** All processes of this cluster that are alive. */
+  /** Returns the cluster's live processes. */
   async processes(): Promise<readonly Part[]> {
     const leader = await this.leader();
     const managers = this.#managers.map(({ process }, at) => ({
@@ -129,13 +129,13 @@ export class Cluster {
     return (await this.#nodes()).filter(({ Status }) => Status.State === "ready").length;
   }
 
-  /**
-   * Kills the leader and a tenth of the workers at once, without warning. Returns the remaining managers, and the nodes
-   * that were lost.
-   */
+  /** Abruptly kills the leader and a tenth of the workers. Returns the remaining managers and the killed nodes. */
   async kill(): Promise<{ readonly managers: readonly BenchManager[]; readonly lost: ReadonlySet<string> }> {
     const leader = await this.leader();
-    await Promise.all([leader.process.kill(), assertPresent(this.#crews[0], "the first crew").process.kill()]);
+    await Promise.all([
+      leader.process.kill(),
+      assertPresent(this.#crews[0], "the first worker process").process.kill(),
+    ]);
     this.#managers.splice(this.#managers.indexOf(leader), 1);
     return { managers: this.#managers, lost: this.#doomed };
   }
@@ -168,7 +168,7 @@ export class Cluster {
   }
 
   async #tokens(): Promise<{ readonly Manager: string; readonly Worker: string }> {
-    // The casts here and below hold because our own API answers so.
+    // These casts follow the API's response types.
     const { JoinTokens } = (await this.#read("/swarm")) as { JoinTokens: { Manager: string; Worker: string } };
     return JoinTokens;
   }
@@ -177,18 +177,16 @@ export class Cluster {
     return (await this.#read("/nodes")) as NodeRow[];
   }
 
-  /** Asks again while the leadership moves, which happens on a busy machine. */
+  /** Retries during leader changes, which happen on a busy host. */
   async #read(path: string): Promise<unknown> {
-    return await until({ what: `an answer to GET ${path}`, timeoutMs: 60_000 }, async () => {
+    return await until({ what: `a response to GET ${path}`, timeoutMs: 60_000 }, async () => {
       const answer = await this.#managers[0]?.rest.ask("GET", path);
       return answer?.status === 200 ? answer.body : undefined;
     });
   }
 }
 
-/**
- * Starts a process with the options that bin/skeind gives its own: child processes inherit this process's `execArgv`.
- */
+/** Starts a process with the same Node.js options as bin/skeind. Child processes inherit this process's `execArgv`. */
 function asSkeind<Started>(start: () => Started): Started {
   process.execArgv.push("--max-semi-space-size=8");
   try {

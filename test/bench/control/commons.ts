@@ -3,17 +3,16 @@ import type { AssignmentBucket } from "../../../model/task/assignment-bucket.ts"
 import { digestSharedBuckets } from "../../../worker/io/session/bucket-digests.ts";
 
 /**
- * What the workers of one process have in common, kept once for all of them, because thousands of machines would each
- * have a copy. All of them are told the same within seconds, and a worker that is still behind claims to have what the
- * others have.
+ * The shared assignments of all workers in one process, stored once instead of once per simulated host. All workers
+ * receive the same items within seconds, so a lagging worker reports the same digests as the rest.
  */
 export class Commons {
   readonly #items = new Map<string, AssignmentItem>();
   #shelves: readonly AssignmentBucket[] | undefined;
 
   /**
-   * Takes what one of the workers was told. With `isNews` these are changes, which replace what is known; otherwise
-   * only missing items are added.
+   * Stores items that a worker received. If `isUpdate` is true, they replace existing items. Otherwise only missing
+   * items are added.
    */
   learn(items: Iterable<AssignmentItem>, isNews: boolean): void {
     for (const item of items) {

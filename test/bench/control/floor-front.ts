@@ -1,14 +1,17 @@
 import fastify from "fastify";
 import type { RaftNode } from "../../../raft/io/types.ts";
 
-/** Takes service creates as the Docker API does and lets Raft agree on them, but checks, decides and keeps nothing. */
+/**
+ * Accepts service creates like the Docker API and commits them through Raft, but does no validation, planning or
+ * storage.
+ */
 export async function open(node: RaftNode, directory: string): Promise<void> {
   const app = fastify();
   let made = 0;
   let waiting: unknown[] = [];
   let next: Promise<unknown> | undefined;
   let current: Promise<unknown> = Promise.resolve();
-  /** Requests that come while an entry is under way go together into the next one, as in the leader's turns. */
+  /** Requests that arrive while an entry is in flight are batched into the next entry, as on a real leader. */
   const agreed = (request: unknown): Promise<unknown> => {
     waiting.push(request);
     next ??= current.then(() => {

@@ -14,9 +14,8 @@ const joiningAtOnce = 64;
 const connectionsPerJoin = 2;
 
 /**
- * Measures what is left when nothing is decided: the same clients send the same requests, on which three members agree
- * and which they write to their disks. This tells how much of a figure is due to the control plane, and how much to the
- * machine, HTTP, gRPC, TLS and Raft.
+ * Measures the baseline without a control plane: the same clients send the same requests, and three Raft members commit
+ * them to disk. This separates the control plane's cost from that of the host, HTTP, gRPC, TLS and Raft.
  */
 export async function measureFloor(workshop: Workshop, add: (line: Line) => void): Promise<void> {
   const certificate = makeCertificate(workshop.folder);
@@ -34,7 +33,7 @@ export async function measureFloor(workshop: Workshop, add: (line: Line) => void
   await system.close();
 }
 
-/** Does only this part of what a joining node does: two connections with mutual TLS, and one entry over each. */
+/** Simulates only the transport part of a join: two mutual TLS connections with one Raft entry each. */
 async function joinsPerSecond(system: RaftSystem, certificate: Certificate, count: number): Promise<number> {
   const address = await system.leader();
   const read = readCertificate(certificate);

@@ -8,7 +8,7 @@ import { noopDataPlane } from "../../../worker/data-plane.ts";
 import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
 import { benchImage } from "../rest.ts";
 
-/** Joins a whole worker node, built as `skeind` builds it but with an engine in memory. Returns the node's id. */
+/** Joins a complete worker node, built like `skeind` but with an in-memory engine. Returns the node's ID. */
 export async function joinFullWorker(
   folder: string,
   name: string,
@@ -18,7 +18,7 @@ export async function joinFullWorker(
   engine.images.add(benchImage);
   const stateDir = join(folder, name);
   const log = createLogger({ level: "error", now: realClock.now, print: (line) => process.stderr.write(line) });
-  const onFatal = (error: unknown): void => log.error("a worker ended", { name, error });
+  const onFatal = (error: unknown): void => log.error("worker failed", { name, error });
   const basis = {
     ...{
       stateDir,
@@ -35,7 +35,7 @@ export async function joinFullWorker(
     ...basis,
     startWorker: createWorkerStarter({ ...basis, engine, dataplane: noopDataPlane }),
     keepContainers: createContainerKeeper({ ...basis, engine, dataplane: noopDataPlane }),
-    handle: () => Promise.reject(new Error("a worker answers no clients")),
+    handle: () => Promise.reject(new Error("a worker does not serve clients")),
     defaults: { advertise: `${dataPathAddress}:2377`, dataPath: "", listen: `${dataPathAddress}:2377` },
     cleanUp: () => Promise.resolve(),
   });

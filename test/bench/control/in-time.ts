@@ -1,7 +1,7 @@
-/** Rejects if `work` takes longer. The work itself is not stopped, so this is only for the end of a run. */
+/** Rejects if `work` exceeds the timeout. The work itself is not cancelled, so use this only at the end of a run. */
 export async function inTime<Result>(seconds: number, work: Promise<Result>): Promise<Result> {
   const { promise: late, reject } = Promise.withResolvers<never>();
-  const timer = setTimeout(() => reject(new Error(`not done after ${seconds.toFixed(0)} s`)), seconds * 1000);
+  const timer = setTimeout(() => reject(new Error(`timed out after ${seconds.toFixed(0)} s`)), seconds * 1000);
   try {
     return await Promise.race([work, late]);
   } finally {

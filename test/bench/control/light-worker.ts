@@ -14,9 +14,9 @@ import { inTime } from "./in-time.ts";
 type Task = Omit<TaskFacts, "path" | "container"> & { container?: ContainerStatus; timer?: NodeJS.Timeout };
 
 /**
- * A worker as the managers see it: they issue its certificate, its session is the real one, and the real `step` decides
- * what it does. But each container is only a field, and of its assignments the worker keeps only the tasks itself;
- * `Commons` keeps the rest once for many workers.
+ * A worker that looks real to the managers: it has a real certificate, session and `step` function. Containers are only
+ * fields in memory, and the worker stores only its own tasks. `SharedAssignments` stores the remaining items once for
+ * many workers.
  */
 export class LightWorker {
   readonly #commons: Commons;
@@ -30,7 +30,7 @@ export class LightWorker {
     this.#commons = commons;
   }
 
-  /** Enrols, and resolves with the node's id once the leader has sent the assignments. */
+  /** Joins the swarm, and resolves with the node's ID once the leader has sent the assignments. */
   async join(request: Omit<EnrollRequest, "signal" | "description">, description: NodeDescription): Promise<string> {
     const certified = await enroll({ ...request, description, signal: AbortSignal.timeout(joinSeconds * 1000) });
     const trust = new Trust(certified);
@@ -45,7 +45,7 @@ export class LightWorker {
       credentials: () => trust.channel(),
       describe: () => Promise.resolve(description),
       assignments: () => this.#items,
-      // A worker that was not told anything yet has no copy, not even of its own node.
+      // A worker that has received no assignments yet reports no digests.
       bucketDigests: () => (this.#isAssigned ? this.#commons.shelves : []),
       currentReports: () => [...this.#tasks.values()].flatMap(({ report }) => report ?? []),
       onAssignments: (assignments, complete) => {
@@ -127,7 +127,7 @@ const joinSeconds = 120;
 const unstarted: Task = { gone: false, imageReady: true, containerReady: true, listens: true, reportedAt: 0 };
 
 function containerOf({ container, item }: Task): ContainerStatus {
-  return container ?? fresh(assertPresent(item, "the item of a task that is made"));
+  return container ?? fresh(assertPresent(item, "the assignment of a new task"));
 }
 
 function fresh({ id, serviceName, slot }: TaskItem): ContainerStatus {

@@ -11,16 +11,16 @@ import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
 import { profilerCalls } from "./profiler.ts";
 
 /*
- * One manager of the control bench, in a process of its own: everything that `skeind` consists of, with an engine in
- * memory and no network for containers. Its Raft log is on disk.
+ * Runs one manager of the control plane benchmark in its own process. It is a complete `skeind` with an in-memory
+ * engine and no container networking. Its Raft log is on disk.
  */
 
 export interface ManagerSetup {
   readonly folder: string;
-  /** "host:port". */
+  /** The manager's address as "host:port". */
   readonly address: string;
   readonly socket: string;
-  /** The file for its whole log. Without it only errors are logged, to stderr. */
+  /** The log file. If omitted, only errors are logged, to stderr. */
   readonly logFile?: string;
 }
 
@@ -29,7 +29,7 @@ export type ManagerCalls = typeof calls;
 const setup = setupOf<ManagerSetup>();
 const calls = {
   ...profilerCalls,
-  /** Resolves once the manager's API answers. */
+  /** Resolves once the manager's API is listening. */
   ready: () => serving,
 };
 
@@ -62,7 +62,8 @@ async function start(): Promise<void> {
     ...basis,
     startWorker: createWorkerStarter({ ...basis, socket: setup.socket, engine, dataplane: noopDataPlane }),
     keepContainers: createContainerKeeper({ ...basis, engine, dataplane: noopDataPlane }),
-    handle: (handed, signal) => parts.api?.handle(handed, signal) ?? Promise.reject(new Error("no api yet")),
+    handle: (handed, signal) =>
+      parts.api?.handle(handed, signal) ?? Promise.reject(new Error("the API has not started yet")),
     defaults: { advertise: setup.address, dataPath: "", listen: setup.address },
     cleanUp: () => Promise.resolve(),
   });

@@ -8,12 +8,13 @@ export interface Created {
   readonly perSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
-  /** The ids of the services, to remove them later. */
+  /** The IDs of the created services, for cleanup. */
   readonly ids: readonly string[];
 }
 
 /**
- * Measures service creates over the Docker API. The services have no replicas, so that only the control plane works.
+ * Measures service creates through the Docker API. The services have no replicas, so only the control plane is
+ * exercised.
  */
 export async function createsPerSecond(
   { rest }: Pick<BenchManager, "rest">,
@@ -36,7 +37,7 @@ export async function createsPerSecond(
   return { perSecond: count / seconds, p50Ms: quantile(times, 0.5), p99Ms: quantile(times, 0.99), ids };
 }
 
-/** Creates one service. Returns the seconds until all its tasks run, and its id, to remove it later. */
+/** Creates a service. Returns the seconds until all its tasks are running, and its ID for cleanup. */
 export async function tasksRunning(
   { rest }: BenchManager,
   tasks: number,
@@ -45,26 +46,26 @@ export async function tasksRunning(
   const id = idOf(await rest.must("POST", "/services/create", serviceSpec(`tasks-${tasks}`, tasks)));
   const filter = encodeURIComponent(JSON.stringify({ id: { [id]: true } }));
   await until({ what: `${tasks} running tasks`, timeoutMs: 120_000, everyMs: 50 }, async () => {
-    // A request may fail while the leadership moves. The next one comes soon enough.
+    // A request may fail during a leader change. The next poll retries.
     const { status, body } = await rest.ask("GET", `/services?status=true&filters=${filter}`);
     if (status !== 200) return false;
-    // The cast holds because our own API answers so.
+    // The cast follows the API's response type.
     const [service] = body as { ServiceStatus: { RunningTasks: number } }[];
     return service?.ServiceStatus.RunningTasks === tasks;
   });
   return { seconds: (performance.now() - started) / 1000, id };
 }
 
-/** Removes services, and waits until nothing is left of them, not even stopped containers. */
+/** Removes services, and waits until all their tasks are gone, including stopped tasks. */
 export async function removeServices({ rest }: BenchManager, ids: readonly string[]): Promise<void> {
   await inPortions(ids, (id) => rest.must("DELETE", `/services/${id}`));
   await until({ what: "the tasks to be gone", timeoutMs: 120_000, everyMs: 500 }, async () => {
     const { status, body } = await rest.ask("GET", "/tasks");
-    return status === 200 && (body as unknown[]).length === 0; // Our own API answers so.
+    return status === 200 && (body as unknown[]).length === 0; // The cast follows the API's response type.
   });
 }
 
-/** Measures the memory and processor time of the leader while no client asks anything. */
+/** Measures the leader's memory and CPU usage with no client requests. */
 export async function idleCost({ process }: BenchManager): Promise<{ readonly mb: number; readonly percent: number }> {
   const seconds = 10;
   await wait(3_000, new AbortController().signal);
@@ -73,12 +74,12 @@ export async function idleCost({ process }: BenchManager): Promise<{ readonly mb
   return { mb: residentMb(process.pid), percent: ((processorSeconds(process.pid) - before) / seconds) * 100 };
 }
 
-/** How the cluster recovers from a loss. */
+/** The results of recovering from a failure. */
 export interface Loss {
   readonly firstWriteSeconds: number;
-  /** The number of tasks that ran on lost workers. */
+  /** The number of tasks that were running on the killed workers. */
   readonly replacements: number;
-  /** Resolves with the seconds from the loss until all replacements run. */
+  /** Resolves with the seconds from the failure until all replacements are running. */
   readonly replaced: () => Promise<number>;
 }
 
@@ -94,7 +95,7 @@ export async function lose(cluster: Cluster, tasks: number): Promise<Loss> {
   const since = (): number => (performance.now() - started) / 1000;
   await until({ what: "a write", timeoutMs: 120_000, everyMs: 10 }, async () => {
     const replies = managers.map(({ rest }) => rest.ask("POST", "/services/create", serviceSpec("first", 0), 3_000));
-    // 409 means that an earlier attempt was committed, but its answer was lost.
+    // 409 means that an earlier attempt was committed, but its response was lost.
     const answered = replies.map((reply) =>
       reply.then(({ status }) => (status === 201 || status === 409 ? status : Promise.reject(new Error(`${status}`)))),
     );
@@ -103,7 +104,7 @@ export async function lose(cluster: Cluster, tasks: number): Promise<Loss> {
   const firstWriteSeconds = since();
   const replaced = async (): Promise<number> => {
     await until({ what: "all replacements to run", timeoutMs: 120_000, everyMs: 100 }, async () => {
-      // A manager that forwards calls fails while the leadership moves once more. The next look comes soon enough.
+      // A forwarding manager may fail during another leader change. The next poll retries.
       const nodes = await Promise.any(managers.map(({ rest }) => runningOf(rest, id))).catch(() => []);
       return nodes.filter((node) => !lost.has(node)).length === tasks;
     });
@@ -112,10 +113,10 @@ export async function lose(cluster: Cluster, tasks: number): Promise<Loss> {
   return { firstWriteSeconds, replacements: before.filter((node) => lost.has(node)).length, replaced };
 }
 
-/** The nodes of a service's running tasks. */
+/** Returns the nodes of a service's running tasks. */
 async function runningOf(rest: Rest, serviceId: string): Promise<readonly string[]> {
   const filters = { service: { [serviceId]: true }, "desired-state": { running: true } };
-  // The cast holds because our own API answers so.
+  // The cast follows the API's response type.
   const tasks = (await rest.must("GET", `/tasks?filters=${encodeURIComponent(JSON.stringify(filters))}`)) as {
     NodeID: string;
     Status: { State: string };
@@ -128,5 +129,5 @@ async function inPortions(ids: readonly string[], act: (id: string) => Promise<u
 }
 
 function idOf(answer: unknown): string {
-  return (answer as { ID: string }).ID; // Our own API answers a create so.
+  return (answer as { ID: string }).ID; // The cast follows the API's response type.
 }

@@ -6,21 +6,21 @@ import { inTime } from "./in-time.ts";
 
 export interface PhasesOptions {
   readonly cluster: Cluster;
-  /** The names of profiles begin with this. */
+  /** The prefix for profile names. */
   readonly label: string;
-  /** The folder for profiles of all processes, one for each phase; undefined for none. */
+  /** The directory for per-phase CPU profiles of all processes. Undefined disables profiling. */
   readonly profiles: string | undefined;
-  /** No phase begins later than this after the first one, and none may run for more than a minute beyond it. */
+  /** No phase starts later than this after the first phase, and none may run more than a minute past it. */
   readonly secondsMax: number;
 }
 
 interface Measured<Result> {
   readonly result: Result;
-  /** The processor seconds of the leader, the followers, the workers and the clients in this process, as text. */
+  /** The CPU seconds of the leader, the followers, the workers and the clients, formatted as text. */
   readonly cost: string;
 }
 
-/** Runs the phases of a measurement one after the other. A phase that fails is reported, and the next one begins. */
+/** Runs the phases of a benchmark in sequence. A failed phase is reported, and the next phase still runs. */
 export class Phases {
   readonly #options: PhasesOptions;
   readonly #started = performance.now();
@@ -30,14 +30,14 @@ export class Phases {
     this.#options = options;
   }
 
-  /** The number of phases that failed or were left out. */
+  /** The number of phases that failed or were skipped. */
   get failures(): number {
     return this.#failures;
   }
 
   /**
-   * Returns undefined if the phase failed, or if there was no time left for it. `progress` is printed now and then
-   * while the phase runs.
+   * Returns undefined if the phase failed or was skipped for lack of time. `progress` is printed periodically while the
+   * phase runs.
    */
   async run<Result>(
     name: string,
@@ -45,7 +45,8 @@ export class Phases {
     progress: () => Promise<string> = () => Promise.resolve(""),
   ): Promise<Measured<Result> | undefined> {
     const seconds = (performance.now() - this.#started) / 1000;
-    if (seconds > this.#options.secondsMax) return this.#failed(name, `left out, ${seconds.toFixed(0)} s are over`);
+    if (seconds > this.#options.secondsMax)
+      return this.#failed(name, `skipped, time limit reached after ${seconds.toFixed(0)} s`);
     const stopTelling = tellProgress(name, progress);
     try {
       const left = this.#options.secondsMax + graceSeconds - seconds;
@@ -76,7 +77,7 @@ export class Phases {
       const cost = costText(left, ({ process }) => processorSeconds(process.pid) - (before.get(process.pid) ?? 0));
       return { result, cost: `${cost}, ${clientSeconds.toFixed(2)} s clients` };
     } finally {
-      // Failed phases get profiles as well, because there they are needed most.
+      // Also write profiles for failed phases, where they are most useful.
       if (profiles !== undefined) {
         const pathOf = (part: Part): string => join(profiles, `${label}-${name}-${part.name}.cpuprofile`);
         const left = await cluster.processes();
@@ -102,7 +103,7 @@ function costText(parts: readonly Part[], secondsOf: (part: Part) => number): st
 
 const tellEveryMs = 10_000;
 
-/** Prints progress to stderr, so that it does not disturb the table. Returns a function that stops it. */
+/** Prints progress to stderr, so that it does not mix with the table. Returns a function that stops printing. */
 function tellProgress(name: string, progress: () => Promise<string>): () => void {
   const started = performance.now();
   const timer = setInterval(() => {

@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { Session } from "node:inspector/promises";
 
-/** The calls to profile a process of the bench. */
+/** The RPCs for profiling a benchmark process. */
 export type ProfilerCalls = typeof profilerCalls;
 
 const session = new Session();

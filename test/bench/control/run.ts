@@ -10,17 +10,20 @@ import { joinAll, type SectionName, sections } from "./sections.ts";
 import { printHead, printLine } from "./table.ts";
 
 /*
- * npm run bench:control [-- quick | 100 1000 …] [only=create,recovery] [profile]: measures the whole control plane on
- * one machine, with three real manager processes on loopback (gRPC, TLS, Raft logs on disk) and simulated workers in
- * some more processes. First comes what the same requests cost without a control plane (only=floor). With `profile`, a
- * profile of each process in each phase is written to .cache/bench-control.
+ * Usage: npm run bench:control [-- quick | 100 1000 …] [only=create,recovery] [profile]. Benchmarks the whole control
+ * plane on one host, with three real manager processes on loopback (gRPC, TLS, Raft logs on disk) and simulated workers
+ * in additional processes. It first measures the same requests without a control plane (only=floor). With `profile`, a
+ * CPU profile of each process and phase is written to .cache/bench-control.
  */
 
-/** Up to this size all workers of a cluster are whole nodes with an engine in memory; beyond it they are light ones. */
+/**
+ * Up to this cluster size, workers are complete nodes with an in-memory engine. Larger clusters use lightweight
+ * workers.
+ */
 const fullWorkersMax = 100;
 
 const words = process.argv.slice(2);
-const names = Object.keys(sections) as SectionName[]; // The cast: its own keys.
+const names = Object.keys(sections) as SectionName[]; // The cast is safe because these are the object's own keys.
 const only = words
   .find((word) => word.startsWith("only="))
   ?.slice("only=".length)
@@ -30,8 +33,8 @@ const wrong = [
   ...(only ?? []).filter((name) => !["join", "floor", ...names].includes(name)),
 ];
 if (wrong.length > 0) {
-  const known = `quick, profile, numbers of workers, or only=floor,join,${names.join(",")}`;
-  process.stderr.write(`unknown: ${wrong.join(" ")}; say ${known}\n`);
+  const known = `quick, profile, worker counts, or only=floor,join,${names.join(",")}`;
+  process.stderr.write(`unknown arguments: ${wrong.join(" ")}; expected ${known}\n`);
   process.exit(2);
 }
 const chosen = words.filter((word) => /^\d+$/.test(word)).map(Number);
@@ -49,20 +52,18 @@ for (const size of sizes) failed = !(await measure(size)) || failed;
 process.exit(failed ? 1 : 0);
 
 async function printFloor(): Promise<void> {
-  process.stdout.write(
-    "\nwithout a control plane: requests are agreed on and on three disks, but nothing is decided\n\n",
-  );
+  process.stdout.write("\nbaseline without a control plane: requests are only replicated to three disks\n\n");
   printHead();
   await measureFloor(workshop, printLine);
 }
 
-/** Measures one fresh cluster. Returns false if something failed; what was measured before that is already printed. */
+/** Benchmarks a fresh cluster. Returns false if a phase failed. Earlier results have already been printed. */
 async function measure(workers: number): Promise<boolean> {
   const kind = workers <= fullWorkersMax ? "full" : "light";
   const about =
     kind === "full"
-      ? "each the real worker with an engine in memory, its state on a tmpfs"
-      : "each the real session (gRPC, TLS, certificate) and decisions of a worker, without an engine or a state on disk";
+      ? "each a real worker with an in-memory engine and its state on a tmpfs"
+      : "each with a real session (gRPC, TLS, certificate) and task logic, but no engine or state on disk";
   process.stdout.write(`\n${workers} workers, ${about}\n\n`);
   const cluster = new Cluster(workshop);
   printHead();
@@ -84,7 +85,7 @@ async function measure(workers: number): Promise<boolean> {
   return failures === 0;
 }
 
-/** No phase begins after this many seconds, so that a run ends in bounded time on a busy machine, too. */
+/** No phase starts after this many seconds, so that a run is bounded even on a busy host. */
 function secondsMaxFor(workers: number): number {
   return 150 + workers / 10;
 }

@@ -11,11 +11,11 @@ export interface SectionSettings {
 
 export type SectionName = keyof typeof sections;
 
-/** What is measured once all workers have joined, in this order. */
+/** The measurements that run, in this order, once all workers have joined. */
 export const sections = { idle: measureIdle, create: measureCreates, tasks: measureTasks, recovery: measureRecovery };
 
 const joiningAtOnce = 64;
-/** The number of addresses for tasks in a node's slice. */
+/** The number of task addresses in a node's mesh subnet. */
 const tasksPerWorkerMax = 253;
 
 /** Returns false if the workers did not all join in time. */
@@ -36,7 +36,8 @@ async function measureIdle(cluster: Cluster, phases: Phases, { add }: SectionSet
 }
 
 async function measureCreates(cluster: Cluster, phases: Phases, { add }: SectionSettings): Promise<void> {
-  // A manager that runs all day has compiled code; the first hundreds of calls of a new process are still slower.
+  // Warm up the JIT compiler. The first few hundred calls of a new process are slower than those of a long-running
+  // manager.
   const warmUp = async (): Promise<void> => {
     const leader = await cluster.leader();
     await removeServices(leader, (await createsPerSecond(leader, 8, 1_000)).ids);
@@ -59,7 +60,7 @@ async function measureCreates(cluster: Cluster, phases: Phases, { add }: Section
 }
 
 async function measureTasks(cluster: Cluster, phases: Phases, { workers, add }: SectionSettings): Promise<void> {
-  // The very first tasks also wait until all processes have compiled their code, so they have a line of their own.
+  // The first batch of tasks includes JIT warm-up in all processes, so it is reported separately.
   for (const [name, tasks] of [
     ["first 1000", 1_000],
     ["1000", 1_000],
@@ -72,7 +73,7 @@ async function measureTasks(cluster: Cluster, phases: Phases, { workers, add }: 
     const { seconds, id } = running.result;
     add({ what: `${name} tasks running`, value: seconds, unit: "s", beside: running.cost, known: `${tasks} tasks` });
     const mb = residentMb((await cluster.leader()).process.pid);
-    if (tasks === 10_000) add({ what: "leader's memory then", value: mb, unit: "MB", known: "memory" });
+    if (tasks === 10_000) add({ what: "leader memory afterwards", value: mb, unit: "MB", known: "memory" });
     await phases.run(`removal-${name}`, async () => await removeServices(await cluster.leader(), [id]));
   }
 }
@@ -84,6 +85,6 @@ async function measureRecovery(cluster: Cluster, phases: Phases, { add }: Sectio
   add({ what: "first write, leader killed", value: firstWriteSeconds, unit: "s", known: "write" });
   const recovered = await phases.run("recovery", replaced);
   if (recovered === undefined) return;
-  const beside = `${replacements} of 1000, 10 % of the workers killed too, ${recovered.cost}`;
+  const beside = `${replacements} of 1000, with 10% of the workers also killed, ${recovered.cost}`;
   add({ what: "all replacements running", value: recovered.result, unit: "s", beside });
 }

@@ -1,4 +1,4 @@
-/** Figures of swarmkit (2023) for the same measurements with 100 agents: known, not measured here. */
+/** Reference results of swarmkit (2023) for the same measurements with 100 agents. They are not measured here. */
 const known = {
   join: { text: "60/s", value: 60 },
   "create 32": { text: "460/s", value: 460 },
@@ -17,10 +17,10 @@ export interface Line {
 }
 
 export function printHead(): void {
-  print(["what", "here", "swarmkit", "ratio", "beside"]);
+  print(["benchmark", "Skein", "swarmkit", "ratio", "details"]);
 }
 
-/** Prints a line at once, and not a table at the end, because a run takes minutes and may be interrupted. */
+/** Prints each line immediately rather than a table at the end, because a run takes minutes and may be interrupted. */
 export function printLine(line: Line): void {
   print(cellsOf(line));
 }
@@ -39,7 +39,7 @@ function cellsOf({ what, value, unit, beside = "", known: name }: Line): readonl
   const digits = unit === "s" ? 2 : unit === "%" ? 1 : 0;
   const here = `${value.toFixed(digits)}${unit === "/s" ? "" : " "}${unit}`;
   if (name === undefined) return [what, here, "", "", beside];
-  // Above one, Skein is better, whether the figure is a rate or a cost.
+  // A ratio above 1 means that Skein is better, for both rates and costs.
   const ratio = unit === "/s" ? value / known[name].value : known[name].value / value;
   return [what, here, known[name].text, `${ratio.toFixed(1)} ×`, beside];
 }

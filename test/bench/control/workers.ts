@@ -7,19 +7,19 @@ import { joinFullWorker } from "./full-worker.ts";
 import { LightWorker } from "./light-worker.ts";
 import { profilerCalls } from "./profiler.ts";
 
-/* Many workers of the control bench in one process. */
+/* Runs many workers of the control plane benchmark in one process. */
 
 export interface WorkersSetup {
-  /** A folder in memory, because the disks of five thousand machines are not what is measured. */
+  /** An in-memory directory, because the workers' disk I/O is not being measured. */
   readonly folder: string;
   readonly kind: "full" | "light";
 }
 
 export interface JoinOrder {
-  /** The number of the first worker in the whole cluster. Names and addresses follow from the numbers. */
+  /** The cluster-wide number of the first worker. Names and addresses are derived from these numbers. */
   readonly first: number;
   readonly count: number;
-  /** How many workers join at the same time. */
+  /** The number of concurrent joins. */
   readonly parallel: number;
   readonly remote: string;
   readonly token: string;
@@ -32,11 +32,11 @@ const commons = new Commons();
 let joined = 0;
 const calls = {
   ...profilerCalls,
-  /** Answers once everything is loaded, so that the measured time can begin. */
+  /** Responds once all modules are loaded, so that the measurement can start. */
   ready: () => true,
   /** The number of workers that have joined so far. */
   joined: () => joined,
-  /** Resolves with the nodes' ids once all workers have joined. */
+  /** Resolves with the node IDs once all workers have joined. */
   join: async ({ first, count, parallel, remote, token }: JoinOrder): Promise<readonly string[]> => {
     const ids: string[] = [];
     let next = first;
@@ -51,12 +51,10 @@ const calls = {
   },
 };
 
-setPriority(10); // The workers stand for other machines, so the managers must not wait for them.
+setPriority(10); // The workers simulate other hosts, so they must not compete with the managers for CPU.
 serve(calls);
 
-/**
- * Tries again, as a script that joins machines does, because a call may fail while a busy machine's leadership moves.
- */
+/** Retries like a provisioning script would, because a call may fail during a leader change on a busy host. */
 async function patiently<Result>(work: () => Promise<Result>): Promise<Result> {
   for (let attempt = 1; ; attempt += 1) {
     try {

@@ -9,18 +9,16 @@ import type { Service } from "../../../model/service/service.ts";
 import type { TaskSpec } from "../../../model/service/spec.ts";
 import type { Task } from "../../../model/task/task.ts";
 
-/** The cluster with which a benchmark starts. */
+/** The initial cluster of a benchmark. */
 export interface Shape {
   readonly nodes: number;
   readonly services: number;
   readonly replicas: number;
-  /**
-   * Every service asks for a label that a third of the nodes have, a different third by turns, and spreads over racks.
-   */
+  /** If true, each service is constrained to one of three zones in rotation, and spreads across racks. */
   readonly picky: boolean;
-  /** The number of replicas of the first service, if it differs from the others. */
+  /** The first service's replica count, if it differs from the other services. */
   readonly largest?: number;
-  /** Whether the tasks wait for a node, or run on one already. */
+  /** Whether the tasks start as pending or as running. */
   readonly tasks: "waiting" | "running";
 }
 
@@ -28,7 +26,7 @@ export const start = 1_700_000_000_000;
 const rowsPerEntry = 5_000;
 const meshBase = 10 * 256 * 65_536 + 200 * 65_536;
 
-/** Makes a store that holds the cluster. Every row goes through its encoded bytes, as after a restart. */
+/** Creates a store with the cluster. Every row is encoded and decoded, as after a restart. */
 export function storeOf(shape: Shape): Store {
   const store = new Store();
   let index = 0;
@@ -63,7 +61,7 @@ function* rowsOf(shape: Shape): Generator<Change> {
   }
 }
 
-/** The zone of a node, and the zone that a picky service asks for. */
+/** Returns the zone of a node, or the zone that a constrained service requires. */
 export function zoneOf(number: number): string {
   return "abc".charAt(number % 3);
 }
@@ -135,7 +133,7 @@ function taskOf(service: Service, slot: number): Task {
   };
 }
 
-/** Makes an id as long as real ones are. */
+/** Pads an ID to the length of a real ID. */
 function longId<Kind extends string>(text: string): Id<Kind> {
   return asId(text.padEnd(25, "x"));
 }

@@ -8,19 +8,20 @@ import { apply } from "../../../manager/store/state.ts";
 import { start } from "./cluster.ts";
 
 export interface Measured {
-  /** How long the turn keeps the leader's event loop busy. */
+  /** How long the cycle blocks the leader's event loop. */
   readonly ms: number;
-  /** The same in processor time of this thread, which stays comparable on a machine that has other work to do. */
+  /** The cycle's CPU time on this thread, which stays comparable on a busy host. */
   readonly cpuMs: number;
   readonly bytes: number;
 }
 
 /**
- * Whether decisions are encoded as an entry, as on a leader, or go straight into the store, as in swarmkit's benchmark.
+ * Whether changes are encoded as an entry, as on a real leader, or written directly to the store, as in swarmkit's
+ * benchmark.
  */
 export type Through = "entries" | "rows";
 
-/** What a leader does, but without Raft: it takes turn after turn on a store. */
+/** A leader without Raft, which runs planning cycles on a store. */
 export class Leader {
   now = start + 60_000;
   wakeAt = 0;
@@ -43,7 +44,7 @@ export class Leader {
     return { ms: performance.now() - before, cpuMs: (user + system) / 1_000, bytes };
   }
 
-  /** Takes turns without input as long as the plan asks for another one at once. */
+  /** Runs cycles without inputs while the plan requests another immediately. */
   settle(): readonly Measured[] {
     const turns: Measured[] = [];
     do turns.push(this.turn());
@@ -51,9 +52,7 @@ export class Leader {
     return turns;
   }
 
-  /**
-   * Decides, encodes and applies. The store need not decode the entry, because a leader does not read its own entries.
-   */
+  /** Plans, encodes and applies an entry. As on a real leader, the store does not decode its own proposal. */
   #takeEntry(inputs: readonly Input[]): number {
     const context = this.#context();
     const plan = (draft: Draft): number => this.#planning.plan(draft, context);
@@ -68,7 +67,7 @@ export class Leader {
     return entry.bytes.length;
   }
 
-  /** Decides, and applies the changes without encoding them. */
+  /** Plans and applies the changes without encoding them. */
   #takeRows(): number {
     const { state } = this.#store;
     const draft = draftOf(state);

@@ -4,15 +4,15 @@ import type { Store } from "../../../manager/io/store.ts";
 import { type Shape, storeOf, zoneOf } from "./cluster.ts";
 import { Leader, type Measured, type Through } from "./leader.ts";
 
-/** One line of the table. */
+/** One row of the results table. */
 export interface PlacingRow {
   readonly what: string;
   readonly tasks: number;
-  /** Deciding and applying: from tasks that wait in the store to tasks that have a node there. */
+  /** The time to plan and apply, from pending tasks to assigned tasks in the store. */
   readonly scheduling: Times;
-  /** The same through entries: deciding, encoding and applying, which is all that a leader does except for Raft. */
+  /** The time including entry encoding, which is all of a leader's work except Raft. */
   readonly turns: Times & { readonly count: number; readonly worstMs: number; readonly megabytes: number };
-  /** The seconds that swarmkit takes for the same numbers on a machine of this kind: known, not measured here. */
+  /** swarmkit's reference time in seconds for the same case on similar hardware. It is not measured here. */
   readonly known?: number;
   readonly verdict: string;
 }
@@ -41,7 +41,7 @@ export const placingCases: readonly Case[] = [
   { nodes: 10_000, tasks: 1_000_000, picky: false },
 ];
 
-/** Places all tasks of a case in both ways, several times if that is quick, and checks the result. */
+/** Places all tasks of a case in both modes, repeating small cases, and verifies the result. */
 export function measurePlacing(one: Case): PlacingRow {
   const rounds = one.tasks <= 10_000 ? 5 : one.tasks <= 100_000 ? 3 : 1;
   const scheduled = Array.from({ length: rounds }, () => run(one, "rows"));
@@ -74,15 +74,15 @@ function run(one: Case, through: Through) {
 
 const replicas = 100;
 
-/** The median run by processor time. */
+/** Returns the run with the median CPU time. */
 function middle<Run extends Times>(runs: readonly Run[]): Run {
   const ordered = runs.toSorted((left, right) => left.cpuSeconds - right.cpuSeconds);
   return assertPresent(ordered[runs.length >> 1], "at least one run");
 }
 
 /**
- * Checks that every task has a node, that its constraints allow the node, and that tasks are spread evenly: in total,
- * for each service, and over racks where the service asks for that.
+ * Verifies that every task is on a node that satisfies its constraints, and that tasks are spread evenly: overall, per
+ * service, and across racks if requested.
  */
 function judge({ state }: Store, { picky }: Shape): string {
   const perNode = new Map([...state.nodes()].map(({ id }) => [id, 0]));
@@ -92,21 +92,21 @@ function judge({ state }: Store, { picky }: Shape): string {
     const ofRack = new Map<string, number>();
     for (const task of state.tasksOfService(service.id)) {
       const node = task.nodeId === undefined ? undefined : state.node(task.nodeId);
-      if (node === undefined) faults.add("a task is on no node");
+      if (node === undefined) faults.add("a task is unassigned");
       else {
-        if (picky && node.spec.Labels["zone"] !== zoneOf(number)) faults.add("a task is where it may not be");
+        if (picky && node.spec.Labels["zone"] !== zoneOf(number)) faults.add("a task violates its constraint");
         addToCount(ofService, node.id, 1);
         addToCount(ofRack, node.spec.Labels["rack"] ?? "", 1);
         addToCount(perNode, node.id, 1);
       }
     }
-    if (!picky && spanOf(ofService.values()) > 1) faults.add("a service is uneven");
-    if (picky && spanOf(ofRack.values()) > 1) faults.add("a service is uneven over racks");
+    if (!picky && spanOf(ofService.values()) > 1) faults.add("a service is spread unevenly");
+    if (picky && spanOf(ofRack.values()) > 1) faults.add("a service is spread unevenly across racks");
   }
-  // With preferences, an even spread over racks comes before the load of single nodes, and racks may differ in their
-  // number of nodes. So only without preferences the totals of the nodes differ by one at most.
-  if (!picky && spanOf(perNode.values()) > 1) faults.add("the nodes are uneven");
-  return faults.size === 0 ? (picky ? "as constrained, racks even" : "even") : [...faults].join(", ");
+  // With preferences, the spread across racks takes priority over node load, and racks may differ in size. Node totals
+  // therefore differ by at most one only without preferences.
+  if (!picky && spanOf(perNode.values()) > 1) faults.add("the node loads are uneven");
+  return faults.size === 0 ? (picky ? "constraints satisfied, racks even" : "even") : [...faults].join(", ");
 }
 
 function spanOf(counts: Iterable<number>): number {

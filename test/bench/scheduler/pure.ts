@@ -4,7 +4,7 @@ import { place } from "../../../scheduler/place.ts";
 import { sampleNode, sampleSpec, sampleTask } from "../../../scheduler/sample.ts";
 import { ServiceLoad } from "../../../scheduler/service-load.ts";
 
-/** Measures only the search for nodes, without rows, drafts or entries: services of 100 tasks on empty nodes. */
+/** Measures only node selection, without rows, drafts or entries, for services of 100 tasks on empty nodes. */
 export function measurePure(nodes: number, tasks: number): { readonly ms: number; readonly cpuMs: number } {
   const fleet = new Fleet();
   for (let number = 0; number < nodes; number += 1) {
@@ -19,7 +19,7 @@ export function measurePure(nodes: number, tasks: number): { readonly ms: number
     const placing = place({ spec, specVersion: 1, ports: [] }, fleet, serviceLoad, 0);
     for (let slot = 0; slot < 100; slot += 1) {
       const host = placing.best();
-      if (host === undefined) throw new Error("no host is left");
+      if (host === undefined) throw new Error("no eligible host remains");
       const task = {
         ...sampleTask(`t${group}-${slot}`, { state: "assigned", spec }),
         serviceId: asId<"service">(`s${group}`),

@@ -1,4 +1,7 @@
-/** Prints rows with equal keys under the keys' names. The first column is aligned to the left, figures to the right. */
+/**
+ * Prints rows as a table, with their keys as headers. The first column is left-aligned and the others are
+ * right-aligned.
+ */
 export function printTable(rows: readonly Readonly<Record<string, string>>[]): void {
   const [first] = rows;
   if (first === undefined) return;

@@ -17,12 +17,12 @@ export interface TurnsRow {
   readonly p50: number;
   readonly p99: number;
   readonly max: number;
-  /** The mean processor time of a turn: the system counts it too coarsely for a single one. */
+  /** The mean CPU time per cycle. The system's CPU clock is too coarse to measure a single cycle. */
   readonly cpu: number;
-  /** The longest time for which nothing else could run, including the time to send messages to the workers. */
+  /** The longest event loop delay, including the time to send messages to the workers. */
   readonly lagMs: number;
   readonly bytes: number;
-  /** For each operation: nodes whose assignments were computed, and messages to nodes. */
+  /** Per operation: the nodes whose assignments were computed, and the messages sent to nodes. */
   readonly computed: number;
   readonly told: number;
 }
@@ -43,7 +43,7 @@ export const operations: Readonly<Record<string, (bench: Bench) => Promise<Turns
   "one node is lost": (bench) => bench.measure(30, (round) => bench.lose(round)),
 };
 
-/** One store with its leader and all its workers, on which operations are measured one after the other. */
+/** A store with its leader and workers, on which operations are measured in sequence. */
 export class Bench {
   readonly #store: Store;
   readonly #leader: Leader;
@@ -59,7 +59,7 @@ export class Bench {
     this.#workers = new Workers(this.#store);
   }
 
-  /** Measures an operation. The first rounds do not count, because a running leader has compiled code. */
+  /** Measures an operation. The first rounds are discarded as JIT warm-up. */
   async measure(rounds: number, operation: (round: number) => Promise<void>): Promise<TurnsRow> {
     const first = Math.ceil(rounds / 5);
     for (let round = 0; round < first; round += 1) await operation(round);
@@ -122,7 +122,7 @@ export class Bench {
     await this.#work(number);
   }
 
-  /** The node loses power, and its tasks start elsewhere. Then the node comes back without them. */
+  /** Simulates a node losing power, its tasks being rescheduled, and the node returning without them. */
   async lose(round: number): Promise<void> {
     const node = asId<"node">(nodeName(1 + (round % (this.#nodes - 1))));
     await this.#turn([{ kind: "nodeStatus", nodeId: node, state: "down", message: "heartbeat failure" }]);
@@ -131,7 +131,7 @@ export class Bench {
     await this.#turn(held.map((task) => reportOf(task, "failed")));
   }
 
-  /** Reports as workers would, until the service's tasks are in the states that are wanted. */
+  /** Simulates worker reports until the service's tasks reach their desired states. */
   async #work(number: number): Promise<void> {
     const { id } = this.#service(number);
     for (let round = 0; round < 4; round += 1) {
@@ -167,7 +167,9 @@ export class Bench {
     if (this.#leader.wakeAt <= this.#leader.now) await this.#take([]);
   }
 
-  /** Takes one turn and those that the plan asks for at once, and lets the leader send its messages after each. */
+  /**
+   * Runs a cycle and any immediate follow-up cycles, and yields after each so that the leader can send its messages.
+   */
   async #take(inputs: readonly Input[]): Promise<void> {
     this.#turns.push(this.#leader.turn(inputs));
     await nextTurn();

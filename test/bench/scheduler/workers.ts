@@ -5,7 +5,7 @@ import type { SessionCall } from "../../../manager/io/session.ts";
 import { Sessions } from "../../../manager/io/sessions.ts";
 import type { Store } from "../../../manager/io/store.ts";
 
-/** Gives every node a session with the leader, whose other end only counts the messages. */
+/** Opens a session for every node. The worker side only counts messages. */
 export class Workers {
   /** The number of nodes whose assignments were computed since the last `take`. */
   #computed = 0;
@@ -35,7 +35,7 @@ export class Workers {
       const call = new Line(() => {
         this.#told += 1;
       });
-      sessions.open(id, call as unknown as SessionCall); // The cast: a session uses no more of a gRPC stream.
+      sessions.open(id, call as unknown as SessionCall); // The cast is safe because a session uses only this part of a gRPC stream.
       call.emit("data", { hello: {} });
     }
     this.#stop = store.onCommit((changes) => sessions.committed(changes));
@@ -71,6 +71,6 @@ class Line extends EventEmitter {
   }
 
   end(): void {
-    // Nothing to do: nobody listens at this end.
+    // There is no peer to notify.
   }
 }

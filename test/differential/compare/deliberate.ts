@@ -1,7 +1,7 @@
 import type { ProbedStep } from "../generator/sequence.ts";
 import type { Difference } from "./differences.ts";
 
-/** A difference from Docker Swarm that Skein has by design. A bug does not belong here. */
+/** An intentional difference from Docker Swarm. Bugs do not belong here. */
 export interface DeliberateDifference {
   /** The first four fields are the cells of a row in docs/reference/swarm-differences.md. */
   readonly subject: string;
@@ -34,7 +34,7 @@ function loggingService({ path }: Difference, { line }: ProbedStep): string {
   return match?.[1] ?? "";
 }
 
-/** The networks of the addresses in a DNS answer. */
+/** Returns the networks of the addresses in a DNS response. */
 function networksOf(answer = ""): readonly string[] {
   return [...new Set(answer.match(/(?<= on )[^)]+/g))];
 }
