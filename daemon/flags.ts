@@ -256,6 +256,5 @@ Then create a swarm on the first host:
 
 skeind writes its log to standard output as JSON lines.
 SIGTERM stops skeind. Containers keep running, and their traffic is not interrupted.
-@32t keeps a systemd socket open across a restart, and serves waiting clients afterwards
 `;
 }
