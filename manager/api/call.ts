@@ -96,3 +96,9 @@ export async function bufferResponse(pending: Promise<ApiResponse>): Promise<Buf
   const response = await pending;
   return { ...response, body: await readBody(response) };
 }
+
+/** The logger for API warnings and errors. */
+export interface ApiLog {
+  warn(message: string, details?: Readonly<Record<string, unknown>>): void;
+  error(message: string, details?: Readonly<Record<string, unknown>>): void;
+}

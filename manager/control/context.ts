@@ -1,6 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
 import type { Id } from "../../base/id.ts";
-import type { Voter } from "./quorum.ts";
 
 /** The inputs of a command other than the cluster state. */
 export interface Context {
@@ -8,4 +7,16 @@ export interface Context {
   mint<Kind extends string>(): Id<Kind>;
   /** The Raft voters. A demotion must not cause loss of quorum. */
   readonly voters: readonly Voter[];
+}
+
+/** A voting member of Raft, as the leader sees it. */
+export interface Voter {
+  readonly id: number;
+  readonly reachable: boolean;
+}
+
+/** Whether the remaining voters still have a reachable quorum after `leaving` are removed. */
+export function keepsQuorum(voters: readonly Voter[], leaving: ReadonlySet<number>): boolean {
+  const staying = voters.filter(({ id }) => !leaving.has(id));
+  return 2 * staying.filter(({ reachable }) => reachable).length > staying.length;
 }

@@ -3,12 +3,10 @@ import type { NodeId } from "../../base/id.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { TaskReport } from "../../model/task/assignment.ts";
-import { compareStates, isTerminal, type Task, type TaskStatus } from "../../model/task/task.ts";
+import { compareStates, compareStates, isTerminal, isTerminal, type Task, type TaskStatus, type TaskStatus, type TaskStatus } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import type { Context } from "./context.ts";
 import { observeStandalone } from "./network/standalone.ts";
-import { withReportedNames } from "./observe-names.ts";
-import { withPullStatus } from "./observe-pull.ts";
 
 /**
  * Applies a node's report, or the fact that it has stopped reporting. A node can report only on its own tasks, and a
@@ -87,3 +85,36 @@ function buildStatus(task: Task, report: TaskReport, now: Instant): TaskStatus {
     ...(state === "running" ? { runningAt: now } : {}),
   };
 }
+
+/**
+ * Returns the status with the pull's progress message and warning, which change while the state stays the same. Returns
+ * the same object if nothing changes, so that a repeated report writes nothing.
+ */
+function withPullStatus(status: TaskStatus, report: TaskReport): TaskStatus {
+  const { imageWarning: previousWarning, ...rest } = status;
+  const { imageWarning } = report;
+  const message = compareStates(status.state, "running") < 0 ? report.message : status.message;
+  if (message === status.message && imageWarning === previousWarning) return status;
+  return { ...rest, message, ...(imageWarning !== undefined && { imageWarning }) };
+}
+
+/**
+ * Returns the status updated with the reported fields that DNS records depend on. These can change while the task's
+ * state stays the same. Returns `status` itself if nothing changed.
+ */
+function withReportedNames(status: TaskStatus, report: TaskReport): TaskStatus {
+  const { hostname: _hostname, containerName: _name, isStarted: _started, ...rest } = status;
+  const { hostname, containerName, isStarted, containerId } = report;
+  const next: TaskStatus = isTerminal({ status })
+    ? rest
+    : {
+        ...rest,
+        ...(containerId !== undefined && { containerId }),
+        ...(hostname !== undefined && { hostname }),
+        ...(containerName !== undefined && { containerName }),
+        ...(isStarted === true && status.state === "starting" && { isStarted }),
+      };
+  return fields.every((field) => next[field] === status[field]) ? status : next;
+}
+
+const fields = ["containerId", "hostname", "containerName", "isStarted"] as const;

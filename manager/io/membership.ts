@@ -1,7 +1,7 @@
 import type { NodeId } from "../../base/id.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { Member, RaftStatus } from "../../raft/io/types.ts";
-import { keepsQuorum, type Voter } from "../control/quorum.ts";
+import { keepsQuorum, type Voter } from "../control/context.ts";
 import { isHealthy } from "./full-managers.ts";
 
 /** A step that makes Raft's members match the managers in the rows. */

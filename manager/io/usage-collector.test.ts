@@ -3,7 +3,7 @@ import { asId } from "../../base/id.ts";
 import { minuteMs, seriesMax, UsageHistory } from "../../model/usage/history.ts";
 import { buildUsage } from "../../model/usage/track.ts";
 import type { Span } from "../../model/usage/usage.ts";
-import type { UsageSubject } from "../api/usage-backend.ts";
+import type { UsageSubject } from "../api/backend.ts";
 import { UsageCollector } from "./usage-collector.ts";
 
 let now: number;

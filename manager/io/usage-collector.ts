@@ -7,7 +7,7 @@ import { parseCurrentUsage, parsePastUsage } from "../../model/parse/usage-messa
 import { getStepAt, minuteMs, spans, UsageHistory } from "../../model/usage/history.ts";
 import { buildUsage } from "../../model/usage/track.ts";
 import type { CurrentUsage, MachineUsage, Span, Usage, UsageChart } from "../../model/usage/usage.ts";
-import type { UsageBackend, UsageSubject } from "../api/usage-backend.ts";
+import type { UsageBackend, UsageSubject } from "../api/backend.ts";
 import type { Questions } from "./questions.ts";
 
 type Asked = Pick<Questions, "knows" | "ask">;

@@ -3,7 +3,7 @@ import { limits } from "../../../base/limit.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { DeniedRequest } from "../../../model/cluster/audit.ts";
 import { PermissionDeniedError } from "../../authz/rbac/routes.ts";
-import type { ApiLog } from "../api-log.ts";
+import type { ApiLog } from "../call.ts";
 import { type ApiResponse, bufferResponse, type ClusterRoute, empty, type LocalContext } from "../call.ts";
 import { decodeForwardedCall } from "../forwarding/forwarded-call.ts";
 import { splitUrl, splitVersion } from "../http/api-version.ts";

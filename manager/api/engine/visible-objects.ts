@@ -5,7 +5,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import type { Network } from "../../../model/network/network.ts";
 import type { Task } from "../../../model/task/task.ts";
-import { isNamedAfter, listStacks } from "../../authz/rbac/stack-name.ts";
+import { isNamedAfter, listStacks } from "../../authz/rbac/stack-owner.ts";
 import { isOfOwnStack, isVisible, VisibleView } from "../../authz/rbac/visible-view.ts";
 import { asArray, asString, getField } from "../json.ts";
 import { getSwarmId } from "../network/lookup.ts";

@@ -1,7 +1,7 @@
 import { AssertionError } from "../../../base/assert.ts";
 import { type ErrorCode, getErrorMessage, SkeinError } from "../../../base/error.ts";
 import { times } from "../../../base/limit.ts";
-import type { ApiLog } from "../api-log.ts";
+import type { ApiLog } from "../call.ts";
 import { type ApiResponse, json } from "../call.ts";
 
 interface ErrorOptions {

@@ -9,9 +9,8 @@ import { findPreviousEntries } from "../../../model/node/rejoin.ts";
 import { findLastRun } from "../../../model/service/job-run.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import { findCertificateProblems } from "./certificate-problem.ts";
-import { findControllerProblems } from "./disabled-controllers.ts";
-import { findDiskProblems } from "./full-disk.ts";
 import { findJobProblems } from "./job-problem.ts";
+import { findControllerProblems, findDiskProblems } from "./node-problem.ts";
 import { findPreviousEntryProblems } from "./previous-entry.ts";
 import { findTaskProblems } from "./task-problem.ts";
 

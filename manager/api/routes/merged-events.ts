@@ -1,7 +1,7 @@
 import type { Clock } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
 import { wait } from "../../../base/io/wait.ts";
-import type { ApiLog } from "../api-log.ts";
+import type { ApiLog } from "../call.ts";
 import { type ApiResponse, type Call, type LocalContext, readBody } from "../call.ts";
 import { parseTimestamp } from "../http/query.ts";
 import { chunkByLines, mergeStreams } from "../http/streams.ts";

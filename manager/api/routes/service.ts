@@ -19,7 +19,6 @@ import { jsonList } from "../http/json-list.ts";
 import { parseObjectVersion, parseStrictBoolean } from "../http/query.ts";
 import { findService, listVisibleServices } from "../rows.ts";
 import { withLimitWarnings } from "./limit-warnings.ts";
-import { generateServiceName } from "./random-name.ts";
 
 export function serviceRoutes(random: Random): readonly ClusterRoute[] {
   return [
@@ -162,4 +161,19 @@ function parseEnumParameter<Word extends string>(
   const match = allowed.find((candidate) => candidate === value);
   if (match === undefined) throw new SkeinError("BAD_REQUEST", { reason: `unsupported ${name} value: ${value}` });
   return match;
+}
+
+const adjectives =
+  "bold brave bright calm clever daring eager gentle happy keen kind lively lucid merry noble proud quick steady wise";
+const surnames =
+  "ampere bell bohr curie darwin euler faraday galileo hopper kepler lamport liskov newton noether pascal turing";
+
+/** Generates an adjective_surname name for an unnamed service. */
+function generateServiceName(random: Random): string {
+  const pick = (words: string): string => {
+    const choices = words.split(" ");
+    return choices[Math.floor(random.fraction() * choices.length)] ?? "";
+  };
+  const suffix = Math.floor(random.fraction() * 1_000);
+  return `${pick(adjectives)}_${pick(surnames)}${suffix}`;
 }

@@ -12,8 +12,7 @@ import type { Service } from "../../../model/service/service.ts";
 import type { ContainerSpec, ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { listNetworkPrivileges, listServicePrivileges } from "./privileges.ts";
-import { isNamedAfter, listStacks } from "./stack-name.ts";
-import { findStackByPrefix, getOwner, hasStackPrefix } from "./stack-owner.ts";
+import { findStackByPrefix, getOwner, hasStackPrefix, isNamedAfter, listStacks } from "./stack-owner.ts";
 import { isOfOwnStack, VisibleView } from "./visible-view.ts";
 
 /**

@@ -1,4 +1,4 @@
-import type { Grant, Permissions } from "../../../model/cluster/access.ts";
+import type { Grant, Permissions, Permissions } from "../../../model/cluster/access.ts";
 import type { Alert } from "../../../model/cluster/alert.ts";
 import type { AuditBatch } from "../../../model/cluster/audit.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
@@ -14,9 +14,7 @@ import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { withoutContent, withoutKeys, withoutLogOptions, withoutValues, withoutValuesInTask } from "./redact-values.ts";
-import { isNamedAfter, listStacks } from "./stack-name.ts";
-import { getOwner } from "./stack-owner.ts";
-import { getVisibleAuthor } from "./visible-author.ts";
+import { getOwner, isNamedAfter, listStacks } from "./stack-owner.ts";
 
 /** Whether these permissions cover the stack in an object's labels. */
 export function isOfOwnStack({ stacks }: Permissions, labels: Labels): boolean {
@@ -174,4 +172,15 @@ function withVisibleAuthors(permissions: Permissions, service: Service): Service
     ...(revision && { revision: shown(revision) }),
     ...(revisions && { revisions: revisions.map(shown) }),
   };
+}
+
+/**
+ * Returns the author of a change as this caller may see it. A container that calls the API is identified by its
+ * service, which may belong to another stack.
+ */
+export function getVisibleAuthor({ stacks }: Permissions, by: string): string {
+  const [, service] = /^service (.+)$/.exec(by) ?? [];
+  const isOwn =
+    service === undefined || stacks === undefined || stacks.some((stack) => service.startsWith(`${stack}_`));
+  return isOwn ? by : "a service of another stack";
 }

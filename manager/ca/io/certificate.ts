@@ -4,10 +4,18 @@ import type { Instant, Random } from "../../../base/clock.ts";
 import type { TlsDescription } from "../../../model/node/node.ts";
 import { commonServerName, getOrganizationalUnit, type WorkerIdentity } from "../identity.ts";
 import { getRootValidity, type Validity } from "../renewal.ts";
-import { encodeIpAddress } from "./address-bytes.ts";
 import { type Asn1, bits, boolean, encode, octets, oid, oids, printable, sequence, tagged } from "./der.ts";
 import { generateKey, getPublicKey } from "./key.ts";
-import { encodeName, extension, getAuthorityKey, getExtension, getKeyId, getSubject, issue } from "./x509.ts";
+import {
+  encodeIpAddress,
+  encodeName,
+  extension,
+  getAuthorityKey,
+  getExtension,
+  getKeyId,
+  getSubject,
+  issue,
+} from "./x509.ts";
 
 /** A root certificate with its private key, both PEM. */
 export interface Root {

@@ -22,10 +22,10 @@ import {
   requireRow,
 } from "../check.ts";
 import type { Context } from "../context.ts";
+import { keepsQuorum } from "../context.ts";
 import { requireEncryption } from "../network/encryption.ts";
 import { requireLocalNetworkSupport } from "../network/network.ts";
 import { requireMultiSubnetSupport } from "../network/subnets.ts";
-import { keepsQuorum } from "../quorum.ts";
 import { withTlsInfo } from "./ca-rotation.ts";
 import { isAutolocked, requireAutolock } from "./unlock-keys.ts";
 

@@ -3,11 +3,10 @@ import { asId } from "../../../../base/id.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { getEnforcedMemoryLimit } from "../../../../model/service/unsupported-limits.ts";
 import type { NodeUsageSummary, TaskUsageSummary } from "../../../../model/usage/usage.ts";
-import type { ManagerBackend } from "../../backend.ts";
+import type { ManagerBackend, UsageSubject } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
 import { jsonList } from "../../http/json-list.ts";
 import { findNode, findService, findTask } from "../../rows.ts";
-import type { UsageSubject } from "../../usage-backend.ts";
 
 /**
  * Routes for the CPU, memory, disk and network usage of nodes, services and tasks, both current and over the last hour

@@ -1,7 +1,8 @@
 import type { Problem } from "../../../model/api/live.ts";
 import { getHostname } from "../../../model/node/description.ts";
-import { formatFullDiskMessage } from "../../../model/node/full-disk.ts";
 import type { Node } from "../../../model/node/node.ts";
+import { formatFullDiskMessage } from "../../../model/node/node-problem.ts";
+import { getDisabledControllers } from "../../../model/service/unsupported-limits.ts";
 
 /** Reports a full or nearly full disk. These are separate problems, so that each sends its own alert. */
 export function findDiskProblems(node: Node): readonly Problem[] {
@@ -22,4 +23,18 @@ export function findDiskProblems(node: Node): readonly Problem[] {
     ...(message === undefined ? [] : [problem("disk-full", "full", message)]),
     ...(nearlyFull.length === 0 ? [] : [problem("disk", "nearly full", high)]),
   ];
+}
+
+/** Returns a problem for each cgroup controller that the node lacks. */
+export function findControllerProblems(node: Node): readonly Problem[] {
+  const name = getHostname(node);
+  return getDisabledControllers(node).map((controller) => ({
+    id: `cgroup-${controller.name}/${node.id}`,
+    level: "warning",
+    about: { kind: "node", id: node.id, name },
+    title: `Node ${name} does not enforce ${controller.name} limits`,
+    cause: `${controller.cause}: ${controller.fix}. To check the result on ${name}, run:`,
+    since: node.meta.createdAt,
+    command: "docker info",
+  }));
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { getVisibleAuthor } from "./visible-author.ts";
+import { getVisibleAuthor } from "./visible-view.ts";
 
 test.each([
   ["alice", "alice"],
