@@ -1,13 +1,13 @@
 import { rmSync } from "node:fs";
 import { getErrorMessage } from "../base/error.ts";
 import { wait } from "../base/io/wait.ts";
+import type { Logger } from "../node/log.ts";
+import { statePaths } from "../node/state/identity.ts";
+import { memoryDirectory } from "../node/state/memory-directory.ts";
 import { createDataplane } from "../overlay-net/io/dataplane.ts";
 import { DockerEngine } from "../worker/engine/docker/client.ts";
 import { removeContainers } from "../worker/io/executor/remove-containers.ts";
 import type { Settings } from "./flags.ts";
-import { statePaths } from "./identity.ts";
-import type { Logger } from "./log.ts";
-import { memoryDirectory } from "./memory-folder.ts";
 
 /** How long to wait for a starting engine to respond. */
 const engineMsMax = 30_000;

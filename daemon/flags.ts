@@ -3,8 +3,8 @@ import { parseArgs } from "node:util";
 import { SkeinError } from "../base/error.ts";
 import { version } from "../base/version.ts";
 import { splitHostPort } from "../model/network/host-port.ts";
-import { type LogLevel, logLevels } from "./log.ts";
-import { parseRemoteSettings, type RemoteFlags, type RemoteSettings } from "./remote-settings.ts";
+import { parseRemoteSettings, type RemoteFlags, type RemoteSettings } from "../node/api/remote-settings.ts";
+import { type LogLevel, logLevels } from "../node/log.ts";
 
 /** The daemon's settings, from flags and environment variables. */
 export interface Settings extends RemoteSettings {

@@ -3,12 +3,12 @@ import { dirname, join } from "node:path";
 import { getErrorMessage, SkeinError } from "../base/error.ts";
 import { createDurableDirectory } from "../base/io/durable-directory.ts";
 import { wait } from "../base/io/wait.ts";
+import { createLogger, type Logger } from "../node/log.ts";
 import { ActivatedSocket } from "./activated-socket.ts";
+import { serveError } from "./error-server.ts";
 import { parseFlags, unknownVariables } from "./flags.ts";
 import { configureGarbageCollector } from "./garbage-collector.ts";
 import { checkPlatform } from "./install/platform.ts";
-import { createLogger, type Logger } from "./log.ts";
-import { serveError } from "./refusal-server.ts";
 import type { Daemon } from "./start.ts";
 
 const activatedSocket = new ActivatedSocket(process.env, process.pid);

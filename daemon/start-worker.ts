@@ -4,6 +4,11 @@ import { join } from "node:path";
 import type { Clock, Random } from "../base/clock.ts";
 import { version } from "../base/version.ts";
 import { type NodeDescription, versionLabel } from "../model/node/node.ts";
+import type { Logger } from "../node/log.ts";
+import type { KeepContainers, StartWorker } from "../node/member/worker-handle.ts";
+import { type PublicIdentity, statePaths } from "../node/state/identity.ts";
+import { memoryDirectory } from "../node/state/memory-directory.ts";
+import { moveWorkerDirectory } from "../node/state/worker-directory.ts";
 import { kernelHasIpv6 } from "../overlay-net/io/forward6.ts";
 import { tcpListeners } from "../overlay-net/io/kernel/listeners.ts";
 import { readSandbox } from "../overlay-net/io/sandbox-state.ts";
@@ -14,11 +19,6 @@ import { removeContainers } from "../worker/io/executor/remove-containers.ts";
 import type { Log } from "../worker/io/log.ts";
 import { restoreDataPlane } from "../worker/io/network/restore-data-plane.ts";
 import { createWorker } from "../worker/io/worker.ts";
-import { type PublicIdentity, statePaths } from "./identity.ts";
-import type { Logger } from "./log.ts";
-import { memoryDirectory } from "./memory-folder.ts";
-import { moveWorkerDirectory } from "./worker-folder.ts";
-import type { KeepContainers, StartWorker } from "./worker-part.ts";
 
 export interface WorkerStartOptions {
   readonly stateDir: string;

@@ -5,22 +5,22 @@ import { realClock, realRandom } from "../base/io/real.ts";
 import { version } from "../base/version.ts";
 import { type Api, createApi } from "../manager/api/api.ts";
 import type { NodeDescription } from "../model/node/node.ts";
+import { extraSocketPaths, urlOf } from "../node/api/hosts.ts";
+import { createLocalAuthenticator } from "../node/api/local-authenticator.ts";
+import { remoteLabel } from "../node/api/remote-label.ts";
+import { checkHost } from "../node/host/check.ts";
+import { listeningPorts } from "../node/host/listening-ports.ts";
+import { hostNetworks } from "../node/host/networks.ts";
+import type { Logger } from "../node/log.ts";
+import { type PublicIdentity, readIdentity, statePaths } from "../node/state/identity.ts";
+import { memoryDirectory } from "../node/state/memory-directory.ts";
+import { SwarmNode } from "../node/swarm/local-node.ts";
 import { readOnlyCaller, viewSocketOf } from "../worker/docker-socket.ts";
 import { DockerEngine } from "../worker/engine/docker/client.ts";
 import type { ActivatedSocket } from "./activated-socket.ts";
-import { checkHost } from "./check-machine.ts";
 import type { Settings } from "./flags.ts";
-import { extraSocketPaths, urlOf } from "./hosts.ts";
-import { type PublicIdentity, readIdentity, statePaths } from "./identity.ts";
-import { listeningPorts } from "./listening-ports.ts";
-import { createLocalAuthenticator } from "./local-callers.ts";
-import type { Logger } from "./log.ts";
-import { hostNetworks } from "./machine-networks.ts";
-import { memoryDirectory } from "./memory-folder.ts";
 import { serveMetrics } from "./metrics-server.ts";
-import { SwarmNode } from "./node.ts";
-import { remoteLabel } from "./remote-label.ts";
-import { ReplaceableDataPlane } from "./replaceable-dataplane.ts";
+import { ReplaceableDataPlane } from "./replaceable-data-plane.ts";
 import { createContainerKeeper, createWorkerStarter, describe } from "./start-worker.ts";
 
 export interface Daemon {
@@ -100,7 +100,7 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   if (tcp.length > 0) {
     // Runs before the local socket is taken, so that its clients receive any startup error. Imported lazily, because
     // few nodes need it.
-    const { serveRemoteApi: serveRemotely } = await import("./remote-api.ts");
+    const { serveRemoteApi: serveRemotely } = await import("../node/api/remote-server.ts");
     await serveRemotely({ ...common, hosts: tcp, tls: settings.tls, hasDashboard: settings.hasDashboard, api, node });
   }
   mkdirSync(dirname(socket), { recursive: true, mode: 0o755 });

@@ -10,7 +10,7 @@ import { root } from "./step.ts";
  */
 type Project = "sync" | "component" | "integration" | "mocked";
 
-const integration = /^(daemon|deploy|raft|test|web)\/|(^|\/)io\/|docker-/;
+const integration = /^(daemon|node|deploy|raft|test|web)\/|(^|\/)io\/|docker-/;
 
 /** Returns the unit test files by project. The project follows from a file's path and source, so new files need no entry. */
 export function unitFiles(): Record<Project, string[]> {

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { realClock, realRandom } from "../../../base/io/real.ts";
-import type { EnrollRequest } from "../../../daemon/enrol.ts";
-import { createLogger } from "../../../daemon/log.ts";
-import { SwarmNode } from "../../../daemon/node.ts";
 import { createContainerKeeper, createWorkerStarter, describe } from "../../../daemon/start-worker.ts";
+import type { EnrollRequest } from "../../../node/certificates/enroll.ts";
+import { createLogger } from "../../../node/log.ts";
+import { SwarmNode } from "../../../node/swarm/local-node.ts";
 import { noopDataPlane } from "../../../worker/data-plane.ts";
 import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
 import { benchImage } from "../rest.ts";

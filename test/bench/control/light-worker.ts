@@ -1,10 +1,10 @@
 import { assertPresent } from "../../../base/assert.ts";
 import { never } from "../../../base/clock.ts";
 import { realClock, realRandom } from "../../../base/io/real.ts";
-import { type EnrollRequest, enroll } from "../../../daemon/enrol.ts";
 import { Trust } from "../../../manager/io/trust.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
 import { type AssignmentItem, type Assignments, getItemKey, type TaskItem } from "../../../model/task/assignment.ts";
+import { type EnrollRequest, enroll } from "../../../node/certificates/enroll.ts";
 import type { ContainerStatus } from "../../../worker/container.ts";
 import { Session } from "../../../worker/io/session/session.ts";
 import { nextStep, type TaskFacts } from "../../../worker/step.ts";

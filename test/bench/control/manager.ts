@@ -1,10 +1,10 @@
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { realClock, realRandom } from "../../../base/io/real.ts";
-import { createLogger } from "../../../daemon/log.ts";
-import { SwarmNode } from "../../../daemon/node.ts";
 import { createContainerKeeper, createWorkerStarter, describe } from "../../../daemon/start-worker.ts";
 import { type Api, createApi } from "../../../manager/api/api.ts";
+import { createLogger } from "../../../node/log.ts";
+import { SwarmNode } from "../../../node/swarm/local-node.ts";
 import { serve, setupOf } from "../../../raft/bench/ipc.ts";
 import { noopDataPlane } from "../../../worker/data-plane.ts";
 import { MemoryEngine } from "../../../worker/engine/test/memory.ts";

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import tls from "node:tls";
 import { afterEach, expect, test } from "vitest";
-import { openTlsRequest, sha256 } from "../../../daemon/test/remote-endpoint.ts";
+import { openTlsRequest, sha256 } from "../../../node/api/test/remote-endpoint.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 import { startSwarm, trustRoot } from "../harness/rotation.ts";

@@ -1,5 +1,5 @@
 import { rmSync } from "node:fs";
-import { statePaths } from "../../../daemon/identity.ts";
+import { statePaths } from "../../../node/state/identity.ts";
 import type { Random } from "../../../raft/test/random.ts";
 import { type TestCluster, type TestNode, until } from "./cluster.ts";
 

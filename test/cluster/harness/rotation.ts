@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
-import { readIdentity } from "../../../daemon/identity.ts";
 import type { CaConfig } from "../../../model/cluster/cluster.ts";
+import { readIdentity } from "../../../node/state/identity.ts";
 import { type TestCluster, type TestNode, until } from "./cluster.ts";
 
 /* Helpers for CA rotation tests, which observe the rotation as the docker CLI does. */

@@ -1,9 +1,9 @@
 import type { AddressInfo } from "node:net";
 import { realClock, realRandom } from "../../../base/io/real.ts";
-import { createLogger } from "../../../daemon/log.ts";
-import { serveRemoteApi } from "../../../daemon/remote-api.ts";
-import type { TlsFiles } from "../../../daemon/remote-settings.ts";
 import { type Api, createApi } from "../../../manager/api/api.ts";
+import { serveRemoteApi } from "../../../node/api/remote-server.ts";
+import type { TlsFiles } from "../../../node/api/remote-settings.ts";
+import { createLogger } from "../../../node/log.ts";
 import type { TestCluster, TestNode } from "./cluster.ts";
 
 export interface TcpApi {

@@ -1,10 +1,10 @@
 import { X509Certificate } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { readIdentity } from "../../../daemon/identity.ts";
 import type { InitRequest } from "../../../manager/api/backend.ts";
 import type { SwarmSpec } from "../../../model/cluster/cluster.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
+import { readIdentity } from "../../../node/state/identity.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { statePaths } from "../../../daemon/identity.ts";
+import { statePaths } from "../../../node/state/identity.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { realClock, realRandom } from "../../../base/io/real.ts";
-import { isLocked, readIdentity, unlockIdentity, writeIdentity } from "../../../daemon/identity.ts";
 import { createRoot, signNode } from "../../../manager/ca/io/certificate.ts";
 import { getPublicKey } from "../../../manager/ca/io/key.ts";
 import { hashPublicKey } from "../../../manager/ca/io/presented-certificate.ts";
 import { fingerprintUnlockKey } from "../../../manager/ca/io/seal.ts";
 import { serveCa } from "../../../manager/ca/io/test/cfssl.ts";
 import { dayMs } from "../../../manager/ca/renewal.ts";
+import { isLocked, readIdentity, unlockIdentity, writeIdentity } from "../../../node/state/identity.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 import { joinSwarm, rotate, trustRoot, usesRoot } from "../harness/rotation.ts";

@@ -3,7 +3,12 @@ import { lstatSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { Autolock } from "../../../daemon/autolock.ts";
+import { fingerprintUnlockKey } from "../../../manager/ca/io/seal.ts";
+import { createState } from "../../../manager/store/state.ts";
+import type { Cluster } from "../../../model/cluster/cluster.ts";
+import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
+import { Autolock } from "../../../node/autolock/reconciler.ts";
+import { createLogger } from "../../../node/log.ts";
 import {
   type DiskLock,
   type Identity,
@@ -12,12 +17,7 @@ import {
   readIdentity,
   statePaths,
   unlockIdentity,
-} from "../../../daemon/identity.ts";
-import { createLogger } from "../../../daemon/log.ts";
-import { fingerprintUnlockKey } from "../../../manager/ca/io/seal.ts";
-import { createState } from "../../../manager/store/state.ts";
-import type { Cluster } from "../../../model/cluster/cluster.ts";
-import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
+} from "../../../node/state/identity.ts";
 import { nameOfKey } from "../../../raft/io/keys.ts";
 import { freePort, type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";

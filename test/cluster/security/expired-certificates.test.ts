@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { realClock, realRandom } from "../../../base/io/real.ts";
-import { readIdentity, writeIdentity } from "../../../daemon/identity.ts";
 import { createRoot, signNode } from "../../../manager/ca/io/certificate.ts";
 import { getPublicKey } from "../../../manager/ca/io/key.ts";
 import { getValidity } from "../../../manager/ca/io/validity.ts";
 import { dayMs } from "../../../manager/ca/renewal.ts";
+import { readIdentity, writeIdentity } from "../../../node/state/identity.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 import { joinSwarm, rotate } from "../harness/rotation.ts";

@@ -1,11 +1,11 @@
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
-import { MemoryCredentials } from "../../../daemon/locked/memory-credentials.ts";
 import { isBackend } from "../../../manager/assign/shared-items.ts";
 import { generateKey } from "../../../manager/ca/io/key.ts";
 import { createRequest } from "../../../manager/ca/io/request.ts";
 import { callOnce } from "../../../manager/io/rpc.ts";
 import { channelToManagers } from "../../../manager/io/trust.ts";
+import { MemoryCredentials } from "../../../node/autolock/memory-credentials.ts";
 import { authority } from "../../../proto/rpc.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";

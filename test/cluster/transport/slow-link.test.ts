@@ -2,7 +2,7 @@ import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { limits } from "../../../base/limit.ts";
-import { statePaths } from "../../../daemon/identity.ts";
+import { statePaths } from "../../../node/state/identity.ts";
 import type { TestCluster } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 import {

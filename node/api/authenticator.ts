@@ -1,0 +1,210 @@
+import type { X509Certificate } from "node:crypto";
+import type { IncomingMessage } from "node:http";
+import type { Socket } from "node:net";
+import type { Clock } from "../../base/clock.ts";
+import { SkeinError } from "../../base/error.ts";
+import { wait } from "../../base/io/wait.ts";
+import { limits, times } from "../../base/limit.ts";
+import type { NodeBackend } from "../../manager/api/backend.ts";
+import type { Caller, Grant } from "../../model/cluster/access.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { rejectBrowserRequests, requireLocalName } from "./browser-guard.ts";
+import { verifyClientCertificate } from "./client-certificate.ts";
+import { type Credential, certificateOf, findGrant, isSameCredential, takeToken } from "./credential.ts";
+
+export interface ApiAuthenticatorOptions {
+  readonly node: Pick<NodeBackend, "access" | "appliedRows" | "onCommit"> & {
+    /** Whether this node is a manager with a known leader. */
+    readonly hasLeader: boolean;
+  };
+  /** Clients with a certificate signed by one of these CAs get the admin role. */
+  readonly authorities: readonly X509Certificate[];
+  readonly clock: Clock;
+}
+
+/** The most recent caller on a connection. */
+interface Session {
+  readonly credential: Credential;
+  readonly grant: Grant;
+  readonly caller: Caller;
+  /**
+   * Every grant used on the connection, because a client may send a request while an earlier response is still in
+   * progress.
+   */
+  readonly grants: ReadonlyMap<string, Grant>;
+  /** The value of `#epoch` when the managers confirmed the grant. */
+  readonly epoch: number;
+}
+
+const checkMs = 1_000;
+/** How long requests wait for a lagging manager to catch up with the leader. */
+const catchUpMs = 5_000;
+const retryMs = 50;
+/** Longer than an election. A partitioned manager does not receive revocations. */
+const leaderlessMsMax = 15_000;
+
+/** Authenticates API clients on TCP, and closes their connections when their grant is revoked or expires. */
+export class ApiAuthenticator {
+  readonly #options: ApiAuthenticatorOptions;
+  readonly #sessions = new Map<Socket, Session>();
+  /** Caches the CA-certified caller of each connection, or undefined if no CA signed the client's certificate. */
+  readonly #admins = new WeakMap<Socket, Caller | undefined>();
+  #checkTimer: NodeJS.Timeout | undefined;
+  /** Incremented whenever there is no leader, because this manager may then have missed changes. */
+  #epoch = 0;
+  #leaderlessSince: number | undefined;
+
+  constructor(options: ApiAuthenticatorOptions) {
+    this.#options = options;
+    options.node.onCommit((changes) => {
+      // A snapshot lists no changes, but may have changed any grant.
+      if (changes.length === 0 || changes.some(({ change }) => change.table === "grant")) this.#closeRevoked();
+    });
+  }
+
+  /**
+   * Authenticates the request. Throws SkeinError if the caller has no access, or if access cannot be verified right
+   * now.
+   */
+  authenticate(request: IncomingMessage): Caller | Promise<Caller> {
+    const { socket } = request;
+    const token = takeToken(request);
+    if (token !== undefined) return this.#authenticateByGrant(socket, token);
+    rejectBrowserRequests(request);
+    const presented = certificateOf(socket);
+    if (presented !== undefined) {
+      return (
+        this.#authenticateByCa(socket, presented.certificate) ?? this.#authenticateByGrant(socket, presented.credential)
+      );
+    }
+    if ("encrypted" in socket) throw unauthenticated("a client certificate or bearer token is required");
+    requireLocalName(request);
+    return { name: "localhost", role: "admin" };
+  }
+
+  /** Verifies the certificate once per connection, as dockerd does, because signature checks are slow. */
+  #authenticateByCa(socket: Socket, certificate: X509Certificate): Caller | undefined {
+    const { authorities, clock } = this.#options;
+    if (authorities.length === 0) return undefined;
+    if (!this.#admins.has(socket)) {
+      const name = verifyClientCertificate(certificate, authorities, clock.now());
+      this.#admins.set(socket, name === undefined ? undefined : { name, role: "admin", ...clientAddressOf(socket) });
+    }
+    return this.#admins.get(socket);
+  }
+
+  #authenticateByGrant(socket: Socket, credential: Credential): Caller | Promise<Caller> {
+    const session = this.#sessions.get(socket);
+    if (!this.#options.node.hasLeader) this.#epoch += 1;
+    const isKnown =
+      session !== undefined && session.epoch === this.#epoch && isSameCredential(credential, session.credential);
+    return isKnown && !this.#isExpired(session.grant) ? session.caller : this.#lookUpGrant(socket, credential);
+  }
+
+  /** Looks up the grant after this manager has applied all committed entries. */
+  async #lookUpGrant(socket: Socket, credential: Credential): Promise<Caller> {
+    const epoch = this.#epoch;
+    const rows = await this.#currentRows();
+    const grant = findGrant(credential, rows.grants());
+    if (grant === undefined)
+      throw unauthenticated(`the ${describeCredential(credential)} is invalid or has been revoked`);
+    const { id, name, role, stacks, privileged, expiresAt } = grant;
+    if (this.#isExpired(grant)) {
+      throw unauthenticated(`access for ${name} expired at ${new Date(expiresAt ?? 0).toISOString()}`);
+    }
+    const open = [...this.#sessions.values()].filter((other) => other.grant.id === id).length;
+    if (open >= limits.connectionsPerCallerMax && !this.#sessions.has(socket)) {
+      throw new SkeinError("BUSY", { queue: `the connection list for ${name}`, limit: String(open) });
+    }
+    const caller = {
+      name,
+      role,
+      grantId: id,
+      ...clientAddressOf(socket),
+      ...(stacks !== undefined && { stacks }),
+      ...(privileged !== undefined && { privileged }),
+    };
+    const grants = new Map(this.#sessions.get(socket)?.grants).set(id, grant);
+    this.#addSession(socket, { credential, grant, caller, grants, epoch });
+    return caller;
+  }
+
+  async #currentRows(): Promise<View> {
+    const signal = AbortSignal.timeout(times.requestMs);
+    const access = await this.#options.node.access(signal).catch((error: unknown) => {
+      throw explainNonManager(error);
+    });
+    if (access.kind === "leader") return access.manager.view();
+    const timeout = AbortSignal.timeout(catchUpMs);
+    for (;;) {
+      const rows = await access.rows(signal);
+      if (rows !== undefined) return rows.view();
+      await wait(retryMs, timeout).catch(() => {
+        const reason = "cannot verify access, because this manager has not caught up with the leader";
+        throw new SkeinError("UNAVAILABLE", { reason: `${reason}: retry in a moment, or connect to another manager` });
+      });
+    }
+  }
+
+  #addSession(socket: Socket, session: Session): void {
+    if (socket.destroyed) return;
+    if (!this.#sessions.has(socket)) socket.once("close", () => this.#removeSession(socket));
+    this.#sessions.set(socket, session);
+    this.#checkTimer ??= setInterval(() => this.#check(), checkMs).unref();
+  }
+
+  #removeSession(socket: Socket): void {
+    this.#sessions.delete(socket);
+    if (this.#sessions.size > 0) return;
+    clearInterval(this.#checkTimer);
+    this.#checkTimer = undefined;
+    this.#leaderlessSince = undefined;
+  }
+
+  #check(): void {
+    const now = this.#options.clock.monotonic();
+    if (this.#options.node.hasLeader) this.#leaderlessSince = undefined;
+    else {
+      this.#epoch += 1;
+      this.#leaderlessSince ??= now;
+    }
+    const isPartitioned = this.#leaderlessSince !== undefined && now - this.#leaderlessSince > leaderlessMsMax;
+    if (isPartitioned) for (const socket of this.#sessions.keys()) socket.destroy();
+    else this.#closeRevoked();
+  }
+
+  #closeRevoked(): void {
+    if (this.#sessions.size === 0) return;
+    const rows = [...(this.#options.node.appliedRows()?.grants() ?? [])];
+    const versions = new Map(rows.map(({ id, meta }) => [id, meta.version]));
+    const isValid = (grant: Grant): boolean => versions.get(grant.id) === grant.meta.version && !this.#isExpired(grant);
+    for (const [socket, { grants }] of this.#sessions) if (![...grants.values()].every(isValid)) socket.destroy();
+  }
+
+  #isExpired({ expiresAt }: Grant): boolean {
+    return expiresAt !== undefined && expiresAt <= this.#options.clock.now();
+  }
+}
+
+/** Returns the client's address for the audit log. */
+function clientAddressOf({ remoteAddress }: Socket): Pick<Caller, "from"> {
+  return remoteAddress === undefined ? {} : { from: remoteAddress.replace(/^::ffff:(?=[\d.]+$)/, "") };
+}
+
+function describeCredential({ kind }: Credential): string {
+  return kind === "key" ? "certificate" : "token";
+}
+
+function unauthenticated(reason: string): SkeinError {
+  const hint = "ask a swarm administrator to run `skein access grant`";
+  return new SkeinError("UNAUTHENTICATED", { reason: `authentication failed: ${reason}: ${hint}` });
+}
+
+/** Rewrites the error of a non-manager node, because only managers store grants. */
+function explainNonManager(error: unknown): unknown {
+  if (!(error instanceof SkeinError)) return error;
+  const nodeState = { WORKER_ONLY: "is a worker", NOT_MANAGER: "is not part of a swarm" }[String(error.code)];
+  if (nodeState === undefined) return error;
+  const reason = `cannot verify access, because this node ${nodeState}: connect to a swarm manager`;
+  return new SkeinError("UNAVAILABLE", { reason }, error);
+}

@@ -1,0 +1,31 @@
+import type { X509Certificate } from "node:crypto";
+import type { Instant } from "../../base/clock.ts";
+import { parseIdentity } from "../../manager/ca/identity.ts";
+
+const anyUsageOid = "2.5.29.37.0";
+const clientAuthOid = "1.3.6.1.5.5.7.3.2";
+
+/**
+ * Returns the common name of a client certificate that one of these CAs has signed for client authentication.
+ * Intermediate CAs must be listed in `authorities`. Node certificates are rejected, because every worker has one and
+ * the swarm's root CA may be listed by mistake.
+ */
+export function verifyClientCertificate(
+  leaf: X509Certificate,
+  authorities: readonly X509Certificate[],
+  now: Instant,
+): string | undefined {
+  const { subject } = leaf.toLegacyObject();
+  const usages = leaf.keyUsage as readonly string[] | undefined; // Undefined if the certificate does not restrict its usage.
+  const isForClients = usages === undefined || usages.includes(clientAuthOid) || usages.includes(anyUsageOid);
+  if (!isForClients || !isValid(leaf, now) || parseIdentity(subject) !== undefined) return undefined;
+  const isSigned = authorities.some(
+    (authority) =>
+      authority.ca && isValid(authority, now) && leaf.checkIssued(authority) && leaf.verify(authority.publicKey),
+  );
+  return isSigned ? ([subject.CN].flat()[0] ?? "") : undefined;
+}
+
+function isValid({ validFromDate, validToDate }: X509Certificate, now: Instant): boolean {
+  return validFromDate.getTime() <= now && now <= validToDate.getTime();
+}

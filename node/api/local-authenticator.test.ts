@@ -1,0 +1,101 @@
+import { chmodSync, mkdtempSync, rmSync } from "node:fs";
+import { Agent, createServer, request } from "node:http";
+import { tmpdir, userInfo } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { asId } from "../../base/id.ts";
+import { FakeManager, sample } from "../../manager/api/test/fake-manager.ts";
+import { FakeNode } from "../../manager/api/test/fake-node.ts";
+import type { Caller } from "../../model/cluster/access.ts";
+import { createLocalAuthenticator, peerName } from "./local-authenticator.ts";
+
+describe("over a real socket", () => {
+  const isRoot = process.getuid?.() === 0;
+  const callerOf = createLocalAuthenticator(new FakeNode());
+  const agent = new Agent({ keepAlive: true });
+  const callers: Caller[] = [];
+  const server = createServer((asked, answer) => {
+    callers.push(callerOf(asked));
+    answer.end(JSON.stringify(callerOf(asked)));
+  });
+  let directory = "";
+
+  beforeEach(async () => {
+    directory = mkdtempSync(join(tmpdir(), "skein-callers-"));
+    await new Promise<void>((resolve) => server.listen(join(directory, "skein.sock"), resolve));
+    chmodSync(directory, 0o755);
+    chmodSync(join(directory, "skein.sock"), 0o666);
+  });
+  afterEach(async () => {
+    agent.destroy();
+    server.closeAllConnections();
+    await new Promise((resolve) => server.close(resolve));
+    rmSync(directory, { recursive: true, force: true });
+  });
+
+  /** Returns the caller as identified by the server. Starts connecting synchronously. */
+  function fetchCaller(): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      const sent = request({ socketPath: join(directory, "skein.sock"), agent }, async (answer) => {
+        resolve(JSON.parse((await answer.toArray()).join("")));
+      });
+      sent.once("error", reject).end();
+    });
+  }
+
+  test("identifies the Unix user once per connection", async () => {
+    const name: unknown = expect.stringMatching(new RegExp(`^${userInfo().username}( \\(.*\\))?$`));
+    const caller = { name, role: "admin", from: expect.stringMatching(/^socket on ./) as unknown };
+    expect(await fetchCaller()).toEqual(caller);
+    expect(await fetchCaller()).toEqual(caller);
+    expect(callers[1]).toBe(callers[0]);
+  });
+
+  test.runIf(isRoot)("identifies a different Unix user by that user's name", async () => {
+    const nobody = 65_534;
+    process.seteuid?.(nobody);
+    const answer = fetchCaller();
+    process.seteuid?.(0);
+    expect(await answer).toMatchObject({ name: "nobody" });
+  });
+});
+
+describe("peerName", () => {
+  const container = (digit: string): string => digit.repeat(64);
+  const files: Record<string, string> = {
+    "/etc/passwd": "root:x:0:0:root:/root:/bin/sh\ntoor:x:0:0::/:/bin/sh\nalice:x:1000:1000::/home/alice:/bin/sh\n",
+    "/proc/self/cgroup": `0::/docker/${container("a")}\n`,
+    "/proc/1/loginuid": "4294967295",
+    "/proc/2/loginuid": "1000",
+    "/proc/3/loginuid": "1001",
+    "/proc/4/cgroup": `0::/system.slice/docker-${container("b")}.scope\n`,
+    "/proc/5/cgroup": `4:memory:/docker/${container("a")}/docker/${container("c")}\n0::/\n`,
+    "/proc/6/cgroup": `0::/docker/${container("a")}\n`,
+    "/proc/7/cgroup": `0::/docker/${container("d")}\n`,
+  };
+  const node = new FakeNode();
+  const manager = new FakeManager();
+  const proxy = sample.service("proxy", sample.spec("shop_proxy"));
+  const byHand = sample.service("hand", sample.spec("attached"), { attachedTo: asId("n") });
+  manager.put("service", proxy);
+  manager.put("service", byHand);
+  const status = { state: "running", timestamp: 0, message: "" } as const;
+  manager.put("task", sample.task("t1", proxy, { status: { ...status, containerId: container("b") } }));
+  manager.put("task", sample.task("t2", byHand, { status: { ...status, containerId: container("d") } }));
+  node.rows = manager.view();
+
+  test.each([
+    { who: "a user", pid: 1, uid: 1_000, name: "alice" },
+    { who: "a user of a directory service", pid: 1, uid: 70_001, name: "uid 70001" },
+    { who: "root", pid: 1, uid: 0, name: "root" },
+    { who: "a user with sudo", pid: 2, uid: 0, name: "root (alice)" },
+    { who: "a user with sudo whom this machine does not list", pid: 3, uid: 0, name: "root (uid 1001)" },
+    { who: "a service's container", pid: 4, uid: 0, name: "service shop_proxy" },
+    { who: "a container that nobody knows, inside of this one", pid: 5, uid: 0, name: "container cccccccccccc" },
+    { who: "a process beside this one in its container", pid: 6, uid: 1_000, name: "alice" },
+    { who: "a container that was started by hand", pid: 7, uid: 0, name: "container dddddddddddd" },
+    { who: "a process that cannot be seen", pid: 0, uid: 0, name: "root" },
+  ])("$who: $name", ({ pid, uid, name }) => {
+    expect(peerName({ pid, uid }, { node, read: (path) => files[path] ?? "" })).toBe(name);
+  });
+});

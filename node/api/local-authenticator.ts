@@ -1,0 +1,99 @@
+import { readFileSync } from "node:fs";
+import type { Server, Socket } from "node:net";
+import { hostname } from "node:os";
+import type { NodeBackend } from "../../manager/api/backend.ts";
+import type { Authenticator } from "../../manager/api/http/server.ts";
+import type { Caller } from "../../model/cluster/access.ts";
+import { peerOf } from "../../overlay-net/io/kernel/foreign.ts";
+
+type LocalNode = Pick<NodeBackend, "state" | "appliedRows">;
+
+/**
+ * Identifies callers on the local socket. Anyone who can open the socket is an admin. The caller is named after the
+ * Unix user, or after the service whose container mounts the socket.
+ */
+export function createLocalAuthenticator(node: LocalNode): Authenticator {
+  const callers = new WeakMap<Socket, Caller>();
+  const from = `socket on ${hostname()}`;
+  return ({ socket }) => {
+    const known = callers.get(socket);
+    if (known !== undefined) return known;
+    let name: string | undefined;
+    const caller: Caller = {
+      role: "admin",
+      from,
+      // Resolved lazily and once per connection, because only write requests need the name.
+      get name() {
+        name ??= nameOf(socket, node);
+        return name;
+      },
+    };
+    callers.set(socket, caller);
+    return caller;
+  };
+}
+
+function nameOf(socket: Socket, node: LocalNode): string {
+  const descriptor = descriptorOf(socket);
+  // A socket without a descriptor is closed, so its request has been aborted.
+  return descriptor === undefined ? "root" : peerName(peerOf(descriptor), { node, read: readOrEmpty });
+}
+
+/** Node.js has no public API for a socket's file descriptor. */
+export function descriptorOf(socket: Socket | Server): number | undefined {
+  const { _handle: handle } = socket as { readonly _handle?: { readonly fd?: number } | null };
+  return handle?.fd === undefined || handle.fd < 0 ? undefined : handle.fd;
+}
+
+function readOrEmpty(path: string): string {
+  try {
+    return readFileSync(path, "utf8");
+  } catch {
+    return ""; // The process has exited, or this kernel does not provide the file.
+  }
+}
+
+interface Sources {
+  readonly node: LocalNode;
+  readonly read: (path: string) => string;
+}
+
+/** Returns the user or container that runs the connecting process. A PID of 0 means that the process is not visible. */
+export function peerName(
+  { pid, uid }: { readonly pid: number; readonly uid: number },
+  { node, read }: Sources,
+): string {
+  const readPeerFile = (file: string): string => (pid === 0 ? "" : read(`/proc/${pid}/${file}`));
+  const container = parseContainerId(readPeerFile("cgroup"));
+  // If skeind itself runs in a container, processes in the same container are treated as ordinary users.
+  if (container !== undefined && container !== parseContainerId(read("/proc/self/cgroup"))) {
+    return containerName(container, node);
+  }
+  const users = read("/etc/passwd")
+    .split("\n")
+    .map((line) => line.split(":"));
+  const userName = (id: string): string => users.find(([, , entryId]) => entryId === id)?.[0] ?? `uid ${id}`;
+  // With sudo, the login user differs from root.
+  const login = uid === 0 ? readPeerFile("loginuid").trim() : "";
+  const isSudo = login !== "" && login !== "0" && login !== unsetLoginUid;
+  return isSudo ? `${userName("0")} (${userName(login)})` : userName(String(uid));
+}
+
+const unsetLoginUid = "4294967295";
+
+/** Returns the ID of the innermost container in a process's cgroup list; see cgroups(7). */
+function parseContainerId(groups: string): string | undefined {
+  return groups.match(/(?<![0-9a-f])[0-9a-f]{64}(?![0-9a-f])/g)?.at(-1);
+}
+
+function containerName(container: string, node: LocalNode): string {
+  const { nodeId } = node.state();
+  const rows = node.appliedRows();
+  const tasks = nodeId === undefined ? [] : (rows?.tasksOfNode(nodeId) ?? []);
+  for (const { status, serviceId } of tasks) {
+    const service = status.containerId === container ? rows?.service(serviceId) : undefined;
+    // A standalone container also has a service record, but its name is internal.
+    if (service !== undefined && service.attachedTo === undefined) return `service ${service.spec.Name}`;
+  }
+  return `container ${container.slice(0, 12)}`;
+}

@@ -1,0 +1,50 @@
+import { once } from "node:events";
+import tls, { type TLSSocket } from "node:tls";
+import { commonServerName } from "../../manager/ca/identity.ts";
+import { type ApiRelayRequest, apiRelayProtocol } from "../../manager/io/api-relay.ts";
+import { type Credentials, requireManager, tlsVersion } from "../../manager/io/trust.ts";
+import { getHost } from "../../model/network/host-port.ts";
+
+/** The managers to which a node relays API clients that it cannot serve. */
+export interface ApiRelayTarget extends Pick<ApiRelayRequest, "nodeId" | "reason"> {
+  readonly managers: readonly string[];
+  /** A locked manager has no certificate after a reboot. */
+  readonly credentials: Pick<Credentials, "root"> & Partial<Credentials>;
+}
+
+/** Well below the 10 seconds that Docker's clients allow for a TLS handshake. */
+const connectMs = 3_000;
+
+/** Connects to the first manager that accepts a relayed API connection: see manager/io/api-relay.ts. Undefined if no manager does. */
+export async function openApiRelay(
+  { managers, credentials, ...node }: ApiRelayTarget,
+  subject: Pick<ApiRelayRequest, "names" | "addresses">,
+): Promise<TLSSocket | undefined> {
+  const request = `${JSON.stringify({ ...node, ...subject } satisfies ApiRelayRequest)}\n`;
+  const sockets = managers.map((address) => connect(address, credentials));
+  const signal = AbortSignal.timeout(connectMs);
+  const attempts = sockets.map(async (socket) => {
+    await once(socket, "secureConnect", { signal });
+    socket.write(request);
+    await once(socket, "readable", { signal });
+    if (socket.read(1) === null) throw new Error("the manager rejected the relay");
+    return socket;
+  });
+  const accepted = await Promise.any(attempts).catch(() => undefined);
+  for (const socket of sockets) if (socket !== accepted) socket.destroy();
+  return accepted;
+}
+
+function connect(address: string, { root, certificate, key }: ApiRelayTarget["credentials"]): TLSSocket {
+  const socket = tls.connect({
+    host: getHost(address),
+    port: Number(address.slice(address.lastIndexOf(":") + 1)),
+    ca: root,
+    cert: certificate,
+    key,
+    minVersion: tlsVersion,
+    ALPNProtocols: [apiRelayProtocol],
+    checkServerIdentity: (_host, peer) => requireManager(commonServerName, peer),
+  });
+  return socket.on("error", () => socket.destroy());
+}

@@ -1,0 +1,110 @@
+import { describe, expect, test } from "vitest";
+import { parseFlags, type Settings } from "../../daemon/flags.ts";
+import { extraSocketPaths, urlOf } from "./hosts.ts";
+
+function settingsOf(argv: readonly string[], environment: Record<string, string> = {}): Settings {
+  const parsed = parseFlags(argv, environment);
+  if (parsed.kind !== "run") throw new Error("the flags ask for something else");
+  return parsed.settings;
+}
+
+function hostsOf(argv: readonly string[], environment?: Record<string, string>): readonly string[] {
+  return settingsOf(argv, environment).hosts.map((host) => (host.kind === "tcp" ? urlOf(host) : JSON.stringify(host)));
+}
+
+describe("--host accepts dockerd's formats", () => {
+  test.each([
+    ["tcp://", "tcp://127.0.0.1:2375", "tcp://127.0.0.1:2376"],
+    ["tcp://:2377", "tcp://127.0.0.1:2377", "tcp://127.0.0.1:2377"],
+    ["tcp://localhost", "tcp://127.0.0.1:2375", "tcp://127.0.0.1:2376"],
+    ["127.0.0.2:", "tcp://127.0.0.2:2375", "tcp://127.0.0.2:2376"],
+    ["tcp://[::1]", "tcp://[::1]:2375", "tcp://[::1]:2376"],
+    ["[::1]:99", "tcp://[::1]:99", "tcp://[::1]:99"],
+    ["unix:///run/x.sock", '{"kind":"unix","path":"/run/x.sock"}', '{"kind":"unix","path":"/run/x.sock"}'],
+    ["fd://", '{"kind":"fd"}', '{"kind":"fd"}'],
+  ])("accepts %s", (host, plain, secure) => {
+    expect(hostsOf(["-H", host])).toEqual([plain]);
+    expect(hostsOf([`--host=${host}`, "--tlsverify"])).toEqual([secure]);
+  });
+
+  test.each(["0.0.0.0", "192.0.2.1:5", "[::]", "[2001:db8::1]:2376", "manager-1.example.com"])(
+    "accepts %s only with TLS",
+    (host) => {
+      expect(() => hostsOf(["--host", `tcp://${host}`])).toThrow(
+        /^--host: .* would give root access .* add --tlsverify/,
+      );
+      expect(hostsOf(["--host", `tcp://${host}`, "--tlsverify"])).toHaveLength(1);
+    },
+  );
+
+  test.each([
+    ...["tcp://127.0.0.1/", "tcp://1.2.3:4", "tcp://300.1.1.1", "tcp://::1", "tcp://[127.0.0.1]", "tcp://127.0.0.1:x"],
+    ...[
+      "udp://127.0.0.1",
+      "/run/x.sock",
+      "unix://x.sock",
+      "fd://3",
+      "tcp://127.0.0.1:0",
+      "tcp://127.0.0.1:65536",
+      "[",
+      "://",
+    ],
+  ])("rejects %s with the flag name and an example", (host) => {
+    expect(() => hostsOf(["--host", host])).toThrow(/^--host: ".*" (must be like tcp:|has a port that is not)/);
+  });
+
+  test("rejects the engine's own socket", () => {
+    const more = (path: string) => extraSocketPaths(settingsOf(["--host", `unix://${path}`]));
+    expect(more("/run/skein/skein.sock")).toEqual([]);
+    expect(more("/run/x.sock")).toEqual(["/run/x.sock"]);
+    expect(() => more("/var/run/docker.sock")).toThrow("is the Docker Engine's own socket: choose another path");
+  });
+
+  test("accepts a repeated flag, or an environment variable separated by commas or spaces", () => {
+    const expected = ["tcp://127.0.0.1:1", "tcp://[::1]:2"];
+    expect(hostsOf(["-H", "tcp://127.0.0.1:1", "-H", "tcp://[::1]:2", "-H", "tcp://127.0.0.1:1"])).toEqual(expected);
+    expect(hostsOf([], { SKEIND_HOST: "tcp://127.0.0.1:1, tcp://[::1]:2" })).toEqual(expected);
+    expect(hostsOf(["--host="], { SKEIND_HOST: "nonsense://" })).toEqual([]);
+    expect(() => hostsOf([], { SKEIND_HOST: "tcp://[::1]:2 tcp://0.0.0.0" })).toThrow("SKEIND_HOST");
+  });
+});
+
+describe("TLS", () => {
+  const host = ["--host", "tcp://0.0.0.0"];
+
+  test.each([
+    [["--tlsverify"], {}, {}],
+    [["--tlsverify=true"], {}, {}],
+    [[], { SKEIND_TLSVERIFY: "1" }, {}],
+    [[], { DOCKER_TLS_VERIFY: "1" }, {}],
+    [["--tlsverify", "--tlscacert", "/ca"], {}, { clientCa: "/ca" }],
+    [["--tlsverify", "--tlscert=/c", "--tlskey=/k"], {}, { server: { certificate: "/c", key: "/k" } }],
+    [
+      ["--tlscacert", "/ca"],
+      { DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: "/etc/tls" },
+      { clientCa: "/ca", server: { certificate: "/etc/tls/cert.pem", key: "/etc/tls/key.pem" } },
+    ],
+  ])("%j with %j", (argv, environment, tls) => {
+    expect(settingsOf([...host, ...argv], environment).tls).toEqual(tls);
+  });
+
+  test.each([
+    [["--tlsverify=false"], '--tlsverify: "false" is not supported, because TLS clients are always verified'],
+    [["--tlsverify", "--tlscert=/c"], "--tlscert and --tlskey must be used together"],
+    [["--tlsverify", "--tlscacert=ca.pem"], '--tlscacert: "ca.pem" must be an absolute path'],
+  ])("rejects %j", (argv, reason) => {
+    expect(() => settingsOf([...host, ...argv])).toThrow(reason);
+  });
+
+  test("rejects TLS files without --tlsverify", () => {
+    expect(() => settingsOf(["--host", "tcp://", "--tlskey", "/k"])).toThrow(
+      "--tlskey has no effect without --tlsverify",
+    );
+  });
+
+  test("ignores the Docker client's environment variables when no TCP address is configured", () => {
+    const environment = { DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: "/home/alice/.docker" };
+    expect(settingsOf([], environment)).toMatchObject({ hosts: [] });
+    expect(settingsOf([], environment).tls).toBeUndefined();
+  });
+});

@@ -1,0 +1,99 @@
+import { join } from "node:path";
+import { SkeinError } from "../../base/error.ts";
+import { type Host, parseHost } from "./hosts.ts";
+
+/** The API's additional addresses, and how their clients are authenticated. */
+export interface RemoteSettings {
+  readonly hosts: readonly Host[];
+  /** Absent without --tlsverify. */
+  readonly tls?: TlsFiles;
+  /** Whether the dashboard is also served on these addresses. */
+  readonly hasDashboard?: boolean;
+}
+
+/** Paths of PEM files. */
+export interface TlsFiles {
+  /** Clients with a certificate signed by this CA get the admin role. */
+  readonly clientCa?: string;
+  /** If absent, the swarm's CA issues the server certificate. */
+  readonly server?: { readonly certificate: string; readonly key: string };
+}
+
+/** A flag's values and their source, such as "--host" or "SKEIND_HOST". */
+interface FlagValues {
+  readonly source: string;
+  readonly values: readonly string[];
+}
+
+export interface RemoteFlags {
+  readonly host: FlagValues;
+  readonly tlsverify: FlagValues;
+  readonly tlscacert: FlagValues;
+  readonly tlscert: FlagValues;
+  readonly tlskey: FlagValues;
+  readonly dashboard: FlagValues;
+}
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/**
+ * Combines the remote API flags with the environment variables that dockerd also reads. Throws SkeinError BAD_REQUEST.
+ */
+export function parseRemoteSettings(flags: RemoteFlags, environment: Environment): RemoteSettings {
+  const hasTlsFlag = flags.tlsverify.values.some((value) => requireTrue(value, flags.tlsverify.source));
+  const hasTls = hasTlsFlag || (environment["DOCKER_TLS_VERIFY"] ?? "") !== "";
+  const { source, values } = flags.host;
+  const addresses = [...new Set(values.flatMap((value) => value.split(/[\s,]+/)).filter((text) => text !== ""))];
+  const hosts = addresses.map((text) => parseHost({ source, text, hasTls }));
+  // Without a TCP address, the DOCKER_* variables may be meant only for Docker clients.
+  if (!hosts.some(({ kind }) => kind === "tcp")) {
+    if (!isTrue(flags.dashboard)) return { hosts };
+    throw badRequest(`${flags.dashboard.source} requires a TCP address: add --host tcp://0.0.0.0:2376 --tlsverify`);
+  }
+  const hasDashboard = isTrue(flags.dashboard);
+  if (hasTls) return { hosts, tls: tlsFiles(flags, environment["DOCKER_CERT_PATH"] ?? ""), hasDashboard };
+  if (hasDashboard)
+    throw badRequest(`${flags.dashboard.source} requires --tlsverify; for local use, run \`skein dashboard\` instead`);
+  const unused = [flags.tlscacert, flags.tlscert, flags.tlskey].find(({ values: [path = ""] }) => path !== "");
+  if (unused === undefined) return { hosts };
+  throw badRequest(`${unused.source} has no effect without --tlsverify: add --tlsverify, or remove this setting`);
+}
+
+function isTrue({ values: [value = ""], source }: FlagValues): boolean {
+  if (["", "0", "false"].includes(value)) return false;
+  if (["1", "true"].includes(value)) return true;
+  throw badRequest(`${source}: "${value}" must be true or false`);
+}
+
+/** Rejects false, because in dockerd it gives access to anyone who can reach the port. */
+function requireTrue(value: string, source: string): boolean {
+  if (value === "") return false;
+  if (["1", "t", "T", "TRUE", "true", "True"].includes(value)) return true;
+  throw badRequest(
+    `${source}: "${value}" is not supported, because TLS clients are always verified: omit the setting to disable TLS`,
+  );
+}
+
+/** Files that no flag specifies are read from `directory`, under Docker's standard names. */
+function tlsFiles({ tlscacert, tlscert, tlskey }: RemoteFlags, directory: string): TlsFiles {
+  const pathOf = ({ source, values: [path = ""] }: FlagValues, name: string): string | undefined => {
+    if (path === "") return directory === "" ? undefined : join(directory, name);
+    if (path.startsWith("/")) return path;
+    throw badRequest(`${source}: "${path}" must be an absolute path`);
+  };
+  const [clientCa, certificate, key] = [
+    pathOf(tlscacert, "ca.pem"),
+    pathOf(tlscert, "cert.pem"),
+    pathOf(tlskey, "key.pem"),
+  ];
+  const ca = clientCa === undefined ? {} : { clientCa };
+  if (certificate !== undefined && key !== undefined) return { ...ca, server: { certificate, key } };
+  if (certificate === undefined && key === undefined) return ca;
+  throw badRequest(
+    "--tlscert and --tlskey must be used together: specify both, or neither to use a certificate from the swarm's CA",
+  );
+}
+
+function badRequest(reason: string): SkeinError {
+  return new SkeinError("BAD_REQUEST", { reason });
+}

@@ -1,0 +1,193 @@
+import { hostname, networkInterfaces } from "node:os";
+import type { Duplex } from "node:stream";
+import { setTimeout } from "node:timers/promises";
+import type { Clock, Random } from "../../base/clock.ts";
+import { getErrorMessage } from "../../base/error.ts";
+import type { NodeBackend } from "../../manager/api/backend.ts";
+import type { ServerCertificate } from "../../manager/api/http/tls-server.ts";
+import { getApiChain } from "../../manager/ca/api-chain.ts";
+import type { ServerNames, SignedServerCertificate } from "../../manager/ca/io/server-certificate.ts";
+import { getRootValidity, renewalRetryMs } from "../../manager/ca/renewal.ts";
+import { splitNames, unavailableReasons } from "../../manager/io/api-relay.ts";
+import type { Credentials } from "../../manager/io/trust.ts";
+import type { Cluster } from "../../model/cluster/cluster.ts";
+import { getSigningRoot } from "../../model/cluster/root-ca.ts";
+import type { IssuedServerCertificate, MemoryCredentials } from "../autolock/memory-credentials.ts";
+import type { Logger } from "../log.ts";
+import { type ApiRelayTarget, openApiRelay } from "./relay-client.ts";
+
+export interface ApiCertificateOptions {
+  readonly node: Pick<NodeBackend, "appliedRows" | "onCommit" | "waitUntilSettled" | "state"> & {
+    /** The node's credentials. Undefined outside a swarm. */
+    readonly credentials: Credentials | undefined;
+    readonly apiRelayTarget?: ApiRelayTarget | undefined;
+    readonly memory?: MemoryCredentials;
+  };
+  /** With --tlscacert, a worker serves some clients itself, so it relays no connections. */
+  readonly hasClientCa: boolean;
+  /** Additional names that the administrator has configured for this host. */
+  readonly names: readonly string[];
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+}
+
+/** A certificate signed by the swarm's CA, or the reason why none is available. */
+type Lookup = { readonly subject: ServerNames } & (
+  | { readonly certificate: ServerCertificate }
+  | { readonly certificate?: undefined; readonly reason: string }
+);
+
+/** How long a lookup is cached. Listing the addresses takes milliseconds on a host with thousands of containers. */
+const lookupCacheMs = 1_000;
+/** The minimum interval between two identical warnings. */
+const warningIntervalMs = 60_000;
+
+/**
+ * The API's server certificate, signed by the swarm's CA for all of the host's names and addresses. It is checked when
+ * a client connects, and reissued when it is due for renewal or out of date. It is never written to disk.
+ */
+export class ApiCertificate {
+  readonly #options: ApiCertificateOptions;
+  #issued: IssuedServerCertificate | undefined;
+  #notice: { readonly purpose: string; readonly certificate: ServerCertificate } | undefined;
+  #last: { readonly lookup: Lookup; readonly until: number } | undefined;
+  #pending: Promise<Lookup> | undefined;
+  #retry = { failures: 0, at: 0 };
+  #lastWarning: { readonly reason: string; readonly until: number } | undefined;
+
+  constructor(options: ApiCertificateOptions) {
+    this.#options = options;
+    const { node } = options;
+    this.#issued = node.memory?.read("api");
+    // A locked manager cannot sign, so the certificate must exist before the next restart, whether or not a client has connected.
+    node.onCommit((changes) => {
+      if (changes.length > 0 && !changes.some(({ change }) => change.table === "cluster")) return;
+      void this.#issueIfAutolocked();
+    });
+  }
+
+  async #issueIfAutolocked(): Promise<void> {
+    const { node } = this.#options;
+    // A manager that creates or joins a swarm receives the cluster state before it can sign.
+    while (node.state().local === "pending") await setTimeout(lookupCacheMs, undefined, { ref: false });
+    if (node.appliedRows()?.cluster()?.spec.EncryptionConfig.AutoLockManagers === true) await this.#refresh();
+  }
+
+  /**
+   * Returns the certificate for a new connection. Without a certificate, returns a relay to a manager, which explains
+   * to the client why this node cannot serve it. If no manager is reachable either, returns an untrusted certificate
+   * that contains the reason.
+   */
+  async current(): Promise<ServerCertificate | Duplex> {
+    const { clock, node, hasClientCa } = this.#options;
+    const cached = this.#last !== undefined && clock.monotonic() < this.#last.until ? this.#last.lookup : undefined;
+    const lookup = cached?.certificate === undefined ? await this.#refresh() : cached;
+    if (lookup.certificate !== undefined) return lookup.certificate;
+    const target = node.appliedRows()?.cluster() === undefined ? node.apiRelayTarget : undefined;
+    const servesItself = hasClientCa && target?.reason === "worker";
+    const relay = target === undefined || servesItself ? undefined : await openApiRelay(target, lookup.subject);
+    return relay ?? (await this.#getNoticeCertificate(lookup.reason, lookup.subject));
+  }
+
+  #refresh(): Promise<Lookup> {
+    this.#pending ??= this.#lookUp().then((lookup) => {
+      this.#pending = undefined;
+      this.#last = { lookup, until: this.#options.clock.monotonic() + lookupCacheMs };
+      return lookup;
+    });
+    return this.#pending;
+  }
+
+  /** Never rejects. */
+  async #lookUp(): Promise<Lookup> {
+    const { node, names } = this.#options;
+    await node.waitUntilSettled();
+    const { credentials } = node;
+    const { nodeAddress = "", clusterId } = node.state();
+    let subject: ServerNames = { names: [], addresses: [] };
+    try {
+      subject = listServerNames([nodeAddress, ...names]);
+      const cluster = node.appliedRows()?.cluster();
+      if (cluster !== undefined && credentials !== undefined) {
+        return { subject, certificate: await this.#getSwarmCertificate(cluster, subject, credentials) };
+      }
+    } catch (error) {
+      return { subject, reason: `failed to issue a certificate for the API: ${getErrorMessage(error)}` };
+    }
+    // The clients of a manager that was locked, was demoted or has left still trust its last certificate.
+    const last = this.#issued;
+    if (last !== undefined && (clusterId ?? last.clusterId) === last.clusterId && this.#isValid(last)) {
+      return { subject, certificate: last };
+    }
+    const target = node.apiRelayTarget;
+    return { subject, reason: target === undefined ? notInSwarm : unavailableReasons[target.reason] };
+  }
+
+  async #getNoticeCertificate(reason: string, subject: ServerNames): Promise<ServerCertificate> {
+    this.#warnUntrusted(reason);
+    const purpose = JSON.stringify([reason, subject]);
+    if (this.#notice?.purpose === purpose) return this.#notice.certificate;
+    const { clock, random } = this.#options;
+    const { createNoticeCertificate } = await import("../../manager/ca/io/certificate.ts");
+    const certificate = createNoticeCertificate(reason, { ...subject, validity: getRootValidity(clock.now()) }, random);
+    this.#notice = { purpose, certificate };
+    return certificate;
+  }
+
+  async #getSwarmCertificate(
+    cluster: Cluster,
+    subject: ServerNames,
+    credentials: Credentials,
+  ): Promise<ServerCertificate> {
+    const { clock, log, node } = this.#options;
+    const purpose = JSON.stringify([subject, getSigningRoot(cluster).certificate, getApiChain(cluster)]);
+    const previous = this.#issued?.clusterId === cluster.id && this.#isValid(this.#issued) ? this.#issued : undefined;
+    if (previous?.purpose === purpose && clock.now() < previous.renewAt) return previous;
+    if (previous !== undefined && clock.monotonic() < this.#retry.at) return previous;
+    try {
+      this.#issued = { ...(await this.#sign(cluster, subject, credentials)), clusterId: cluster.id, purpose };
+      this.#retry = { failures: 0, at: 0 };
+      node.memory?.write("api", this.#issued);
+      log.info("issued a new API certificate", { ...subject });
+      return this.#issued;
+    } catch (error) {
+      if (previous === undefined) throw error;
+      const { failures } = this.#retry;
+      this.#retry = { failures: failures + 1, at: clock.monotonic() + renewalRetryMs(failures) };
+      log.warn("failed to renew the API certificate; keeping the current certificate", {
+        error: getErrorMessage(error),
+      });
+      return previous;
+    }
+  }
+
+  async #sign(cluster: Cluster, subject: ServerNames, credentials: Credentials): Promise<SignedServerCertificate> {
+    // Imported lazily, because it loads the DER parser.
+    const { signServerCertificate } = await import("../../manager/ca/io/server-certificate.ts");
+    return await signServerCertificate(cluster, subject, { ...this.#options, credentials: () => credentials });
+  }
+
+  #isValid({ notAfter }: IssuedServerCertificate): boolean {
+    return this.#options.clock.now() < notAfter;
+  }
+
+  #warnUntrusted(reason: string): void {
+    const now = this.#options.clock.monotonic();
+    if (this.#lastWarning?.reason === reason && now < this.#lastWarning.until) return;
+    this.#lastWarning = { reason, until: now + warningIntervalMs };
+    this.#options.log.warn("the API has no trusted certificate", { reason });
+  }
+}
+
+const notInSwarm =
+  "this node is not part of a swarm: create or join a swarm, or start skeind with --tlscert and --tlskey";
+
+/** Returns the names and addresses that clients may use to connect to this host. */
+function listServerNames(extraNames: readonly string[]): ServerNames {
+  const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
+  // Skips link-local addresses, because they change with every container and a certificate cannot specify their
+  // interface.
+  const stable = own.filter((address) => !/^fe[89ab]/i.test(address));
+  return splitNames([hostname(), "localhost", "127.0.0.1", "::1", ...stable, ...extraNames]);
+}

@@ -1,0 +1,47 @@
+import { channelToManagers } from "../../manager/io/trust.ts";
+import type { Logger } from "../log.ts";
+import type { KeepContainers, KeptContainers, StartWorker } from "../member/worker-handle.ts";
+import type { LockedIdentity } from "../state/identity.ts";
+import { moveWorkerDirectory } from "../state/worker-directory.ts";
+import type { MemoryCredentials } from "./memory-credentials.ts";
+
+export interface LockedWorkerOptions {
+  readonly stateDir: string;
+  readonly memory: MemoryCredentials;
+  readonly startWorker: StartWorker;
+  readonly keepContainers: KeepContainers;
+  readonly log: Logger;
+}
+
+/**
+ * Starts the worker of a locked manager. With the session certificate, the worker reports its tasks and receives
+ * network changes, so that the tasks keep receiving traffic. Without it, for example after a reboot, only the last
+ * known data plane configuration is applied.
+ */
+export async function startLockedWorker(
+  identity: LockedIdentity,
+  { stateDir, memory, startWorker, keepContainers, log }: LockedWorkerOptions,
+): Promise<KeptContainers> {
+  const credentials = memory.read("session");
+  if (credentials === undefined) return await keepContainers(identity.nodeId);
+  await moveWorkerDirectory(stateDir, "memory", log);
+  const channel = channelToManagers(credentials);
+  // Role and certificate changes need the node's key, so they wait for the unlock.
+  const ignore = (): void => undefined;
+  const worker = await startWorker({
+    identity: () => identity,
+    managers: () => identity.managers,
+    leader: undefined,
+    credentials: () => channel,
+    onWantedRole: ignore,
+    onRoots: ignore,
+    onCertificateRejected: ignore,
+  });
+  return {
+    get managers() {
+      return worker.managers();
+    },
+    stop: () => worker.stop(),
+    leave: () => worker.leave(),
+  };
+}

@@ -1,0 +1,111 @@
+import { getErrorMessage, SkeinError } from "../../base/error.ts";
+import { CoalescedJob } from "../../base/io/coalesced-job.ts";
+import { wait } from "../../base/io/wait.ts";
+import type { CommittedChange } from "../../manager/api/backend.ts";
+import { managerAddresses } from "../../manager/io/manager-addresses.ts";
+import type { Store } from "../../manager/io/store.ts";
+import { getActiveUnlockKeys } from "../../model/cluster/unlock-keys.ts";
+import type { Node } from "../../model/node/node.ts";
+import type { Logger } from "../log.ts";
+import type { DiskLock, Identity } from "../state/identity.ts";
+
+/** The manager whose disk is locked. */
+export interface LockedMember {
+  readonly identity: Identity;
+  /** A locked manager requests a previous unlock key from the addresses in `managers`. */
+  lockWith(lock: DiskLock, managers: readonly string[]): Promise<void>;
+}
+
+type Rows = Pick<Store, "state" | "onCommit">;
+
+const retryMs = 1_000;
+const pollMs = 50;
+
+/** Keeps a manager's disk lock in sync with the cluster's autolock settings. */
+export class Autolock {
+  readonly #member: LockedMember;
+  readonly #log: Logger;
+  readonly #stopSignal: AbortSignal;
+  readonly #job = new CoalescedJob(() => this.#reconcile());
+  #store: Rows | undefined;
+  #unsubscribe: () => void = () => undefined;
+
+  constructor(member: LockedMember, log: Logger, stopSignal: AbortSignal) {
+    this.#member = member;
+    this.#log = log;
+    this.#stopSignal = stopSignal;
+  }
+
+  /** Subscribes to the store of this node's manager. */
+  follow(store: Rows): void {
+    this.#unsubscribe();
+    this.#store = store;
+    this.#unsubscribe = store.onCommit((changes) => {
+      if (changes.length === 0 || changes.some(affectsLock)) this.#scheduleReconcile();
+    });
+    this.#scheduleReconcile();
+  }
+
+  /** Called when the manager stops. Resolves when pending work has finished. */
+  async stop(): Promise<void> {
+    this.#unsubscribe();
+    this.#store = undefined;
+    await this.idle();
+  }
+
+  /** Resolves when no lock change is in progress. */
+  async idle(): Promise<void> {
+    await this.#job.idle();
+  }
+
+  /**
+   * Resolves when the disk is locked with this key. Throws UNAVAILABLE if locking fails, or the signal's abort reason.
+   */
+  async waitUntilLocked(unlockKey: string, signal: AbortSignal): Promise<void> {
+    for (;;) {
+      await this.#job.request().catch((error: unknown) => {
+        const reason = `cannot return the unlock key: failed to lock this manager's disk: ${getErrorMessage(error)}`;
+        throw new SkeinError("UNAVAILABLE", { reason }, error);
+      });
+      if (this.#member.identity.lock?.unlockKeys[0] === unlockKey) return;
+      await wait(pollMs, signal); // The local store may lag slightly behind the leader.
+    }
+  }
+
+  #scheduleReconcile(): void {
+    this.#job.request().catch(async (error: unknown) => {
+      if (this.#stopSignal.aborted) return;
+      this.#log.error("failed to lock or unlock this manager's disk; retrying", { error: getErrorMessage(error) });
+      await wait(retryMs, this.#stopSignal).then(
+        () => this.#scheduleReconcile(),
+        () => undefined, // The node is shutting down.
+      );
+    });
+  }
+
+  async #reconcile(): Promise<void> {
+    const state = this.#store?.state;
+    const cluster = state?.cluster();
+    if (state === undefined || cluster === undefined || this.#stopSignal.aborted) return;
+    const { lock = { unlockKeys: [], version: 0 }, managers } = this.#member.identity;
+    const unlockKeys = getActiveUnlockKeys(cluster);
+    const { version } = cluster.meta;
+    if (version < lock.version) return;
+    const addresses = managerAddresses(state).map(({ address }) => address);
+    const isLocked = isSame(lock.unlockKeys, unlockKeys);
+    if (isLocked && (unlockKeys.length === 0 || isSame(managers.toSorted(), addresses.toSorted()))) return;
+    await this.#member.lockWith(isLocked ? lock : { unlockKeys, version }, addresses);
+  }
+}
+
+function affectsLock({ change, before }: CommittedChange): boolean {
+  if (change.table === "cluster") return true;
+  if (change.table !== "node") return false;
+  // The casts are safe because both rows are from the node table.
+  const [row, previous] = [change.row as Node | undefined, before as Node | undefined];
+  return row?.manager?.address !== previous?.manager?.address;
+}
+
+function isSame(left: readonly string[], right: readonly string[]): boolean {
+  return JSON.stringify(left) === JSON.stringify(right);
+}

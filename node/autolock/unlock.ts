@@ -1,0 +1,135 @@
+import { randomBytes } from "node:crypto";
+import { type ErrorCode, getErrorMessage, SkeinError } from "../../base/error.ts";
+import { wait } from "../../base/io/wait.ts";
+import { createProof, fingerprintUnlockKey, unseal } from "../../manager/ca/io/seal.ts";
+import { callOnce } from "../../manager/io/rpc.ts";
+import { anonymousChannel } from "../../manager/io/trust.ts";
+import type { skein } from "../../proto/gen/skein.js";
+import { fromServiceError } from "../../proto/grpc-error.ts";
+import { authority } from "../../proto/rpc.ts";
+import type { Logger } from "../log.ts";
+import { type Identity, type LockedIdentity, unlockIdentity } from "../state/identity.ts";
+
+const responseTimeoutMs = 5_000;
+const retryMs = 100;
+const nonceBytes = 32;
+
+/** The error codes with which managers reject a wrong key. */
+const wrongKeyCodes: readonly ErrorCode[] = ["FORBIDDEN", "NOT_FOUND"];
+
+interface UnlockOptions {
+  /** Addresses of the swarm's managers. */
+  readonly managers: readonly string[];
+  readonly log: Logger;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Decrypts a locked manager's identity. If `unlockKey` is the swarm's newest key but the disk uses an older one,
+ * fetches the older key from another manager. Throws BAD_REQUEST for a malformed key, and UNAUTHENTICATED for a wrong
+ * key.
+ */
+export async function openIdentity(
+  identity: LockedIdentity,
+  unlockKey: string,
+  options: UnlockOptions,
+): Promise<Identity> {
+  const name = fingerprintUnlockKey(unlockKey);
+  if (name === identity.locked.by) return decryptIdentity(identity, unlockKey);
+  const responses = await fetchPreviousKey(identity, unlockKey, options);
+  const [previousKey] = responses.flatMap(({ key = [] }) => key);
+  if (previousKey !== undefined) return decryptIdentity(identity, previousKey);
+  const removed = responses.find(({ refusal }) => refusal?.code === "CONFLICT")?.refusal;
+  if (removed !== undefined) throw removed;
+  const unresponsive = responses.filter(
+    ({ refusal }) => refusal === undefined || !wrongKeyCodes.includes(refusal.code),
+  ).length;
+  const hint = "If the key was rotated while this manager was down, enter the previous key";
+  const suffix = unresponsive === 0 ? "" : `. ${hint}: ${unresponsive} of the other managers did not respond`;
+  throw new SkeinError("UNAUTHENTICATED", { reason: `swarm could not be unlocked: invalid key provided${suffix}` });
+}
+
+function decryptIdentity(identity: LockedIdentity, unlockKey: string): Identity {
+  const found = unlockIdentity(identity, unlockKey);
+  if (found !== undefined) return found;
+  throw new SkeinError("UNKNOWN", {
+    reason: "the unlock key is correct, but identity.json is corrupt: leave the swarm with --force, then join again",
+  });
+}
+
+interface PreviousKeyResponse {
+  readonly key?: string;
+  readonly refusal?: SkeinError;
+}
+
+/**
+ * Queries all managers, because a partitioned manager may not have the newest key. Returns as soon as one of them
+ * provides the key.
+ */
+async function fetchPreviousKey(
+  identity: LockedIdentity,
+  unlockKey: string,
+  { managers, log, signal }: UnlockOptions,
+): Promise<readonly PreviousKeyResponse[]> {
+  const credentials = anonymousChannel(identity.root);
+  const { nodeId, locked, advertiseAddress } = identity;
+  const query = async (address: string): Promise<PreviousKeyResponse> => {
+    const request = buildPreviousKeyRequest(nodeId, locked.by, unlockKey);
+    const settings = { address, credentials, signal, timeoutMs: responseTimeoutMs };
+    try {
+      const { sealed } = await callOnce(authority.formerKey, request, settings);
+      const key = unseal(Buffer.from(sealed ?? []).toString(), unlockKey, "a former unlock key");
+      return key === undefined ? {} : { key };
+    } catch (error) {
+      signal.throwIfAborted();
+      const refusal = fromServiceError(error);
+      log.info("failed to fetch the previous unlock key from a manager", { address, error: getErrorMessage(refusal) });
+      return refusal instanceof SkeinError ? { refusal } : {};
+    }
+  };
+  const responses = managers.filter((address) => address !== advertiseAddress).map(query);
+  const successes = responses.map(async (pending) => {
+    const response = await pending;
+    if (response.key === undefined) throw new Error("the manager returned no key");
+    return [response];
+  });
+  return await Promise.any(successes).catch(() => Promise.all(responses));
+}
+
+/**
+ * Waits a few seconds for the other managers to lock their disks with a new key. Otherwise, after a power failure, some
+ * of them would not accept the key that the user was just shown. A manager accepts the proof for a key only once its
+ * disk is locked with that key.
+ */
+export async function waitForManagersToLock(identity: Identity, unlockKey: string, log: Logger): Promise<void> {
+  const { nodeId, root, managers, advertiseAddress } = identity;
+  const settings = {
+    credentials: anonymousChannel(root),
+    signal: AbortSignal.timeout(responseTimeoutMs),
+    timeoutMs: responseTimeoutMs,
+  };
+  const request = buildPreviousKeyRequest(nodeId, fingerprintUnlockKey(unlockKey), unlockKey);
+  const confirm = async (address: string): Promise<void> => {
+    try {
+      await wait(retryMs, settings.signal); // Also waits before the first attempt, because a rejection takes a second.
+      await callOnce(authority.formerKey, request, { ...settings, address });
+    } catch (cause) {
+      const error = fromServiceError(cause);
+      if (error instanceof SkeinError && ["FORBIDDEN", "BUSY"].includes(error.code)) return await confirm(address);
+      log.warn("a manager's disk may still be locked with the previous key", {
+        address,
+        error: getErrorMessage(error),
+      });
+    }
+  };
+  await Promise.all(managers.filter((address) => address !== advertiseAddress).map(confirm));
+}
+
+function buildPreviousKeyRequest(
+  nodeId: string,
+  lockedBy: string,
+  unlockKey: string,
+): skein.v1.FormerKeyRequest.$Properties {
+  const challenge = { nodeId, lockedBy, nonce: randomBytes(nonceBytes) };
+  return { ...challenge, proof: createProof(unlockKey, challenge) };
+}

@@ -1,0 +1,31 @@
+import type { Instant } from "../../base/clock.ts";
+import { realClock } from "../../base/io/real.ts";
+import { differenceOf } from "../../manager/io/clock-difference.ts";
+import { JoinConnection } from "../../manager/io/join-connection.ts";
+import { authority } from "../../proto/rpc.ts";
+
+const requestTimeoutMs = 5_000;
+
+/** A single response is enough. */
+const queriedManagersMax = 5;
+
+/**
+ * Compares this host's clock with a manager's. Returns a description of the skew, or undefined if the clocks agree or
+ * no manager responds. The manager is not authenticated, because certificates cannot be verified with a wrong clock.
+ * Use the result only in messages.
+ */
+export async function detectClockSkew(addresses: readonly string[], signal: AbortSignal): Promise<string | undefined> {
+  const responses = addresses.slice(0, queriedManagersMax).map((address) => fetchTime(address, signal));
+  const time = await Promise.any(responses).catch(() => signal.throwIfAborted()); // No manager responded.
+  return differenceOf(time ?? undefined, realClock.now());
+}
+
+async function fetchTime(address: string, signal: AbortSignal): Promise<Instant | undefined> {
+  const connection = await JoinConnection.open(address, { signal, timeoutMs: requestTimeoutMs });
+  try {
+    await connection.call(authority.getRoot, {}, { signal, timeoutMs: requestTimeoutMs });
+    return connection.peerTime;
+  } finally {
+    connection.close();
+  }
+}

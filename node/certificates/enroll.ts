@@ -1,0 +1,195 @@
+import { X509Certificate } from "node:crypto";
+import { SkeinError } from "../../base/error.ts";
+import { asId } from "../../base/id.ts";
+import { realClock } from "../../base/io/real.ts";
+import { generateKey } from "../../manager/ca/io/key.ts";
+import { hashRoot, parseJoinToken } from "../../manager/ca/join-token.ts";
+import { JoinConnection } from "../../manager/io/join-connection.ts";
+import { callLeader, type LeaderCallSettings } from "../../manager/io/rpc.ts";
+import { anonymousChannel, type Credentials, channelToManagers, type Trust } from "../../manager/io/trust.ts";
+import type { Availability, NodeDescription, Role } from "../../model/node/node.ts";
+import { parseDescription } from "../../model/parse/node-message.ts";
+import { fromServiceError, getRedirect } from "../../proto/grpc-error.ts";
+import { authority } from "../../proto/rpc.ts";
+import type { Identity } from "../state/identity.ts";
+
+/** The fields of an identity that come from the certificate authority. */
+export type IssuedIdentity = Pick<
+  Identity,
+  "nodeId" | "clusterId" | "role" | "certificate" | "key" | "root" | "managers"
+>;
+
+export interface EnrollRequest {
+  /** "host:port" of a manager. */
+  readonly remote: string;
+  readonly token: string;
+  readonly availability: Availability;
+  readonly dataPathAddress: string;
+  readonly description: NodeDescription | undefined;
+  readonly signal: AbortSignal;
+}
+
+/** A manager responds slowly when many nodes join at once. Docker allows 20 s for the whole join. */
+const connectMs = 15_000;
+const patienceMs = 15_000;
+/** The timeout for requests that can be postponed until there is a leader. */
+const shortTimeoutMs = 2_000;
+
+/**
+ * Joins the cluster whose root CA matches the token, and returns the new node's certificate. The leader is first in the
+ * list of managers. Throws SkeinError.
+ */
+export async function enroll(request: EnrollRequest): Promise<IssuedIdentity> {
+  const { remote, token, signal, availability, dataPathAddress, description } = request;
+  const { digest } = parseJoinToken(token);
+  const encodedDescription = description === undefined ? new Uint8Array() : Buffer.from(JSON.stringify(description));
+  // The manager checks the description, too. But gRPC rejects a very large message first, with an error that does not name the cause.
+  if (description !== undefined) parseDescription(encodedDescription);
+  const connection = await JoinConnection.open(remote, { signal, timeoutMs: connectMs });
+  try {
+    const root = await fetchRoot(connection, digest, signal);
+    // Must run before the token is sent, because the peer has not been verified yet.
+    connection.requireManagerOf(root);
+    const key = generateKey();
+    const { createRequest } = await import("../../manager/ca/io/request.ts");
+    const issueRequest = {
+      request: createRequest(key),
+      token,
+      availability,
+      dataPathAddress,
+      description: encodedDescription,
+    };
+    return validateIssued(await issued(connection, issueRequest, { root, remote, signal }), { key, root });
+  } finally {
+    connection.close();
+  }
+}
+
+/**
+ * Fetches the cluster's root CA certificate. It is trusted only if its digest matches the join token. Throws
+ * SkeinError.
+ */
+async function fetchRoot(connection: JoinConnection, digest: string, signal: AbortSignal): Promise<string> {
+  const { certificate } = await connection
+    .call(authority.getRoot, {}, { signal, timeoutMs: connectMs })
+    .catch((error: unknown) => {
+      throw fromServiceError(error);
+    });
+  const root = certificate ?? "";
+  if (hashRoot(root) === digest) return root;
+  throw new SkeinError("UNKNOWN", { reason: `remote CA does not match fingerprint. Expected: ${digest}` });
+}
+
+/**
+ * Sends the certificate request to the connected manager. Retries with the leader if that manager is not, or is no
+ * longer, the leader.
+ */
+async function issued(
+  connection: JoinConnection,
+  issueRequest: Parameters<typeof authority.issue.requestSerialize>[0],
+  { root, remote, signal }: { readonly root: string; readonly remote: string; readonly signal: AbortSignal },
+): Promise<IssueResponse> {
+  const deadline = performance.now() + patienceMs;
+  try {
+    return await connection.call(authority.issue, issueRequest, { signal, timeoutMs: patienceMs });
+  } catch (error) {
+    const redirect = getRedirect(error);
+    const cause = fromServiceError(error);
+    const shouldTryLeader = redirect !== undefined || (cause instanceof SkeinError && cause.code === "UNAVAILABLE");
+    if (!shouldTryLeader) throw cause;
+    const channel = anonymousChannel(root);
+    const leader = redirect?.leaderAddress;
+    const addresses = leader === undefined || leader === remote ? [remote] : [leader, remote];
+    const settings = { addresses, credentials: () => channel, signal, patienceMs: deadline - performance.now() };
+    return await callLeader(authority.issue, issueRequest, settings);
+  }
+}
+
+/**
+ * Requests a new certificate for the node. The certificate carries the node's current desired role. Throws SkeinError.
+ */
+export async function renew(trust: Trust, addresses: readonly string[], signal: AbortSignal): Promise<IssuedIdentity> {
+  const { certificate } = trust.credentials;
+  const callSettings = { addresses, signal, patienceMs };
+  if (isCurrent(new X509Certificate(certificate))) {
+    try {
+      return await requestWithNewKey({ ...callSettings, credentials: () => trust.channel() });
+    } catch (error) {
+      // The managers no longer trust the root CA that signed the certificate.
+      if (!(error instanceof SkeinError) || error.code !== "UNAUTHENTICATED") throw error;
+    }
+  }
+  const issued = await reissueExpired(trust.credentials, callSettings);
+  const channel = channelToManagers(issued);
+  // The reissued certificate is valid. If the key cannot be rotated now, the next scheduled renewal rotates it.
+  return await requestWithNewKey({ ...callSettings, credentials: () => channel, patienceMs: shortTimeoutMs }).catch(
+    () => issued,
+  );
+}
+
+/** Requests a certificate for a new key, so that a leaked key is only useful until its certificate expires. */
+async function requestWithNewKey(settings: LeaderCallSettings): Promise<IssuedIdentity> {
+  const key = generateKey();
+  const { createRequest } = await import("../../manager/ca/io/request.ts");
+  return validateIssued(await callLeader(authority.issue, { request: createRequest(key) }, settings), { key });
+}
+
+/**
+ * Replaces a certificate that TLS no longer accepts. The request is signed with the old key, which proves the node's
+ * identity.
+ */
+async function reissueExpired(
+  { certificate, key, root }: Credentials,
+  callSettings: Omit<LeaderCallSettings, "credentials">,
+): Promise<IssuedIdentity> {
+  const { createRequest } = await import("../../manager/ca/io/request.ts");
+  const channel = anonymousChannel(root);
+  const request = { request: createRequest(key), expiredCertificate: certificate };
+  return validateIssued(await callLeader(authority.issue, request, { ...callSettings, credentials: () => channel }), {
+    key,
+  });
+}
+
+type IssueResponse = ReturnType<typeof authority.issue.responseDeserialize>;
+
+/**
+ * Validates the certificate before it is stored, because a certificate that does not match its key or root CA would
+ * lock the node out. The leader's response lists the root CAs to trust. `root` is the fallback if it lists none.
+ */
+function validateIssued(
+  response: IssueResponse,
+  { key, root = "" }: { readonly key: string; readonly root?: string },
+): IssuedIdentity {
+  const { nodeId, clusterId, role, certificate, managers, rootCertificate } = response;
+  const roots = rootCertificate || root;
+  const leaf = new X509Certificate(certificate ?? "");
+  const issuer = new X509Certificate(roots);
+  const trusted = leaf.checkIssued(issuer) && leaf.verify(issuer.publicKey);
+  if (!trusted)
+    throw new SkeinError("UNKNOWN", { reason: "the issued certificate is not signed by the swarm's root CA" });
+  if (!isCurrent(leaf)) {
+    const now = new Date(realClock.now()).toISOString();
+    const reason = `the issued certificate is expired or not yet valid (valid from ${leaf.validFrom} to ${leaf.validTo})`;
+    const hint = `correct the clock on this host (currently ${now}) or on the swarm's leader`;
+    throw new SkeinError("UNKNOWN", { reason: `${reason}: ${hint}` });
+  }
+  return {
+    nodeId: asId(nodeId ?? ""),
+    clusterId: asId(clusterId ?? ""),
+    role: parseRole(role),
+    certificate: certificate ?? "",
+    key,
+    root: roots,
+    managers: (managers ?? []).flatMap(({ address }) => (address ? [address] : [])),
+  };
+}
+
+function isCurrent({ validFromDate, validToDate }: X509Certificate): boolean {
+  const now = realClock.now();
+  return validFromDate.getTime() <= now && now <= validToDate.getTime();
+}
+
+function parseRole(text: string | null | undefined): Role {
+  if (text === "manager" || text === "worker") return text;
+  throw new SkeinError("UNKNOWN", { reason: `the issued certificate has an unknown role: ${text}` });
+}

@@ -1,0 +1,119 @@
+import type { Clock, Random } from "../../base/clock.ts";
+import { getErrorMessage } from "../../base/error.ts";
+import { wait } from "../../base/io/wait.ts";
+import { getValidity } from "../../manager/ca/io/validity.ts";
+import { getRenewalTime, renewalRetryMs } from "../../manager/ca/renewal.ts";
+import type { TrustItem } from "../../model/task/assignment.ts";
+import type { Logger } from "../log.ts";
+import type { Identity } from "../state/identity.ts";
+
+export interface RenewalOptions {
+  readonly identity: () => Identity;
+  /** Requests a new certificate and stores it. */
+  readonly renew: () => Promise<void>;
+  /** Describes the clock skew to the managers, if there is any. */
+  readonly detectClockSkew: () => Promise<string | undefined>;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+  readonly signal: AbortSignal;
+}
+
+const hourMs = 3_600_000;
+/** Protects the leader from a renewal loop when certificates are so short-lived that they are due again immediately. */
+const renewalIntervalMsMin = 1_000;
+/** Caps the retry delay, because a node without a valid certificate can do nothing else. */
+const lockedOutRetryMsMax = 60_000;
+const freshCertificateMs = 60_000;
+
+/** Renews this node's certificate when it is due, when a manager rejects it, and when the root CA is rotated. */
+export class RenewalScheduler {
+  readonly #options: RenewalOptions;
+  #wakeUp = new AbortController();
+  #isRejected = false;
+  /** On the monotonic clock. */
+  #renewedAt = Number.NEGATIVE_INFINITY;
+  /** The root CAs that this node should trust, and the monotonic time at which to renew for them. */
+  #desiredRoots: { readonly roots: string; readonly at: number } | undefined;
+  #lastError: string | undefined;
+
+  constructor(options: RenewalOptions) {
+    this.#options = options;
+  }
+
+  /** The error of the last attempt. Undefined if it succeeded. */
+  get lastError(): string | undefined {
+    return this.#lastError;
+  }
+
+  /** Sets the root CAs that this node should trust, and schedules a renewal if they have changed. */
+  setTrustedRoots({ roots, spreadMs }: TrustItem): void {
+    if (this.#desiredRoots?.roots === roots) return;
+    const { clock, random } = this.#options;
+    this.#desiredRoots = { roots, at: clock.monotonic() + random.fraction() * spreadMs };
+    this.#wakeUp.abort();
+  }
+
+  /** Called when a manager rejects this node's certificate. */
+  onCertificateRejected(): void {
+    // A manager that rejects a newly issued certificate has a wrong clock, and would also reject the next one.
+    const isNew = this.#options.clock.monotonic() - this.#renewedAt < freshCertificateMs;
+    if (this.#isRejected || isNew) return;
+    this.#isRejected = true;
+    this.#wakeUp.abort();
+  }
+
+  /** Runs until the signal aborts, and rejects with its reason. */
+  async run(): Promise<void> {
+    const { identity, random, log, renew } = this.#options;
+    for (let fraction = random.fraction(), failures = 0; ; ) {
+      const certificate = identity().certificate;
+      const ms = this.#dueInMs(certificate, fraction);
+      if (ms > 0) {
+        // Wakes up at least every hour, because the host may have been suspended.
+        await this.#sleepFor(Math.min(ms, hourMs));
+        continue;
+      }
+      const isLockedOut = this.#isRejected || !this.#isCurrent(certificate);
+      this.#wakeUp = new AbortController();
+      const desiredRoots = this.#desiredRoots;
+      try {
+        await renew();
+        [failures, fraction] = [0, random.fraction()];
+        [this.#isRejected, this.#lastError, this.#renewedAt] = [false, undefined, this.#options.clock.monotonic()];
+        // The leader's response is authoritative for the root CAs, unless an update arrived during the request.
+        if (this.#desiredRoots === desiredRoots) this.#desiredRoots = { roots: identity().root, at: 0 };
+        log.info("renewed the node certificate", { until: getValidity(identity().certificate).notAfter });
+        await wait(renewalIntervalMsMin, this.#options.signal);
+      } catch (error) {
+        this.#options.signal.throwIfAborted();
+        failures += 1;
+        const clocks = await this.#options.detectClockSkew();
+        this.#lastError = clocks ?? getErrorMessage(error);
+        log.warn("failed to renew the node certificate", { error: getErrorMessage(error), ...(clocks && { clocks }) });
+        await this.#sleepFor(Math.min(renewalRetryMs(failures - 1), isLockedOut ? lockedOutRetryMsMax : hourMs));
+      }
+    }
+  }
+
+  #dueInMs(certificate: string, fraction: number): number {
+    const { clock, identity } = this.#options;
+    if (this.#isRejected || !this.#isCurrent(certificate)) return 0;
+    const regular = getRenewalTime(getValidity(certificate), fraction) - clock.now();
+    const hasDesiredRoots = this.#desiredRoots === undefined || this.#desiredRoots.roots === identity().root;
+    return hasDesiredRoots ? regular : Math.min(regular, (this.#desiredRoots?.at ?? 0) - clock.monotonic());
+  }
+
+  #isCurrent(certificate: string): boolean {
+    const { notBefore, notAfter } = getValidity(certificate);
+    const now = this.#options.clock.now();
+    return notBefore <= now && now <= notAfter;
+  }
+
+  /** Sleeps for `ms`, or until a rejection or root CA change wakes it up. */
+  async #sleepFor(ms: number): Promise<void> {
+    const { signal } = this.#options;
+    await wait(ms, AbortSignal.any([signal, this.#wakeUp.signal])).catch(() => signal.throwIfAborted());
+    if (this.#wakeUp.signal.aborted) this.#wakeUp = new AbortController();
+  }
+}

@@ -1,0 +1,35 @@
+import { generateKey } from "../../manager/ca/io/key.ts";
+import { getNodeValidity, type Validity } from "../../manager/ca/renewal.ts";
+import type { Cluster } from "../../model/cluster/cluster.ts";
+import type { Identity } from "../state/identity.ts";
+import type { NodeOptions } from "../swarm/start-member.ts";
+
+type Subject = Pick<Identity, "nodeId" | "clusterId" | "role">;
+
+/**
+ * Signs a manager's certificate locally, without a leader. Every manager has the CA's key. `previous` is the
+ * certificate being replaced, with its key.
+ */
+export async function signOwnCertificate(
+  subject: Subject,
+  cluster: Pick<Cluster, "rootCa" | "nextRoot" | "formerRoots" | "spec">,
+  { clock, random }: Pick<NodeOptions, "clock" | "random">,
+  previous?: { readonly key: string; readonly validity: Validity },
+): Promise<Pick<Identity, "certificate" | "key" | "root">> {
+  const [{ createSigner: signerOf }, { createRequest }, { getApiChain: apiChain }, { getTrustedRoots: trustedRoots }] =
+    await Promise.all([
+      import("../../manager/ca/io/signer.ts"),
+      import("../../manager/ca/io/request.ts"),
+      import("../../manager/ca/api-chain.ts"),
+      import("../../model/cluster/root-ca.ts"),
+    ]);
+  const key = previous?.key ?? generateKey();
+  const fresh = getNodeValidity(clock.now(), cluster.spec.CAConfig.NodeCertExpiry);
+  // Keeps the old start time, so that a manager that was demoted while offline does not appear to have been promoted
+  // again.
+  const notBefore = Math.min(fresh.notBefore, previous?.validity.notBefore ?? fresh.notBefore);
+  const validity = { ...fresh, notBefore };
+  const signer = signerOf(cluster, { clock, random, credentials: () => ({}) });
+  const certificate = await signer.sign({ ...subject, request: createRequest(key), validity });
+  return { certificate: `${certificate.trimEnd()}\n${apiChain(cluster)}`, key, root: trustedRoots(cluster) };
+}

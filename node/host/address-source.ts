@@ -1,0 +1,58 @@
+import { createSocket } from "node:dgram";
+import { existsSync, readFileSync } from "node:fs";
+import { networkInterfaces } from "node:os";
+import { canonicalAddress, type IpFamily, ipv6Groups, isMachineAddress } from "../../base/ip/address.ts";
+
+export interface InterfaceAddress {
+  readonly name: string;
+  readonly address: string;
+}
+
+/** Returns the addresses of this host that other nodes could use to reach it. */
+export function interfaceAddresses(): readonly InterfaceAddress[] {
+  const expiring = expiringAddresses();
+  return Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>
+    addresses
+      .filter(({ address, internal }) => !internal && isMachineAddress(address) && !expiring.has(address))
+      .map(({ address }) => ({ name, address })),
+  );
+}
+
+/**
+ * Returns the source address for packets to `host`. A temporary address is replaced with a stable address from the same
+ * subnet.
+ */
+export async function findSourceAddress(host: string, family: IpFamily): Promise<string> {
+  const source = await lookUpRouteSource(host, family);
+  const name = expiringAddresses().get(source);
+  const stable = interfaceAddresses().filter((candidate) => candidate.name === name);
+  return stable.find(({ address }) => subnetOf(address) === subnetOf(source))?.address ?? source;
+}
+
+function subnetOf(address: string): string {
+  return ipv6Groups(address).slice(0, 4).join();
+}
+
+/** Queries the kernel's routing table. Connecting a UDP socket sends no packets, so the port is arbitrary. */
+function lookUpRouteSource(host: string, family: IpFamily): Promise<string> {
+  const { promise, resolve, reject } = Promise.withResolvers<string>();
+  const socket = createSocket(`udp${family}`);
+  socket.once("error", reject).once("connect", () => resolve(socket.address().address));
+  socket.connect(9, host);
+  return promise.finally(() => socket.close());
+}
+
+const [temporary, deprecated] = [0x01, 0x20];
+
+/** Maps each temporary or deprecated IPv6 address, such as a privacy address, to its interface. */
+function expiringAddresses(): ReadonlyMap<string, string> {
+  const path = "/proc/net/if_inet6";
+  const rows = existsSync(path) ? readFileSync(path, "utf8").split("\n") : [];
+  return new Map(
+    rows.flatMap((row) => {
+      const [digits = "", , , , flags = "0", name = ""] = row.split(/\s+/);
+      if ((Number.parseInt(flags, 16) & (temporary | deprecated)) === 0) return [];
+      return [[canonicalAddress(digits.replace(/.{4}(?!$)/g, "$&:")), name] as const];
+    }),
+  );
+}

@@ -1,0 +1,26 @@
+import { getErrorMessage, SkeinError } from "../../base/error.ts";
+import { run } from "../../overlay-net/io/command.ts";
+import type { Logger } from "../log.ts";
+import { parseProbeOutput, probeScript, type UnmetRequirement } from "./requirements.ts";
+
+/**
+ * Logs the data plane requirements that this host does not meet. Throws SkeinError if no task could have a network
+ * here. A node that is already in a swarm still starts, because its manager and running containers may work anyway.
+ */
+export async function checkHost(log: Logger, isInSwarm: boolean): Promise<void> {
+  const unmet = await probeHost();
+  for (const { text, isVital } of unmet) log.write(isVital ? "error" : "warn", text);
+  const fatal = unmet.filter(({ isVital }) => isVital);
+  if (fatal.length === 0 || isInSwarm) return;
+  throw new SkeinError("UNAVAILABLE", { reason: fatal.map(({ text }) => text).join("\n") });
+}
+
+async function probeHost(): Promise<readonly UnmetRequirement[]> {
+  try {
+    return parseProbeOutput(await run(["unshare", "--net", "sh", "-c", probeScript]));
+  } catch (error) {
+    // Not fatal, because a manager does not need network namespaces.
+    const text = `failed to create a network namespace, which tasks require: run skeind as root, and install util-linux`;
+    return [{ text: `${text} (${getErrorMessage(error).slice(-200)})`, isVital: false }];
+  }
+}

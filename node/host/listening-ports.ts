@@ -1,0 +1,35 @@
+import { createReadStream } from "node:fs";
+import { createInterface } from "node:readline";
+import { tcpListeners } from "../../overlay-net/io/kernel/listeners.ts";
+
+/**
+ * Returns the sorted TCP ports below 30000 that listen on a wildcard address on this host. Higher ports are omitted,
+ * because they change often and the cluster allocates published ports in that range.
+ */
+export async function listeningPorts(listeners: typeof tcpListeners = tcpListeners): Promise<readonly number[]> {
+  const found =
+    listeners()?.flatMap(({ port, on }) => (on === "all" ? [port] : [])) ??
+    (await Promise.all(["/proc/net/tcp", "/proc/net/tcp6"].map(readSocketTable))).flat();
+  return [...new Set(found)].filter((port) => port < 30_000).sort((left, right) => left - right);
+}
+
+const listenState = "0A";
+
+/** Reads one of the kernel's socket tables; see proc_pid_net(5). */
+async function readSocketTable(path: string): Promise<readonly number[]> {
+  const ports: number[] = [];
+  try {
+    for await (const line of createInterface({ input: createReadStream(path) })) {
+      const [slot = "", address = "", , state] = line.trim().split(/\s+/);
+      if (!slot.endsWith(":")) continue; // Skips the header line.
+      // Listening sockets come first. On a busy host, 100,000 connections may follow them.
+      if (state !== listenState) break;
+      const port = /^0+:([0-9A-F]{4})$/.exec(address)?.[1];
+      if (port !== undefined) ports.push(Number.parseInt(port, 16));
+    }
+  } catch {
+    // The host has no IPv6, or the file is unreadable. The managers then cannot check these ports, but the node can
+    // still run.
+  }
+  return ports;
+}

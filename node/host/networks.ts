@@ -1,0 +1,25 @@
+import { networkInterfaces } from "node:os";
+import { bareAddress, formatSubnet, parseInterface } from "../../base/ip/ipv4.ts";
+import { linkNames } from "../../overlay-net/link-name.ts";
+
+/** Interfaces created by container engines and by Skein. Tasks need no access to their networks. */
+const containerInterfaces = new RegExp(`^(docker|br-[0-9a-f]{12}$|veth|${linkNames.mesh}$|${linkNames.gateway("")})`);
+
+/** Returns the sorted IPv4 networks that this host is attached to, such as "10.0.5.0/24". See NodeDescription. */
+export function hostNetworks(interfaces = networkInterfaces()): readonly string[] {
+  const addresses = Object.entries(interfaces)
+    .filter(([name]) => !containerInterfaces.test(name))
+    .flatMap(([, found = []]) => found)
+    .filter(({ family, internal }) => family === "IPv4" && !internal)
+    .flatMap(({ cidr }) => cidr ?? []);
+  return [...new Set(addresses.map(networkOf))].sort();
+}
+
+/**
+ * Returns an interface's network, narrowed to at most a /16. Larger networks are sparsely used, and only addresses near
+ * the host's own matter.
+ */
+function networkOf(address: string): string {
+  const prefix = Math.max(parseInterface(address).prefix, 16);
+  return formatSubnet(parseInterface(`${bareAddress(address)}/${prefix}`));
+}

@@ -1,0 +1,33 @@
+import { SkeinError } from "../../base/error.ts";
+import { DockerHttp } from "../../base/io/docker-client.ts";
+import { joinHostPort } from "../../model/network/host-port.ts";
+
+/**
+ * Adds a hint to a port conflict on the manager port, which is often held by the engine's built-in swarm mode. Returns
+ * other errors unchanged.
+ */
+export async function explainTakenPort(error: unknown, engineSocket: string): Promise<unknown> {
+  const cause = error instanceof SkeinError ? error.cause : undefined;
+  if (!(cause instanceof Error && "code" in cause && cause.code === "EADDRINUSE")) return error;
+  const address =
+    "address" in cause && "port" in cause ? joinHostPort(String(cause.address), Number(cause.port)) : "this address";
+  const another = "choose another port, for example with --listen-addr 0.0.0.0:2378";
+  const reason = (await isEngineInSwarm(engineSocket))
+    ? `Docker Engine on this host is in swarm mode and is listening on ${address}. Leave that swarm, which stops its tasks on this host, with ` +
+      `"docker --host unix://${engineSocket} swarm leave --force"; or ${another}`
+    : `another process is listening on ${address}: stop it, or ${another}`;
+  return new SkeinError("UNAVAILABLE", { reason }, error);
+}
+
+async function isEngineInSwarm(engineSocket: string): Promise<boolean> {
+  const http = new DockerHttp(engineSocket);
+  try {
+    // The cast matches the Engine API.
+    const { Swarm } = (await http.call({ path: "/info" })) as { readonly Swarm?: { readonly LocalNodeState?: string } };
+    return !["", "inactive", undefined].includes(Swarm?.LocalNodeState);
+  } catch {
+    return false; // If the engine is unavailable, another process holds the port.
+  } finally {
+    http.close();
+  }
+}

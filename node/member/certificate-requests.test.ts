@@ -1,0 +1,172 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import * as grpc from "@grpc/grpc-js";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import type { Instant } from "../../base/clock.ts";
+import { asId } from "../../base/id.ts";
+import { realClock, realRandom } from "../../base/io/real.ts";
+import { createRoot, signNode } from "../../manager/ca/io/certificate.ts";
+import { readRequestKey } from "../../manager/ca/io/request.ts";
+import { dayMs, getNodeValidity } from "../../manager/ca/renewal.ts";
+import { ManagerListener } from "../../manager/io/manager-listener.ts";
+import { Trust } from "../../manager/io/trust.ts";
+import type { Role } from "../../model/node/node.ts";
+import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
+import { authority } from "../../proto/rpc.ts";
+import { freePort } from "../../test/cluster/harness/cluster.ts";
+import { renew } from "../certificates/enroll.ts";
+import { signOwnCertificate } from "../certificates/self-signing.ts";
+import { createLogger } from "../log.ts";
+import type { Identity } from "../state/identity.ts";
+import { Member } from "./member.ts";
+import type { WorkerContext } from "./worker-handle.ts";
+
+/* A node has several reasons to request a certificate, and they can coincide. */
+
+const disk = vi.hoisted(() => ({ beforeWrite: () => Promise.resolve() }));
+vi.mock(import("../../base/io/replace-file.ts"), async (original) => {
+  const real = await original();
+  const replaceFile: typeof real.replaceFile = async (...file) => {
+    await disk.beforeWrite();
+    await real.replaceFile(...file);
+  };
+  return { ...real, replaceFile };
+});
+
+interface Call {
+  readonly from: string;
+  readonly shows: string;
+  readonly isOver: Promise<unknown>;
+}
+
+const root = createRoot(realClock.now() - 400 * dayMs, realRandom);
+const clusterId = asId<"cluster">("c1");
+let address: string;
+let stateDir: string;
+let listener: ManagerListener;
+let member: Member;
+/** Runs before the fake CA responds to a call. */
+let before: (call: Call) => Promise<void>;
+
+beforeEach(async () => {
+  address = `127.0.0.1:${await freePort()}`;
+  stateDir = mkdtempSync(join(tmpdir(), "skein-certificate-"));
+  const server = new grpc.Server();
+  server.addService({ issue: authority.issue }, { issue });
+  listener = await ManagerListener.open(address, new Trust(await identityOf("m1", "manager")), () => server);
+});
+afterEach(async () => {
+  await member.stop();
+  listener.close();
+  rmSync(stateDir, { recursive: true, force: true });
+});
+
+function issue(
+  call: grpc.ServerUnaryCall<{ request: string; expiredCertificate: string }, object>,
+  reply: grpc.sendUnaryData<object>,
+): void {
+  const shown = call.getAuthContext().sslPeerCertificate;
+  const from = String(shown?.subject.CN ?? "w1");
+  const { promise: isOver, resolve } = Promise.withResolvers();
+  call.on("cancelled", resolve);
+  const who = { nodeId: asId<"node">(from), clusterId, role: "worker" } as const;
+  const publicKey = readRequestKey(call.request.request);
+  const certificate = signNode(root, { ...who, publicKey, validity: getNodeValidity(realClock.now(), 0) }, realRandom);
+  before({ from, shows: shown?.fingerprint256 ?? "", isOver }).then(
+    () => reply(null, { ...who, certificate, rootCertificate: root.certificate, managers: [] }),
+    () => undefined, // The test has finished.
+  );
+}
+
+async function identityOf(id: string, role: Role, signedAt: Instant = realClock.now()): Promise<Identity> {
+  const who = { nodeId: asId<"node">(id), clusterId, role };
+  const clock = { ...realClock, now: () => signedAt };
+  const own = await signOwnCertificate(who, { rootCa: root, spec: defaultSwarmSpec }, { clock, random: realRandom });
+  const addresses = { advertiseAddress: address, listenAddress: address, dataPathAddress: "", managers: [address] };
+  return { ...who, ...own, ...addresses };
+}
+
+/** Starts a worker. Returns the callbacks that deliver the leader's instructions. */
+async function startMember(identity: Identity): Promise<WorkerContext> {
+  const { promise, resolve } = Promise.withResolvers<WorkerContext>();
+  const nothing = () => Promise.resolve();
+  member = new Member(identity, {
+    stateDir,
+    clock: realClock,
+    random: realRandom,
+    log: createLogger({ level: "error", now: realClock.now, print: () => undefined }),
+    startWorker: async (context) => {
+      resolve(context);
+      const noTask = () => Promise.reject(new Error("it has no containers"));
+      return {
+        managers: () => [],
+        attachedTask: noTask,
+        attachmentOf: noTask,
+        reportContainer: noTask,
+        hostPorts: () => new Map(),
+        reconsider: () => undefined,
+        stop: nothing,
+        leave: nothing,
+      };
+    },
+    handle: () => Promise.reject(new Error("nobody asks")),
+    onFatal: () => undefined,
+  });
+  await member.run();
+  return await promise;
+}
+
+test("serializes the requests for a role change and a CA rotation, and authenticates each with the latest certificate", async () => {
+  const told = await startMember(await identityOf("w1", "worker"));
+  const other = new Trust(await identityOf("w2", "worker"));
+  const shown: string[] = [];
+  const both = Promise.withResolvers<void>();
+  before = async ({ from, shows }) => {
+    if (from === "w2") return;
+    shown.push(shows);
+    if (shown.length === 2) both.resolve();
+    if (shown.length > 1) return;
+    told.onWantedRole("manager");
+    // Issuing two certificates to another node leaves enough time for a second request to be sent.
+    for (let times = 0; times < 2; times += 1) await renew(other, [address], AbortSignal.timeout(5_000));
+    expect(shown).toHaveLength(1);
+  };
+  told.onRoots({ roots: "another", spreadMs: 0 });
+  await both.promise;
+  expect(new Set(shown).size).toBe(2);
+});
+
+test("stores no certificate when the node stops with one request in flight and another queued", async () => {
+  const asked = Promise.withResolvers<Call>();
+  before = async (call) => {
+    // The first request replaces the expired certificate, and the second rotates the key.
+    if (call.shows === "") return;
+    asked.resolve(call);
+    await call.isOver;
+  };
+  const expired = await identityOf("w1", "worker", realClock.now() - 200 * dayMs);
+  const told = await startMember(expired);
+  const { isOver } = await asked.promise;
+  told.onWantedRole("manager"); // This request is queued.
+  await member.stop();
+  await isOver;
+  expect(member.identity).toEqual(expired);
+});
+
+test("keeps a concurrent identity change when a certificate cannot be saved", async () => {
+  before = () => Promise.resolve();
+  const told = await startMember(await identityOf("w1", "worker"));
+  const [writes, fails] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  disk.beforeWrite = async () => {
+    disk.beforeWrite = () => Promise.resolve();
+    writes.resolve();
+    await fails.promise;
+  };
+  told.onRoots({ roots: "another", spreadMs: 0 });
+  await writes.promise;
+  const locked = member.lockWith({ unlockKeys: ["key"], version: 1 }, [address]);
+  fails.reject(new Error("the disk is full"));
+  await locked;
+  expect(member.identity.lock?.unlockKeys).toEqual(["key"]);
+});

@@ -1,0 +1,105 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import * as grpc from "@grpc/grpc-js";
+import { expect, test } from "vitest";
+import { asId } from "../../base/id.ts";
+import { realClock, realRandom } from "../../base/io/real.ts";
+import { createRoot, signNode } from "../../manager/ca/io/certificate.ts";
+import { readRequestKey } from "../../manager/ca/io/request.ts";
+import { getNodeValidity } from "../../manager/ca/renewal.ts";
+import { ManagerListener } from "../../manager/io/manager-listener.ts";
+import { Trust } from "../../manager/io/trust.ts";
+import type { Role } from "../../model/node/node.ts";
+import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
+import { authority } from "../../proto/rpc.ts";
+import { freePort } from "../../test/cluster/harness/cluster.ts";
+import { signOwnCertificate } from "../certificates/self-signing.ts";
+import { createLogger } from "../log.ts";
+import type { Identity } from "../state/identity.ts";
+import { Member } from "./member.ts";
+
+const root = createRoot(realClock.now(), realRandom);
+const clusterId = asId<"cluster">("c1");
+
+async function identityOf(id: string, role: Role, address: string): Promise<Identity> {
+  const who = { nodeId: asId<"node">(id), clusterId, role };
+  const own = await signOwnCertificate(
+    who,
+    { rootCa: root, spec: defaultSwarmSpec },
+    { clock: realClock, random: realRandom },
+  );
+  return {
+    ...who,
+    ...own,
+    advertiseAddress: address,
+    listenAddress: address,
+    dataPathAddress: "",
+    managers: [address],
+  };
+}
+
+test("keeps a role update that arrives while a certificate for the previous role is being issued", async () => {
+  const address = `127.0.0.1:${await freePort()}`;
+  const stateDir = mkdtempSync(join(tmpdir(), "skein-role-"));
+  let say: (role: Role) => void = () => undefined;
+  let asked = 0;
+  const askedAgain = Promise.withResolvers<void>();
+  const server = new grpc.Server();
+  server.addService(
+    { issue: authority.issue },
+    {
+      issue: (call: grpc.ServerUnaryCall<{ request: string }, object>, reply: grpc.sendUnaryData<object>) => {
+        asked += 1;
+        if (asked === 1) say("manager");
+        else askedAgain.resolve();
+        const who = { nodeId: asId<"node">("w1"), clusterId, role: "worker" } as const;
+        const subject = {
+          ...who,
+          publicKey: readRequestKey(call.request.request),
+          validity: getNodeValidity(realClock.now(), 0),
+        };
+        const certificate = signNode(root, subject, realRandom);
+        reply(null, { ...who, certificate, rootCertificate: root.certificate, managers: [] });
+      },
+    },
+  );
+  const listener = await ManagerListener.open(
+    address,
+    new Trust(await identityOf("m1", "manager", address)),
+    () => server,
+  );
+  const member = new Member(await identityOf("w1", "worker", address), {
+    stateDir,
+    clock: realClock,
+    random: realRandom,
+    log: createLogger({ level: "error", now: realClock.now, print: () => undefined }),
+    startWorker: ({ onWantedRole }) => {
+      say = onWantedRole;
+      const nothing = () => Promise.resolve();
+      const noTask = () => Promise.reject(new Error("it has no containers"));
+      return Promise.resolve({
+        managers: () => [],
+        attachedTask: noTask,
+        attachmentOf: noTask,
+        reportContainer: noTask,
+        hostPorts: () => new Map(),
+        reconsider: () => undefined,
+        stop: nothing,
+        leave: nothing,
+      });
+    },
+    handle: () => Promise.reject(new Error("nobody asks")),
+    onFatal: () => undefined,
+  });
+  try {
+    await member.run();
+    say("manager");
+    await askedAgain.promise;
+  } finally {
+    await member.stop();
+    listener.close();
+    rmSync(stateDir, { recursive: true });
+  }
+  expect(asked).toBe(2);
+});

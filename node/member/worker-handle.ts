@@ -1,0 +1,49 @@
+import type * as grpc from "@grpc/grpc-js";
+import type { NodeId } from "../../base/id.ts";
+import type { Role } from "../../model/node/node.ts";
+import type { TrustItem } from "../../model/task/assignment.ts";
+import type { Worker } from "../../worker/io/worker.ts";
+import type { PublicIdentity } from "../state/identity.ts";
+
+/** The callbacks and values that a member provides to its worker. */
+interface WorkerContext {
+  readonly identity: () => PublicIdentity;
+  /** Addresses of managers to try. */
+  readonly managers: () => readonly string[];
+  /** The last known leader's address. A node that has just joined already has it. */
+  readonly leader: string | undefined;
+  /** Called for every connection, because certificates are renewed while the process runs. */
+  readonly credentials: () => grpc.ChannelCredentials;
+  /** Called with the node's desired role, as assigned by the leader. */
+  readonly onWantedRole: (role: Role) => void;
+  /** Called with the root certificates that the leader wants this node to trust. */
+  readonly onRoots: (trust: TrustItem) => void;
+  /** Called when a manager rejects this node's certificate. */
+  readonly onCertificateRejected: () => void;
+}
+
+/** A handle to the running worker. */
+export interface WorkerPart extends Pick<Worker, "attachedTask" | "attachmentOf" | "reportContainer" | "hostPorts"> {
+  /** The manager addresses last received from a leader. */
+  managers(): readonly string[];
+  /** Moves the worker's session to the leader that this node's Raft has announced. */
+  reconsider(leader: string): void;
+  /** Stops without affecting containers or their traffic. */
+  stop(): Promise<void>;
+  /** Stops and removes all of the swarm's containers on this node. Throws if some cannot be removed. */
+  leave(): Promise<void>;
+}
+
+export type StartWorker = (context: WorkerContext) => Promise<WorkerPart>;
+
+/** Replaces the worker on a locked manager. Keeps the containers' networking and DNS in their last known state. */
+export interface KeptContainers {
+  /** The manager addresses that the worker last stored. */
+  readonly managers: readonly string[];
+  /** Stops without affecting containers or their traffic. */
+  stop(): Promise<void>;
+  /** Stops and removes all of the swarm's containers on this node. Throws if some cannot be removed. */
+  leave(): Promise<void>;
+}
+
+export type KeepContainers = (nodeId: NodeId) => Promise<KeptContainers>;

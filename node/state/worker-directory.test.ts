@@ -1,0 +1,89 @@
+import { once } from "node:events";
+import {
+  cpSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { createLogger } from "../log.ts";
+import { memoryDirectory } from "./memory-directory.ts";
+import { moveWorkerDirectory, type WorkerStorage } from "./worker-directory.ts";
+
+let stateDir: string;
+let worker: string;
+let memory: string;
+beforeEach(() => {
+  stateDir = mkdtempSync(join(tmpdir(), "skein-place-"));
+  worker = join(stateDir, "worker");
+  memory = memoryDirectory(stateDir, "worker");
+  mkdirSync(join(worker, "configs", "tasks"), { recursive: true });
+  writeFileSync(join(worker, "configs", "tasks", "motd"), "hello", { mode: 0o440 });
+});
+afterEach(() => {
+  expect(problems.splice(0)).toEqual([]);
+  for (const path of [stateDir, memory]) rmSync(path, { recursive: true, force: true });
+});
+
+const problems: string[] = [];
+const log = createLogger({ level: "error", now: () => 0, print: (line) => void problems.push(line) });
+const place = (wanted: WorkerStorage): Promise<void> => moveWorkerDirectory(stateDir, wanted, log);
+const config = (): string => readFileSync(join(worker, "configs", "tasks", "motd"), "utf8");
+const isInMemory = (): boolean => lstatSync(worker).isSymbolicLink();
+
+test("moves the directory to memory and back, keeping its path and file modes", async () => {
+  for (const wanted of ["memory", "memory", "disk", "disk", "memory"] as const) {
+    await place(wanted);
+    expect([isInMemory(), config()]).toEqual([wanted === "memory", "hello"]);
+    expect(lstatSync(join(worker, "configs", "tasks", "motd")).mode & 0o777).toBe(0o440);
+  }
+});
+
+test.each(["disk", "memory"] as const)("completes a move to %s that was interrupted at any step", async (wanted) => {
+  const other = wanted === "disk" ? "memory" : "disk";
+  const [former, next] = [`${worker}.former`, `${worker}.former.next`];
+  // Simulates a partial copy, then a renamed directory, then the new directory next to the old one.
+  await place(other);
+  mkdirSync(next);
+  await place(wanted);
+  expect([isInMemory(), config()]).toEqual([wanted === "memory", "hello"]);
+  await place(other);
+  renameSync(worker, former);
+  symlinkSync(memory, next);
+  await place(wanted);
+  expect([isInMemory(), config()]).toEqual([wanted === "memory", "hello"]);
+  cpSync(worker, former, { recursive: true });
+  await place(wanted);
+  expect([isInMemory(), config()]).toEqual([wanted === "memory", "hello"]);
+  expect(() => lstatSync(former)).toThrow("ENOENT");
+});
+
+test("recreates the directory empty after a reboot", async () => {
+  await place("memory");
+  rmSync(memory, { recursive: true });
+  await place("memory");
+  writeFileSync(join(worker, "worker.json"), "{}");
+  rmSync(memory, { recursive: true });
+  await place("disk");
+  expect(isInMemory()).toBe(false);
+});
+
+test("logs an error and leaves the directory in place when it cannot be moved", async () => {
+  const socket = createServer().listen(join(worker, "socket")); // A socket file cannot be copied.
+  await once(socket, "listening");
+  await place("memory");
+  expect(problems.splice(0).join()).toContain("failed to move the worker state to memory");
+  expect([isInMemory(), config()]).toEqual([false, "hello"]);
+  socket.close();
+  await once(socket, "close");
+  await place("memory");
+  expect([isInMemory(), config()]).toEqual([true, "hello"]);
+});

@@ -1,0 +1,89 @@
+import { chown, copyFile, lstat, mkdir, readdir, rename, rm, symlink } from "node:fs/promises";
+import { join } from "node:path";
+import { getErrorMessage } from "../../base/error.ts";
+import { isInMemory } from "../../base/io/is-in-memory.ts";
+import type { Logger } from "../log.ts";
+import { statePaths } from "./identity.ts";
+import { memoryDirectory } from "./memory-directory.ts";
+
+export type WorkerStorage = "disk" | "memory";
+
+/**
+ * Moves the worker's directory to disk or to memory. Managers with autolock keep it in memory, because it holds task
+ * specs and configs unencrypted. The path does not change, because containers mount files from it. After a reboot the
+ * in-memory directory is empty, but no tasks are running then either. The worker must be stopped during the move.
+ * Failures are only logged, because keeping containers and DNS running matters more, and the next start retries.
+ */
+export async function moveWorkerDirectory(stateDir: string, storage: WorkerStorage, log: Logger): Promise<void> {
+  try {
+    await move(stateDir, storage);
+    if (storage === "disk" || isInMemory(memoryDirectory(stateDir, "worker"))) return;
+    log.warn(
+      "/run is not a tmpfs: task specs and configs stay unencrypted on this manager's disk, although autolock is enabled",
+    );
+  } catch (error) {
+    const text = `failed to move the worker state to ${storage}: free up space there, then restart skeind`;
+    log.error(text, { error: getErrorMessage(error) });
+  }
+}
+
+/** An interrupted move can be repeated. */
+async function move(stateDir: string, storage: WorkerStorage): Promise<void> {
+  const { worker, formerWorker: previous } = statePaths(stateDir);
+  const memory = memoryDirectory(stateDir, "worker");
+  const next = `${previous}.next`;
+  // The previous move was interrupted before the new directory was in place.
+  if ((await detectStorage(worker)) === undefined && (await detectStorage(previous)) !== undefined)
+    await rename(previous, worker);
+  const current = await detectStorage(worker);
+  for (const path of [previous, next]) await rm(path, { recursive: true, force: true });
+  if (current === storage || (current === undefined && storage === "disk")) {
+    if (storage === "memory") await mkdir(memory, { recursive: true, mode: 0o700 }); // The directory no longer exists after a reboot.
+    return;
+  }
+  if (storage === "memory") {
+    await rm(memory, { recursive: true, force: true });
+    await copy(worker, memory);
+    await symlink(memory, next);
+  } else {
+    await copy(memory, next);
+  }
+  if (current !== undefined) await rename(worker, previous);
+  await rename(next, worker);
+  await rm(previous, { recursive: true, force: true });
+  if (storage === "disk") await rm(memory, { recursive: true, force: true });
+}
+
+async function detectStorage(path: string): Promise<WorkerStorage | undefined> {
+  const found = await unlessMissing(lstat(path));
+  return found && (found.isSymbolicLink() ? "memory" : "disk");
+}
+
+/**
+ * Copies a directory, preserving the file owners and modes that containers rely on. A missing source yields an empty
+ * directory.
+ */
+async function copy(from: string, to: string): Promise<void> {
+  const { mode = 0o700, uid = 0, gid = 0 } = (await unlessMissing(lstat(from))) ?? {};
+  await mkdir(to, { recursive: true, mode });
+  await chown(to, uid, gid);
+  for (const entry of (await unlessMissing(readdir(from, { withFileTypes: true }))) ?? []) {
+    const [source, target] = [join(from, entry.name), join(to, entry.name)];
+    if (entry.isDirectory()) {
+      await copy(source, target);
+      continue;
+    }
+    await copyFile(source, target);
+    const owner = await lstat(source);
+    await chown(target, owner.uid, owner.gid);
+  }
+}
+
+async function unlessMissing<Result>(work: Promise<Result>): Promise<Result | undefined> {
+  try {
+    return await work;
+  } catch (error) {
+    if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,48 @@
+import { SkeinError } from "../../base/error.ts";
+import type { Manager } from "../../manager/io/manager.ts";
+
+/** Returns Docker's error for a manager that leaves without `--force`. */
+export function managerLeaveError(manager: Manager | undefined): SkeinError {
+  const intro = "You are attempting to leave the swarm on a node that is participating as a manager. ";
+  const outro =
+    "The only way to restore a swarm that has lost consensus is to reinitialize it with `--force-new-cluster`. " +
+    "Use `--force` to suppress this message.";
+  if (manager === undefined) return unavailable(`${intro}Doing so may lose the consensus of your cluster. ${outro}`);
+  if (!manager.hasLeader) {
+    const noLeader = "The swarm does not have a leader, and leaving erases this manager's copy of the swarm state. ";
+    return unavailable(`${intro}${noLeader}${outro}`);
+  }
+  const voters = manager.raft.status().members.filter((member) => !member.learner);
+  // On a follower, only the node records show that another manager's disk is full.
+  const fullNodes = [...manager.store.state.nodes()].filter((node) => node.fullLogDirectory !== undefined);
+  const isFull = (id: number): boolean => fullNodes.some((node) => node.manager?.raftId === id);
+  // The warning assumes that the leaving manager is reachable.
+  const reachable = voters.filter(
+    (member) => member.id === manager.options.raftId || (member.reachable !== false && !isFull(member.id)),
+  ).length;
+  return unavailable(leaveWarning(intro, outro, { reachable, unreachable: voters.length - reachable }));
+}
+
+/** Returns Docker's error for a locked manager that leaves without `--force`. */
+export function lockedLeaveError(): SkeinError {
+  return unavailable("Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this message.");
+}
+
+interface ManagerCounts {
+  readonly reachable: number;
+  readonly unreachable: number;
+}
+
+function leaveWarning(intro: string, outro: string, { reachable, unreachable }: ManagerCounts): string {
+  const losesQuorum = reachable - 2 <= unreachable;
+  if (reachable === 1 && unreachable === 0) {
+    return `${intro}Removing the last manager erases all current state of the swarm. Use \`--force\` to ignore this message. `;
+  }
+  if (!losesQuorum) return intro + outro;
+  const remaining = `Removing this node leaves ${reachable - 1} managers out of ${reachable + unreachable}. `;
+  return `${intro}${remaining}Without a Raft quorum your swarm will be inaccessible. ${outro}`;
+}
+
+function unavailable(reason: string): SkeinError {
+  return new SkeinError("UNAVAILABLE", { reason });
+}

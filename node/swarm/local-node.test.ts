@@ -1,0 +1,95 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { realClock, realRandom } from "../../base/io/real.ts";
+import { createLogger } from "../log.ts";
+import type { StartWorker, WorkerPart } from "../member/worker-handle.ts";
+import { readIdentity, writeIdentity } from "../state/identity.ts";
+import { workerIdentity } from "../test/worker-identity.ts";
+import { SwarmNode } from "./local-node.ts";
+
+/* Requests that arrive while the node is still starting. */
+
+let stateDir: string;
+beforeEach(() => {
+  stateDir = mkdtempSync(join(tmpdir(), "skein-node-"));
+});
+afterEach(() => rmSync(stateDir, { recursive: true, force: true }));
+
+test("delays a leave until startup has finished, so that no component keeps running", async () => {
+  await writeWorkerIdentity();
+  const worker = Promise.withResolvers<WorkerPart>();
+  const node = createNode(() => worker.promise);
+  const resumed = node.resume();
+  const left = node.leave(true, new AbortController().signal);
+  const { part, calls } = fakeWorker();
+  worker.resolve(part);
+  await Promise.all([resumed, left]);
+  expect(calls).toEqual(["leave"]);
+  expect(node.state().local).toBe("inactive");
+  expect(await readIdentity(stateDir)).toBeUndefined();
+});
+
+test("delays init and join until the stored identity has been read", async () => {
+  await writeWorkerIdentity();
+  const node = createNode(() => Promise.resolve(fakeWorker().part));
+  const resumed = node.resume();
+  const { signal } = new AbortController();
+  const addresses = { listenAddress: "", advertiseAddress: "", dataPathAddress: "" };
+  const wish = { ...addresses, remoteAddresses: ["127.0.0.1:1"], token: "", availability: "active" } as const;
+  await expect(node.join(wish, signal)).rejects.toThrow("already part of a swarm");
+  await resumed;
+  expect((await readIdentity(stateDir))?.nodeId).toBe("w1");
+  await node.stop({ handOver: false });
+});
+
+test("delays API requests until the stored identity has been read", async () => {
+  await writeWorkerIdentity();
+  const node = createNode(() => Promise.resolve(fakeWorker().part));
+  const answer = expect(node.access(new AbortController().signal)).rejects.toThrow("Worker nodes can't be used");
+  await node.resume();
+  await answer;
+  await node.waitUntilSettled();
+  expect(node.state().local).toBe("active");
+  await node.stop({ handOver: false });
+});
+
+function createNode(startWorker: StartWorker): SwarmNode {
+  return new SwarmNode({
+    stateDir,
+    startWorker,
+    keepContainers: () => Promise.reject(new Error("it is not locked")),
+    clock: realClock,
+    random: realRandom,
+    log: createLogger({ level: "error", now: realClock.now, print: () => undefined }),
+    handle: () => Promise.reject(new Error("nobody asks")),
+    onFatal: () => undefined,
+    engineSocket: join(stateDir, "none"),
+    defaults: { advertise: "", dataPath: "", listen: "" },
+    describe: () => Promise.resolve(undefined),
+    cleanUp: () => Promise.resolve(),
+  });
+}
+
+/** Writes a worker identity to disk, as an earlier process would have. */
+async function writeWorkerIdentity(): Promise<void> {
+  await writeIdentity(stateDir, await workerIdentity());
+}
+
+function fakeWorker(): { readonly part: WorkerPart; readonly calls: readonly string[] } {
+  const calls: string[] = [];
+  const noted = (call: string) => async (): Promise<void> => void calls.push(call);
+  const noTask = () => Promise.reject(new Error("it has no tasks"));
+  const part = {
+    managers: () => [],
+    reconsider: () => undefined,
+    attachedTask: noTask,
+    attachmentOf: noTask,
+    reportContainer: noTask,
+    hostPorts: () => new Map(),
+    stop: noted("stop"),
+    leave: noted("leave"),
+  };
+  return { part, calls };
+}

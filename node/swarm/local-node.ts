@@ -1,0 +1,507 @@
+import type { Duplex } from "node:stream";
+import { assertPresent } from "../../base/assert.ts";
+import { getErrorMessage, SkeinError } from "../../base/error.ts";
+import type { NodeId, ServiceId } from "../../base/id.ts";
+import { abortable } from "../../base/io/abortable.ts";
+import { times } from "../../base/limit.ts";
+import type {
+  Attachment,
+  AttachmentRequest,
+  ClusterAccess,
+  CommitListener,
+  InitRequest,
+  JoinRequest,
+  NodeBackend,
+  PresumedLeader,
+  RestoreRequest,
+  SwarmState,
+} from "../../manager/api/backend.ts";
+import type { Credentials } from "../../manager/io/trust.ts";
+import type { RestoreResult } from "../../model/cluster/backup.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { getHost } from "../../model/network/host-port.ts";
+import type { PortConfig } from "../../model/service/spec.ts";
+import type { AttachedTask, StandaloneContainer } from "../../model/task/attached-task.ts";
+import type { RaftStatus } from "../../raft/io/types.ts";
+import type { ApiRelayTarget } from "../api/relay-client.ts";
+import { startLockedWorker } from "../autolock/locked-worker.ts";
+import { MemoryCredentials } from "../autolock/memory-credentials.ts";
+import { openIdentity, waitForManagersToLock } from "../autolock/unlock.ts";
+import { enroll } from "../certificates/enroll.ts";
+import { type Addresses, type AddressRequest, chooseAddresses, withDefaultPort } from "../host/address.ts";
+import { explainTakenPort } from "../host/port-conflict.ts";
+import { Member, newRaftIdentity } from "../member/member.ts";
+import type { KeepContainers, KeptContainers } from "../member/worker-handle.ts";
+import { type Identity, isLocked, type LockedIdentity, readIdentity, removeState } from "../state/identity.ts";
+import { memoryDirectory } from "../state/memory-directory.ts";
+import { chooseRemote } from "./choose-remote.ts";
+import { lockedLeaveError, managerLeaveError } from "./leave.ts";
+import { reconnect } from "./reconnect.ts";
+import { addressFieldsOf, type NodeOptions, startMember } from "./start-member.ts";
+
+export interface SwarmNodeOptions extends Omit<NodeOptions, "memory"> {
+  /** The tmpfs directory for the keys that a manager needs while it is locked. The default is under /run/skein. */
+  readonly credentialsDir?: string;
+  /** Keeps the containers of a locked manager connected. */
+  readonly keepContainers: KeepContainers;
+}
+
+type Membership =
+  | { readonly kind: "outside"; readonly error?: string }
+  /** The node is creating, joining or leaving a swarm. `done` settles when that has finished. */
+  | { readonly kind: "changing"; readonly done: Promise<unknown>; readonly abort: AbortController }
+  /** A restarted manager that is waiting for its unlock key. */
+  | { readonly kind: "locked"; readonly identity: LockedIdentity; readonly containers: KeptContainers }
+  /** `ready` is false while the components are starting after a restart. */
+  | { readonly kind: "member"; readonly member: Member; readonly ready: boolean };
+
+/** The local node, whether or not it is in a swarm. Creates, joins and leaves swarms. */
+export class SwarmNode implements NodeBackend {
+  readonly memory: MemoryCredentials;
+  readonly #options: SwarmNodeOptions & NodeOptions;
+  #membership: Membership = { kind: "outside" };
+  /**
+   * The API accepts requests before the identity has been read. They wait on this promise until all components have
+   * started.
+   */
+  readonly #resumed = Promise.withResolvers<void>();
+  #isResumed = false;
+  readonly #settled: Promise<void>;
+  /** Resolves when no unlock attempt is in progress. */
+  #unlocking: Promise<void> = Promise.resolve();
+
+  readonly #commitListeners = new Set<CommitListener>();
+
+  constructor(options: SwarmNodeOptions) {
+    const onCommit: CommitListener = (changes) => {
+      for (const listener of this.#commitListeners) listener(changes);
+    };
+    this.memory = new MemoryCredentials(options.credentialsDir ?? memoryDirectory(options.stateDir, "credentials"));
+    this.#options = { ...options, onCommit, memory: this.memory };
+    this.#settled = this.#settle();
+  }
+
+  /** Starts the node from the identity on disk. If there is none, removes any state left by an interrupted join. */
+  async resume(): Promise<void> {
+    this.#resumed.resolve(this.#resume());
+    await this.#resumed.promise;
+    this.#isResumed = true;
+  }
+
+  async #resume(): Promise<void> {
+    const identity = await readIdentity(this.#options.stateDir);
+    if (identity === undefined) return await removeState(this.#options.stateDir);
+    if (isLocked(identity)) {
+      this.#options.log.warn('this manager is locked: use "docker swarm unlock"');
+      const containers = await startLockedWorker(identity, this.#options);
+      this.#membership = { kind: "locked", identity, containers };
+      return;
+    }
+    await this.#run(identity);
+  }
+
+  async #run(identity: Identity, prepare: () => Promise<void> = () => Promise.resolve()): Promise<void> {
+    const member = new Member(identity, this.#options);
+    this.#membership = { kind: "member", member, ready: false };
+    await prepare();
+    await member.run();
+    this.#membership = { kind: "member", member, ready: true };
+  }
+
+  waitUntilSettled(): Promise<void> {
+    return this.#settled;
+  }
+
+  async #settle(): Promise<void> {
+    try {
+      // A single manager must elect itself first.
+      await this.access(AbortSignal.timeout(settleMs));
+    } catch {
+      // The node is not in a swarm, is a worker, or has no leader. Each request reports that itself.
+    }
+  }
+
+  state(): SwarmState {
+    const membership = this.#membership;
+    const inactive = { controlAvailable: false, hasLeader: false, remoteManagers: [] };
+    if (membership.kind === "outside") {
+      return { local: "inactive", ...inactive, ...(membership.error === undefined ? {} : { error: membership.error }) };
+    }
+    if (membership.kind === "changing") return { local: "pending", ...inactive };
+    if (membership.kind === "locked") return { local: "locked", ...inactive, ...lockedState(membership.identity) };
+    const { identity, manager, isExpired } = membership.member;
+    return {
+      local: isExpired ? "error" : membership.ready ? "active" : "pending",
+      ...(isExpired ? { error: membership.member.expiryMessage } : {}),
+      role: identity.role,
+      nodeId: identity.nodeId,
+      nodeAddress: getHost(identity.advertiseAddress),
+      clusterId: identity.clusterId,
+      controlAvailable: manager?.isReady === true,
+      hasLeader: manager?.hasLeader === true,
+      ...(manager?.fullDisks !== undefined && { isDiskFull: manager.isDiskFull, fullDisks: manager.fullDisks }),
+      remoteManagers: remoteManagersOf(membership.member),
+    };
+  }
+
+  /** Whether this node's manager is the leader. */
+  get isLeader(): boolean {
+    return this.#membership.kind === "member" && this.#membership.member.manager?.isLeader === true;
+  }
+
+  /**
+   * Whether this node's manager receives and stores changes from a leader, such as revoked access. False while its disk
+   * is full.
+   */
+  get hasLeader(): boolean {
+    const manager = this.#membership.kind === "member" ? this.#membership.member.manager : undefined;
+    return manager?.hasLeader === true && !manager.isDiskFull;
+  }
+
+  /** This node's certificate and key. Undefined outside a swarm. */
+  get credentials(): Credentials | undefined {
+    return this.#membership.kind === "member" ? this.#membership.member.trust.credentials : undefined;
+  }
+
+  /**
+   * The managers to relay API clients to while this node cannot sign a server certificate. Undefined outside a swarm.
+   */
+  get apiRelayTarget(): ApiRelayTarget | undefined {
+    const membership = this.#membership;
+    if (membership.kind === "member") {
+      const { identity, trust } = membership.member;
+      const reason = identity.role === "worker" ? "worker" : "starting";
+      const managers = membership.member.managerAddresses();
+      return { nodeId: identity.nodeId, reason, managers, credentials: trust.credentials };
+    }
+    if (membership.kind !== "locked") return undefined;
+    const { nodeId, root, managers } = membership.identity;
+    const known = [...new Set([...membership.containers.managers, ...managers])];
+    return { nodeId, reason: "locked", managers: known, credentials: this.memory.read("session") ?? { root } };
+  }
+
+  /** This manager's view of the Raft membership. */
+  get raftMembers(): RaftStatus["members"] {
+    return (this.#membership.kind === "member" && this.#membership.member.manager?.raft.status().members) || [];
+  }
+
+  async init(request: InitRequest, signal: AbortSignal): Promise<NodeId> {
+    await this.#resumed.promise;
+    if (request.forceNewCluster && this.#membership.kind === "locked") throw new SkeinError("LOCKED", {});
+    if (request.forceNewCluster && this.#membership.kind === "member")
+      return await this.#recover(this.#membership, request);
+    this.#requireOutside();
+    const member = await this.#changeMembership(signal, async () => {
+      const addresses = await this.#chooseAddresses(request, {});
+      const { createSwarm } = await import("./create.ts");
+      return await createSwarm(request, addresses, this.#options);
+    });
+    return member.identity.nodeId;
+  }
+
+  async join(request: JoinRequest, signal: AbortSignal): Promise<void> {
+    await this.#resumed.promise;
+    this.#requireOutside();
+    await this.#changeMembership(signal, async (ended) => {
+      const remote = await chooseRemote(request.remoteAddresses.map(withDefaultPort), ended);
+      const addresses = await this.#chooseAddresses(request, { peer: remote });
+      return await this.#joinSwarm(request, { remote, addresses, ended });
+    });
+  }
+
+  async restore(request: RestoreRequest, signal: AbortSignal): Promise<RestoreResult> {
+    await this.#resumed.promise;
+    this.#requireOutside();
+    const { prepareRestore, startRestored } = await import("./restore.ts");
+    const prepared = await prepareRestore(request, await this.#chooseAddresses(request, {}), this.#options);
+    this.#requireOutside(); // Checks again, because the upload may have taken a long time.
+    await this.#changeMembership(signal, () => startRestored(prepared, this.#options));
+    await this.access(signal); // Waits for a leader, so that the user's next command succeeds.
+    return prepared.result;
+  }
+
+  async reconnect(address: string, signal: AbortSignal): Promise<void> {
+    await this.#resumed.promise;
+    const membership = this.#membership;
+    if (membership.kind === "locked") throw new SkeinError("LOCKED", {});
+    if (membership.kind !== "member") throw new SkeinError("NOT_IN_SWARM", {});
+    await reconnect(membership.member, withDefaultPort(address), signal);
+  }
+
+  async leave(force: boolean, signal: AbortSignal): Promise<void> {
+    await this.#resumed.promise;
+    await this.#unlocking;
+    const membership = this.#membership;
+    if (membership.kind === "outside") throw new SkeinError("NOT_IN_SWARM", {});
+    if (membership.kind === "changing") {
+      membership.abort.abort(new SkeinError("UNAVAILABLE", { reason: "the attempt to join the swarm was canceled" }));
+      await membership.done.catch(() => undefined); // The aborted attempt is expected to fail.
+      return;
+    }
+    if (!force) this.#requireLeavable(membership);
+    const abort = new AbortController();
+    const done =
+      membership.kind === "locked" ? this.#leaveLocked(membership) : this.#leaveSwarm(membership.member, signal);
+    this.#membership = { kind: "changing", done, abort };
+    try {
+      await done;
+      this.#membership = { kind: "outside" };
+    } catch (error) {
+      this.#failFatally(error);
+    }
+  }
+
+  #requireLeavable(membership: Membership & { kind: "locked" | "member" }): void {
+    if (membership.kind === "locked") throw lockedLeaveError();
+    const { identity, manager } = membership.member;
+    if (identity.role === "manager") throw managerLeaveError(manager);
+  }
+
+  /** Handles a failure that leaves only some components running. Only a restart can recover from that. */
+  #failFatally(error: unknown): never {
+    this.#options.onFatal(error);
+    throw error;
+  }
+
+  async unlock(unlockKey: string, signal: AbortSignal): Promise<void> {
+    await this.#resumed.promise;
+    // Serializes attempts, so that a client cannot try many keys against the other managers in parallel.
+    const done = this.#unlocking.then(() => this.#unlock(unlockKey, signal));
+    this.#unlocking = done.catch(() => undefined);
+    await done;
+  }
+
+  async #unlock(unlockKey: string, signal: AbortSignal): Promise<void> {
+    const membership = this.#membership;
+    if (membership.kind === "outside") throw new SkeinError("NOT_IN_SWARM", {});
+    if (membership.kind !== "locked") throw new SkeinError("CONFLICT", { reason: "swarm is not locked" });
+    const { identity, containers } = membership;
+    const managers = [...new Set([...containers.managers, ...identity.managers])];
+    const opened = await openIdentity(identity, unlockKey, { managers, log: this.#options.log, signal });
+    if (this.#membership !== membership) throw new SkeinError("NOT_IN_SWARM", {}); // The node left the swarm while the key was being checked.
+    await this.#run(opened, () => containers.stop()).catch((error: unknown) => this.#failFatally(error));
+  }
+
+  async waitUntilLockedWith(unlockKey: string, signal: AbortSignal): Promise<void> {
+    if (this.#membership.kind !== "member") throw new SkeinError("MANAGER_STARTING", {});
+    const { member } = this.#membership;
+    await member.waitUntilLocked(unlockKey, signal);
+    await waitForManagersToLock(member.identity, unlockKey, this.#options.log);
+  }
+
+  async access(signal: AbortSignal): Promise<ClusterAccess> {
+    if (!this.#isResumed) await abortable(this.#resumed.promise, signal);
+    const membership = this.#membership;
+    if (membership.kind === "outside") throw new SkeinError("NOT_MANAGER", {});
+    if (membership.kind === "changing") throw new SkeinError("MANAGER_STARTING", {});
+    if (membership.kind === "locked") throw new SkeinError("LOCKED", {});
+    if (membership.member.isExpired) throw new SkeinError("UNAVAILABLE", { reason: membership.member.expiryMessage });
+    if (membership.member.identity.role === "worker") throw new SkeinError("WORKER_ONLY", {});
+    if (membership.member.manager === undefined) throw new SkeinError("MANAGER_STARTING", {});
+    return await membership.member.manager.access(signal);
+  }
+
+  async attach(request: AttachmentRequest, signal: AbortSignal): Promise<Attachment> {
+    await abortable(this.#resumed.promise, signal);
+    if (this.#membership.kind === "locked") throw new SkeinError("LOCKED", {});
+    if (this.#membership.kind !== "member") throw new SkeinError("NOT_IN_SWARM", {});
+    return await this.#membership.member.attach(request, signal);
+  }
+
+  async findAttachment(container: StandaloneContainer, signal: AbortSignal): Promise<AttachedTask | undefined> {
+    await abortable(this.#resumed.promise, signal);
+    if (this.#membership.kind !== "member") return undefined;
+    return await this.#membership.member.attachmentOf(container, signal);
+  }
+
+  async reportContainer(container: StandaloneContainer): Promise<void> {
+    if (this.#membership.kind === "member") await this.#membership.member.reportContainer(container);
+  }
+
+  hostPorts(): ReadonlyMap<string, readonly PortConfig[]> {
+    return this.#membership.kind === "member" ? this.#membership.member.hostPorts() : new Map();
+  }
+
+  async detach(id: ServiceId): Promise<void> {
+    if (this.#membership.kind === "member") await this.#membership.member.detach(id);
+  }
+
+  connectToEngine(node: NodeId): Duplex {
+    if (this.#membership.kind === "locked") throw new SkeinError("LOCKED", {});
+    const manager = this.#membership.kind === "member" ? this.#membership.member.manager : undefined;
+    if (manager === undefined) throw new SkeinError("NOT_MANAGER", {});
+    return manager.engineOf(node);
+  }
+
+  presumedLeader(): PresumedLeader | undefined {
+    const membership = this.#membership;
+    return membership.kind === "member" && !membership.member.isExpired
+      ? membership.member.manager?.presumedLeader()
+      : undefined;
+  }
+
+  appliedRows(): View | undefined {
+    return this.#membership.kind === "member" ? this.#membership.member.manager?.store.state : undefined;
+  }
+
+  onCommit(listener: CommitListener): () => void {
+    this.#commitListeners.add(listener);
+    return () => this.#commitListeners.delete(listener);
+  }
+
+  /**
+   * Stops the node's components without leaving the swarm. With `handOver`, a leader first transfers its leadership.
+   */
+  async stop({ handOver }: { readonly handOver: boolean }): Promise<void> {
+    const membership = this.#membership;
+    if (membership.kind === "changing") {
+      membership.abort.abort(new Error("the node is shutting down"));
+      await membership.done.catch(() => undefined); // No caller is waiting for the result.
+    }
+    if (this.#membership.kind === "locked") {
+      const { containers } = this.#membership;
+      this.#membership = { kind: "outside" };
+      await containers.stop();
+    }
+    if (this.#membership.kind === "member") await this.#membership.member.stop({ handOver });
+  }
+
+  /** Runs an init or join. The operation continues if the caller stops waiting, and cleans up if it fails. */
+  async #changeMembership(signal: AbortSignal, work: (ended: AbortSignal) => Promise<Member>): Promise<Member> {
+    const abort = new AbortController();
+    const done = this.#runChange(work, abort.signal);
+    this.#membership = { kind: "changing", done, abort };
+    // The caller may have stopped waiting; `state()` reports the failure.
+    done.catch(() => undefined);
+    return await abortable(done, signal);
+  }
+
+  async #runChange(work: (ended: AbortSignal) => Promise<Member>, ended: AbortSignal): Promise<Member> {
+    try {
+      const member = await work(ended);
+      this.#membership = { kind: "member", member, ready: true };
+      return member;
+    } catch (cause) {
+      const error = await explainTakenPort(cause, this.#options.engineSocket);
+      this.#options.log.warn("failed to create or join a swarm", { error: getErrorMessage(error) });
+      await removeState(this.#options.stateDir);
+      this.#membership = { kind: "outside", error: getErrorMessage(error) };
+      throw error;
+    }
+  }
+
+  async #joinSwarm(
+    request: JoinRequest,
+    at: { readonly remote: string; readonly addresses: Addresses; readonly ended: AbortSignal },
+  ): Promise<Member> {
+    const { remote, addresses, ended } = at;
+    const description = await this.#options.describe();
+    const { token, availability } = request;
+    const dataPathAddress = addresses.dataPath;
+    const issued = await enroll({ remote, token, availability, dataPathAddress, description, signal: ended });
+    const managers = issued.managers.length > 0 ? issued.managers : [remote];
+    const raft = issued.role === "manager" ? { raft: newRaftIdentity() } : {};
+    const identity: Identity = { ...issued, ...addressFieldsOf(addresses), managers, ...raft };
+    const member = new Member(identity, this.#options, managers[0]);
+    return await startMember(member, async () => {
+      if (identity.role !== "manager") return;
+      await member.startManager({ bootstrap: false });
+      // The identity must be on disk before the other managers depend on this vote. Otherwise a crash could cause loss
+      // of quorum.
+      await member.save();
+      await member.joinManagers(ended).catch(async (error: unknown) => {
+        // The manager may already be a Raft member. A swarm with only one other manager would then lose quorum.
+        await this.#leaveRaft(member, AbortSignal.timeout(leaveRaftMs));
+        throw error;
+      });
+    });
+  }
+
+  /**
+   * Implements `--force-new-cluster` after permanent loss of quorum. This manager becomes the only manager, with its
+   * local copy of the state.
+   */
+  async #recover(membership: Membership & { kind: "member" }, request: InitRequest): Promise<NodeId> {
+    const { member } = membership;
+    if (member.identity.role === "worker") throw new SkeinError("WORKER_ONLY", {});
+    const { previousAddresses: formerAddresses, prepareRecovery, recover } = await import("./recover.ts");
+    const addresses = await this.#chooseAddresses(request, formerAddresses(member.identity, request));
+    const recovery = await prepareRecovery(member, { request, addresses }, this.#options);
+    if (this.#membership !== membership) throw new SkeinError("ALREADY_IN_SWARM", {});
+    const done = recover(member, recovery, this.#options);
+    this.#membership = { kind: "changing", done, abort: new AbortController() };
+    // The new identity is on disk, so a restarted process resumes from it.
+    const recovered = await done.catch((error: unknown) => this.#failFatally(error));
+    this.#membership = { kind: "member", member: recovered, ready: true };
+    const { applySettings } = await import("./recovery-settings.ts");
+    const manager = assertPresent(recovered.manager, "the recovered manager");
+    await applySettings(manager, recovery.settings, AbortSignal.timeout(times.requestMs));
+    return member.identity.nodeId;
+  }
+
+  /** The other managers are not notified, because a locked manager cannot authenticate. */
+  async #leaveLocked({ containers }: Membership & { kind: "locked" }): Promise<void> {
+    await containers.leave();
+    await this.#cleanUp();
+  }
+
+  async #leaveSwarm(member: Member, signal: AbortSignal): Promise<void> {
+    await member.removeContainers();
+    if (member.identity.role === "manager") await this.#leaveRaft(member, signal);
+    await member.stop();
+    await this.#cleanUp();
+  }
+
+  async #cleanUp(): Promise<void> {
+    const { log, stateDir, cleanUp } = this.#options;
+    await cleanUp();
+    await removeState(stateDir);
+    this.memory.clear();
+    log.info("left the swarm");
+  }
+
+  /**
+   * Removes this manager from Raft, which reduces the quorum size. Fails harmlessly on a single manager or without
+   * quorum.
+   */
+  async #leaveRaft(member: Member, signal: AbortSignal): Promise<void> {
+    await member.leaveManagers(signal).catch((error: unknown) => {
+      this.#options.log.warn("failed to notify the other managers before leaving", { error: getErrorMessage(error) });
+    });
+  }
+
+  #requireOutside(): void {
+    if (this.#membership.kind !== "outside") throw new SkeinError("ALREADY_IN_SWARM", {});
+  }
+
+  #chooseAddresses(
+    { listenAddress, advertiseAddress, dataPathAddress }: InitRequest | JoinRequest | RestoreRequest,
+    known: Partial<Pick<AddressRequest, "peer" | "defaults">>,
+  ): Promise<Addresses> {
+    const request = { listen: listenAddress, advertise: advertiseAddress, dataPath: dataPathAddress };
+    return chooseAddresses({ ...request, defaults: this.#options.defaults, ...known });
+  }
+}
+
+const settleMs = 5_000;
+const leaveRaftMs = 5_000;
+
+function lockedState(identity: LockedIdentity): Partial<SwarmState> {
+  const { role, nodeId, clusterId, advertiseAddress, managers } = identity;
+  return {
+    error: new SkeinError("LOCKED", {}).message,
+    role,
+    nodeId,
+    nodeAddress: getHost(advertiseAddress),
+    clusterId,
+    remoteManagers: managers.map((address) => ({ nodeId: "", address })),
+  };
+}
+
+function remoteManagersOf(member: Member): SwarmState["remoteManagers"] {
+  const { manager } = member;
+  if (manager === undefined) return member.managerAddresses().map((address) => ({ nodeId: "", address }));
+  return [...manager.store.state.nodes()].flatMap(({ id, manager: row }) =>
+    row === undefined ? [] : [{ nodeId: id, address: row.address }],
+  );
+}

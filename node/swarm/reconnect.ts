@@ -1,0 +1,44 @@
+import { getErrorMessage, SkeinError } from "../../base/error.ts";
+import { callOnce } from "../../manager/io/rpc.ts";
+import { fromServiceError, isCertificateError } from "../../proto/grpc-error.ts";
+import { managers } from "../../proto/rpc.ts";
+import type { Member } from "../member/member.ts";
+
+const pingMs = 5_000;
+
+/**
+ * Points a node at a manager of the same swarm that has a new address, after a restore or `--force-new-cluster`. Mutual
+ * TLS proves that both belong to the same swarm. On failure, throws SkeinError and changes nothing.
+ */
+export async function reconnect(member: Member, address: string, signal: AbortSignal): Promise<void> {
+  const fetchLeaderAddress = async (manager: string): Promise<string> => {
+    const settings = { address: manager, credentials: member.trust.channel(), signal, timeoutMs: pingMs };
+    return (await callOnce(managers.ping, {}, settings)).leaderAddress ?? "";
+  };
+  const [leader, ...currentLeaders] = await Promise.all([
+    fetchLeaderAddress(address).catch((error: unknown) => Promise.reject(toConnectError(address, error))),
+    // The previous managers are expected to be unreachable.
+    ...member.managerAddresses().map((manager) => fetchLeaderAddress(manager).catch(() => "")),
+  ]);
+  if (leader === "") throw new SkeinError("NO_LEADER", {});
+  // Keeps a restore drill from taking nodes away from the production cluster.
+  const current = currentLeaders.find((other) => other !== "" && other !== leader);
+  if (current !== undefined) {
+    const reason =
+      `this node's swarm still has a leader at ${current}, and ${address} belongs to a copy of that swarm: ` +
+      "stop skeind on the previous managers first";
+    throw new SkeinError("CONFLICT", { reason });
+  }
+  await member.useLeader(leader);
+}
+
+function toConnectError(address: string, error: unknown): SkeinError {
+  const cause = fromServiceError(error);
+  const isRejected =
+    isCertificateError(error) || (cause instanceof SkeinError && ["FORBIDDEN", "UNAUTHENTICATED"].includes(cause.code));
+  const fix = isRejected
+    ? 'If this node joined after the backup, or the root CA was rotated since, run "skein swarm leave --force" and join again.'
+    : "Check the address, and that the firewall allows its port.";
+  const reason = `failed to connect to the manager at ${address}: ${getErrorMessage(cause)}. ${fix}`;
+  return new SkeinError(isRejected ? "FORBIDDEN" : "UNAVAILABLE", { reason }, error);
+}

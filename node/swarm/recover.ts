@@ -1,0 +1,116 @@
+import { assertPresent } from "../../base/assert.ts";
+import { SkeinError } from "../../base/error.ts";
+import { familyOf } from "../../base/ip/address.ts";
+import type { InitRequest } from "../../manager/api/backend.ts";
+import { getValidity } from "../../manager/ca/io/validity.ts";
+import type { Manager } from "../../manager/io/manager.ts";
+import type { Cluster } from "../../model/cluster/cluster.ts";
+import { getHost } from "../../model/network/host-port.ts";
+import { isWildcard } from "../api/hosts.ts";
+import { signOwnCertificate } from "../certificates/self-signing.ts";
+import { type Addresses, isLocalAddress } from "../host/address.ts";
+import { Member, newRaftIdentity } from "../member/member.ts";
+import { type Identity, type RaftIdentity, writeIdentity } from "../state/identity.ts";
+import { type applySettings, prepareSettings } from "./recovery-settings.ts";
+import { addressFieldsOf, type NodeOptions } from "./start-member.ts";
+
+const recoverMs = 30_000;
+
+/** The identity changes for a manager that forces a new cluster. */
+export interface Recovery {
+  readonly addresses: ReturnType<typeof addressFieldsOf> & Pick<Identity, "managers">;
+  readonly raft: Required<Pick<RaftIdentity, "id" | "formerIds">>;
+  /** The new certificate. `replaces` is the certificate that it supersedes. */
+  readonly signed: Pick<Identity, "certificate" | "key" | "root">;
+  readonly replaces: string;
+  readonly settings: Parameters<typeof applySettings>[1];
+}
+
+/**
+ * Prepares `--force-new-cluster`. Throws SkeinError if the swarm still has a leader, or if this manager has never
+ * received the cluster state.
+ */
+export async function prepareRecovery(
+  { identity, manager, trust }: Member,
+  { request, addresses }: { readonly request: InitRequest; readonly addresses: Addresses },
+  options: NodeOptions,
+): Promise<Recovery> {
+  const cluster = requireLostQuorum(manager);
+  const family = familyOf(identity.dataPathAddress);
+  if (familyOf(addresses.dataPath) !== family) {
+    const reason = `this swarm uses IPv${family} between nodes: specify an IPv${family} address with --advertise-addr`;
+    throw new SkeinError("BAD_REQUEST", { reason });
+  }
+  const { raft, nodeId, clusterId, role, certificate, key } = identity;
+  if (raft === undefined) throw new Error("the manager's identity has no Raft ID");
+  const settings = await prepareSettings(cluster, request, { ...options, credentials: () => trust.credentials });
+  const members = manager?.raft.status().members ?? [];
+  const formerIds = [...new Set([...(raft.formerIds ?? []), raft.id, ...members.map(({ id }) => id)])];
+  // The certificate may have expired, because it cannot be renewed without quorum. The key is kept, because the
+  // managers would not recognize a new key if this node later misses a CA rotation.
+  const previous = { key, validity: getValidity(certificate) };
+  return {
+    addresses: { ...addressFieldsOf(addresses), managers: [addresses.advertise] },
+    raft: { id: newRaftIdentity().id, formerIds },
+    // Signs with the new settings, because the external CA may have been lost along with the other managers.
+    signed: await signOwnCertificate(
+      { nodeId, clusterId, role },
+      { ...cluster, spec: settings.spec },
+      options,
+      previous,
+    ),
+    replaces: certificate,
+    settings: { ...settings, before: cluster.spec },
+  };
+}
+
+/** Restarts this node as the only manager, with its local copy of the cluster state. Containers keep running. */
+export async function recover(
+  member: Member,
+  { addresses, raft, signed, replaces }: Recovery,
+  options: NodeOptions,
+): Promise<Member> {
+  await member.stop();
+  // Read only after the stop, because until then autolock may rotate the Raft key and the certificate may be renewed.
+  const last = member.identity;
+  const certificateFields = last.certificate === replaces ? signed : {};
+  const identity = {
+    ...last,
+    ...certificateFields,
+    ...addresses,
+    raft: { ...assertPresent(last.raft, "a manager's Raft ID"), ...raft },
+  };
+  await writeIdentity(options.stateDir, identity);
+  const recovered = new Member(identity, options);
+  await recovered.run();
+  await recovered.manager?.named(AbortSignal.timeout(recoverMs));
+  return recovered;
+}
+
+/** Returns the node's previous addresses as defaults, if the user specified none and this host still has them. */
+export function previousAddresses(identity: Identity, request: InitRequest): Partial<Pick<NodeOptions, "defaults">> {
+  const { advertiseAddress: advertise, listenAddress: listen, dataPathAddress: dataPath } = identity;
+  if (request.advertiseAddress !== "" || !isLocalAddress(getHost(advertise))) return {};
+  const requestedListen = ["", "0.0.0.0:2377"].includes(request.listenAddress) ? listen : request.listenAddress;
+  if (requestedListen === listen) return { defaults: { advertise, listen, dataPath } };
+  // The advertised address must follow a new --listen-addr, or other nodes would connect to an address that nothing
+  // listens on.
+  const host = isWildcard(getHost(requestedListen)) ? getHost(advertise) : "";
+  return { defaults: { advertise: host, listen, dataPath: dataPath === getHost(advertise) ? "" : dataPath } };
+}
+
+function requireLostQuorum(manager: Manager | undefined): Cluster {
+  const cluster = manager?.store.state.cluster();
+  if (manager === undefined || cluster === undefined) {
+    throw new SkeinError("BAD_REQUEST", {
+      reason: "this manager has not received the cluster state yet: run the recovery on another manager",
+    });
+  }
+  const { leaderId, members } = manager.raft.status();
+  if (leaderId === 0 || members.filter(({ learner }) => !learner).length === 1) return cluster;
+  throw new SkeinError("BAD_REQUEST", {
+    reason:
+      "cannot force a new cluster while the swarm has a leader. To remove a manager that has failed permanently, run " +
+      "`docker node demote` and `docker node rm`",
+  });
+}

@@ -1,0 +1,127 @@
+import { assertPresent } from "../../base/assert.ts";
+import { getErrorMessage, SkeinError } from "../../base/error.ts";
+import type { RestoreRequest } from "../../manager/api/backend.ts";
+import { findPredecessor, isManager, listScheduledJobs } from "../../manager/control/cluster/restore.ts";
+import { execute } from "../../manager/control/control.ts";
+import { Store } from "../../manager/io/store.ts";
+import { draftOf } from "../../manager/store/draft.ts";
+import { apply, type State } from "../../manager/store/state.ts";
+import type { RestoreResult } from "../../model/cluster/backup.ts";
+import type { JoinCommand } from "../../model/cluster/command.ts";
+import { getActiveUnlockKeys } from "../../model/cluster/unlock-keys.ts";
+import { getHostname } from "../../model/node/description.ts";
+import { importSnapshot } from "../../raft/io/import-snapshot.ts";
+import { signOwnCertificate } from "../certificates/self-signing.ts";
+import type { Addresses } from "../host/address.ts";
+import { Member, newRaftIdentity } from "../member/member.ts";
+import { type Identity, statePaths } from "../state/identity.ts";
+import { describeFirstManager } from "./create.ts";
+import { addressFieldsOf, type NodeOptions, newId, startMember } from "./start-member.ts";
+
+/**
+ * The Raft index skips this far ahead of the backup's. Object versions are Raft indexes, and clients and nodes may hold
+ * versions from after the backup. Such a version must never equal or exceed a version in the restored cluster.
+ */
+const indexGap = 1_000_000_000;
+
+export interface PreparedRestore {
+  readonly identity: Identity;
+  readonly store: Store;
+  readonly result: RestoreResult;
+}
+
+/**
+ * Reads the whole backup, and makes this node its only manager in memory. Changes nothing on disk. Throws SkeinError.
+ */
+export async function prepareRestore(
+  request: RestoreRequest,
+  addresses: Addresses,
+  options: NodeOptions,
+): Promise<PreparedRestore> {
+  const store = await readBackup(request);
+  const { state } = store;
+  const cluster = assertPresent(state.cluster(), "the cluster in the backup");
+  const subject = { nodeId: newId<"node">(options.random), clusterId: cluster.id, role: "manager" } as const;
+  const formerIds = [...state.nodes()].flatMap(({ manager }) => manager?.raftId ?? []);
+  const raft = { ...newRaftIdentity(), formerIds };
+  const unlockKeys = getActiveUnlockKeys(cluster);
+  const identity: Identity = {
+    ...subject,
+    ...(await signOwnCertificate(subject, cluster, options)),
+    ...addressFieldsOf(addresses),
+    managers: [addresses.advertise],
+    raft,
+    ...(unlockKeys.length > 0 && { lock: { unlockKeys, version: cluster.meta.version } }),
+  };
+  const { manager, ...node } = await describeFirstManager(identity, request.availability, options);
+  const result = buildResult(state, { request, node, address: manager.address });
+  const draft = draftOf(state);
+  const context = {
+    now: options.clock.now(),
+    mint: <Kind extends string>() => newId<Kind>(options.random),
+    voters: [],
+  };
+  const command = { kind: "restoreBackup", node, manager, backupCreatedAt: request.header.createdAt } as const;
+  execute(draft, { ...command, by: "an admin of that node" }, context);
+  apply(state, { index: state.index + indexGap, nowMs: context.now, changes: draft.changes() });
+  return { identity, store, result };
+}
+
+/** The identity is written last. If the process crashes before that, the next start removes the Raft directory. */
+export async function startRestored({ identity, store }: PreparedRestore, options: NodeOptions): Promise<Member> {
+  const { id, key } = assertPresent(identity.raft, "a manager's Raft ID");
+  await importSnapshot({
+    id,
+    address: identity.advertiseAddress,
+    directory: statePaths(options.stateDir).raft,
+    encryptionKey: Buffer.from(key, "base64"),
+    index: store.state.index,
+    stateMachine: store,
+  });
+  const member = new Member(identity, options);
+  return await startMember(member, async () => {
+    await member.startManager({ bootstrap: false });
+  });
+}
+
+async function readBackup({ header, snapshot }: RestoreRequest): Promise<Store> {
+  const store = new Store();
+  try {
+    await store.restore(snapshot, header.index);
+    if (store.state.cluster()?.id !== header.clusterId) throw new Error("the cluster record is missing");
+    return store;
+  } catch (error) {
+    if (error instanceof SkeinError) throw error;
+    const reason = `the backup contains no valid cluster state (${getErrorMessage(error)}): restore another backup`;
+    throw new SkeinError("BAD_REQUEST", { reason }, error);
+  }
+}
+
+function buildResult(
+  backup: State,
+  {
+    request,
+    node,
+    address,
+  }: { readonly request: RestoreRequest; readonly node: JoinCommand; readonly address: string },
+): RestoreResult {
+  const nodes = [...backup.nodes()];
+  const predecessor = findPredecessor(node, nodes);
+  const cluster = assertPresent(backup.cluster(), "the cluster in the backup");
+  return {
+    NodeID: node.nodeId,
+    Address: address,
+    BackupCreatedAt: request.header.createdAt,
+    Services: [...backup.services()].filter(({ removedAt, attachedTo }) => (removedAt ?? attachedTo) === undefined)
+      .length,
+    SuspendedJobs: listScheduledJobs(backup).map(({ spec }) => spec.Name),
+    Autolock: getActiveUnlockKeys(cluster).length > 0,
+    IsKnownAddress: nodes.some(({ manager }) => manager?.address === address),
+    OtherNodes: nodes.map((other) => ({
+      ID: other.id,
+      Hostname: getHostname(other),
+      WasManager: isManager(other),
+      IsReplaced: other === predecessor,
+    })),
+  };
+}

@@ -1,0 +1,45 @@
+import type { Clock, Random } from "../../base/clock.ts";
+import { type Id, idFromBytes } from "../../base/id.ts";
+import type { NodeDescription } from "../../model/node/node.ts";
+import type { Addresses } from "../host/address.ts";
+import type { Member, MemberOptions } from "../member/member.ts";
+
+export interface NodeOptions extends Omit<MemberOptions, "random"> {
+  readonly random: Random;
+  readonly clock: Clock;
+  readonly engineSocket: string;
+  readonly defaults: { readonly advertise: string; readonly dataPath: string; readonly listen: string };
+  /** Returns this host's description from its engine, or undefined if the engine is unavailable. */
+  readonly describe: () => Promise<NodeDescription | undefined>;
+  /** Removes the swarm's networks from this host after the node has left. */
+  readonly cleanUp: () => Promise<void>;
+}
+
+/** Converts addresses to the corresponding identity fields. */
+export function addressFieldsOf({ advertise, listen, dataPath }: Addresses): {
+  readonly advertiseAddress: string;
+  readonly listenAddress: string;
+  readonly dataPathAddress: string;
+} {
+  return { advertiseAddress: advertise, listenAddress: listen, dataPathAddress: dataPath };
+}
+
+/**
+ * Starts a new swarm member. `prepare` runs the steps that may be rejected, and the identity is written to disk
+ * afterwards.
+ */
+export async function startMember(member: Member, prepare: () => Promise<void>): Promise<Member> {
+  try {
+    await prepare();
+    await member.save();
+    await member.run();
+    return member;
+  } catch (error) {
+    await member.stop();
+    throw error;
+  }
+}
+
+export function newId<Kind extends string>(random: Random): Id<Kind> {
+  return idFromBytes<Kind>(random.bytes(25));
+}
