@@ -4,7 +4,7 @@ import { wait } from "../base/io/wait.ts";
 import type { Logger } from "../node/log.ts";
 import { statePaths } from "../node/state/identity.ts";
 import { memoryDirectory } from "../node/state/memory-directory.ts";
-import { createDataplane } from "../overlay-net/io/dataplane.ts";
+import { createDataPlane } from "../overlay-net/io/dataplane.ts";
 import { DockerEngine } from "../worker/engine/docker/client.ts";
 import { removeContainers } from "../worker/io/executor/remove-containers.ts";
 import type { Settings } from "./flags.ts";
@@ -28,7 +28,7 @@ export async function clearHost({ stateDir, pluginDir, engineSocket }: Settings,
     pluginDir,
     log: warn,
   };
-  const dataplane = createDataplane({ ...options, engineSocket });
+  const dataplane = createDataPlane({ ...options, engineSocket });
   // The network driver must start first, because the engine calls it at startup and for each network that it removes.
   await dataplane.start();
   const engine = new DockerEngine(engineSocket);
@@ -38,7 +38,7 @@ export async function clearHost({ stateDir, pluginDir, engineSocket }: Settings,
     await dataplane.teardown();
   } catch (error) {
     await dataplane.stop();
-    await createDataplane(options).teardown();
+    await createDataPlane(options).teardown();
     throw error;
   } finally {
     engine.close();

@@ -4,20 +4,20 @@ import type { NodeEncryption } from "../model/network/encryption.ts";
 import { type NodeDescription, pathMtuMax } from "../model/node/node.ts";
 import type { MeshReachability } from "../model/node/reachability.ts";
 import type { Assignments, TaskItem } from "../model/task/assignment.ts";
-import { createDataplane, type Dataplane, type DataplaneOptions } from "../overlay-net/io/dataplane.ts";
-import { addressBehindNat } from "../overlay-net/io/host-links.ts";
+import { createDataPlane, type DataPlane, type DataPlaneOptions } from "../overlay-net/io/dataplane.ts";
+import { getAddressBehindNat } from "../overlay-net/io/host-links.ts";
 
 /**
  * A data plane that is torn down and replaced when the node leaves a swarm. The engine needs a network driver at all
  * times.
  */
 export class ReplaceableDataPlane {
-  readonly #options: DataplaneOptions;
-  #dataplane: Dataplane;
+  readonly #options: DataPlaneOptions;
+  #dataplane: DataPlane;
 
-  constructor(options: DataplaneOptions) {
+  constructor(options: DataPlaneOptions) {
     this.#options = options;
-    this.#dataplane = createDataplane(options);
+    this.#dataplane = createDataPlane(options);
   }
 
   /** Forwards calls to the current data plane. */
@@ -36,7 +36,7 @@ export class ReplaceableDataPlane {
   underlay(address: string | undefined): Pick<NodeDescription, "pathMtu" | "localAddress" | "meshReach"> {
     const meshReach = this.#dataplane.meshReach.reach;
     if (address === undefined) return { pathMtu: pathMtuMax, meshReach };
-    const localAddress = addressBehindNat(address);
+    const localAddress = getAddressBehindNat(address);
     return { pathMtu: this.#dataplane.underlay.ownMtu(address), meshReach, ...(localAddress && { localAddress }) };
   }
 
@@ -54,7 +54,7 @@ export class ReplaceableDataPlane {
    */
   async replace(): Promise<void> {
     await this.#dataplane.teardown();
-    this.#dataplane = createDataplane(this.#options);
+    this.#dataplane = createDataPlane(this.#options);
     await this.#dataplane.start();
   }
 

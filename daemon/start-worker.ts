@@ -10,7 +10,7 @@ import { type PublicIdentity, statePaths } from "../node/state/identity.ts";
 import { memoryDirectory } from "../node/state/memory-directory.ts";
 import { moveWorkerDirectory } from "../node/state/worker-directory.ts";
 import { kernelHasIpv6 } from "../overlay-net/io/forward6.ts";
-import { tcpListeners } from "../overlay-net/io/kernel/listeners.ts";
+import { listTcpListeners } from "../overlay-net/io/kernel/listeners.ts";
 import { readSandbox } from "../overlay-net/io/sandbox-state.ts";
 import type { DataPlane } from "../worker/data-plane.ts";
 import { toNodeDescription } from "../worker/engine/description.ts";
@@ -49,7 +49,8 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
       socket,
       dataplane,
       dataPathAddress,
-      openPorts: (namespace) => tcpListeners(namespace)?.flatMap(({ port, on }) => (on === "loopback" ? [] : [port])),
+      openPorts: (namespace) =>
+        listTcpListeners(namespace)?.flatMap(({ port, on }) => (on === "loopback" ? [] : [port])),
       readSandbox,
       directories: {
         secrets: memoryDirectory(stateDir, "secrets"),

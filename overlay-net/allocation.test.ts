@@ -1,7 +1,14 @@
 import { describe, expect, test } from "vitest";
 import { allocatePort, dynamicPorts } from "./published-port.ts";
-import { replyMark } from "./reply-mark.ts";
-import { allocateSlice, foreignBlocks, freeGatewayHost, isSlice, sliceGateway, sliceSubnet } from "./slice.ts";
+import { formatReplyMark } from "./reply-mark.ts";
+import {
+  allocateNodeIndex,
+  findConflictingBlocks,
+  findFreeMeshHost,
+  getNodeGateway,
+  getNodeSubnet,
+  isNodeSubnet,
+} from "./slice.ts";
 import { allocateVni, ingressVni, meshVni } from "./vni.ts";
 
 test("allocates VNIs above the ingress and mesh VNIs and reuses gaps", () => {
@@ -12,14 +19,14 @@ test("allocates VNIs above the ingress and mesh VNIs and reuses gaps", () => {
 describe("node indexes", () => {
   const meshPool = "10.200.0.0/16";
   const upTo = (last: number) => new Set(Array.from({ length: last }, (_, index) => index + 1));
-  const allocate = (taken: ReadonlySet<number>) => allocateSlice((slice) => taken.has(slice));
+  const allocate = (taken: ReadonlySet<number>) => allocateNodeIndex((slice) => taken.has(slice));
 
   test("allocates consecutive indexes with few lookups each", () => {
     expect([0, 1, 2, 3, 7, 254, 255, 300, 8_000].map((last) => allocate(upTo(last)))).toEqual([
       1, 2, 3, 4, 8, 255, 256, 301, 8_001,
     ]);
     let looks = 0;
-    allocateSlice((slice) => {
+    allocateNodeIndex((slice) => {
       looks += 1;
       return slice <= 5_000;
     });
@@ -35,28 +42,30 @@ describe("node indexes", () => {
   });
 
   test("maps each index to a /24 with the node at .1, and continues in the next /16 when the pool is full", () => {
-    expect(sliceSubnet(meshPool, 254)).toBe("10.200.254.0/24");
-    expect(sliceGateway(meshPool, 3)).toBe("10.200.3.1");
-    expect(sliceSubnet(meshPool, 8_191)).toBe("10.231.255.0/24");
+    expect(getNodeSubnet(meshPool, 254)).toBe("10.200.254.0/24");
+    expect(getNodeGateway(meshPool, 3)).toBe("10.200.3.1");
+    expect(getNodeSubnet(meshPool, 8_191)).toBe("10.231.255.0/24");
     const routes = ["10.200.1.0/24", "10.231.255.0/24", "10.232.0.0/24", "10.199.1.0/24", "10.200.0.0/16", "default"];
-    expect(routes.map((route) => isSlice(route, meshPool))).toEqual([true, true, false, false, false, false]);
+    expect(routes.map((route) => isNodeSubnet(route, meshPool))).toEqual([true, true, false, false, false, false]);
   });
 
   test("skips blocks that overlap a network", () => {
-    expect([...foreignBlocks(meshPool, ["10.201.4.0/24", "10.0.0.0/24", "10.210.0.0/15"])]).toEqual([1, 10, 11]);
+    expect([...findConflictingBlocks(meshPool, ["10.201.4.0/24", "10.0.0.0/24", "10.210.0.0/15"])]).toEqual([
+      1, 10, 11,
+    ]);
   });
 
   test("gives each index a unique reply mark with the same three tag bits", () => {
-    const marks = [...upTo(8_191)].map((slice) => Number(replyMark(slice)));
+    const marks = [...upTo(8_191)].map((slice) => Number(formatReplyMark(slice)));
     expect(new Set(marks).size).toBe(8_191);
     expect(marks.every((mark) => mark >>> 29 === 2 && (mark & 0xffff) === 0)).toBe(true);
-    expect(replyMark(254)).toBe("0x5cfe0000");
+    expect(formatReplyMark(254)).toBe("0x5cfe0000");
   });
 
   test("allocates task addresses from .2 to .254", () => {
     const next = (used: Iterable<number>, nextHost: number) => {
       const taken = new Set(used);
-      return freeGatewayHost((host) => taken.has(host), nextHost);
+      return findFreeMeshHost((host) => taken.has(host), nextHost);
     };
     expect(next([], 1)).toBe(2);
     expect(next([7], 7)).toBe(8);

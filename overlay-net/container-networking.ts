@@ -6,8 +6,8 @@ import type { ContainerNetworking, EngineAttachment, EngineNetwork } from "../mo
 import { getVni } from "../model/network/encryption.ts";
 import type { Assignments, NetworkItem, SelfItem, TaskItem } from "../model/task/assignment.ts";
 import type { NetworkAttachment } from "../model/task/task.ts";
-import { ipv6In } from "./dual-stack.ts";
-import { sliceGateway, sliceSubnet } from "./slice.ts";
+import { createIpv6Mapper } from "./dual-stack.ts";
+import { getNodeGateway, getNodeSubnet } from "./slice.ts";
 
 /** The name of Skein's Docker network driver, and of its IPAM driver. */
 export const driverName = "skein";
@@ -36,7 +36,7 @@ const interfacePrefix = { first: "eth", other: "eth1" } as const;
  */
 const dnsOptions = ["timeout:5", "timeout:1", "attempts:5"] as const;
 /** Network names reserved by Docker Engine or Skein. */
-const reserved: ReadonlySet<string> = new Set([
+const reservedNames: ReadonlySet<string> = new Set([
   "bridge",
   "host",
   "none",
@@ -51,64 +51,70 @@ const reserved: ReadonlySet<string> = new Set([
  * no networks and no published ports uses the engine's default bridge. As in Swarm, networks with built-in engine
  * drivers come first and provide the default route.
  */
-export function containerNetworking(task: TaskItem, assignments: Assignments): ContainerNetworking {
+export function getContainerNetworking(task: TaskItem, assignments: Assignments): ContainerNetworking {
   const self = assignments.get("self");
   if (self?.kind !== "self")
     throw new SkeinError("UNAVAILABLE", { reason: "this node has not been assigned a mesh subnet yet" });
   const attached = task.attachments.map(
     (attachment): AttachedNetwork => ({
       attachment,
-      network: networkItem(attachment.networkId, assignments),
+      network: getNetworkItem(attachment.networkId, assignments),
     }),
   );
   const locals = attached.filter(({ network }) => network.vni === 0);
-  const others = attached.filter(({ network }) => network.vni !== 0);
-  if (locals.length === 0) return overlayNetworking(task, others, self);
-  const attachments = locals.map((one) => localAttachment(one, task, others));
+  const overlayEntries = attached.filter(({ network }) => network.vni !== 0);
+  if (locals.length === 0) return getOverlayNetworking(task, overlayEntries, self);
+  const attachments = locals.map((entry) => toLocalAttachment(entry, task, overlayEntries));
   // The `host` and `none` networks cannot be combined with other networks.
   if (locals.some(({ network }) => network.name === "host" || network.name === "none")) return { attachments, dns: [] };
   const options = {
     [endpointOption.prefix]: interfacePrefix.other,
-    ...((others.length === 0 || locals.some(({ network }) => !network.internal)) && { [defaultRouteOption]: "false" }),
+    ...((overlayEntries.length === 0 || locals.some(({ network }) => !network.internal)) && {
+      [defaultRouteOption]: "false",
+    }),
   };
-  const beside = (one: EngineAttachment): EngineAttachment => ({
-    ...one,
-    driverOptions: { ...one.driverOptions, ...options },
+  const asSecondary = (entry: EngineAttachment): EngineAttachment => ({
+    ...entry,
+    driverOptions: { ...entry.driverOptions, ...options },
   });
-  const { gateway, ...rest } = overlayNetworking(task, others, self);
-  if (gateway !== undefined) return { attachments, dns: [], gateway: beside(gateway) };
-  const all = [...attachments, ...rest.attachments.map(beside)];
-  const [first] = others;
+  const { gateway, ...rest } = getOverlayNetworking(task, overlayEntries, self);
+  if (gateway !== undefined) return { attachments, dns: [], gateway: asSecondary(gateway) };
+  const all = [...attachments, ...rest.attachments.map(asSecondary)];
+  const [first] = overlayEntries;
   if (first === undefined) return { attachments: all, dns: [] };
   return { ...rest, attachments: all, ownAddress: bareAddress(first.attachment.address) };
 }
 
-function overlayNetworking(task: TaskItem, attached: readonly AttachedNetwork[], self: SelfItem): ContainerNetworking {
+function getOverlayNetworking(
+  task: TaskItem,
+  attached: readonly AttachedNetwork[],
+  self: SelfItem,
+): ContainerNetworking {
   const mesh = bareAddress(task.gatewayAddress);
-  const gateway = { network: gatewayNetworkOf(task, self), address: mesh };
+  const gateway = { network: getTaskGatewayNetwork(task, self), address: mesh };
   // A standalone container may have been created with Skein's DNS server, so it always needs a route to that server.
   if (attached.length === 0 && task.ports.length === 0 && task.spec.Runtime !== "attachment")
-    return { attachments: [enginesBridge], dns: [], gateway };
-  const open = attached.filter(({ network }) => !network.internal);
+    return { attachments: [defaultBridge], dns: [], gateway };
+  const nonInternal = attached.filter(({ network }) => !network.internal);
   // A dual-stack network is preferred, because the engine takes the gateways of both families from one network.
-  const exit = open.find(({ network }) => network.ipv6 !== undefined) ?? open[0];
-  const overlays = attached.map((one, index): EngineAttachment => {
+  const egress = nonInternal.find(({ network }) => network.ipv6 !== undefined) ?? nonInternal[0];
+  const overlays = attached.map((entry, index): EngineAttachment => {
     const prefix = index === 0 ? interfacePrefix.first : interfacePrefix.other;
-    const own = { [endpointOption.prefix]: prefix, ...(one === exit && { [endpointOption.mesh]: mesh }) };
-    const ipv6Address = ipv6In(one.network)(one.attachment.address);
+    const skeinOptions = { [endpointOption.prefix]: prefix, ...(entry === egress && { [endpointOption.mesh]: mesh }) };
+    const ipv6Address = createIpv6Mapper(entry.network)(entry.attachment.address);
     return {
-      network: overlayNetwork(one.network),
-      address: bareAddress(one.attachment.address),
+      network: toOverlayNetwork(entry.network),
+      address: bareAddress(entry.attachment.address),
       ...(ipv6Address !== undefined && { ipv6Address }),
-      driverOptions: { ...one.attachment.driverOptions, ...own },
+      driverOptions: { ...entry.attachment.driverOptions, ...skeinOptions },
     };
   });
   const driverOptions = {
     [endpointOption.prefix]: attached.length === 0 ? interfacePrefix.first : interfacePrefix.other,
   };
   return {
-    attachments: exit === undefined ? [...overlays, { ...gateway, driverOptions }] : overlays,
-    dns: [sliceGateway(self.meshPool, self.slice)],
+    attachments: egress === undefined ? [...overlays, { ...gateway, driverOptions }] : overlays,
+    dns: [getNodeGateway(self.meshPool, self.slice)],
     dnsOptions,
   };
 }
@@ -117,10 +123,10 @@ function overlayNetworking(task: TaskItem, attached: readonly AttachedNetwork[],
  * Returns the engine network that contains a local container's address, or undefined if that network is not assigned to
  * this node.
  */
-export function engineNetworkAt(address: string, assignments: Assignments): EngineNetwork | undefined {
+export function findEngineNetwork(address: string, assignments: Assignments): EngineNetwork | undefined {
   const networks = [...assignments.values()].flatMap((item) => {
-    if (item.kind === "self") return [gatewayNetwork(item)];
-    return item.kind === "network" && item.vni !== 0 ? [overlayNetwork(item)] : [];
+    if (item.kind === "self") return [getSharedGatewayNetwork(item)];
+    return item.kind === "network" && item.vni !== 0 ? [toOverlayNetwork(item)] : [];
   });
   return networks.find((network) =>
     getIpv4Pools(network).some(({ subnet }) => contains(parseSubnet(subnet), parseAddress(address))),
@@ -133,14 +139,14 @@ interface AttachedNetwork {
 }
 
 /** Returns the engine network definition for an overlay network. */
-function overlayNetwork(network: NetworkItem): EngineNetwork {
-  const own = { [networkOption.network]: network.id, [networkOption.vni]: `${getVni(network)}` };
+function toOverlayNetwork(network: NetworkItem): EngineNetwork {
+  const skeinOptions = { [networkOption.network]: network.id, [networkOption.vni]: `${getVni(network)}` };
   return {
-    name: engineName(network),
+    name: getEngineName(network),
     driver: driverName,
     ipamDriver: driverName,
-    options: { ...network.options, ...own },
-    labels: { ...network.labels, ...own },
+    options: { ...network.options, ...skeinOptions },
+    labels: { ...network.labels, ...skeinOptions },
     subnet: network.subnet,
     gateway: network.gateway,
     ...getExtraSubnets(network),
@@ -153,33 +159,33 @@ function overlayNetwork(network: NetworkItem): EngineNetwork {
  * network. Task container names contain a unique id, but a standalone container's name could shadow a service, so each
  * standalone container gets a dedicated gateway network.
  */
-function gatewayNetworkOf(task: TaskItem, self: SelfItem): EngineNetwork {
-  const shared = gatewayNetwork(self);
+function getTaskGatewayNetwork(task: TaskItem, self: SelfItem): EngineNetwork {
+  const shared = getSharedGatewayNetwork(self);
   if (task.spec.Runtime !== "attachment") return shared;
   return { ...shared, name: `${shared.name}_${task.id}`, labels: { ...shared.labels, [attachmentLabel]: task.id } };
 }
 
 /** Returns the engine network definition for this node's shared gateway network. */
-function gatewayNetwork(self: Pick<SelfItem, "meshPool" | "slice">): EngineNetwork {
-  const own = { [networkOption.slice]: `${self.slice}` };
+function getSharedGatewayNetwork(self: Pick<SelfItem, "meshPool" | "slice">): EngineNetwork {
+  const skeinOptions = { [networkOption.slice]: `${self.slice}` };
   return {
     name: gatewayNetworkName,
     driver: driverName,
     ipamDriver: driverName,
-    options: own,
-    labels: own,
-    subnet: sliceSubnet(self.meshPool, self.slice),
-    gateway: sliceGateway(self.meshPool, self.slice),
+    options: skeinOptions,
+    labels: skeinOptions,
+    subnet: getNodeSubnet(self.meshPool, self.slice),
+    gateway: getNodeGateway(self.meshPool, self.slice),
     internal: false,
   };
 }
 
-function engineName({ id, name }: NetworkItem): string {
-  return reserved.has(name) ? `${name}_${id}` : name;
+function getEngineName({ id, name }: NetworkItem): string {
+  return reservedNames.has(name) ? `${name}_${id}` : name;
 }
 
 /** Returns the attachment for a network with a built-in engine driver. `overlays` are the task's other networks. */
-function localAttachment(
+function toLocalAttachment(
   { attachment, network }: AttachedNetwork,
   task: TaskItem,
   overlays: readonly AttachedNetwork[],
@@ -187,26 +193,35 @@ function localAttachment(
   const { driverOptions } = attachment;
   const common = { address: bareAddress(attachment.address), ...(driverOptions !== undefined && { driverOptions }) };
   const { id, name, local, options, subnet, gateway, internal } = network;
-  if (local === undefined) return { ...common, network: predefinedNetwork(name) };
+  if (local === undefined) return { ...common, network: toPredefinedNetwork(name) };
   // The engine's DNS server responds before Skein's resolver, so it must not have aliases for names that resolve to a
   // virtual IP.
-  const balanced = overlays.flatMap((one) => [task.serviceName, ...one.attachment.aliases]);
+  const vipNames = overlays.flatMap((entry) => [task.serviceName, ...entry.attachment.aliases]);
   const labels = { ...network.labels, [networkOption.network]: id };
   return {
     ...common,
-    network: { name: engineName(network), ...local, ipamDriver: "default", options, labels, subnet, gateway, internal },
-    aliases: [task.serviceName, ...attachment.aliases].filter((alias) => !balanced.includes(alias)),
+    network: {
+      name: getEngineName(network),
+      ...local,
+      ipamDriver: "default",
+      options,
+      labels,
+      subnet,
+      gateway,
+      internal,
+    },
+    aliases: [task.serviceName, ...attachment.aliases].filter((alias) => !vipNames.includes(alias)),
   };
 }
 
-function predefinedNetwork(name: string): EngineNetwork {
-  const nothing = { options: {}, labels: {}, subnet: "", gateway: "", internal: false };
-  return { name, driver: name, ipamDriver: "default", ...nothing };
+function toPredefinedNetwork(name: string): EngineNetwork {
+  const emptyFields = { options: {}, labels: {}, subnet: "", gateway: "", internal: false };
+  return { name, driver: name, ipamDriver: "default", ...emptyFields };
 }
 
-const enginesBridge: EngineAttachment = { network: predefinedNetwork("bridge"), address: "" };
+const defaultBridge: EngineAttachment = { network: toPredefinedNetwork("bridge"), address: "" };
 
-function networkItem(id: string, assignments: Assignments): NetworkItem {
+function getNetworkItem(id: string, assignments: Assignments): NetworkItem {
   const item = assignments.get(`network/${id}`);
   if (item?.kind !== "network") throw new SkeinError("NOT_FOUND", { kind: "network", name: id });
   return item;

@@ -2,13 +2,13 @@ import { describe, expect, test } from "vitest";
 import { SkeinError } from "../base/error.ts";
 import { asId } from "../base/id.ts";
 import { type AssignmentItem, type Assignments, getItemKey, type TaskItem } from "../model/task/assignment.ts";
-import { containerNetworking } from "./container-networking.ts";
-import { type Desired, desiredOf } from "./desired.ts";
-import { refusalOf } from "./dns-answer.ts";
-import { addressesOf, pointerOf, zoneOf } from "./dns-zone.ts";
-import { hostRules } from "./host-rules.ts";
-import { meshPeers, meshSetup } from "./mesh-links.ts";
-import { vipRules, virtualServices } from "./vip-rules.ts";
+import { getContainerNetworking } from "./container-networking.ts";
+import { computeDesiredState, type DesiredDataPlane } from "./desired.ts";
+import { getForwardingDenial } from "./dns-answer.ts";
+import { buildZone, lookUpAddresses, lookUpPointer } from "./dns-zone.ts";
+import { buildHostRules } from "./host-rules.ts";
+import { getMeshPeers, planMeshSetup } from "./mesh-links.ts";
+import { buildVipRules, getVirtualServices } from "./vip-rules.ts";
 
 /*
  * A three-node cluster as seen by node 1. Shared by the tests of the pure functions that turn assignments into kernel
@@ -122,16 +122,16 @@ const items: readonly AssignmentItem[] = [
   },
   { kind: "port", protocol: "udp", publishedPort: 53, mode: "ingress", serviceId: asId("s-idle"), backends: [] },
 ];
-const assignments = setOf(items);
-const desired = desiredFrom(assignments);
+const assignments = toAssignments(items);
+const desired = buildDesired(assignments);
 
 describe("desired state", () => {
   test("returns undefined until the node's self item is assigned", () => {
-    expect(desiredOf(setOf(items.slice(1)), 1_500)).toBeUndefined();
+    expect(computeDesiredState(toAssignments(items.slice(1)), 1_500)).toBeUndefined();
     const nowhere = items.map(
       (item): AssignmentItem => (item.kind === "self" ? { ...item, dataPathAddress: "" } : item),
     );
-    expect(desiredOf(setOf(nowhere), 1_500)).toBeUndefined();
+    expect(computeDesiredState(toAssignments(nowhere), 1_500)).toBeUndefined();
   });
 
   test("excludes the node's own items from peers and remote endpoints", () => {
@@ -140,7 +140,7 @@ describe("desired state", () => {
   });
 
   test("uses the network's MTU option, or else the largest MTU that fits the tunnel", () => {
-    expect([app, back].map((id) => desiredFrom(assignments, 9_000).networks.get(id)?.mtu)).toEqual([8_950, 1_300]);
+    expect([app, back].map((id) => buildDesired(assignments, 9_000).networks.get(id)?.mtu)).toEqual([8_950, 1_300]);
   });
 
   test("omits items without an address instead of writing them into rules", () => {
@@ -150,7 +150,7 @@ describe("desired state", () => {
       if (item.kind !== "port") return item;
       return { ...item, backends: item.backends.map((backend) => ({ ...backend, address: "" })) };
     });
-    expect(desiredFrom(setOf(blank))).toMatchObject({
+    expect(buildDesired(toAssignments(blank))).toMatchObject({
       peers: [],
       tasks: [],
       ports: [{ backends: [] }, { backends: [] }],
@@ -163,7 +163,7 @@ describe("desired state", () => {
 });
 
 describe("host rules", () => {
-  const rules = hostRules(desired);
+  const rules = buildHostRules(desired);
 
   test("balances a published port across its tasks' mesh addresses", () => {
     expect(rules).toContain(
@@ -176,7 +176,7 @@ describe("host rules", () => {
   test("leaves other addresses untouched when a port is published on specific addresses", () => {
     const on = ["127.0.0.1", "10.0.0.0/8", "10.1.0.0/16"];
     const some = items.map((item): AssignmentItem => (item.kind === "port" ? { ...item, on } : item));
-    expect(hostRules(desiredFrom(setOf(some)))).toContain(
+    expect(buildHostRules(buildDesired(toAssignments(some)))).toContain(
       "chain port-tcp-8080 { ip daddr 127.0.0.1 goto only-port-tcp-8080; ip daddr 10.0.0.0/8 goto only-port-tcp-8080; " +
         "ip daddr 10.1.0.0/16 goto only-port-tcp-8080; }",
     );
@@ -195,7 +195,7 @@ describe("host rules", () => {
       ...desired.peers,
       { kind: "peer", nodeId: asId<"node">("n4"), slice: 1_027, dataPathAddress: "192.0.2.4" } as const,
     ];
-    const large = hostRules({ ...desired, peers });
+    const large = buildHostRules({ ...desired, peers });
     expect(large).toContain("02:ee:00:00:04:03 : 0x40030000 };");
     expect(large).toContain("ip daddr { 10.200.0.0/16, 10.204.0.0/16 } iifname");
     expect(large).toContain("192.0.2.4 . 10.204.3.0/24");
@@ -211,7 +211,7 @@ describe("host rules", () => {
 
   test("generates balanced braces for any assignments", () => {
     for (const some of [items, items.slice(0, 1), items.slice(0, 4)]) {
-      const text = hostRules(desiredFrom(setOf(some)));
+      const text = buildHostRules(buildDesired(toAssignments(some)));
       expect(text.split("{").length).toBe(text.split("}").length);
       expect(text).not.toContain("elements = {  }");
     }
@@ -220,18 +220,20 @@ describe("host rules", () => {
 
 describe("rules inside a container", () => {
   test("includes only services on the container's networks, and rejects traffic to a service without backends", () => {
-    const rules = vipRules(virtualServices(desired.networks, [app]));
+    const rules = buildVipRules(getVirtualServices(desired.networks, [app]));
     expect(rules).toContain("dnat to numgen random mod 2 map { 0 : 10.0.1.10, 1 : 10.0.1.11 };");
     expect(rules).toContain("add element ip skein services { 10.0.1.100 : goto to-10-0-1-100 }");
     expect(rules).toContain("set empty { type ipv4_addr; elements = { 10.0.1.101 }; }");
-    expect(vipRules(virtualServices(desired.networks, [back]))).not.toContain("10.0.1.");
+    expect(buildVipRules(getVirtualServices(desired.networks, [back]))).not.toContain("10.0.1.");
   });
 
   test("omits random selection for a single backend", () => {
     const single = items.map(
       (item): AssignmentItem => (item.kind === "service" ? { ...item, backends: item.backends.slice(0, 1) } : item),
     );
-    expect(vipRules(virtualServices(desiredFrom(setOf(single)).networks, [app]))).toContain("{ dnat to 10.0.1.10; }");
+    expect(buildVipRules(getVirtualServices(buildDesired(toAssignments(single)).networks, [app]))).toContain(
+      "{ dnat to 10.0.1.10; }",
+    );
   });
 });
 
@@ -276,7 +278,7 @@ describe("mesh", () => {
   ];
 
   test("sets up the mesh from scratch and then makes no further changes", () => {
-    expect(meshSetup(desired, 1_450, nothing)).toEqual([
+    expect(planMeshSetup(desired, 1_450, nothing)).toEqual([
       { do: "addVxlan", link: "mesh0", mac: "02:ee:00:00:00:01", mtu: 1_450, ...vxlan },
       { do: "addAddress", link: "mesh0", address: "10.200.1.1/32" },
       up,
@@ -284,12 +286,12 @@ describe("mesh", () => {
       ...toOthers,
       ...replyRouting,
     ]);
-    expect(meshSetup(desired, 1_450, built)).toEqual([]);
+    expect(planMeshSetup(desired, 1_450, built)).toEqual([]);
   });
 
   test("restores what a network manager removed, starting with the link state", () => {
     const left = { ...built, link: { ...built.link, isUp: false }, routes: [], rules: [], replyRoutes: [] };
-    expect(meshSetup(desired, 1_450, left)).toEqual([up, ...toOthers, ...replyRouting]);
+    expect(planMeshSetup(desired, 1_450, left)).toEqual([up, ...toOthers, ...replyRouting]);
   });
 
   test("removes the route of a departed node and leftovers from a previous node index", () => {
@@ -298,7 +300,7 @@ describe("mesh", () => {
       routes: [...built.routes, { ...route, to: "10.200.9.0/24", via: "10.200.9.1" }],
       blackholes: [...built.blackholes, { ...route, to: "10.200.7.0/24" }, { ...route, to: "10.9.0.0/24" }],
     };
-    expect(meshSetup(desired, 1_450, observed)).toEqual([
+    expect(planMeshSetup(desired, 1_450, observed)).toEqual([
       { do: "deleteBlackhole", to: "10.200.7.0/24" },
       { do: "deleteRoute", to: "10.200.9.0/24", link: "mesh0" },
     ]);
@@ -307,20 +309,24 @@ describe("mesh", () => {
   test("removes a departed node's reply rule and table without touching other programs' rules", () => {
     const left = { ...route, to: "default", via: "10.200.9.1", table: 50_770_009 };
     const rules = [...built.rules, { ...peerRule, table: left.table }, { ...peerRule, table: 100 }];
-    expect(meshSetup(desired, 1_450, { ...built, rules, replyRoutes: [...built.replyRoutes, left] })).toEqual([
+    expect(planMeshSetup(desired, 1_450, { ...built, rules, replyRoutes: [...built.replyRoutes, left] })).toEqual([
       { do: "deleteRule", ...peerRule, mark: 0x5c090000, table: left.table },
       { do: "deleteRoute", to: "default", via: left.via, link: "mesh0", table: left.table },
     ]);
   });
 
   test("adds a neighbour entry and a tunnel for each peer", () => {
-    expect(meshPeers(desired)[1]).toEqual({ address: "10.200.254.1", mac: "02:ee:00:00:00:fe", tunnel: "192.0.2.3" });
+    expect(getMeshPeers(desired)[1]).toEqual({
+      address: "10.200.254.1",
+      mac: "02:ee:00:00:00:fe",
+      tunnel: "192.0.2.3",
+    });
   });
 });
 
 describe("DNS names", () => {
-  const zone = zoneOf(desired);
-  const ask = (name: string, client = "10.200.1.10") => addressesOf(zone, client, name);
+  const zone = buildZone(desired);
+  const ask = (name: string, client = "10.200.1.10") => lookUpAddresses(zone, client, name);
 
   test.each([
     ["web", ["10.0.1.100"]],
@@ -343,9 +349,9 @@ describe("DNS names", () => {
   });
 
   test("resolves reverse lookups", () => {
-    expect(pointerOf(zone, "10.200.1.10", "100.1.0.10.in-addr.arpa")).toBe("web.app");
-    expect(pointerOf(zone, "10.200.1.10", "11.1.0.10.in-addr.arpa.")).toBe("web.2.t-web2.app");
-    expect(pointerOf(zone, "10.200.1.11", "100.1.0.10.in-addr.arpa")).toBeUndefined();
+    expect(lookUpPointer(zone, "10.200.1.10", "100.1.0.10.in-addr.arpa")).toBe("web.app");
+    expect(lookUpPointer(zone, "10.200.1.10", "11.1.0.10.in-addr.arpa.")).toBe("web.2.t-web2.app");
+    expect(lookUpPointer(zone, "10.200.1.11", "100.1.0.10.in-addr.arpa")).toBeUndefined();
   });
 });
 
@@ -357,9 +363,9 @@ test("forwards external queries only for tasks with a non-internal network and n
     gatewayAddress: "10.200.1.12",
     spec: { ...job.spec, ContainerSpec },
   };
-  const zone = zoneOf(desiredFrom(setOf([...items, named])));
+  const zone = buildZone(buildDesired(toAssignments([...items, named])));
   const codes = ["10.200.1.10", "10.200.1.11", "10.200.1.12"].map(
-    (client) => refusalOf(zone, client, () => false)?.code,
+    (client) => getForwardingDenial(zone, client, () => false)?.code,
   );
   expect(codes).toEqual([undefined, "unknownName", "refused"]);
   expect(zone.self).toBe("10.200.1.1");
@@ -367,7 +373,7 @@ test("forwards external queries only for tasks with a non-internal network and n
 
 describe("container network configuration", () => {
   test("lists overlay attachments in task order, then the gateway attachment, with one resolver", () => {
-    const { attachments, dns } = containerNetworking(web1, assignments);
+    const { attachments, dns } = getContainerNetworking(web1, assignments);
     expect(attachments.map(({ network, address }) => [network.name, address, network.internal])).toEqual([
       ["back", "10.0.2.10", true],
       ["app", "10.0.1.10", false],
@@ -387,7 +393,7 @@ describe("container network configuration", () => {
     const given = web1.attachments.map((attachment) =>
       attachment.networkId === app ? { ...attachment, driverOptions: { a: "b" } } : attachment,
     );
-    const { attachments } = containerNetworking({ ...web1, attachments: given }, assignments);
+    const { attachments } = getContainerNetworking({ ...web1, attachments: given }, assignments);
     expect(attachments.map(({ driverOptions }) => driverOptions)).toEqual([
       { "skein.interface": "eth" },
       { a: "b", "skein.interface": "eth1", "skein.mesh-address": "10.200.1.10" },
@@ -395,7 +401,7 @@ describe("container network configuration", () => {
   });
 
   test("appends the gateway network when a task has only internal networks", () => {
-    expect(containerNetworking(job, assignments).attachments[1]).toMatchObject({
+    expect(getContainerNetworking(job, assignments).attachments[1]).toMatchObject({
       network: { name: "skein_gateway", subnet: "10.200.1.0/24", options: { "skein.slice": "1" } },
       address: "10.200.1.11",
       driverOptions: { "skein.interface": "eth1" },
@@ -404,7 +410,7 @@ describe("container network configuration", () => {
 
   test("gives a standalone container its own gateway network so that its name does not leak to other networks", () => {
     const byHand = { ...job, spec: { ...job.spec, Runtime: "attachment" as const } };
-    const gatewayOf = (task: typeof job) => containerNetworking(task, assignments).attachments.at(-1);
+    const gatewayOf = (task: typeof job) => getContainerNetworking(task, assignments).attachments.at(-1);
     const [shared, own] = [gatewayOf(job), gatewayOf(byHand)];
     expect(own?.network.name).toBe(`skein_gateway_${job.id}`);
     expect(own).toEqual({
@@ -415,13 +421,13 @@ describe("container network configuration", () => {
 
   test("uses the default bridge for a task with no networks and no published ports", () => {
     const alone = { ...web1, attachments: [] };
-    expect(containerNetworking(alone, assignments)).toMatchObject({
+    expect(getContainerNetworking(alone, assignments)).toMatchObject({
       attachments: [{ network: { name: "bridge", driver: "bridge" }, address: "" }],
       dns: [],
       gateway: { network: { name: "skein_gateway" }, address: "10.200.1.10" },
     });
     const ports = [{ Protocol: "tcp", TargetPort: 80, PublishedPort: 80, PublishMode: "ingress" }] as const;
-    expect(containerNetworking({ ...alone, ports }, assignments)).toMatchObject({
+    expect(getContainerNetworking({ ...alone, ports }, assignments)).toMatchObject({
       attachments: [{ network: { name: "skein_gateway" }, address: "10.200.1.10" }],
       dns: ["10.200.1.1"],
     });
@@ -437,22 +443,22 @@ describe("container network configuration", () => {
       (item): AssignmentItem => (item.kind === "network" ? { ...item, name: "host", vni: 0 } : item),
     );
     const given = job.attachments.map((attachment) => ({ ...attachment, driverOptions: { a: "b" } }));
-    expect(containerNetworking({ ...job, attachments: given }, setOf(host))).toMatchObject({
+    expect(getContainerNetworking({ ...job, attachments: given }, toAssignments(host))).toMatchObject({
       attachments: [{ network: { name: "host" }, driverOptions: { a: "b" } }],
       dns: [],
     });
   });
 
   test("throws when a required item is not assigned yet", () => {
-    const unknown = setOf(items.filter((item) => item.kind !== "network"));
-    expect(() => containerNetworking(job, unknown)).toThrow("network n-back not found");
-    expect(() => containerNetworking(job, new Map())).toThrow(SkeinError);
+    const unknown = toAssignments(items.filter((item) => item.kind !== "network"));
+    expect(() => getContainerNetworking(job, unknown)).toThrow("network n-back not found");
+    expect(() => getContainerNetworking(job, new Map())).toThrow(SkeinError);
   });
 });
 
 function renamed(name: string): string | undefined {
   const all = items.map((item): AssignmentItem => (item.kind === "network" ? { ...item, name } : item));
-  return containerNetworking(job, setOf(all)).attachments[0]?.network.name;
+  return getContainerNetworking(job, toAssignments(all)).attachments[0]?.network.name;
 }
 
 function endpoint(task: string, node: string, address: string): AssignmentItem {
@@ -460,12 +466,12 @@ function endpoint(task: string, node: string, address: string): AssignmentItem {
   return { kind: "endpoint", networkId: app, taskId: asId(task), nodeId: asId(node), address, dataPathAddress };
 }
 
-function setOf(list: readonly AssignmentItem[]): Assignments {
+function toAssignments(list: readonly AssignmentItem[]): Assignments {
   return new Map(list.map((item) => [getItemKey(item), item]));
 }
 
-function desiredFrom(set: Assignments, mtu = 1_500): Desired {
-  const found = desiredOf(set, mtu);
+function buildDesired(set: Assignments, mtu = 1_500): DesiredDataPlane {
+  const found = computeDesiredState(set, mtu);
   if (found === undefined) throw new Error("the fixture knows its own node");
   return found;
 }

@@ -15,13 +15,13 @@ import type {
   TaskItem,
 } from "../model/task/assignment.ts";
 import { mtuOption } from "./container-networking.ts";
-import { ipv6In, mtuForIpv6 } from "./dual-stack.ts";
-import { type OwnRecord, ownRecordOf } from "./own-record.ts";
-import { type ReportInvalid, validItems } from "./valid-items.ts";
-import { overlayMtu, tunnelAddress, type VxlanSender } from "./wireguard.ts";
+import { createIpv6Mapper, raiseMtuForIpv6 } from "./dual-stack.ts";
+import { getSelfRecord, type SelfRecord } from "./own-record.ts";
+import { filterValidItems, type ReportInvalid } from "./valid-items.ts";
+import { getOverlayMtu, getTunnelAddress, type VxlanSender } from "./wireguard.ts";
 
 /** The desired state of this node's kernel and resolver, computed only from the assignments. */
-export interface Desired {
+export interface DesiredDataPlane {
   readonly self: VxlanSender;
   readonly peers: readonly PeerItem[];
   readonly networks: ReadonlyMap<NetworkId, DesiredNetwork>;
@@ -64,7 +64,7 @@ interface LocalTask {
   readonly hasOtherRoutes?: true;
   /** The service configures custom DNS servers for external names. */
   readonly hasNameservers: boolean;
-  readonly ownRecord?: OwnRecord | undefined;
+  readonly ownRecord?: SelfRecord | undefined;
 }
 
 /** VXLAN overhead in bytes, by underlay address family. */
@@ -74,59 +74,61 @@ const vxlanOverhead = { 4: 50, 6: 70 } as const;
  * Computes the desired state from the assignments. Returns undefined until they include this node's data path address.
  * `underlayMtu` is the MTU of the interface with that address. Invalid items are skipped and passed to `reportInvalid`.
  */
-export function desiredOf(
+export function computeDesiredState(
   assignments: Assignments,
   underlayMtu: number,
   reportInvalid: ReportInvalid = () => {},
-): Desired | undefined {
-  const items = validItems(assignments, reportInvalid);
+): DesiredDataPlane | undefined {
+  const items = filterValidItems(assignments, reportInvalid);
   const self = items.find((item) => item.kind === "self");
   if (self === undefined) return undefined;
-  const networkItems = ofKind(items, "network").filter((item) => item.vni !== 0);
-  const endpoints = endpointsOf(items).filter((item) => item.nodeId !== self.nodeId);
-  const services = ofKind(items, "service");
-  const inner = innerMtu(underlayMtu, self);
-  const networks = networkItems.map((item) => [item.id, networkOf(item, inner, endpoints, services)] as const);
+  const networkItems = filterByKind(items, "network").filter((item) => item.vni !== 0);
+  const endpoints = getEndpoints(items).filter((item) => item.nodeId !== self.nodeId);
+  const services = filterByKind(items, "service");
+  const inner = getInnerMtu(underlayMtu, self);
+  const networks = networkItems.map((item) => [item.id, toDesiredNetwork(item, inner, endpoints, services)] as const);
   return {
     self,
-    peers: ofKind(items, "peer").filter((item) => item.nodeId !== self.nodeId),
+    peers: filterByKind(items, "peer").filter((item) => item.nodeId !== self.nodeId),
     networks: new Map(networks),
-    ports: ofKind(items, "port"),
-    tasks: ofKind(items, "task").map((task) => localTask(task, networkItems)),
+    ports: filterByKind(items, "port"),
+    tasks: filterByKind(items, "task").map((task) => toLocalTask(task, networkItems)),
   };
 }
 
 /** Returns the MTU inside the VXLAN. It applies to the mesh and to overlay networks without an MTU option. */
-export function innerMtu(underlayMtu: number, self: Pick<SelfItem, "dataPathAddress">): number {
+export function getInnerMtu(underlayMtu: number, self: Pick<SelfItem, "dataPathAddress">): number {
   return underlayMtu - vxlanOverhead[familyOf(self.dataPathAddress)];
 }
 
 /** Returns the endpoint items. Endpoints on encrypted networks use their node's WireGuard tunnel address. */
-function endpointsOf(items: readonly AssignmentItem[]): readonly EndpointItem[] {
-  const encrypted = new Set(ofKind(items, "network").flatMap((item) => (isEncrypted(item) ? item.id : [])));
-  if (encrypted.size === 0) return ofKind(items, "endpoint");
-  const ends = new Map(ofKind(items, "peer").map(({ nodeId, slice }) => [nodeId, tunnelAddress(slice)]));
-  return ofKind(items, "endpoint").flatMap((item) => {
-    const dataPathAddress = encrypted.has(item.networkId) ? ends.get(item.nodeId) : item.dataPathAddress;
+function getEndpoints(items: readonly AssignmentItem[]): readonly EndpointItem[] {
+  const encrypted = new Set(filterByKind(items, "network").flatMap((item) => (isEncrypted(item) ? item.id : [])));
+  if (encrypted.size === 0) return filterByKind(items, "endpoint");
+  const tunnelAddresses = new Map(
+    filterByKind(items, "peer").map(({ nodeId, slice }) => [nodeId, getTunnelAddress(slice)]),
+  );
+  return filterByKind(items, "endpoint").flatMap((item) => {
+    const dataPathAddress = encrypted.has(item.networkId) ? tunnelAddresses.get(item.nodeId) : item.dataPathAddress;
     return dataPathAddress === undefined ? [] : { ...item, dataPathAddress };
   });
 }
 
-function networkOf(
+function toDesiredNetwork(
   item: NetworkItem,
   inner: number,
   endpoints: readonly EndpointItem[],
   services: readonly ServiceItem[],
 ): DesiredNetwork {
-  const asked = Number(item.options[mtuOption]);
+  const requestedMtu = Number(item.options[mtuOption]);
   const remotes = endpoints.filter((endpoint) => endpoint.networkId === item.id);
-  const counterpart = ipv6In(item);
+  const counterpart = createIpv6Mapper(item);
   return {
     id: item.id,
     name: item.name,
     vni: getVni(item),
     ...(isEncrypted(item) && { isEncrypted: true }),
-    mtu: asked > 0 ? asked : mtuForIpv6(item, overlayMtu(inner, isEncrypted(item))),
+    mtu: requestedMtu > 0 ? requestedMtu : raiseMtuForIpv6(item, getOverlayMtu(inner, isEncrypted(item))),
     remotes: remotes.map(({ address, dataPathAddress }) => {
       const ipv6Address = counterpart(address);
       return { address: bareAddress(address), dataPathAddress, ...(ipv6Address !== undefined && { ipv6Address }) };
@@ -136,20 +138,20 @@ function networkOf(
   };
 }
 
-function localTask(task: TaskItem, networks: readonly NetworkItem[]): LocalTask {
-  const own = networks.filter((network) => task.attachments.some(({ networkId }) => networkId === network.id));
+function toLocalTask(task: TaskItem, networks: readonly NetworkItem[]): LocalTask {
+  const taskNetworks = networks.filter((network) => task.attachments.some(({ networkId }) => networkId === network.id));
   return {
     id: task.id,
     gatewayAddress: bareAddress(task.gatewayAddress),
     networks: task.attachments.map(({ networkId }) => networkId),
-    confined: own.length > 0 && own.every((network) => network.internal),
-    ...(own.length < task.attachments.length && { hasOtherRoutes: true }),
+    confined: taskNetworks.length > 0 && taskNetworks.every((network) => network.internal),
+    ...(taskNetworks.length < task.attachments.length && { hasOtherRoutes: true }),
     hasNameservers: (task.spec.ContainerSpec.DNSConfig?.Nameservers ?? []).length > 0,
-    ownRecord: ownRecordOf(task),
+    ownRecord: getSelfRecord(task),
   };
 }
 
-function ofKind<Kind extends AssignmentItem["kind"]>(
+function filterByKind<Kind extends AssignmentItem["kind"]>(
   items: readonly AssignmentItem[],
   kind: Kind,
 ): readonly Extract<AssignmentItem, { kind: Kind }>[] {

@@ -1,10 +1,10 @@
 import { familyOf } from "../base/ip/address.ts";
-import { headerBytes, isQuery, type Question, recordTypes } from "./dns-message.ts";
-import { addressesOf, pointerOf, type Zone } from "./dns-zone.ts";
-import { addressBytes } from "./netlink/address.ts";
+import { type DnsQuery, headerBytes, isQuery, recordTypes } from "./dns-message.ts";
+import { lookUpAddresses, lookUpPointer, type Zone } from "./dns-zone.ts";
+import { encodeAddress } from "./netlink/address.ts";
 
 /** The result of a DNS query: records, or an error code. */
-export interface Answer {
+export interface DnsAnswer {
   readonly code: keyof typeof codes;
   readonly addresses?: readonly string[];
   /** The name for a reverse lookup. */
@@ -22,22 +22,22 @@ const codes = { ok: 0, formatError: 1, serverFailure: 2, unknownName: 3, refused
 const ttlSeconds = 5;
 const flag = { response: 0x8000, authoritative: 0x0400, truncated: 0x0200, recursionAvailable: 0x0080 } as const;
 /** The header bits that a response copies from the query: opcode and "recursion desired". */
-const repeatedFlags = 0x7900;
+const copiedFlags = 0x7900;
 const messageBytesMax = 65_535;
 /** The size of a record header: name pointer, type, class, TTL and data length. */
-const recordHeadBytes = 12;
+const recordHeaderBytes = 12;
 
 /** Resolves a query against the cluster names visible to `client`. Returns undefined for an unknown name. */
-export function answerOf(
+export function resolveClusterName(
   zone: Zone,
   client: string,
-  { name, type }: Pick<Question, "name" | "type">,
-): Answer | undefined {
+  { name, type }: Pick<DnsQuery, "name" | "type">,
+): DnsAnswer | undefined {
   if (type === recordTypes.PTR) {
-    const pointer = pointerOf(zone, client, name);
+    const pointer = lookUpPointer(zone, client, name);
     return pointer === undefined ? undefined : { code: "ok", pointer };
   }
-  const addresses = addressesOf(zone, client, name, type === recordTypes.AAAA ? 6 : 4);
+  const addresses = lookUpAddresses(zone, client, name, type === recordTypes.AAAA ? 6 : 4);
   if (addresses === undefined) return undefined;
   // The name exists but has no record of the requested type (MX, TXT, …), so the response is empty instead of NXDOMAIN.
   return type === recordTypes.A || (type === recordTypes.AAAA && addresses.length > 0)
@@ -49,7 +49,11 @@ export function answerOf(
  * Returns the response for a client whose external queries must not be forwarded, or undefined if forwarding is
  * allowed. The callback reports whether a container is also on a non-Skein network.
  */
-export function refusalOf(zone: Zone, client: string, hasOtherEgress: (client: string) => boolean): Answer | undefined {
+export function getForwardingDenial(
+  zone: Zone,
+  client: string,
+  hasOtherEgress: (client: string) => boolean,
+): DnsAnswer | undefined {
   if (client === zone.self) return undefined;
   const task = zone.tasks.get(client);
   // If the service sets DNS servers, REFUSED makes the engine query them from inside the container.
@@ -63,30 +67,37 @@ export function refusalOf(zone: Zone, client: string, hasOtherEgress: (client: s
  * Encodes a response with as many addresses as fit. A truncated UDP response has the TC flag, so that clients can retry
  * over TCP.
  */
-export function messageOf(
-  { head, datagramMax }: Question,
-  answer: Answer,
+export function encodeResponse(
+  { head, datagramMax }: DnsQuery,
+  answer: DnsAnswer,
   { protocol, rotation }: ResponseOptions,
 ): Uint8Array {
   const { addresses = [], pointer } = answer;
   const [type, bytes] = familyOf(addresses[0] ?? "") === 4 ? [recordTypes.A, 4] : [recordTypes.AAAA, 16];
-  const addressRecordBytes = recordHeadBytes + bytes;
-  const fitting = Math.floor(((protocol === "udp" ? datagramMax : messageBytesMax) - head.length) / addressRecordBytes);
-  const isCut = protocol === "udp" && addresses.length > fitting;
-  const count = Math.min(addresses.length, fitting);
+  const addressRecordBytes = recordHeaderBytes + bytes;
+  const capacity = Math.floor(
+    ((protocol === "udp" ? datagramMax : messageBytesMax) - head.length) / addressRecordBytes,
+  );
+  const isTruncated = protocol === "udp" && addresses.length > capacity;
+  const count = Math.min(addresses.length, capacity);
   const first = count < addresses.length ? scatter(rotation, addresses.length) : rotation;
   const chosen = Array.from({ length: count }, (_, index) => addresses[(first + index) % addresses.length] ?? "");
   const records = [
-    ...chosen.map((address) => record(type, addressBytes(address))),
-    ...(pointer === undefined ? [] : [record(recordTypes.PTR, labelsOf(pointer))]),
+    ...chosen.map((address) => encodeRecord(type, encodeAddress(address))),
+    ...(pointer === undefined ? [] : [encodeRecord(recordTypes.PTR, encodeName(pointer))]),
   ];
   const message = new Uint8Array(head.length + records.reduce((sum, { length }) => sum + length, 0));
   message.set(head);
-  setHeader(message, { code: answer.code, more: isCut ? flag.truncated : 0, questions: 1, answers: records.length });
+  setHeader(message, {
+    code: answer.code,
+    extraFlags: isTruncated ? flag.truncated : 0,
+    questions: 1,
+    answers: records.length,
+  });
   let end = head.length;
-  for (const one of records) {
-    message.set(one, end);
-    end += one.length;
+  for (const encoded of records) {
+    message.set(encoded, end);
+    end += encoded.length;
   }
   return message;
 }
@@ -99,41 +110,41 @@ function scatter(rotation: number, length: number): number {
 }
 
 /** Returns a FORMERR response for a malformed query, or undefined if the message is not a query. */
-export function formatErrorOf(message: Uint8Array): Uint8Array | undefined {
+export function encodeFormatError(message: Uint8Array): Uint8Array | undefined {
   if (!isQuery(message)) return undefined;
-  const complaint = Uint8Array.from(message.subarray(0, headerBytes));
-  setHeader(complaint, { code: "formatError", more: 0, questions: 0, answers: 0 });
-  return complaint;
+  const response = Uint8Array.from(message.subarray(0, headerBytes));
+  setHeader(response, { code: "formatError", extraFlags: 0, questions: 0, answers: 0 });
+  return response;
 }
 
 interface Header {
-  readonly code: Answer["code"];
-  readonly more: number;
+  readonly code: DnsAnswer["code"];
+  readonly extraFlags: number;
   readonly questions: number;
   readonly answers: number;
 }
 
 /** Converts a query header into a response header in place. */
-function setHeader({ buffer }: Uint8Array, { code, more, questions, answers }: Header): void {
+function setHeader({ buffer }: Uint8Array, { code, extraFlags, questions, answers }: Header): void {
   const view = new DataView(buffer);
-  const own = flag.response | flag.recursionAvailable | (code === "ok" ? flag.authoritative : 0);
-  view.setUint16(2, (view.getUint16(2) & repeatedFlags) | own | more | codes[code]);
+  const responseFlags = flag.response | flag.recursionAvailable | (code === "ok" ? flag.authoritative : 0);
+  view.setUint16(2, (view.getUint16(2) & copiedFlags) | responseFlags | extraFlags | codes[code]);
   for (const [index, count] of [questions, answers, 0, 0].entries()) view.setUint16(4 + 2 * index, count);
 }
 
-function record(type: number, data: ArrayLike<number>): Uint8Array {
-  const bytes = new Uint8Array(recordHeadBytes + data.length);
+function encodeRecord(type: number, data: ArrayLike<number>): Uint8Array {
+  const bytes = new Uint8Array(recordHeaderBytes + data.length);
   const view = new DataView(bytes.buffer);
   view.setUint16(0, 0xc000 | headerBytes);
   view.setUint16(2, type);
   view.setUint16(4, 1); // Class IN.
   view.setUint32(6, ttlSeconds);
   view.setUint16(10, data.length);
-  bytes.set(data, recordHeadBytes);
+  bytes.set(data, recordHeaderBytes);
   return bytes;
 }
 
-function labelsOf(name: string): readonly number[] {
+function encodeName(name: string): readonly number[] {
   const labels = name.split(".").map((label) => [...new TextEncoder().encode(label)].slice(0, 63));
   return [...labels.filter(({ length }) => length > 0).flatMap((label) => [label.length, ...label]), 0];
 }

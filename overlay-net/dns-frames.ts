@@ -12,24 +12,24 @@ export class FrameReader {
    * Yields the messages that this chunk completes. The caller must iterate to the end, because the chunk is consumed
    * lazily.
    */
-  *take(chunk: Uint8Array): Generator<Uint8Array, void> {
+  *push(chunk: Uint8Array): Generator<Uint8Array, void> {
     for (let at = 0; at < chunk.length || this.#filled === this.#part.length; ) {
       const piece = chunk.subarray(at, at + this.#part.length - this.#filled);
       this.#part.set(piece, this.#filled);
       this.#filled += piece.length;
       at += piece.length;
       if (this.#filled < this.#part.length) return;
-      const whole = this.#part;
-      this.#part = new Uint8Array(this.#isLength ? ((whole[0] ?? 0) << 8) | (whole[1] ?? 0) : 2);
+      const completed = this.#part;
+      this.#part = new Uint8Array(this.#isLength ? ((completed[0] ?? 0) << 8) | (completed[1] ?? 0) : 2);
       this.#filled = 0;
       this.#isLength = !this.#isLength;
-      if (this.#isLength) yield whole;
+      if (this.#isLength) yield completed;
     }
   }
 }
 
 /** Adds the two-byte length prefix used for DNS over TCP. */
-export function framed(message: Uint8Array): Uint8Array {
+export function frameMessage(message: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(2 + message.length);
   new DataView(bytes.buffer).setUint16(0, message.length);
   bytes.set(message, 2);

@@ -1,16 +1,18 @@
 import { decode, encode, type Packet, streamEncode } from "dns-packet";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { formatErrorOf, messageOf } from "./dns-answer.ts";
-import { FrameReader, framed } from "./dns-frames.ts";
-import { isAnswerTo, type Question, questionOf } from "./dns-message.ts";
+import { encodeFormatError, encodeResponse } from "./dns-answer.ts";
+import { FrameReader, frameMessage } from "./dns-frames.ts";
+import { type DnsQuery, isResponseTo, parseQuery } from "./dns-message.ts";
 
 /* Cross-checks Skein's DNS encoding and decoding against the dns-packet package. */
 
 const label = fc.stringMatching(/^[a-zA-Z0-9_-]{1,20}$/);
 const name = fc.array(label, { minLength: 1, maxLength: 5 }).map((labels) => labels.join("."));
-const asked = fc.record({ id: fc.nat(0xffff), name, type: fc.constantFrom("A", "AAAA", "PTR", "TXT") });
-const query = asked.map(({ id, ...question }) => encode({ type: "query", id, flags: 0x0100, questions: [question] }));
+const queryFields = fc.record({ id: fc.nat(0xffff), name, type: fc.constantFrom("A", "AAAA", "PTR", "TXT") });
+const query = queryFields.map(({ id, ...question }) =>
+  encode({ type: "query", id, flags: 0x0100, questions: [question] }),
+);
 
 /** Valid messages corrupted by changed bytes, truncation or trailing garbage. */
 const mutated = fc
@@ -20,35 +22,39 @@ const mutated = fc
     for (const [at, byte] of changes) if (at < bytes.length) bytes[at] = byte;
     return bytes;
   });
-const anything = fc.oneof(fc.uint8Array({ maxLength: 600 }), mutated, query);
+const arbitraryBytes = fc.oneof(fc.uint8Array({ maxLength: 600 }), mutated, query);
 
 test("parses queries encoded by dns-packet", () => {
   fc.assert(
-    fc.property(asked, ({ id, ...question }) => {
+    fc.property(queryFields, ({ id, ...question }) => {
       const additionals = [{ type: "OPT", name: ".", udpPayloadSize: 1_232, flags: 0, options: [] }] as never;
       const message = encode({ type: "query", id, questions: [question], additionals });
-      expect(questionOf(message)).toMatchObject({ name: question.name, datagramMax: 1_232 });
+      expect(parseQuery(message)).toMatchObject({ name: question.name, datagramMax: 1_232 });
     }),
   );
-  expect(questionOf(ask({ name: "ünd.web", type: "A" }))).toMatchObject({ name: "ünd.web", type: 1, datagramMax: 512 });
-  expect(questionOf(ask({ name: ".", type: "A" }))).toMatchObject({ name: "" });
+  expect(parseQuery(respondTo({ name: "ünd.web", type: "A" }))).toMatchObject({
+    name: "ünd.web",
+    type: 1,
+    datagramMax: 512,
+  });
+  expect(parseQuery(respondTo({ name: ".", type: "A" }))).toMatchObject({ name: "" });
 });
 
 test("handles arbitrary input with a matching response, a FORMERR with the same id, or no response", () => {
   fc.assert(
-    fc.property(anything, fc.nat(200), (message, count) => {
-      const question = questionOf(message);
+    fc.property(arbitraryBytes, fc.nat(200), (message, count) => {
+      const question = parseQuery(message);
       const addresses = Array.from({ length: count }, (_, index) => `10.0.1.${index}`);
       const answers = (["udp", "tcp"] as const).map((protocol) =>
         question === undefined
-          ? formatErrorOf(message)
-          : messageOf(question, { code: "ok", addresses }, { protocol, rotation: count }),
+          ? encodeFormatError(message)
+          : encodeResponse(question, { code: "ok", addresses }, { protocol, rotation: count }),
       );
       for (const answer of answers) {
         if (answer === undefined) continue;
         expect([...answer.subarray(0, 2)]).toEqual([...message.subarray(0, 2)]);
-        expect(question === undefined || isAnswerTo(question, answer)).toBe(true);
-        expect(questionOf(answer)).toBeUndefined(); // Otherwise two resolvers could respond to each other forever.
+        expect(question === undefined || isResponseTo(question, answer)).toBe(true);
+        expect(parseQuery(answer)).toBeUndefined(); // Otherwise two resolvers could respond to each other forever.
         expect(() => decode(Buffer.from(answer))).not.toThrow();
       }
     }),
@@ -57,13 +63,13 @@ test("handles arbitrary input with a matching response, a FORMERR with the same 
 });
 
 test.each([
-  ["a dot within a label", [7, ..."web.app".split("").map(codeOf), 0]],
+  ["a dot within a label", [7, ..."web.app".split("").map(getResponseCode), 0]],
   ["bytes that are no text", [3, 0xff, 0xc3, 0x28, 0]],
   ["a zero within a label", [3, 0x77, 0, 0x62, 0]],
 ])("treats a name with %s as unknown and echoes it exactly", (_, labels) => {
-  const question = present(Uint8Array.from([...header, ...labels, 0, 1, 0, 1]));
+  const question = expectPresent(Uint8Array.from([...header, ...labels, 0, 1, 0, 1]));
   expect(["web.app", "web", "w"]).not.toContain(question.name);
-  const answer = messageOf(question, { code: "unknownName" }, { protocol: "udp", rotation: 0 });
+  const answer = encodeResponse(question, { code: "unknownName" }, { protocol: "udp", rotation: 0 });
   expect([...answer.subarray(12)]).toEqual([...labels, 0, 1, 0, 1]);
 });
 
@@ -77,8 +83,12 @@ test.each([
   ["far too much behind it", [1, 97, 0, 0, 1, 0, 1, ...Array<number>(20_000).fill(0)]],
 ])("responds with FORMERR to %s", (_, rest) => {
   const message = Uint8Array.from([...header, ...rest]);
-  expect(questionOf(message)).toBeUndefined();
-  expect(decode(Buffer.from(formatErrorOf(message) ?? []))).toMatchObject({ id: 7, rcode: "FORMERR", questions: [] });
+  expect(parseQuery(message)).toBeUndefined();
+  expect(decode(Buffer.from(encodeFormatError(message) ?? []))).toMatchObject({
+    id: 7,
+    rcode: "FORMERR",
+    questions: [],
+  });
 });
 
 test("parses long compression pointer chains with thousands of records quickly", () => {
@@ -88,12 +98,12 @@ test("parses long compression pointer chains with thousands of records quickly",
   for (let at = 17; at < 4_000; at += 2) message.writeUInt16BE(0xc000 | Math.max(12, at - 2), at);
   for (let at = 4_000; at + 12 <= message.length; at += 12) message.writeUInt16BE(0xc000 | 3_998, at);
   // Following every pointer would take minutes.
-  for (let times = 0; times < 20_000; times += 1) questionOf(message);
-  expect(questionOf(message)?.name).toBe("");
+  for (let times = 0; times < 20_000; times += 1) parseQuery(message);
+  expect(parseQuery(message)?.name).toBe("");
 });
 
 describe("upstream response matching", () => {
-  const question = present(ask({ name: "Web.example", type: "TXT" }));
+  const question = expectPresent(respondTo({ name: "Web.example", type: "TXT" }));
   const answer = (change: Partial<Packet>): Buffer =>
     encode({ type: "response", id: 7, questions: [{ name: "web.EXAMPLE", type: "TXT" }], ...change });
 
@@ -106,23 +116,23 @@ describe("upstream response matching", () => {
     ["another type", { questions: [{ name: "web.example", type: "A" }] }, false],
     ["a question", { type: "query" }, false],
   ] as const)("%s: %s", (_, change, isOne) => {
-    expect(isAnswerTo(question, answer(change as Partial<Packet>))).toBe(isOne);
+    expect(isResponseTo(question, answer(change as Partial<Packet>))).toBe(isOne);
   });
 
   test("ignores case only in names, so record types 65 and 97 differ", () => {
-    const [own, other] = [ask({ name: "web.example", type: "TXT" }), answer({})];
+    const [own, other] = [respondTo({ name: "web.example", type: "TXT" }), answer({})];
     own.writeUInt16BE(65, own.length - 4);
-    expect(isAnswerTo(present(own), other)).toBe(false);
+    expect(isResponseTo(expectPresent(own), other)).toBe(false);
     other.writeUInt16BE(97, own.length - 4);
-    expect(isAnswerTo(present(own), other)).toBe(false);
+    expect(isResponseTo(expectPresent(own), other)).toBe(false);
     other.writeUInt16BE(65, own.length - 4);
-    expect(isAnswerTo(present(own), other)).toBe(true);
+    expect(isResponseTo(expectPresent(own), other)).toBe(true);
   });
 
   test("classifies arbitrary input without throwing", () => {
     fc.assert(
-      fc.property(anything, (message) => {
-        expect(typeof isAnswerTo(question, message)).toBe("boolean");
+      fc.property(arbitraryBytes, (message) => {
+        expect(typeof isResponseTo(question, message)).toBe("boolean");
       }),
     );
   });
@@ -132,34 +142,34 @@ test("reassembles TCP messages regardless of chunk boundaries", () => {
   const messages = fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 8 });
   fc.assert(
     fc.property(messages, fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1 }), (sent, cuts) => {
-      const stream = Buffer.concat(sent.map(framed));
+      const stream = Buffer.concat(sent.map(frameMessage));
       const frames = new FrameReader();
       const received: Uint8Array[] = [];
       for (let [at, rotation] = [0, 0]; at < stream.length; rotation += 1) {
         const end = at + (cuts[rotation % cuts.length] ?? 1);
-        received.push(...frames.take(stream.subarray(at, end)));
+        received.push(...frames.push(stream.subarray(at, end)));
         at = end;
       }
       expect(received.map((bytes) => [...bytes])).toEqual(sent.map((bytes) => [...bytes]));
     }),
   );
-  expect(framed(ask({ name: "a", type: "A" }))).toEqual(
+  expect(frameMessage(respondTo({ name: "a", type: "A" }))).toEqual(
     Uint8Array.from(streamEncode({ type: "query", id: 7, questions: [{ name: "a", type: "A" }] })),
   );
 });
 
 const header = [0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0];
 
-function codeOf(letter: string): number {
+function getResponseCode(letter: string): number {
   return letter.charCodeAt(0);
 }
 
-function ask(question: { name: string; type: "A" | "TXT" }): Buffer {
+function respondTo(question: { name: string; type: "A" | "TXT" }): Buffer {
   return encode({ type: "query", id: 7, questions: [question] });
 }
 
-function present(message: Uint8Array): Question {
-  const question = questionOf(message);
+function expectPresent(message: Uint8Array): DnsQuery {
+  const question = parseQuery(message);
   if (question === undefined) throw new Error("failed to parse the test query");
   return question;
 }

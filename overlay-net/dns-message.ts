@@ -1,4 +1,4 @@
-export interface Question {
+export interface DnsQuery {
   /** The dot-separated name. A label that contains a literal dot is altered so that it matches no name. */
   readonly name: string;
   /** The numeric record type. See `recordTypes`. */
@@ -17,12 +17,12 @@ export const headerBytes = 12;
 /** The size of the type and class fields that follow a question's name. */
 const typeAndClass = 4;
 /** The size of the type, class, TTL and data length fields that follow a record's name. */
-const recordRest = 10;
+const recordFixedBytes = 10;
 /**
  * Query size is limited because each query is kept in memory until its response arrives. The largest real queries carry
  * a key of a few kilobytes.
  */
-const questionBytesMax = 16_384;
+const queryBytesMax = 16_384;
 const nameBytesMax = 255;
 const labelBytesMax = 63;
 const dot = 0x2e;
@@ -38,17 +38,17 @@ const datagramBytes = { least: 512, most: 4_096 } as const;
  * Compression pointers can form long chains and are not followed: a question's name has none, and no other name is
  * needed.
  */
-export function questionOf(message: Uint8Array): Question | undefined {
-  const view = viewOf(message);
-  if (!isQuery(message) || message.length > questionBytesMax || view.getUint16(4) !== 1) return undefined;
-  const root = endOfLabels(message, headerBytes);
+export function parseQuery(message: Uint8Array): DnsQuery | undefined {
+  const view = toDataView(message);
+  if (!isQuery(message) || message.length > queryBytesMax || view.getUint16(4) !== 1) return undefined;
+  const root = skipLabels(message, headerBytes);
   const end = root + 1;
   if (message[root] !== 0 || end - headerBytes > nameBytesMax || end + typeAndClass > message.length) return undefined;
   return {
-    name: nameIn(message.subarray(headerBytes, root)),
+    name: decodeName(message.subarray(headerBytes, root)),
     type: view.getUint16(end),
     head: message.subarray(0, end + typeAndClass),
-    datagramMax: Math.min(Math.max(datagramBytes.least, payloadMax(message, end + typeAndClass)), datagramBytes.most),
+    datagramMax: Math.min(Math.max(datagramBytes.least, readEdnsSize(message, end + typeAndClass)), datagramBytes.most),
   };
 }
 
@@ -61,10 +61,10 @@ export function isQuery(message: Uint8Array): boolean {
  * Returns whether the message is the response to this query: it has the same id and echoes the question. Some servers
  * omit the question in error responses.
  */
-export function isAnswerTo({ head }: Pick<Question, "head">, message: Uint8Array): boolean {
+export function isResponseTo({ head }: Pick<DnsQuery, "head">, message: Uint8Array): boolean {
   if (message.length < headerBytes || isQuery(message)) return false;
   if (message[0] !== head[0] || message[1] !== head[1]) return false;
-  const [view, code] = [viewOf(message), (message[3] ?? 0) & 0x0f];
+  const [view, code] = [toDataView(message), (message[3] ?? 0) & 0x0f];
   if (view.getUint16(4) === 0) return code !== 0 && view.getUint16(6) === 0;
   const nameEnd = head.length - typeAndClass;
   return (
@@ -72,7 +72,7 @@ export function isAnswerTo({ head }: Pick<Question, "head">, message: Uint8Array
     message.length >= head.length &&
     head.subarray(headerBytes).every((byte, index) => {
       const [at, other] = [headerBytes + index, message[headerBytes + index] ?? 0];
-      return byte === other || (at < nameEnd && lower(byte) === lower(other));
+      return byte === other || (at < nameEnd && toLowerAscii(byte) === toLowerAscii(other));
     })
   );
 }
@@ -81,14 +81,14 @@ export function isAnswerTo({ head }: Pick<Question, "head">, message: Uint8Array
  * Returns the offset after the labels at `start`, which points to the root label, a compression pointer or an invalid
  * byte.
  */
-function endOfLabels(message: Uint8Array, start: number): number {
+function skipLabels(message: Uint8Array, start: number): number {
   let at = start;
   for (let length = message[at] ?? 0; length > 0 && length <= labelBytesMax; length = message[at] ?? 0)
     at += length + 1;
   return at;
 }
 
-function nameIn(labels: Uint8Array): string {
+function decodeName(labels: Uint8Array): string {
   // The byte 0xff never occurs in UTF-8, so a name that contains it cannot match a cluster name.
   const text = Uint8Array.from(labels, (byte) => (byte === dot ? 0xff : byte));
   for (let at = 0; at < labels.length; at += (labels[at] ?? 0) + 1) text[at] = dot;
@@ -96,12 +96,12 @@ function nameIn(labels: Uint8Array): string {
 }
 
 /** Returns the client's EDNS UDP payload size, or 0 if there is no OPT record. */
-function payloadMax(message: Uint8Array, start: number): number {
-  const view = viewOf(message);
+function readEdnsSize(message: Uint8Array, start: number): number {
+  const view = toDataView(message);
   for (let at = start; at < message.length; ) {
-    const end = endOfRecord(message, at);
+    const end = skipRecord(message, at);
     if (end === undefined) return 0;
-    const type = endOfName(message, at);
+    const type = skipName(message, at);
     if (view.getUint16(type) === recordTypes.OPT) return view.getUint16(type + 2);
     at = end;
   }
@@ -112,20 +112,20 @@ function payloadMax(message: Uint8Array, start: number): number {
  * Returns the offset after the record at `start`, which may be beyond the message. Returns undefined if the record
  * header is truncated.
  */
-export function endOfRecord(message: Uint8Array, start: number): number | undefined {
-  const end = endOfName(message, start) + recordRest;
-  return end > message.length ? undefined : end + viewOf(message).getUint16(end - 2);
+export function skipRecord(message: Uint8Array, start: number): number | undefined {
+  const end = skipName(message, start) + recordFixedBytes;
+  return end > message.length ? undefined : end + toDataView(message).getUint16(end - 2);
 }
 
-function endOfName(message: Uint8Array, start: number): number {
-  const last = endOfLabels(message, start);
+function skipName(message: Uint8Array, start: number): number {
+  const last = skipLabels(message, start);
   return last + ((message[last] ?? 0) === 0 ? 1 : 2);
 }
 
-function lower(byte: number): number {
+function toLowerAscii(byte: number): number {
   return byte >= 0x41 && byte <= 0x5a ? byte + 0x20 : byte;
 }
 
-export function viewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
+export function toDataView({ buffer, byteOffset, length }: Uint8Array): DataView {
   return new DataView(buffer, byteOffset, length);
 }

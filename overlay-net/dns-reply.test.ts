@@ -1,8 +1,8 @@
 import { type Answer, decode, encode, type Packet } from "dns-packet";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { type Question, questionOf } from "./dns-message.ts";
-import { fitted, verdictOf } from "./dns-reply.ts";
+import { type DnsQuery, parseQuery } from "./dns-message.ts";
+import { classifyResponse, truncateResponse } from "./dns-reply.ts";
 
 const questions = [{ name: "web.example", type: "A" }] as const;
 const a = (index: number): Answer => ({ name: "web.example", type: "A", ttl: 5, data: `192.0.2.${index}` });
@@ -21,25 +21,25 @@ test.each([
   ["refused", { flags: 0x85 }, "failure", "failure"],
 ] as const)("%s", (_, change, byUdp, byTcp) => {
   const message = reply(change as Partial<Packet>);
-  expect([verdictOf(message, "udp"), verdictOf(message, "tcp")]).toEqual([byUdp, byTcp]);
+  expect([classifyResponse(message, "udp"), classifyResponse(message, "tcp")]).toEqual([byUdp, byTcp]);
 });
 
 describe("truncating an oversized upstream response", () => {
-  const question = questionOf(encode({ type: "query", id: 7, questions: [...questions] })) as Question;
+  const question = parseQuery(encode({ type: "query", id: 7, questions: [...questions] })) as DnsQuery;
 
   test("keeps the records that fit and sets the TC flag", () => {
     const long = reply({ answers: Array.from({ length: 200 }, (_, index) => a(index)), additionals: [a(201)] });
-    const cut = fitted(long, question);
+    const cut = truncateResponse(long, question);
     expect(cut.length).toBeLessThanOrEqual(512);
     const { flag_tc, answers = [], additionals } = decode(Buffer.from(cut)) as Packet & { flag_tc: boolean };
     expect({ flag_tc, additionals }).toEqual({ flag_tc: true, additionals: [] });
     expect(answers.length).toBeGreaterThan(15);
-    expect(fitted(long, { ...question, datagramMax: 60_000 })).toBe(long);
+    expect(truncateResponse(long, { ...question, datagramMax: 60_000 })).toBe(long);
   });
 
   test("leaves the TC flag clear when only additional records are dropped", () => {
     const long = reply({ answers: [a(1)], additionals: Array.from({ length: 200 }, (_, index) => a(index)) });
-    expect(decode(Buffer.from(fitted(long, question)))).toMatchObject({
+    expect(decode(Buffer.from(truncateResponse(long, question)))).toMatchObject({
       flag_tc: false,
       answers: [{ data: "192.0.2.1" }],
     });
@@ -54,7 +54,7 @@ describe("truncating an oversized upstream response", () => {
         (rest, counts) => {
           const message = Buffer.concat([head, rest]);
           message.set(counts, 6);
-          expect(fitted(message, question).length).toBeLessThanOrEqual(512);
+          expect(truncateResponse(message, question).length).toBeLessThanOrEqual(512);
         },
       ),
     );

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
-import { addressesOf, type Zone } from "./dns-zone.ts";
+import { lookUpAddresses, type Zone } from "./dns-zone.ts";
 
 /** Builds a zone with a client on two networks, on which the name `db` has the given addresses. */
-function zoneWith(...addresses: readonly [first: string[], second: string[]]): Zone {
+function buildTestZone(...addresses: readonly [first: string[], second: string[]]): Zone {
   const networks = addresses.map((list, index) => {
     const names = { name: `net${index}`, addresses: new Map([["db", list]]), pointers: new Map() };
     return [asId<"network">(names.name), names] as const;
@@ -19,15 +19,15 @@ function zoneWith(...addresses: readonly [first: string[], second: string[]]): Z
 }
 
 test("prefers the client's first network when a name exists on both networks", () => {
-  expect(addressesOf(zoneWith(["10.0.1.2"], ["10.0.2.2"]), "client", "db")).toEqual(["10.0.1.2"]);
+  expect(lookUpAddresses(buildTestZone(["10.0.1.2"], ["10.0.2.2"]), "client", "db")).toEqual(["10.0.1.2"]);
 });
 
 test("falls back to another network when the name has no running tasks on the first", () => {
-  const zone = zoneWith([], ["10.0.2.2"]);
-  expect(addressesOf(zone, "client", "db")).toEqual(["10.0.2.2"]);
-  expect(addressesOf(zone, "client", "db.net0")).toEqual([]);
+  const zone = buildTestZone([], ["10.0.2.2"]);
+  expect(lookUpAddresses(zone, "client", "db")).toEqual(["10.0.2.2"]);
+  expect(lookUpAddresses(zone, "client", "db.net0")).toEqual([]);
 });
 
 test("returns an empty answer when a name has no running tasks on any network", () => {
-  expect(addressesOf(zoneWith([], []), "client", "db")).toEqual([]);
+  expect(lookUpAddresses(buildTestZone([], []), "client", "db")).toEqual([]);
 });

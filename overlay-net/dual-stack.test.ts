@@ -8,11 +8,11 @@ import {
   type PortItem,
   type SelfItem,
 } from "../model/task/assignment.ts";
-import { type Desired, desiredOf } from "./desired.ts";
-import { ipv4Of, ipv6In, onMesh6 } from "./dual-stack.ts";
-import { hostRules6 } from "./host-rules6.ts";
-import { meshMtuForIpv6, routesIpv6 } from "./mesh6.ts";
-import { relayedPorts } from "./relayed-ports.ts";
+import { computeDesiredState, type DesiredDataPlane } from "./desired.ts";
+import { createIpv6Mapper, mapToIpv4, toMesh6 } from "./dual-stack.ts";
+import { buildHostRules6 } from "./host-rules6.ts";
+import { raiseMeshMtuForIpv6, routesIpv6 } from "./mesh6.ts";
+import { getRelayedPorts } from "./relayed-ports.ts";
 
 const self: SelfItem = {
   kind: "self",
@@ -47,9 +47,9 @@ const port: PortItem = {
   backends: [backend],
 };
 
-function desired(items: readonly AssignmentItem[], mtu = 1_500): Desired {
+function desired(items: readonly AssignmentItem[], mtu = 1_500): DesiredDataPlane {
   return assertPresent(
-    desiredOf(new Map([self, ...items].map((item) => [getItemKey(item), item])), mtu),
+    computeDesiredState(new Map([self, ...items].map((item) => [getItemKey(item), item])), mtu),
     "a desired state",
   );
 }
@@ -59,9 +59,9 @@ test("maps IPv4 addresses to IPv6 addresses consecutively across all subnets", (
     ["10.9.0.255", "10.1.0.0", "10.1.0.7"],
     ["fd00::1:ff", "fd00::1:100", "fd00::1:107"],
   ];
-  expect(ipv4.map(ipv6In(network))).toEqual(ipv6);
-  expect(ipv6.map((address) => ipv4Of(network, address))).toEqual(ipv4);
-  for (const outside of ["fd00::ffff", "fd00::1:108", "fd01::1:5"]) expect(ipv4Of(network, outside)).toBeUndefined();
+  expect(ipv4.map(createIpv6Mapper(network))).toEqual(ipv6);
+  expect(ipv6.map((address) => mapToIpv4(network, address))).toEqual(ipv4);
+  for (const outside of ["fd00::ffff", "fd00::1:108", "fd01::1:5"]) expect(mapToIpv4(network, outside)).toBeUndefined();
 });
 
 test("routes IPv6 on a node only when it is needed", () => {
@@ -79,12 +79,12 @@ test("routes IPv6 on a node only when it is needed", () => {
 
 test("keeps an MTU of 1280 on IPv6 interfaces when the path MTU is smaller", () => {
   expect(desired([network], 1_280).networks.get(network.id)?.mtu).toBe(1_280);
-  expect([desired([network]), desired([port])].map((one) => meshMtuForIpv6(one, 1_230))).toEqual([1_280, 1_230]);
+  expect([desired([network]), desired([port])].map((one) => raiseMeshMtuForIpv6(one, 1_230))).toEqual([1_280, 1_230]);
 });
 
 test("sends IPv6 clients only to the updated tasks while a service moves to a dual-stack network", () => {
   const backends = [backend, { ...backend, address: "10.200.2.3", hasIpv6: true } as const];
-  expect(hostRules6(desired([{ ...port, ipv6: "direct", backends }]))).toContain(
+  expect(buildHostRules6(desired([{ ...port, ipv6: "direct", backends }]))).toContain(
     "dnat to [fd73:6b65:696e::ac8:203]:80;",
   );
 });
@@ -100,12 +100,12 @@ test.each<[Partial<PortItem>, string, readonly string[]]>([
   [{ ipv6: "relay", backends: [] }, "fd99::1", []],
   [{ ipv6: "relay", protocol: "sctp" }, "fd99::1", []],
 ])("for a port with %j on node %s, relays on %j", (more, dataPathAddress, addresses) => {
-  const relayed = relayedPorts(
+  const relayed = getRelayedPorts(
     desired([
       { ...self, dataPathAddress },
       { ...port, ...more },
     ]),
-    () => [...all, onMesh6("10.200.1.1")],
+    () => [...all, toMesh6("10.200.1.1")],
   );
   expect(relayed.map(({ address }) => address)).toEqual(addresses);
 });

@@ -9,23 +9,23 @@ import { type Addressing, getIpv4Pools, ipv6MtuMin } from "../model/network/addr
  */
 
 /** Returns a function that maps the network's IPv4 addresses to their IPv6 counterparts, if any. */
-export function ipv6In(network: Addressing): (address: string) => string | undefined {
+export function createIpv6Mapper(network: Addressing): (address: string) => string | undefined {
   if (network.ipv6 === undefined) return () => undefined;
   const first = parseAddress6(network.ipv6.first);
   const subnets = getIpv4Pools(network).map(({ subnet }) => parseSubnet(subnet));
   return (address) => {
     const number = parseAddress(bareAddress(address));
-    let before = 0;
+    let offset = 0;
     for (const subnet of subnets) {
-      if (contains(subnet, number)) return formatAddress6(first + BigInt(before + number - subnet.base));
-      before += sizeOf(subnet);
+      if (contains(subnet, number)) return formatAddress6(first + BigInt(offset + number - subnet.base));
+      offset += sizeOf(subnet);
     }
     return undefined;
   };
 }
 
 /** Maps an IPv6 address back to its IPv4 counterpart, if any. */
-export function ipv4Of(network: Addressing, address: string): string | undefined {
+export function mapToIpv4(network: Addressing, address: string): string | undefined {
   if (network.ipv6 === undefined) return undefined;
   let index = Number(parseAddress6(address) - parseAddress6(network.ipv6.first));
   for (const pool of getIpv4Pools(network)) {
@@ -40,8 +40,8 @@ export function ipv4Of(network: Addressing, address: string): string | undefined
  * Raises an overlay's MTU to the IPv6 minimum if the network is dual-stack. VXLAN packets that then exceed the underlay
  * MTU are fragmented.
  */
-export function mtuForIpv6({ ipv6 }: { readonly ipv6?: object }, fitting: number): number {
-  return ipv6 === undefined ? fitting : Math.max(fitting, ipv6MtuMin);
+export function raiseMtuForIpv6({ ipv6 }: { readonly ipv6?: object }, mtu: number): number {
+  return ipv6 === undefined ? mtu : Math.max(mtu, ipv6MtuMin);
 }
 
 /**
@@ -52,7 +52,7 @@ export const meshSubnet6 = "fd73:6b65:696e::/96";
 const meshBase = parseAddress6(bareAddress(meshSubnet6));
 
 /** Returns the IPv6 counterpart of a mesh address or subnet. */
-export function onMesh6(block: string): string {
+export function toMesh6(block: string): string {
   const [address = "", prefix] = block.split("/");
   const counterpart = formatAddress6(meshBase + BigInt(parseAddress(address)));
   return prefix === undefined ? counterpart : `${counterpart}/${96 + Number(prefix)}`;
@@ -67,6 +67,6 @@ export function isOnMesh6(block: string): boolean {
  * Returns the IPv6 next hop for a node index. No interface has this address; it only identifies a permanent neighbour
  * entry.
  */
-export function nextHop6(slice: number): string {
+export function getNextHop6(slice: number): string {
   return `fe80::5:${slice.toString(16)}`;
 }

@@ -1,5 +1,5 @@
 import { macOf } from "../base/ip/ipv4.ts";
-import { gatewayGroup, gatewayMac, linkNames } from "./link-name.ts";
+import { gatewayGroup, getGatewayMac, linkNames } from "./link-name.ts";
 import type { KernelChange } from "./netlink/change.ts";
 
 export interface Endpoint {
@@ -13,7 +13,7 @@ export interface Endpoint {
  * Returns the changes that create a task's overlay endpoint, first in the host namespace and then in the overlay
  * namespace.
  */
-export function overlayEndpointLinks({ endpointId, address, mtu }: Endpoint, namespace: string) {
+export function planOverlayEndpoint({ endpointId, address, mtu }: Endpoint, namespace: string) {
   const port = linkNames.port(endpointId);
   const mac = macOf(address);
   const host: KernelChange = {
@@ -23,11 +23,11 @@ export function overlayEndpointLinks({ endpointId, address, mtu }: Endpoint, nam
     mtu,
     peer: { link: port, mtu, namespace },
   };
-  return { host: [host], namespace: overlayPortSetup({ endpointId, address }) } as const;
+  return { host: [host], namespace: planOverlayPort({ endpointId, address }) } as const;
 }
 
 /** Returns the changes that attach an existing endpoint to its overlay's bridge. */
-export function overlayPortSetup({ endpointId, address }: Omit<Endpoint, "mtu">): readonly KernelChange[] {
+export function planOverlayPort({ endpointId, address }: Omit<Endpoint, "mtu">): readonly KernelChange[] {
   const link = linkNames.port(endpointId);
   return [
     { do: "up", link, master: linkNames.bridge },
@@ -39,24 +39,24 @@ export function overlayPortSetup({ endpointId, address }: Omit<Endpoint, "mtu">)
  * Returns the changes that create a task's gateway endpoint in the host namespace: a routed veth pair with a permanent
  * neighbour entry.
  */
-export function gatewayEndpointLinks({ endpointId, address, mtu }: Endpoint, slice: number): readonly KernelChange[] {
+export function planGatewayEndpoint({ endpointId, address, mtu }: Endpoint, slice: number): readonly KernelChange[] {
   const link = linkNames.gateway(endpointId);
   const mac = macOf(address);
   return [
     {
       do: "addVeth",
       link,
-      mac: gatewayMac(slice),
+      mac: getGatewayMac(slice),
       mtu,
       group: gatewayGroup,
       peer: { link: linkNames.container(endpointId), mac, mtu },
     },
-    ...gatewayEndpointSetup({ endpointId, address }),
+    ...planGatewayRoute({ endpointId, address }),
   ];
 }
 
 /** Returns the changes that add the route to an existing gateway endpoint. */
-export function gatewayEndpointSetup({ endpointId, address }: Omit<Endpoint, "mtu">): readonly KernelChange[] {
+export function planGatewayRoute({ endpointId, address }: Omit<Endpoint, "mtu">): readonly KernelChange[] {
   const link = linkNames.gateway(endpointId);
   return [
     { do: "up", link },

@@ -12,7 +12,7 @@ export interface FairLimiterOptions {
 export class FairLimiter {
   readonly #options: FairLimiterOptions;
   /** The revocation callbacks of each client's slots, oldest first. */
-  readonly #taken = new Map<string, Set<() => void>>();
+  readonly #slots = new Map<string, Set<() => void>>();
   #count = 0;
 
   constructor(options: FairLimiterOptions) {
@@ -27,45 +27,45 @@ export class FairLimiter {
    * Acquires a slot and returns an idempotent release function, or undefined if no slot is available. The callback is
    * called if the slot is revoked.
    */
-  acquire(client: string, giveUp: () => void): (() => void) | undefined {
-    const own = this.#taken.get(client)?.size ?? 0;
-    if (own >= this.#options.perClientMax) return undefined;
-    if (this.#count >= this.#options.totalMax && !this.#makeRoom(own)) return undefined;
-    const slots = this.#taken.get(client) ?? new Set();
-    this.#taken.set(client, slots);
-    const end = (): void => giveUp(); // Wrapped so that each slot has a distinct function, even if the callback is shared.
-    slots.add(end);
+  acquire(client: string, onRevoke: () => void): (() => void) | undefined {
+    const held = this.#slots.get(client)?.size ?? 0;
+    if (held >= this.#options.perClientMax) return undefined;
+    if (this.#count >= this.#options.totalMax && !this.#evictFor(held)) return undefined;
+    const slots = this.#slots.get(client) ?? new Set();
+    this.#slots.set(client, slots);
+    const revoke = (): void => onRevoke(); // Wrapped so that each slot has a distinct function, even if the callback is shared.
+    slots.add(revoke);
     this.#count += 1;
-    return () => this.#release(client, end);
+    return () => this.#release(client, revoke);
   }
 
   /** Revokes all slots. */
   clear(): void {
-    for (const [client, slots] of this.#taken) for (const end of slots) this.#end(client, end);
+    for (const [client, slots] of this.#slots) for (const revoke of slots) this.#revoke(client, revoke);
   }
 
   /**
    * Evicts a slot for the requesting client. A client with no slots always succeeds; otherwise the eviction must make
    * the shares more equal.
    */
-  #makeRoom(own: number): boolean {
-    let [most, busiest] = [own === 0 ? 0 : own + 1, ""];
-    for (const [client, { size }] of this.#taken) if (size > most) [most, busiest] = [size, client];
-    const [oldest] = this.#taken.get(busiest) ?? [];
+  #evictFor(held: number): boolean {
+    let [largest, busiest] = [held === 0 ? 0 : held + 1, ""];
+    for (const [client, { size }] of this.#slots) if (size > largest) [largest, busiest] = [size, client];
+    const [oldest] = this.#slots.get(busiest) ?? [];
     if (oldest === undefined) return false;
-    this.#end(busiest, oldest);
+    this.#revoke(busiest, oldest);
     return true;
   }
 
-  #end(client: string, end: () => void): void {
-    this.#release(client, end);
-    end();
+  #revoke(client: string, revoke: () => void): void {
+    this.#release(client, revoke);
+    revoke();
   }
 
-  #release(client: string, end: () => void): void {
-    const slots = this.#taken.get(client);
-    if (slots?.delete(end) !== true) return;
+  #release(client: string, revoke: () => void): void {
+    const slots = this.#slots.get(client);
+    if (slots?.delete(revoke) !== true) return;
     this.#count -= 1;
-    if (slots.size === 0) this.#taken.delete(client);
+    if (slots.size === 0) this.#slots.delete(client);
   }
 }

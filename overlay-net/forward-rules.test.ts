@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { forwardingChange, forwardingRemoval } from "./forward-rules.ts";
+import { planForwardRules, planForwardRulesRemoval } from "./forward-rules.ts";
 
 const accepts = [
   "-A SKEIN-FORWARD -i mesh0 -j ACCEPT",
@@ -15,7 +15,7 @@ const own = ["-N SKEIN-FORWARD", ...accepts];
 /** Applies the change as iptables-restore does, and returns the FORWARD chain. */
 function forwardAfter(rules: readonly string[]): readonly string[] {
   const forward = rules.filter((rule) => rule.startsWith("-A FORWARD ")).map((rule) => rule.slice(11));
-  for (const line of (forwardingChange(rules) ?? "").split("\n")) {
+  for (const line of (planForwardRules(rules) ?? "").split("\n")) {
     const [, verb, at, rule = ""] = /^-([DI]) FORWARD (?:(\d+) )?(.*)$/.exec(line) ?? [];
     if (verb === "D") forward.splice(forward.indexOf(rule), 1);
     if (verb === "I") forward.splice(Number(at) - 1, 0, rule);
@@ -26,11 +26,11 @@ function forwardAfter(rules: readonly string[]): readonly string[] {
 test("accepts Skein's packets right after the administrator's rules", () => {
   const rules = [...docker, dockers, "-A FORWARD -j REJECT"];
   expect(forwardAfter(rules)).toEqual(["-j DOCKER-USER", "-j SKEIN-FORWARD", "-j DOCKER-FORWARD", "-j REJECT"]);
-  expect(forwardingChange(rules)).toContain([":SKEIN-FORWARD - [0:0]", ...accepts].join("\n"));
+  expect(planForwardRules(rules)).toContain([":SKEIN-FORWARD - [0:0]", ...accepts].join("\n"));
 });
 
 test("changes nothing when the rules are already correct", () => {
-  expect(forwardingChange([...docker, ours, dockers, ...own])).toBeUndefined();
+  expect(planForwardRules([...docker, ours, dockers, ...own])).toBeUndefined();
 });
 
 test("moves Skein's jump back after DOCKER-USER when the engine inserts its rules first", () => {
@@ -48,11 +48,11 @@ test("restores the jump to DOCKER-USER after a flush", () => {
 
 test("accepts default bridge traffic only while Docker's rules are missing", () => {
   const bridge = "-A SKEIN-FORWARD -i docker0 ! -o br-+ -j ACCEPT";
-  expect(forwardingChange([...docker, ours, ...own])).toContain(bridge);
-  const filled = (forwardingChange([...docker, ours, ...own]) ?? "").split("\n");
+  expect(planForwardRules([...docker, ours, ...own])).toContain(bridge);
+  const filled = (planForwardRules([...docker, ours, ...own]) ?? "").split("\n");
   const served = filled.filter((line) => line.startsWith("-A SKEIN-FORWARD "));
-  expect(forwardingChange([...docker, ours, ...served])).toBeUndefined();
-  expect(forwardingChange([...docker, ours, dockers, ...served])).not.toContain("docker0");
+  expect(planForwardRules([...docker, ours, ...served])).toBeUndefined();
+  expect(planForwardRules([...docker, ours, dockers, ...served])).not.toContain("docker0");
 });
 
 test("overrides only the policy when Docker's chains do not exist", () => {
@@ -60,20 +60,20 @@ test("overrides only the policy when Docker's chains do not exist", () => {
     "-s 192.0.2.1/32 -j DROP",
     "-j SKEIN-FORWARD",
   ]);
-  expect(forwardingChange(["-P INPUT DROP", "-P FORWARD ACCEPT"])).toBeUndefined();
+  expect(planForwardRules(["-P INPUT DROP", "-P FORWARD ACCEPT"])).toBeUndefined();
 });
 
 test("removes rules that an older version left in DOCKER-USER", () => {
   const former = "-A DOCKER-USER -m devgroup --src-group 0x4d -j ACCEPT";
   const users = "-A DOCKER-USER -i mesh0 -s 192.0.2.1/32 -j ACCEPT";
   const rules = [...docker, ours, ...own, former, users];
-  expect(forwardingChange(rules)).toContain("\n-D DOCKER-USER -m devgroup --src-group 0x4d -j ACCEPT\n");
-  expect(forwardingChange(rules)).not.toContain("192.0.2.1");
-  expect(forwardingRemoval(rules)).toContain("\n-D DOCKER-USER -m devgroup --src-group 0x4d -j ACCEPT\n");
+  expect(planForwardRules(rules)).toContain("\n-D DOCKER-USER -m devgroup --src-group 0x4d -j ACCEPT\n");
+  expect(planForwardRules(rules)).not.toContain("192.0.2.1");
+  expect(planForwardRulesRemoval(rules)).toContain("\n-D DOCKER-USER -m devgroup --src-group 0x4d -j ACCEPT\n");
 });
 
 test("keeps other programs' rules on removal", () => {
   const lines = ["*filter", "-D FORWARD -j SKEIN-FORWARD", "-F SKEIN-FORWARD", "-X SKEIN-FORWARD", "COMMIT", ""];
-  expect(forwardingRemoval([...docker, ours, ...own])).toBe(lines.join("\n"));
-  expect(forwardingRemoval(docker)).toBeUndefined();
+  expect(planForwardRulesRemoval([...docker, ours, ...own])).toBe(lines.join("\n"));
+  expect(planForwardRulesRemoval(docker)).toBeUndefined();
 });

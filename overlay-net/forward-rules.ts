@@ -31,49 +31,50 @@ const [jump, userJump] = [`-A FORWARD -j ${chain}`, `-A FORWARD -j ${userChain}`
  * Returns the `iptables-restore --noflush` input that makes the filter table forward Skein's packets, or undefined if
  * it already does. `rules` is the output of `iptables -S`.
  */
-export function forwardingChange(rules: readonly string[], family: IpFamily = 4): string | undefined {
+export function planForwardRules(rules: readonly string[], family: IpFamily = 4): string | undefined {
   const forward = rules.filter((rule) => rule.startsWith("-A FORWARD "));
-  const others = forward.filter((rule) => rule !== jump);
-  const isOpen = rules.includes("-P FORWARD ACCEPT") && others.length === 0;
+  const otherRules = forward.filter((rule) => rule !== jump);
+  const isOpen = rules.includes("-P FORWARD ACCEPT") && otherRules.length === 0;
   const hasUserChain = rules.includes(`-N ${userChain}`);
   // A flush removes the jump to DOCKER-USER, but that chain may still contain the administrator's drop rules.
-  const isUserSkipped = hasUserChain && !others.includes(userJump);
-  const wanted = isUserSkipped ? [userJump, ...others] : others;
+  const isUserSkipped = hasUserChain && !otherRules.includes(userJump);
+  const target = isUserSkipped ? [userJump, ...otherRules] : otherRules;
   // Without Docker's chains, all rules belong to the administrator, so only the policy is overridden.
-  const at = hasUserChain ? wanted.lastIndexOf(userJump) + 1 : wanted.length;
-  const isPlaced = isOpen || (!isUserSkipped && forward.length === others.length + 1 && forward[at] === jump);
-  const isDockerFlushed = family === 4 && hasUserChain && !others.some((rule) => /docker0|DOCKER-FORWARD/.test(rule));
+  const at = hasUserChain ? target.lastIndexOf(userJump) + 1 : target.length;
+  const isPlaced = isOpen || (!isUserSkipped && forward.length === otherRules.length + 1 && forward[at] === jump);
+  const isDockerFlushed =
+    family === 4 && hasUserChain && !otherRules.some((rule) => /docker0|DOCKER-FORWARD/.test(rule));
   const content = [...accepts, ...(isDockerFlushed ? bridgeAccepts : [])].map((rule) => `-A ${chain} ${rule}`);
-  const own = rules.filter((rule) => rule.startsWith(`-A ${chain} `));
-  const isFilled = isOpen || own.join("\n") === content.join("\n");
-  const former = formerRules(rules);
-  if (isPlaced && isFilled && former.length === 0) return undefined;
-  return restore([
+  const current = rules.filter((rule) => rule.startsWith(`-A ${chain} `));
+  const isFilled = isOpen || current.join("\n") === content.join("\n");
+  const legacy = findLegacyRules(rules);
+  if (isPlaced && isFilled && legacy.length === 0) return undefined;
+  return toRestoreInput([
     `:${chain} - [0:0]`, // Creates or flushes the chain.
     ...content,
-    ...forward.filter((rule) => rule === jump).map(deletion),
+    ...forward.filter((rule) => rule === jump).map(toDeleteRule),
     ...(isUserSkipped ? [`-I FORWARD 1 -j ${userChain}`] : []),
     `-I FORWARD ${at + 1} -j ${chain}`,
-    ...former.map(deletion),
+    ...legacy.map(toDeleteRule),
   ]);
 }
 
 /** Returns the `iptables-restore --noflush` input that removes all of Skein's rules, or undefined if there are none. */
-export function forwardingRemoval(rules: readonly string[]): string | undefined {
-  const gone = [...rules.filter((rule) => rule === jump), ...formerRules(rules)].map(deletion);
+export function planForwardRulesRemoval(rules: readonly string[]): string | undefined {
+  const deletions = [...rules.filter((rule) => rule === jump), ...findLegacyRules(rules)].map(toDeleteRule);
   const chains = rules.includes(`-N ${chain}`) ? [`-F ${chain}`, `-X ${chain}`] : [];
-  return gone.length + chains.length === 0 ? undefined : restore([...gone, ...chains]);
+  return deletions.length + chains.length === 0 ? undefined : toRestoreInput([...deletions, ...chains]);
 }
 
 /** Older versions of Skein put their accept rules in DOCKER-USER. */
-function formerRules(rules: readonly string[]): readonly string[] {
+function findLegacyRules(rules: readonly string[]): readonly string[] {
   return rules.filter((rule) => accepts.some((accept) => rule === `-A ${userChain} ${accept}`));
 }
 
-function deletion(rule: string): string {
+function toDeleteRule(rule: string): string {
   return rule.replace(/^-A/, "-D");
 }
 
-function restore(lines: readonly string[]): string {
+function toRestoreInput(lines: readonly string[]): string {
   return ["*filter", ...lines, "COMMIT", ""].join("\n");
 }

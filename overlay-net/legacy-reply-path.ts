@@ -1,6 +1,6 @@
 import type { IpFamily } from "../base/ip/address.ts";
 import { formatAddress, parseSubnet } from "../base/ip/ipv4.ts";
-import { nextHop6 } from "./dual-stack.ts";
+import { getNextHop6 } from "./dual-stack.ts";
 import { linkNames } from "./link-name.ts";
 import type { KernelChange, MarkRule } from "./netlink/change.ts";
 import type { RuleRow } from "./netlink/observed.ts";
@@ -21,12 +21,12 @@ const table = 5_077;
 const rule: MarkRule = { priority: 5_077, mark: replyMarkBits.tag, mask: replyMarkBits.tagMask, table };
 
 /** The placeholder neighbour's address. No node has index 0. */
-export function legacyHop(meshPool: string, family: IpFamily): string {
-  return family === 4 ? formatAddress(parseSubnet(meshPool).base) : nextHop6(0);
+export function getLegacyHop(meshPool: string, family: IpFamily): string {
+  return family === 4 ? formatAddress(parseSubnet(meshPool).base) : getNextHop6(0);
 }
 
 /** Returns the changes that remove the rule, its route and the neighbour. Returns no changes if the rule is absent. */
-export function legacyRoutingRemoval(
+export function planLegacyRoutingRemoval(
   rules: readonly RuleRow[],
   meshPool: string | undefined,
   family: IpFamily,
@@ -34,7 +34,7 @@ export function legacyRoutingRemoval(
   if (!hasRule(rules, rule)) return [];
   const ruleRemoval: KernelChange = { do: "deleteRule", ...rule, family };
   if (meshPool === undefined) return [ruleRemoval];
-  const [link, via] = [linkNames.mesh, legacyHop(meshPool, family)];
+  const [link, via] = [linkNames.mesh, getLegacyHop(meshPool, family)];
   return [
     ruleRemoval,
     { do: "deleteRoute", to: "default", via, link, table },

@@ -1,4 +1,4 @@
-import { type Script, script, word } from "./script.ts";
+import { type Script, script, token } from "./script.ts";
 
 /** The names of the interfaces that Skein creates. A restarted skeind recognises them by their prefixes. Linux allows 15 characters. */
 export const linkNames = {
@@ -25,25 +25,25 @@ export const gatewayGroup = 77;
  * Returns the MAC address of an overlay's bridge on a node. Like all MACs here, it is locally administered. It is set
  * explicitly, because a bridge loses its neighbour entries when it inherits a port's MAC.
  */
-export function bridgeMac(vni: number, slice: number): Script {
+export function getBridgeMac(vni: number, slice: number): Script {
   // Node indexes up to 255 use the prefix 02:ff. Higher indexes use 06 followed by the index's high byte.
   const [first, second] = slice < 256 ? [0x02, 0xff] : [0x06, slice >>> 8];
-  return mac(first, second, vni >>> 16, vni >>> 8, vni, slice);
+  return formatMac(first, second, vni >>> 16, vni >>> 8, vni, slice);
 }
 
-export function meshMac(slice: number): Script {
-  return mac(0x02, 0xee, 0, 0, slice >>> 8, slice);
+export function getMeshMac(slice: number): Script {
+  return formatMac(0x02, 0xee, 0, 0, slice >>> 8, slice);
 }
 
-export function gatewayMac(slice: number): Script {
-  return mac(0x02, 0xfe, 0, 0, slice >>> 8, slice);
+export function getGatewayMac(slice: number): Script {
+  return formatMac(0x02, 0xfe, 0, 0, slice >>> 8, slice);
 }
 
 /** Returns the MAC address of the overlay namespace's host-facing interface. */
-export function exitMac(slice: number): Script {
-  return mac(0x02, 0xfd, 0, 0, slice >>> 8, slice);
+export function getUplinkMac(slice: number): Script {
+  return formatMac(0x02, 0xfd, 0, 0, slice >>> 8, slice);
 }
 
-function mac(...bytes: readonly number[]): Script {
-  return word.mac(bytes.map((byte) => (byte & 255).toString(16).padStart(2, "0")).join(":"));
+function formatMac(...bytes: readonly number[]): Script {
+  return token.mac(bytes.map((byte) => (byte & 255).toString(16).padStart(2, "0")).join(":"));
 }

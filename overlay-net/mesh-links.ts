@@ -1,14 +1,14 @@
 import { isMeshEncrypted } from "../model/network/encryption.ts";
-import type { Desired } from "./desired.ts";
-import { linkNames, meshMac } from "./link-name.ts";
+import type { DesiredDataPlane } from "./desired.ts";
+import { getMeshMac, linkNames } from "./link-name.ts";
 import type { KernelChange } from "./netlink/change.ts";
 import type { Link, RouteRow, RuleRow } from "./netlink/observed.ts";
 import type { Peer, PeerLinks } from "./peer-table.ts";
-import { type ObservedReplyRouting, replyRoutingSetup, replyRulesRemoval } from "./reply-routes.ts";
-import { isSlice, sliceGateway, sliceSubnet } from "./slice.ts";
+import { type ObservedReplyRouting, planReplyRouting, planReplyRulesRemoval } from "./reply-routes.ts";
+import { getNodeGateway, getNodeSubnet, isNodeSubnet } from "./slice.ts";
 import { meshVni } from "./vni.ts";
-import { isVxlan, resized, type Vxlan } from "./vxlan.ts";
-import { vxlanEnd, vxlanSource } from "./wireguard.ts";
+import { isVxlan, planMtuChange, type Vxlan } from "./vxlan.ts";
+import { getVxlanEndpoint, getVxlanSource } from "./wireguard.ts";
 
 export const meshLinks: PeerLinks = { vxlan: linkNames.mesh };
 
@@ -23,19 +23,19 @@ export interface ObservedMesh extends ObservedReplyRouting {
 const mainTable = 254;
 
 /** Extracts the mesh state from the host namespace's links, routes and rules. */
-export function observedMesh(
+export function observeMesh(
   links: readonly Link[],
   routes: readonly RouteRow[],
   rules: readonly RuleRow[],
 ): ObservedMesh {
   const link = links.find(({ name }) => name === linkNames.mesh);
-  const through = link === undefined ? [] : routes.filter((route) => route.link === link.index);
+  const meshRoutes = link === undefined ? [] : routes.filter((route) => route.link === link.index);
   return {
     link,
-    routes: through.filter(({ table }) => table === mainTable),
+    routes: meshRoutes.filter(({ table }) => table === mainTable),
     blackholes: routes.filter(({ isBlackhole }) => isBlackhole),
     rules,
-    replyRoutes: through.filter(({ table }) => table !== mainTable),
+    replyRoutes: meshRoutes.filter(({ table }) => table !== mainTable),
   };
 }
 
@@ -43,56 +43,67 @@ export function observedMesh(
  * Returns the host namespace changes that create any missing mesh state: mesh0, its address, the routes to other nodes'
  * subnets, and reply routing.
  */
-export function meshSetup({ self, peers }: Desired, mtu: number, observed: ObservedMesh): readonly KernelChange[] {
+export function planMeshSetup(
+  { self, peers }: DesiredDataPlane,
+  mtu: number,
+  observed: ObservedMesh,
+): readonly KernelChange[] {
   const link = linkNames.mesh;
-  const wanted: Vxlan = { vni: meshVni, mtu, local: vxlanSource(self, isMeshEncrypted(self)), port: self.dataPathPort };
-  const isRight = isVxlan(observed.link, wanted) && observed.link?.mac === meshMac(self.slice);
-  const routes = isRight ? observed.routes : [];
-  const replyRoutes = isRight ? observed.replyRoutes : [];
-  const slices = peers.map((peer) => ({
+  const settings: Vxlan = {
+    vni: meshVni,
+    mtu,
+    local: getVxlanSource(self, isMeshEncrypted(self)),
+    port: self.dataPathPort,
+  };
+  const isConfigured = isVxlan(observed.link, settings) && observed.link?.mac === getMeshMac(self.slice);
+  const routes = isConfigured ? observed.routes : [];
+  const replyRoutes = isConfigured ? observed.replyRoutes : [];
+  const peerSubnets = peers.map((peer) => ({
     slice: peer.slice,
-    to: sliceSubnet(self.meshPool, peer.slice),
-    via: sliceGateway(self.meshPool, peer.slice),
+    to: getNodeSubnet(self.meshPool, peer.slice),
+    via: getNodeGateway(self.meshPool, peer.slice),
   }));
   const known = new Map(routes.map(({ to, via }) => [to, via]));
-  const subnets = new Set(slices.map(({ to }) => to));
-  const gone = routes.filter(({ to }) => !subnets.has(to));
-  const own = sliceSubnet(self.meshPool, self.slice);
-  const stale = observed.blackholes.filter(({ to }) => isSlice(to, self.meshPool) && to !== own);
+  const subnets = new Set(peerSubnets.map(({ to }) => to));
+  const obsolete = routes.filter(({ to }) => !subnets.has(to));
+  const localSubnet = getNodeSubnet(self.meshPool, self.slice);
+  const stale = observed.blackholes.filter(({ to }) => isNodeSubnet(to, self.meshPool) && to !== localSubnet);
   const newLink: readonly KernelChange[] = [
-    { do: "addVxlan", link, mac: meshMac(self.slice), ...wanted },
-    { do: "addAddress", link, address: `${sliceGateway(self.meshPool, self.slice)}/32` },
+    { do: "addVxlan", link, mac: getMeshMac(self.slice), ...settings },
+    { do: "addAddress", link, address: `${getNodeGateway(self.meshPool, self.slice)}/32` },
   ];
   return [
-    ...(observed.link === undefined || isRight ? [] : [{ do: "deleteLink", link } as const]),
-    ...(isRight ? resized(observed.link, mtu) : newLink),
+    ...(observed.link === undefined || isConfigured ? [] : [{ do: "deleteLink", link } as const]),
+    ...(isConfigured ? planMtuChange(observed.link, mtu) : newLink),
     // The link must be up before routes are added.
-    ...(isRight && observed.link?.isUp ? [] : [{ do: "up", link } as const]),
+    ...(isConfigured && observed.link?.isUp ? [] : [{ do: "up", link } as const]),
     ...stale.map(({ to }) => ({ do: "deleteBlackhole", to }) as const),
     // Packets to unused addresses in this node's mesh subnet must not leave through the default route.
-    ...(observed.blackholes.some(({ to }) => to === own) ? [] : [{ do: "addBlackhole", to: own } as const]),
-    ...gone.map(({ to }) => ({ do: "deleteRoute", to, link }) as const),
-    ...slices
+    ...(observed.blackholes.some(({ to }) => to === localSubnet)
+      ? []
+      : [{ do: "addBlackhole", to: localSubnet } as const]),
+    ...obsolete.map(({ to }) => ({ do: "deleteRoute", to, link }) as const),
+    ...peerSubnets
       .filter(({ to, via }) => known.get(to) !== via)
       .map(({ to, via }) => ({ do: "replaceRoute", to, via, link }) as const),
-    ...replyRoutingSetup(slices, { rules: observed.rules, replyRoutes }, 4),
+    ...planReplyRouting(peerSubnets, { rules: observed.rules, replyRoutes }, 4),
   ];
 }
 
 /** The other nodes as neighbours on mesh0. */
-export function meshPeers({ self, peers }: Desired): readonly Peer[] {
+export function getMeshPeers({ self, peers }: DesiredDataPlane): readonly Peer[] {
   return peers.map((peer) => ({
-    address: sliceGateway(self.meshPool, peer.slice),
-    mac: meshMac(peer.slice),
-    tunnel: vxlanEnd(peer, isMeshEncrypted(self)),
+    address: getNodeGateway(self.meshPool, peer.slice),
+    mac: getMeshMac(peer.slice),
+    tunnel: getVxlanEndpoint(peer, isMeshEncrypted(self)),
   }));
 }
 
 /** Returns the changes that remove the mesh, including state that outlives mesh0. */
-export function meshRemoval(observed: ObservedMesh, meshPool: string | undefined): readonly KernelChange[] {
-  const blackholes = observed.blackholes.filter(({ to }) => meshPool !== undefined && isSlice(to, meshPool));
+export function planMeshRemoval(observed: ObservedMesh, meshPool: string | undefined): readonly KernelChange[] {
+  const blackholes = observed.blackholes.filter(({ to }) => meshPool !== undefined && isNodeSubnet(to, meshPool));
   return [
-    ...replyRulesRemoval(observed.rules, 4),
+    ...planReplyRulesRemoval(observed.rules, 4),
     ...blackholes.map(({ to }) => ({ do: "deleteBlackhole", to }) as const),
     ...(observed.link === undefined ? [] : [{ do: "deleteLink", link: linkNames.mesh } as const]),
   ];

@@ -1,5 +1,5 @@
 import { gatewayGroup, linkNames } from "./link-name.ts";
-import { type Script, script, word } from "./script.ts";
+import { type Script, script, token } from "./script.ts";
 
 const clamp = script`tcp option maxseg size set rt mtu`;
 
@@ -13,7 +13,7 @@ export const mssClamp: readonly Script[] = [
   script`  tcp flags & syn == 0 accept`,
   ...[script`iif`, script`oif`].flatMap((side) => [
     script`  ${side}name "${linkNames.mesh}" tcp flags syn ${clamp}`,
-    script`  ${side}group ${word.number(gatewayGroup)} tcp flags syn ${clamp}`,
+    script`  ${side}group ${token.number(gatewayGroup)} tcp flags syn ${clamp}`,
   ]),
   script`}`,
 ];

@@ -1,8 +1,8 @@
 import type { SelfItem } from "../model/task/assignment.ts";
-import { meshMac } from "./link-name.ts";
-import { addressBytes, macBytes } from "./netlink/address.ts";
-import { bigEndian16, concatenated, viewOf } from "./netlink/wire.ts";
-import { unusedAddress } from "./reachability.ts";
+import { getMeshMac } from "./link-name.ts";
+import { encodeAddress, encodeMac } from "./netlink/address.ts";
+import { bigEndian16, concatBytes, toDataView } from "./netlink/wire.ts";
+import { getProbeAddress } from "./reachability.ts";
 import { meshVni } from "./vni.ts";
 
 /*
@@ -24,28 +24,30 @@ export interface Probe {
 const [tcp, syn, headerLength] = [6, 2, 20];
 
 /** The UDP payload of a probe whose inner packet is padded to `innerSize` bytes. */
-export function probePacket(
+export function encodeProbe(
   self: Pick<SelfItem, "meshPool" | "slice">,
   { slice, size, nonce }: Probe,
   innerSize: number,
 ): Uint8Array {
-  const ends = concatenated([self.slice, slice].map((one) => addressBytes(unusedAddress(self.meshPool, one))));
-  const ip = Uint8Array.of(0x45, 0, 0, 2 * headerLength, 0, 0, 0, 0, 64, tcp, 0, 0, ...ends);
-  viewOf(ip).setUint16(10, checksum(ip));
+  const addresses = concatBytes(
+    [self.slice, slice].map((index) => encodeAddress(getProbeAddress(self.meshPool, index))),
+  );
+  const ip = Uint8Array.of(0x45, 0, 0, 2 * headerLength, 0, 0, 0, 0, 64, tcp, 0, 0, ...addresses);
+  toDataView(ip).setUint16(10, checksum(ip));
   const segment = new Uint8Array(headerLength);
   segment.set([...bigEndian16(size), ...bigEndian16(slice)]);
-  viewOf(segment).setUint32(4, nonce);
+  toDataView(segment).setUint32(4, nonce);
   segment.set([0x50, syn], 12);
-  viewOf(segment).setUint16(16, checksum(Uint8Array.of(...ends, 0, tcp, 0, headerLength, ...segment)));
+  toDataView(segment).setUint16(16, checksum(Uint8Array.of(...addresses, 0, tcp, 0, headerLength, ...segment)));
   const vxlan = Uint8Array.of(8, 0, 0, 0, 0, ...bigEndian16(meshVni), 0);
-  const ethernet = [macBytes(meshMac(slice)), macBytes(meshMac(self.slice)), bigEndian16(0x0800)];
-  return concatenated([vxlan, ...ethernet, ip, segment, new Uint8Array(innerSize - 2 * headerLength)]);
+  const ethernet = [encodeMac(getMeshMac(slice)), encodeMac(getMeshMac(self.slice)), bigEndian16(0x0800)];
+  return concatBytes([vxlan, ...ethernet, ip, segment, new Uint8Array(innerSize - 2 * headerLength)]);
 }
 
 /** Parses the probe fields from an IPv4 response packet. Returns undefined if it is not TCP. */
-export function answeredProbe(packet: Uint8Array): Probe | undefined {
+export function parseProbeResponse(packet: Uint8Array): Probe | undefined {
   if (packet.length < 2 * headerLength || packet[9] !== tcp) return undefined;
-  const segment = viewOf(packet.subarray(headerLength));
+  const segment = toDataView(packet.subarray(headerLength));
   return { slice: segment.getUint16(0), size: segment.getUint16(2), nonce: segment.getUint32(8) - 1 };
 }
 

@@ -1,15 +1,15 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { Inquiry, NameserverMemory, type Verdict } from "./nameserver-order.ts";
+import { type DnsOutcome, NameserverHealth, QueryScheduler } from "./nameserver-order.ts";
 
-type Servers = Readonly<Record<string, readonly [afterMs: number, verdict: Verdict] | undefined>>;
-const patienceMs = 3_800;
+type Servers = Readonly<Record<string, readonly [afterMs: number, verdict: DnsOutcome] | undefined>>;
+const timeoutMs = 3_800;
 
 /** Simulates one query with a fake clock. Returns when each nameserver was queried, and the outcome. */
-function play(servers: Servers, memory = new NameserverMemory(), start = 0) {
-  const inquiry = new Inquiry(Object.keys(servers), memory);
+function simulateQuery(servers: Servers, memory = new NameserverHealth(), start = 0) {
+  const inquiry = new QueryScheduler(Object.keys(servers), memory);
   const asked: Record<string, number> = {};
-  const verdicts: Record<string, Verdict> = {};
+  const verdicts: Record<string, DnsOutcome> = {};
   let now = start;
   for (;;) {
     const step = inquiry.next(now);
@@ -21,12 +21,12 @@ function play(servers: Servers, memory = new NameserverMemory(), start = 0) {
         : [{ server, at: start + at + reply[0], verdict: reply[1] }];
     });
     const next = replies.sort((left, right) => left.at - right.at)[0];
-    const wakeAt = Math.min(step.wakeInMs === undefined ? Infinity : now + step.wakeInMs, start + patienceMs);
-    if (step.isOver || (now === start + patienceMs && (next?.at ?? Infinity) > now)) break;
+    const wakeAt = Math.min(step.wakeInMs === undefined ? Infinity : now + step.wakeInMs, start + timeoutMs);
+    if (step.isOver || (now === start + timeoutMs && (next?.at ?? Infinity) > now)) break;
     now = Math.min(wakeAt, next?.at ?? Infinity);
     if (next?.at === now) {
       verdicts[next.server] = next.verdict;
-      inquiry.note(next.server, next.verdict, now);
+      inquiry.recordOutcome(next.server, next.verdict, now);
     }
   }
   inquiry.end(now);
@@ -36,7 +36,7 @@ function play(servers: Servers, memory = new NameserverMemory(), start = 0) {
 }
 
 describe("nameserver selection", () => {
-  test.each<[string, Servers, ReturnType<typeof play>]>([
+  test.each<[string, Servers, ReturnType<typeof simulateQuery>]>([
     [
       "asks nobody else if the first answers",
       { a: [20, "answer"], b: [1, "answer"] },
@@ -75,16 +75,16 @@ describe("nameserver selection", () => {
     [
       "ends with the client's patience",
       { a: undefined, b: undefined },
-      { asked: { a: 0, b: 1_000 }, best: undefined, tookMs: patienceMs },
+      { asked: { a: 0, b: 1_000 }, best: undefined, tookMs: timeoutMs },
     ],
     ["ends at once if there is no nameserver", {}, { asked: {}, best: undefined, tookMs: 0 }],
   ])("%s", (_, servers, course) => {
-    expect(play(servers)).toEqual(course);
+    expect(simulateQuery(servers)).toEqual(course);
   });
 
   test("terminates, queries no server twice, and finds any answer that a fast nameserver has", () => {
     const reply = fc.option(
-      fc.tuple(fc.integer({ min: 0, max: 5_000 }), fc.constantFrom<Verdict>("answer", "denial", "failure")),
+      fc.tuple(fc.integer({ min: 0, max: 5_000 }), fc.constantFrom<DnsOutcome>("answer", "denial", "failure")),
     );
     const world = fc
       .array(reply, { maxLength: 4 })
@@ -92,8 +92,8 @@ describe("nameserver selection", () => {
     fc.assert(
       fc.property(fc.array(world, { minLength: 1, maxLength: 6 }), (worlds) => {
         for (const servers of worlds) {
-          const { best, tookMs } = play(servers);
-          expect(tookMs).toBeLessThanOrEqual(patienceMs);
+          const { best, tookMs } = simulateQuery(servers);
+          expect(tookMs).toBeLessThanOrEqual(timeoutMs);
           const isKnown = Object.values(servers).some((one) => one?.[1] === "answer" && one[0] < 500);
           expect(isKnown && best !== "answer").toBe(false);
         }
@@ -106,28 +106,28 @@ describe("nameserver health", () => {
   const dead: Servers = { a: undefined, b: [5, "answer"] };
 
   test("deprioritizes a nameserver for a minute after others answered three queries first", () => {
-    const memory = new NameserverMemory();
-    const took = [0, 2_000, 4_000, 6_000, 64_000, 66_000].map((start) => play(dead, memory, start).tookMs);
+    const memory = new NameserverHealth();
+    const took = [0, 2_000, 4_000, 6_000, 64_000, 66_000].map((start) => simulateQuery(dead, memory, start).tookMs);
     expect(took).toEqual([1_005, 1_005, 1_005, 5, 5, 1_005]);
   });
 
   test("does not penalize a nameserver for a single slow query", () => {
-    const memory = new NameserverMemory();
+    const memory = new NameserverHealth();
     for (let round = 0; round < 5; round += 1) {
-      expect(play({ a: [2_000, "answer"], b: [5, "answer"] }, memory).tookMs).toBe(1_005);
-      expect(play({ a: [20, "answer"], b: [5, "answer"] }, memory).asked).toEqual({ a: 0 });
+      expect(simulateQuery({ a: [2_000, "answer"], b: [5, "answer"] }, memory).tookMs).toBe(1_005);
+      expect(simulateQuery({ a: [20, "answer"], b: [5, "answer"] }, memory).asked).toEqual({ a: 0 });
     }
   });
 
   test("delays NXDOMAIN for an unresponsive nameserver only once", () => {
-    const memory = new NameserverMemory();
+    const memory = new NameserverHealth();
     const denied: Servers = { a: undefined, b: [5, "denial"] };
-    expect([0, 5_000, 10_000].map((start) => play(denied, memory, start).tookMs)).toEqual([patienceMs, 5, 5]);
+    expect([0, 5_000, 10_000].map((start) => simulateQuery(denied, memory, start).tookMs)).toEqual([timeoutMs, 5, 5]);
   });
 
   test("penalizes no nameserver when none responds", () => {
-    const memory = new NameserverMemory();
-    for (let count = 0; count < 5; count += 1) play({ a: undefined, b: undefined }, memory);
-    expect(["a", "b"].some((server) => memory.isSlow(server, patienceMs))).toBe(false);
+    const memory = new NameserverHealth();
+    for (let count = 0; count < 5; count += 1) simulateQuery({ a: undefined, b: undefined }, memory);
+    expect(["a", "b"].some((server) => memory.isSlow(server, timeoutMs))).toBe(false);
   });
 });

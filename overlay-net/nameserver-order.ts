@@ -2,31 +2,31 @@
  * The outcome of a nameserver's response. After a failure or a denial (NXDOMAIN), another nameserver may still resolve
  * the name.
  */
-export type Verdict = "answer" | "denial" | "failure";
+export type DnsOutcome = "answer" | "denial" | "failure";
 
 /**
  * The nameservers to query now, and when to check again if no response arrives. `isOver` means that no pending response
  * is worth waiting for.
  */
-export interface Step {
+export interface QueryStep {
   readonly ask: readonly string[];
   readonly wakeInMs: number | undefined;
   readonly isOver: boolean;
 }
 
 /** How long to wait for one nameserver before also querying the next. Recursive resolution rarely takes longer. */
-const aloneMs = 1_000;
+const hedgeDelayMs = 1_000;
 /** After NXDOMAIN, how long to wait for nameservers listed later in resolv.conf to return an answer. */
-const objectionMs = 1_000;
+const nxdomainGraceMs = 1_000;
 /**
  * A nameserver is slow after `overtakenMax` consecutive queries that other servers answered first, and silent after one
  * query without a response for `silentMs`.
  */
-const marks = { lateMs: 500, overtakenMax: 3, silentMs: 2_500 } as const;
+const thresholds = { lateMs: 500, overtakenMax: 3, silentMs: 2_500 } as const;
 /** How long a nameserver stays penalized. It is then treated normally again, because it may have recovered. */
-const markedMs = 60_000;
+const penaltyMs = 60_000;
 
-interface Mark {
+interface Penalty {
   readonly overtaken: number;
   readonly isSilent: boolean;
   readonly until: number;
@@ -35,126 +35,128 @@ interface Mark {
 /**
  * Tracks which nameservers fail to respond to queries that other nameservers answer. Times are monotonic milliseconds.
  */
-export class NameserverMemory {
-  readonly #marks = new Map<string, Mark>();
+export class NameserverHealth {
+  readonly #penalties = new Map<string, Penalty>();
 
   isSlow(server: string, now: number): boolean {
-    const mark = this.#markOf(server, now);
-    return mark !== undefined && (mark.isSilent || mark.overtaken >= marks.overtakenMax);
+    const penalty = this.#getPenalty(server, now);
+    return penalty !== undefined && (penalty.isSilent || penalty.overtaken >= thresholds.overtakenMax);
   }
 
   isSilent(server: string, now: number): boolean {
-    return this.#markOf(server, now)?.isSilent === true;
+    return this.#getPenalty(server, now)?.isSilent === true;
   }
 
   /** Records that the nameserver responded promptly. */
   clear(server: string): void {
-    this.#marks.delete(server);
+    this.#penalties.delete(server);
   }
 
   /** Records that another nameserver responded while this one had been pending for `waitedMs`. */
   overtaken(server: string, waitedMs: number, now: number): void {
-    const before = this.#markOf(server, now);
-    this.#marks.set(server, {
+    const before = this.#getPenalty(server, now);
+    this.#penalties.set(server, {
       overtaken: (before?.overtaken ?? 0) + 1,
-      isSilent: before?.isSilent === true || waitedMs >= marks.silentMs,
-      until: now + markedMs,
+      isSilent: before?.isSilent === true || waitedMs >= thresholds.silentMs,
+      until: now + penaltyMs,
     });
   }
 
   /** Forgets nameservers that are no longer in use. */
   keepOnly(servers: readonly string[]): void {
-    for (const server of this.#marks.keys()) if (!servers.includes(server)) this.#marks.delete(server);
+    for (const server of this.#penalties.keys()) if (!servers.includes(server)) this.#penalties.delete(server);
   }
 
-  #markOf(server: string, now: number): Mark | undefined {
-    const mark = this.#marks.get(server);
-    return mark !== undefined && now < mark.until ? mark : undefined;
+  #getPenalty(server: string, now: number): Penalty | undefined {
+    const penalty = this.#penalties.get(server);
+    return penalty !== undefined && now < penalty.until ? penalty : undefined;
   }
 }
 
 interface Attempt {
   readonly server: string;
-  askedAt?: number;
-  verdict?: Verdict;
+  sentAt?: number;
+  outcome?: DnsOutcome;
 }
 
 /**
  * Schedules one query across the nameservers. The next server is queried when the previous servers fail, or in parallel
  * when they are slow. The first answer wins. NXDOMAIN is final once no remaining server could override it.
  */
-export class Inquiry {
+export class QueryScheduler {
   /** In resolv.conf order. */
   readonly #attempts: readonly Attempt[];
-  readonly #memory: NameserverMemory;
-  #lastAskedAt = 0;
+  readonly #health: NameserverHealth;
+  #lastSentAt = 0;
   #denial: { readonly at: number; readonly index: number } | undefined;
 
-  constructor(servers: readonly string[], memory: NameserverMemory) {
+  constructor(servers: readonly string[], health: NameserverHealth) {
     this.#attempts = servers.map((server) => ({ server }));
-    this.#memory = memory;
+    this.#health = health;
   }
 
-  next(now: number): Step {
-    if (this.#attempts.some(({ verdict }) => verdict === "answer"))
+  next(now: number): QueryStep {
+    if (this.#attempts.some(({ outcome }) => outcome === "answer"))
       return { ask: [], wakeInMs: undefined, isOver: true };
     const ask: string[] = [];
-    for (let one = this.#due(now); one !== undefined; one = this.#due(now)) {
-      one.askedAt = now;
-      this.#lastAskedAt = now;
-      ask.push(one.server);
+    for (let candidate = this.#findDue(now); candidate !== undefined; candidate = this.#findDue(now)) {
+      candidate.sentAt = now;
+      this.#lastSentAt = now;
+      ask.push(candidate.server);
     }
-    const awaited = this.#attempts.filter((one) => isPending(one) && this.#mayKnowBetter(one, now));
+    const awaited = this.#attempts.filter(
+      (candidate) => isPending(candidate) && this.#mayOverrideDenial(candidate, now),
+    );
     return { ask, wakeInMs: this.#wakeInMs(now), isOver: awaited.length === 0 };
   }
 
-  note(server: string, verdict: Verdict, now: number): void {
-    const index = this.#attempts.findIndex((one) => one.server === server);
+  recordOutcome(server: string, outcome: DnsOutcome, now: number): void {
+    const index = this.#attempts.findIndex((candidate) => candidate.server === server);
     const attempt = this.#attempts[index];
-    if (attempt?.askedAt === undefined) return;
-    attempt.verdict = verdict;
-    if (now - attempt.askedAt < aloneMs) this.#memory.clear(server);
-    if (verdict === "denial") this.#denial ??= { at: now, index };
+    if (attempt?.sentAt === undefined) return;
+    attempt.outcome = outcome;
+    if (now - attempt.sentAt < hedgeDelayMs) this.#health.clear(server);
+    if (outcome === "denial") this.#denial ??= { at: now, index };
   }
 
   /** Call this once when the query finishes, regardless of the outcome. */
   end(now: number): void {
     // If no server responded, this host's connection is more likely at fault than every nameserver.
-    if (!this.#attempts.some(({ verdict }) => verdict === "answer" || verdict === "denial")) return;
-    for (const { server, askedAt = now, verdict } of this.#attempts) {
-      if (verdict === undefined && now - askedAt >= marks.lateMs) this.#memory.overtaken(server, now - askedAt, now);
+    if (!this.#attempts.some(({ outcome }) => outcome === "answer" || outcome === "denial")) return;
+    for (const { server, sentAt = now, outcome } of this.#attempts) {
+      if (outcome === undefined && now - sentAt >= thresholds.lateMs) this.#health.overtaken(server, now - sentAt, now);
     }
   }
 
   /** Returns the next nameserver to query, if one is due. Fast servers come first, then resolv.conf order applies. */
-  #due(now: number): Attempt | undefined {
-    const left = this.#attempts.filter((one) => one.askedAt === undefined);
-    if (this.#denial !== undefined) return left.find((one) => this.#mayKnowBetter(one, now));
-    const isTime = !this.#attempts.some(isPending) || now - this.#lastAskedAt >= aloneMs;
-    return isTime ? (left.find(({ server }) => !this.#memory.isSlow(server, now)) ?? left[0]) : undefined;
+  #findDue(now: number): Attempt | undefined {
+    const remaining = this.#attempts.filter((candidate) => candidate.sentAt === undefined);
+    if (this.#denial !== undefined) return remaining.find((candidate) => this.#mayOverrideDenial(candidate, now));
+    const isTime = !this.#attempts.some(isPending) || now - this.#lastSentAt >= hedgeDelayMs;
+    return isTime ? (remaining.find(({ server }) => !this.#health.isSlow(server, now)) ?? remaining[0]) : undefined;
   }
 
   /**
    * Returns whether to wait for this server despite an NXDOMAIN. Servers listed earlier may be the only ones that
    * resolve internal names, so they get the full timeout.
    */
-  #mayKnowBetter({ server }: Attempt, now: number): boolean {
+  #mayOverrideDenial({ server }: Attempt, now: number): boolean {
     if (this.#denial === undefined) return true;
-    if (this.#memory.isSilent(server, now)) return false;
-    const isEarlier = this.#attempts.findIndex((one) => one.server === server) < this.#denial.index;
-    return isEarlier || (now - this.#denial.at < objectionMs && !this.#memory.isSlow(server, now));
+    if (this.#health.isSilent(server, now)) return false;
+    const isEarlier = this.#attempts.findIndex((candidate) => candidate.server === server) < this.#denial.index;
+    return isEarlier || (now - this.#denial.at < nxdomainGraceMs && !this.#health.isSlow(server, now));
   }
 
   #wakeInMs(now: number): number | undefined {
     if (this.#denial !== undefined) {
-      const left = this.#denial.at + objectionMs - now;
-      return left > 0 ? left : undefined;
+      const remaining = this.#denial.at + nxdomainGraceMs - now;
+      return remaining > 0 ? remaining : undefined;
     }
-    const isAnyLeft = this.#attempts.some(({ askedAt }) => askedAt === undefined);
-    return isAnyLeft ? this.#lastAskedAt + aloneMs - now : undefined;
+    const isAnyLeft = this.#attempts.some(({ sentAt }) => sentAt === undefined);
+    return isAnyLeft ? this.#lastSentAt + hedgeDelayMs - now : undefined;
   }
 }
 
-function isPending({ askedAt, verdict }: Attempt): boolean {
-  return askedAt !== undefined && verdict === undefined;
+function isPending({ sentAt, outcome }: Attempt): boolean {
+  return sentAt !== undefined && outcome === undefined;
 }

@@ -1,11 +1,11 @@
 import { macOf } from "../base/ip/ipv4.ts";
 import type { DesiredNetwork, RemoteEndpoint } from "./desired.ts";
-import { bridgeMac, linkNames } from "./link-name.ts";
+import { getBridgeMac, linkNames } from "./link-name.ts";
 import type { KernelChange } from "./netlink/change.ts";
 import type { Link } from "./netlink/observed.ts";
 import type { Peer, PeerLinks } from "./peer-table.ts";
-import { isVxlan, resized, type Vxlan } from "./vxlan.ts";
-import { type VxlanSender, vxlanSource } from "./wireguard.ts";
+import { isVxlan, planMtuChange, type Vxlan } from "./vxlan.ts";
+import { getVxlanSource, type VxlanSender } from "./wireguard.ts";
 
 export const overlayLinks: PeerLinks = { vxlan: linkNames.vxlan, bridge: linkNames.bridge };
 
@@ -26,22 +26,22 @@ export interface OverlaySetup {
  * Returns the changes that repair an overlay's namespace, given its current links. All lists are empty if nothing is
  * wrong.
  */
-export function overlaySetup(
+export function planOverlaySetup(
   network: Pick<DesiredNetwork, "vni" | "mtu" | "isEncrypted">,
   self: VxlanSender,
   { namespace, links }: { readonly namespace: string; readonly links: readonly Link[] },
 ): OverlaySetup {
   const { bridge, vxlan } = linkNames;
-  const wanted: Vxlan = {
+  const settings: Vxlan = {
     vni: network.vni,
     mtu: network.mtu,
-    local: vxlanSource(self, network.isEncrypted),
+    local: getVxlanSource(self, network.isEncrypted),
     port: self.dataPathPort,
   };
   const current = links.find((link) => link.name === vxlan);
   const currentBridge = links.find((link) => link.name === bridge);
-  const isRight = isVxlan(current, wanted);
-  const mac = bridgeMac(network.vni, self.slice);
+  const isConfigured = isVxlan(current, settings);
+  const mac = getBridgeMac(network.vni, self.slice);
   const newBridge: readonly KernelChange[] = [
     { do: "up", link: "lo" },
     { do: "addBridge", link: bridge, mac, mtu: network.mtu },
@@ -49,12 +49,12 @@ export function overlaySetup(
   ];
   return {
     before: [
-      ...(currentBridge === undefined ? newBridge : resized(currentBridge, network.mtu)),
-      ...(current === undefined || isRight ? [] : [{ do: "deleteLink", link: vxlan } as const]),
+      ...(currentBridge === undefined ? newBridge : planMtuChange(currentBridge, network.mtu)),
+      ...(current === undefined || isConfigured ? [] : [{ do: "deleteLink", link: vxlan } as const]),
     ],
-    host: isRight ? [] : [{ do: "addVxlan", link: vxlan, namespace, ...wanted }],
-    after: isRight
-      ? resized(current, network.mtu)
+    host: isConfigured ? [] : [{ do: "addVxlan", link: vxlan, namespace, ...settings }],
+    after: isConfigured
+      ? planMtuChange(current, network.mtu)
       : [
           { do: "up", link: vxlan, master: bridge },
           { do: "suppressPort", link: vxlan },
@@ -63,7 +63,7 @@ export function overlaySetup(
 }
 
 /** The tasks on other nodes, as peers of the overlay's VXLAN. */
-export function overlayPeers(remotes: readonly RemoteEndpoint[]): readonly Peer[] {
+export function getOverlayPeers(remotes: readonly RemoteEndpoint[]): readonly Peer[] {
   return remotes.flatMap(({ address, ipv6Address, dataPathAddress }) => {
     const peer = { address, mac: macOf(address), tunnel: dataPathAddress };
     return ipv6Address === undefined ? peer : [peer, { ...peer, address: ipv6Address }];

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { probedPeers, searchMtu, sharedMtu } from "./path-mtu.ts";
+import { getClusterMtu, searchMtu, selectProbePeers } from "./path-mtu.ts";
 
 function found(arrives: (size: number) => boolean, most: number, before?: number) {
   const search = searchMtu(most, before);
@@ -34,10 +34,10 @@ test("does not mistake an unresponsive peer or 33% packet loss for a low MTU", (
 });
 
 test("uses the smallest MTU on all nodes, unless a node is too old to support that", () => {
-  expect(sharedMtu(9_000, [{ pathMtu: 1_500 }, { pathMtu: 1_420 }])).toBe(1_420);
-  expect(sharedMtu(1_400, [{ pathMtu: 1_500 }, { pathMtu: Number.NaN }])).toBe(1_400);
-  expect(sharedMtu(1_500, [{ pathMtu: 1 }])).toBe(576);
-  expect(sharedMtu(1_500, [{ pathMtu: 1_420 }, {}])).toBeUndefined();
+  expect(getClusterMtu(9_000, [{ pathMtu: 1_500 }, { pathMtu: 1_420 }])).toBe(1_420);
+  expect(getClusterMtu(1_400, [{ pathMtu: 1_500 }, { pathMtu: Number.NaN }])).toBe(1_400);
+  expect(getClusterMtu(1_500, [{ pathMtu: 1 }])).toBe(576);
+  expect(getClusterMtu(1_500, [{ pathMtu: 1_420 }, {}])).toBeUndefined();
 });
 
 test.each([
@@ -45,6 +45,6 @@ test.each([
   [300, 16],
 ])("with %i nodes, each node probes %i peers and every node is probed", (length, count) => {
   const nodes = Array.from({ length }, (_, at) => ({ slice: at + 1 }));
-  const probed = nodes.flatMap(({ slice }) => probedPeers(slice, nodes));
+  const probed = nodes.flatMap(({ slice }) => selectProbePeers(slice, nodes));
   expect([probed.length, new Set(probed).size]).toEqual([length * count, length]);
 });

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { overlayLinks, overlayPeers, overlaySetup } from "./overlay-links.ts";
-import { observedTable, type PeerTable, peerChange, tableOf } from "./peer-table.ts";
+import { getOverlayPeers, overlayLinks, planOverlaySetup } from "./overlay-links.ts";
+import { buildPeerTable, diffPeerTable, observePeerTable, type PeerTable } from "./peer-table.ts";
 
 const nothing: PeerTable = { neighbours: new Map(), tunnels: new Map(), bridged: new Set() };
 const [one, other] = [
@@ -10,7 +10,7 @@ const [one, other] = [
 ];
 
 test("adds a bridge neighbour entry and two VXLAN forwarding entries for a remote task", () => {
-  expect(peerChange(nothing, [one], overlayLinks)).toEqual([
+  expect(diffPeerTable(nothing, [one], overlayLinks)).toEqual([
     { do: "replaceNeighbour", link: "br0", address: one.address, mac: one.mac },
     { do: "replaceTunnel", link: "vx0", mac: one.mac, to: one.tunnel },
     { do: "replaceForwarding", link: "vx0", mac: one.mac },
@@ -18,8 +18,8 @@ test("adds a bridge neighbour entry and two VXLAN forwarding entries for a remot
 });
 
 test("updates moved peers, removes departed peers and leaves unchanged peers alone", () => {
-  const before = tableOf([one, other], overlayLinks);
-  expect(peerChange(before, [{ ...one, tunnel: "192.0.2.9" }], overlayLinks)).toEqual([
+  const before = buildPeerTable([one, other], overlayLinks);
+  expect(diffPeerTable(before, [{ ...one, tunnel: "192.0.2.9" }], overlayLinks)).toEqual([
     { do: "deleteNeighbour", link: "br0", address: other.address },
     { do: "deleteTunnel", link: "vx0", mac: other.mac, to: other.tunnel },
     { do: "deleteForwarding", link: "vx0", mac: other.mac },
@@ -28,8 +28,10 @@ test("updates moved peers, removes departed peers and leaves unchanged peers alo
 });
 
 test("repairs a partial entry by adding only the missing part", () => {
-  const observed = { ...tableOf([one], overlayLinks), bridged: new Set<string>() };
-  expect(peerChange(observed, [one], overlayLinks)).toEqual([{ do: "replaceForwarding", link: "vx0", mac: one.mac }]);
+  const observed = { ...buildPeerTable([one], overlayLinks), bridged: new Set<string>() };
+  expect(diffPeerTable(observed, [one], overlayLinks)).toEqual([
+    { do: "replaceForwarding", link: "vx0", mac: one.mac },
+  ]);
 });
 
 test("converges in one step from any initial state", () => {
@@ -42,10 +44,18 @@ test("converges in one step from any initial state", () => {
   );
   fc.assert(
     fc.property(remotes, remotes, (before, after) => {
-      const change = peerChange(tableOf(overlayPeers(before), overlayLinks), overlayPeers(after), overlayLinks);
+      const change = diffPeerTable(
+        buildPeerTable(getOverlayPeers(before), overlayLinks),
+        getOverlayPeers(after),
+        overlayLinks,
+      );
       const same = JSON.stringify(before) === JSON.stringify(after);
       expect(same && change.length > 0).toBe(false);
-      const again = peerChange(tableOf(overlayPeers(after), overlayLinks), overlayPeers(after), overlayLinks);
+      const again = diffPeerTable(
+        buildPeerTable(getOverlayPeers(after), overlayLinks),
+        getOverlayPeers(after),
+        overlayLinks,
+      );
       expect(again).toEqual([]);
     }),
   );
@@ -68,7 +78,9 @@ test("ignores entries that the kernel created", () => {
     { ...neighbour, address: "10.0.1.9", mac: "02:42:0a:00:01:09" }, // A local task, learned through ARP.
   ];
   const links = [bridge, vxlan, port].flatMap((link) => link ?? []);
-  expect(observedTable({ links, neighbours, forwarding }, overlayLinks)).toEqual(tableOf([one], overlayLinks));
+  expect(observePeerTable({ links, neighbours, forwarding }, overlayLinks)).toEqual(
+    buildPeerTable([one], overlayLinks),
+  );
 });
 
 test("sets up an overlay once, and recreates its VXLAN when the node's address changes", () => {
@@ -81,9 +93,9 @@ test("sets up an overlay once, and recreates its VXLAN when the node's address c
     meshPool: "10.200.0.0/16",
     dataPathPort: 4_789,
     wantedRole: "worker",
-  } as unknown as Parameters<typeof overlaySetup>[1]; // Cast because ids are branded types.
+  } as unknown as Parameters<typeof planOverlaySetup>[1]; // Cast because ids are branded types.
   const shape = { vni: 4_097, mtu: 1_450 };
-  const fresh = overlaySetup(shape, self, { namespace: "/x/n-app", links: [] });
+  const fresh = planOverlaySetup(shape, self, { namespace: "/x/n-app", links: [] });
   expect(fresh.before[1]).toEqual({ do: "addBridge", link: "br0", mac: "02:ff:00:10:01:03", mtu: 1_450 });
   const vxlan = { vni: 4_097, local: "192.0.2.1", port: 4_789 };
   expect(fresh.host).toEqual([{ do: "addVxlan", link: "vx0", mtu: 1_450, namespace: "/x/n-app", ...vxlan }]);
@@ -92,8 +104,8 @@ test("sets up an overlay once, and recreates its VXLAN when the node's address c
     { ...link, name: "br0" },
     { ...link, name: "vx0", vxlan },
   ];
-  expect(overlaySetup(shape, self, { namespace: "/x/n-app", links })).toEqual({ before: [], host: [], after: [] });
-  const moved = overlaySetup(shape, { ...self, dataPathAddress: "192.0.2.9" }, { namespace: "/x/n-app", links });
+  expect(planOverlaySetup(shape, self, { namespace: "/x/n-app", links })).toEqual({ before: [], host: [], after: [] });
+  const moved = planOverlaySetup(shape, { ...self, dataPathAddress: "192.0.2.9" }, { namespace: "/x/n-app", links });
   expect(moved.before).toEqual([{ do: "deleteLink", link: "vx0" }]);
   expect(moved.host).toHaveLength(1);
 });

@@ -29,28 +29,30 @@ export interface PeerLinks {
 }
 
 /** Returns the changes that reconcile the observed tables with the desired peers. Only existing entries are deleted. */
-export function peerChange(observed: PeerTable, wanted: readonly Peer[], links: PeerLinks): readonly KernelChange[] {
-  const next = tableOf(wanted, links);
+export function diffPeerTable(observed: PeerTable, peers: readonly Peer[], links: PeerLinks): readonly KernelChange[] {
+  const next = buildPeerTable(peers, links);
   const link = links.vxlan;
   const neighbourLink = links.bridge ?? links.vxlan;
-  const tunnelGone = [...observed.tunnels].filter(([mac]) => !next.tunnels.has(mac));
-  const bridgedGone = [...observed.bridged].filter((mac) => !next.bridged.has(mac));
-  const neighboursGone = [...observed.neighbours.keys()].filter((address) => !next.neighbours.has(address));
-  const tunnelNew = [...next.tunnels].filter(([mac, tunnel]) => observed.tunnels.get(mac) !== tunnel);
-  const bridgedNew = [...next.bridged].filter((mac) => !observed.bridged.has(mac));
-  const neighboursNew = [...next.neighbours].filter(([address, mac]) => observed.neighbours.get(address) !== mac);
+  const removedTunnels = [...observed.tunnels].filter(([mac]) => !next.tunnels.has(mac));
+  const removedBridged = [...observed.bridged].filter((mac) => !next.bridged.has(mac));
+  const removedNeighbours = [...observed.neighbours.keys()].filter((address) => !next.neighbours.has(address));
+  const addedTunnels = [...next.tunnels].filter(([mac, tunnel]) => observed.tunnels.get(mac) !== tunnel);
+  const addedBridged = [...next.bridged].filter((mac) => !observed.bridged.has(mac));
+  const addedNeighbours = [...next.neighbours].filter(([address, mac]) => observed.neighbours.get(address) !== mac);
   return [
-    ...neighboursGone.map((address) => ({ do: "deleteNeighbour", link: neighbourLink, address }) as const),
-    ...tunnelGone.map(([mac, to]) => ({ do: "deleteTunnel", link, mac, to }) as const),
-    ...bridgedGone.map((mac) => ({ do: "deleteForwarding", link, mac }) as const),
-    ...neighboursNew.map(([address, mac]) => ({ do: "replaceNeighbour", link: neighbourLink, address, mac }) as const),
-    ...tunnelNew.map(([mac, to]) => ({ do: "replaceTunnel", link, mac, to }) as const),
-    ...bridgedNew.map((mac) => ({ do: "replaceForwarding", link, mac }) as const),
+    ...removedNeighbours.map((address) => ({ do: "deleteNeighbour", link: neighbourLink, address }) as const),
+    ...removedTunnels.map(([mac, to]) => ({ do: "deleteTunnel", link, mac, to }) as const),
+    ...removedBridged.map((mac) => ({ do: "deleteForwarding", link, mac }) as const),
+    ...addedNeighbours.map(
+      ([address, mac]) => ({ do: "replaceNeighbour", link: neighbourLink, address, mac }) as const,
+    ),
+    ...addedTunnels.map(([mac, to]) => ({ do: "replaceTunnel", link, mac, to }) as const),
+    ...addedBridged.map((mac) => ({ do: "replaceForwarding", link, mac }) as const),
   ];
 }
 
 /** The table contents that make exactly these peers reachable. */
-export function tableOf(peers: readonly Peer[], links: PeerLinks): PeerTable {
+export function buildPeerTable(peers: readonly Peer[], links: PeerLinks): PeerTable {
   const tunnelled = peers.flatMap(({ mac, tunnel }) => (tunnel === undefined ? [] : [[mac, tunnel] as const]));
   return {
     neighbours: new Map(peers.map(({ address, mac }) => [address, mac])),
@@ -67,19 +69,21 @@ export interface ObservedPeers {
 }
 
 /** Extracts Skein's entries from the kernel's tables. */
-export function observedTable(
+export function observePeerTable(
   { links, neighbours, forwarding }: ObservedPeers,
   { vxlan, bridge }: PeerLinks,
 ): PeerTable {
   const indexOf = (name: string): number | undefined => links.find((link) => link.name === name)?.index;
-  const [ownIndex, neighbourIndex] = [indexOf(vxlan), indexOf(bridge ?? vxlan)];
-  const own = forwarding.filter(({ link }) => link === ownIndex);
-  const tunnels = own.flatMap(({ mac, address }) => (address === undefined ? [] : [[mac, address] as const]));
+  const [vxlanIndex, neighbourIndex] = [indexOf(vxlan), indexOf(bridge ?? vxlan)];
+  const vxlanEntries = forwarding.filter(({ link }) => link === vxlanIndex);
+  const tunnels = vxlanEntries.flatMap(({ mac, address }) => (address === undefined ? [] : [[mac, address] as const]));
   // Skein's entries are static. The bridge itself adds a permanent one for the VXLAN's own MAC.
-  const bridged = own.filter(({ isOfMaster, isStatic }) => isOfMaster && isStatic);
-  const known = neighbours.filter(({ link, isPermanent }) => link === neighbourIndex && isPermanent);
+  const bridged = vxlanEntries.filter(({ isOfMaster, isStatic }) => isOfMaster && isStatic);
+  const permanent = neighbours.filter(({ link, isPermanent }) => link === neighbourIndex && isPermanent);
   return {
-    neighbours: new Map(known.flatMap(({ address, mac }) => (address === undefined ? [] : [[address, mac] as const]))),
+    neighbours: new Map(
+      permanent.flatMap(({ address, mac }) => (address === undefined ? [] : [[address, mac] as const])),
+    ),
     tunnels: new Map(tunnels),
     bridged: new Set(bridged.map(({ mac }) => mac)),
   };

@@ -8,21 +8,21 @@ export interface PluginCall {
  * Parses a packet that contains exactly one simple plugin request, as engines normally send it. Returns undefined for
  * any other HTTP, such as a request split across packets.
  */
-export function callIn(packet: Uint8Array): PluginCall | undefined {
+export function parsePluginCall(packet: Uint8Array): PluginCall | undefined {
   const text = new TextDecoder().decode(packet);
   const end = text.indexOf("\r\n\r\n");
   const head = text.slice(0, end + 2);
   const [, path] = /^POST (\/[\w.]+) HTTP\/1\.1\r\n/.exec(head) ?? [];
-  const [length, ...others] = head.matchAll(/\r\ncontent-length: *(\d+)(?=\r\n)/gi);
-  if (end < 0 || path === undefined || length === undefined || others.length > 0) return undefined;
+  const [length, ...duplicates] = head.matchAll(/\r\ncontent-length: *(\d+)(?=\r\n)/gi);
+  if (end < 0 || path === undefined || length === undefined || duplicates.length > 0) return undefined;
   if (/\r\n(transfer-encoding|expect|upgrade|content-encoding)\s*:/i.test(head)) return undefined;
   // The character count equals the byte count only for ASCII, which is all that the engine sends.
-  const isWhole = text.length === packet.length && text.length === end + 4 + Number(length[1]);
-  return isWhole ? { path, body: text.slice(end + 4) } : undefined;
+  const isComplete = text.length === packet.length && text.length === end + 4 + Number(length[1]);
+  return isComplete ? { path, body: text.slice(end + 4) } : undefined;
 }
 
 /** Encodes an HTTP response that asks the engine to close the connection. */
-export function replyTo(status: 200 | 500, body: string): Uint8Array {
+export function encodePluginResponse(status: 200 | 500, body: string): Uint8Array {
   const content = new TextEncoder().encode(body);
   const head = [
     `HTTP/1.1 ${status} ${status === 200 ? "OK" : "Internal Server Error"}`,

@@ -1,8 +1,8 @@
 import type { MonotonicTime } from "../base/clock.ts";
 import { formatAddress, parseAddress, parseSubnet } from "../base/ip/ipv4.ts";
-import type { Desired, DesiredNetwork } from "./desired.ts";
-import { sliceGateway } from "./slice.ts";
-import { tunnelAddress } from "./wireguard.ts";
+import type { DesiredDataPlane, DesiredNetwork } from "./desired.ts";
+import { getNodeGateway } from "./slice.ts";
+import { getTunnelAddress } from "./wireguard.ts";
 
 /** Liveness probe intervals. */
 const times = {
@@ -17,23 +17,23 @@ const times = {
  * fails, so eight in a row has a probability of two in a million.
  */
 const missesMax = 8;
-const openQuestionsMax = 32;
+const inFlightProbesMax = 32;
 
-interface Watched {
+interface ProbeState {
   dueAt: MonotonicTime;
   misses: number;
-  isAsked: boolean;
+  isInFlight: boolean;
 }
 
 /** Schedules liveness probes and tracks which nodes are unresponsive. Nodes are identified by node index. */
-export class Reachability {
-  readonly #nodes = new Map<number, Watched>();
+export class LivenessTracker {
+  readonly #nodes = new Map<number, ProbeState>();
 
   /** Sets the nodes to watch. A new node is assumed to be responsive and is probed immediately. */
   watch(slices: ReadonlySet<number>, now: MonotonicTime): void {
     for (const slice of this.#nodes.keys()) if (!slices.has(slice)) this.#nodes.delete(slice);
     for (const slice of slices) {
-      if (!this.#nodes.has(slice)) this.#nodes.set(slice, { dueAt: now, misses: 0, isAsked: false });
+      if (!this.#nodes.has(slice)) this.#nodes.set(slice, { dueAt: now, misses: 0, isInFlight: false });
     }
   }
 
@@ -43,18 +43,18 @@ export class Reachability {
 
   /** When the next probe is due. Undefined if that depends on the results of in-flight probes. */
   get wakeAt(): MonotonicTime | undefined {
-    const idle = [...this.#nodes.values()].filter(({ isAsked }) => !isAsked);
-    const isFull = this.#nodes.size - idle.length >= openQuestionsMax;
+    const idle = [...this.#nodes.values()].filter(({ isInFlight }) => !isInFlight);
+    const isFull = this.#nodes.size - idle.length >= inFlightProbesMax;
     return isFull || idle.length === 0 ? undefined : Math.min(...idle.map(({ dueAt }) => dueAt));
   }
 
   /** Returns the nodes to probe now. The caller must report each result with `answered`, `missed` or `failed`. */
-  ask(now: MonotonicTime): readonly number[] {
-    const open = [...this.#nodes.values()].filter(({ isAsked }) => isAsked).length;
+  takeDueProbes(now: MonotonicTime): readonly number[] {
+    const open = [...this.#nodes.values()].filter(({ isInFlight }) => isInFlight).length;
     // Includes nodes that are due soon, so that the process wakes up once for all of them.
-    const due = [...this.#nodes].filter(([, node]) => !node.isAsked && node.dueAt <= now + times.silentMs / 2);
-    const next = due.sort(([, left], [, right]) => left.dueAt - right.dueAt).slice(0, openQuestionsMax - open);
-    for (const [, node] of next) node.isAsked = true;
+    const due = [...this.#nodes].filter(([, node]) => !node.isInFlight && node.dueAt <= now + times.silentMs / 2);
+    const next = due.sort(([, left], [, right]) => left.dueAt - right.dueAt).slice(0, inFlightProbesMax - open);
+    for (const [, node] of next) node.isInFlight = true;
     return next.map(([slice]) => slice);
   }
 
@@ -77,7 +77,7 @@ export class Reachability {
     return Math.max(times.healthyMs, this.#nodes.size * times.healthyMsPerNode);
   }
 
-  #settle(slice: number, change: Partial<Watched>): void {
+  #settle(slice: number, change: Partial<ProbeState>): void {
     const node = this.#nodes.get(slice);
     if (node !== undefined) Object.assign(node, change, { isAsked: false });
   }
@@ -87,17 +87,17 @@ export class Reachability {
  * Returns an address in a node's mesh subnet that is never given to a task. The node's nftables rules (the "dead"
  * chain) reject connections to it, even if skeind is not running.
  */
-export function unusedAddress(meshPool: string, slice: number): string {
-  return formatAddress(parseAddress(sliceGateway(meshPool, slice)) + 254);
+export function getProbeAddress(meshPool: string, slice: number): string {
+  return formatAddress(parseAddress(getNodeGateway(meshPool, slice)) + 254);
 }
 
 /** Returns the indexes of the other nodes that host backends for this node's rules and DNS records. */
-export function slicesInUse(desired: Desired): ReadonlySet<number> {
-  const nodes = nodesOf(desired);
+export function getBackendNodeIndexes(desired: DesiredDataPlane): ReadonlySet<number> {
+  const nodes = createNodeLookups(desired);
   const ports = desired.ports.flatMap(({ backends }) => backends.map(({ address }) => nodes.onMesh(address)));
   const services = [...desired.networks.values()].flatMap((network) => {
-    const sliceOf = nodes.onNetwork(network);
-    return network.services.flatMap(({ backends }) => backends.map(({ address }) => sliceOf(address)));
+    const getNodeIndex = nodes.onNetwork(network);
+    return network.services.flatMap(({ backends }) => backends.map(({ address }) => getNodeIndex(address)));
   });
   return new Set([...ports, ...services].filter((slice) => slice !== undefined));
 }
@@ -106,36 +106,39 @@ export function slicesInUse(desired: Desired): ReadonlySet<number> {
  * Removes the tasks on unresponsive nodes from published ports, virtual IPs and DNS. They are kept if no other task is
  * left, because the fault may be on this node.
  */
-export function withoutSilent(desired: Desired, silent: ReadonlySet<number>): Desired {
+export function withoutUnresponsive(desired: DesiredDataPlane, silent: ReadonlySet<number>): DesiredDataPlane {
   if (silent.size === 0) return desired;
-  const nodes = nodesOf(desired);
+  const nodes = createNodeLookups(desired);
   const networks = [...desired.networks].map(([id, network]) => {
-    const sliceOf = nodes.onNetwork(network);
-    return [id, { ...network, services: network.services.map((service) => heard(service, sliceOf, silent)) }] as const;
+    const getNodeIndex = nodes.onNetwork(network);
+    return [
+      id,
+      { ...network, services: network.services.map((service) => filterBackends(service, getNodeIndex, silent)) },
+    ] as const;
   });
-  const ports = desired.ports.map((port) => heard(port, nodes.onMesh, silent));
+  const ports = desired.ports.map((port) => filterBackends(port, nodes.onMesh, silent));
   return { ...desired, networks: new Map(networks), ports };
 }
 
-type SliceOf = (address: string) => number | undefined;
+type NodeIndexLookup = (address: string) => number | undefined;
 
-function heard<Item extends { readonly backends: readonly { readonly address: string }[] }>(
+function filterBackends<Item extends { readonly backends: readonly { readonly address: string }[] }>(
   item: Item,
-  sliceOf: SliceOf,
+  getNodeIndex: NodeIndexLookup,
   silent: ReadonlySet<number>,
 ): Item {
-  const backends = item.backends.filter(({ address }) => !silent.has(sliceOf(address) ?? 0)); // No node has index 0.
+  const backends = item.backends.filter(({ address }) => !silent.has(getNodeIndex(address) ?? 0)); // No node has index 0.
   return backends.length === 0 || backends.length === item.backends.length ? item : { ...item, backends };
 }
 
 /** Returns functions that map an address to the index of its remote node. They return undefined for local addresses. */
-function nodesOf({ self, peers }: Desired): {
-  readonly onMesh: SliceOf;
-  readonly onNetwork: (network: Pick<DesiredNetwork, "remotes">) => SliceOf;
+function createNodeLookups({ self, peers }: DesiredDataPlane): {
+  readonly onMesh: NodeIndexLookup;
+  readonly onNetwork: (network: Pick<DesiredNetwork, "remotes">) => NodeIndexLookup;
 } {
   const { base } = parseSubnet(self.meshPool);
   const slices = new Map(peers.map(({ dataPathAddress, slice }) => [dataPathAddress, slice]));
-  if (self.encryption !== undefined) for (const { slice } of peers) slices.set(tunnelAddress(slice), slice);
+  if (self.encryption !== undefined) for (const { slice } of peers) slices.set(getTunnelAddress(slice), slice);
   const known = new Set(slices.values());
   return {
     onMesh: (address) => {

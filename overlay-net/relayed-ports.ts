@@ -1,7 +1,7 @@
 import { familyOf } from "../base/ip/address.ts";
 import { contains6, parseAddress6, parseInterface6 } from "../base/ip/ipv6.ts";
 import type { PortItem } from "../model/task/assignment.ts";
-import type { Desired } from "./desired.ts";
+import type { DesiredDataPlane } from "./desired.ts";
 import { isOnMesh6 } from "./dual-stack.ts";
 
 /** A published port on one of this node's IPv6 addresses, where skeind proxies clients to a task over IPv4. */
@@ -13,17 +13,17 @@ export interface RelayedPort extends Pick<PortItem, "protocol" | "publishedPort"
  * Returns the ports that the kernel cannot forward: IPv6 to IPv4-only tasks, and ::1. The relay hides the client's
  * address and bypasses the FORWARD chain, so it is used only if IPv6 was chosen explicitly for the service or the node.
  */
-export function relayedPorts(
-  { self, ports }: Pick<Desired, "self" | "ports">,
-  own: () => readonly string[],
+export function getRelayedPorts(
+  { self, ports }: Pick<DesiredDataPlane, "self" | "ports">,
+  listAddresses: () => readonly string[],
 ): readonly RelayedPort[] {
-  const wanted = ports.filter(({ protocol, ipv6, on = [] }) => {
+  const candidates = ports.filter(({ protocol, ipv6, on = [] }) => {
     const isChosen = ipv6 !== undefined || [self.dataPathAddress, ...on].some((address) => familyOf(address) === 6);
     return isChosen && protocol !== "sctp";
   });
-  if (wanted.length === 0) return [];
-  const addresses = [...new Set(own())].filter((address) => !isOnMesh6(address));
-  return wanted.flatMap((port) => {
+  if (candidates.length === 0) return [];
+  const addresses = [...new Set(listAddresses())].filter((address) => !isOnMesh6(address));
+  return candidates.flatMap((port) => {
     if (port.backends.length === 0) return [];
     return addresses
       .filter((address) => port.ipv6 !== "direct" || address === "::1")

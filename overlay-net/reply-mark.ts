@@ -1,4 +1,4 @@
-import { type Script, script, word } from "./script.ts";
+import { type Script, script, token } from "./script.ts";
 
 /*
  * A connection that arrives over the mesh is marked with its ingress node, and the mark routes the replies back through
@@ -11,8 +11,8 @@ const firstBlock = 0x1c;
 
 const mask = 0xe0000000;
 
-export const replyMarkMask = word.mark(mask);
-export const replyMarkTag = word.mark(tag);
+export const replyMarkMask = token.mark(mask);
+export const replyMarkTag = token.mark(tag);
 /** The bits of a packet's mark that Skein does not use. */
 export const replyMarkRest = script`0x0000ffff`;
 
@@ -20,12 +20,12 @@ export const replyMarkRest = script`0x0000ffff`;
 export const replyMarkBits = { tag, tagMask: mask, nodeMask: 0xffff0000 } as const;
 
 /** Returns the mark for connections that entered through the node with this index. */
-export function nodeMark(slice: number): number {
+export function getNodeMark(slice: number): number {
   const block = (firstBlock + (slice >>> 8)) & 31;
   return tag + block * 0x1000000 + (slice & 255) * 0x10000;
 }
 
-/** Formats `nodeMark` for nft. */
-export function replyMark(slice: number): Script {
-  return word.mark(nodeMark(slice));
+/** Formats `getNodeMark` for nft. */
+export function formatReplyMark(slice: number): Script {
+  return token.mark(getNodeMark(slice));
 }

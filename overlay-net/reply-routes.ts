@@ -2,7 +2,7 @@ import type { IpFamily } from "../base/ip/address.ts";
 import { linkNames } from "./link-name.ts";
 import type { KernelChange, MarkRule } from "./netlink/change.ts";
 import type { RouteRow, RuleRow } from "./netlink/observed.ts";
-import { nodeMark, replyMarkBits } from "./reply-mark.ts";
+import { getNodeMark, replyMarkBits } from "./reply-mark.ts";
 
 /*
  * Policy routing for replies on the routing mesh. A reply carries the mark of the node that the client connected to. Each peer has a routing
@@ -44,23 +44,24 @@ export interface ReplyHop {
 }
 
 /** Returns the changes that route replies to exactly these peers. mesh0 must be up. */
-export function replyRoutingSetup(
+export function planReplyRouting(
   hops: readonly ReplyHop[],
   observed: ObservedReplyRouting,
   family: IpFamily,
 ): readonly KernelChange[] {
   const link = linkNames.mesh;
-  const wanted = new Set(hops.map(({ slice }) => firstTable + slice));
+  const expected = new Set(hops.map(({ slice }) => firstTable + slice));
   const routes = new Map(observed.replyRoutes.filter(isPeerTable).map(({ table, via }) => [table, via]));
-  const ruled = new Set(peerTablesIn(observed.rules));
+  const tablesWithRule = new Set(findPeerTables(observed.rules));
   const changes: KernelChange[] = [];
-  for (const table of ruled) if (!wanted.has(table)) changes.push({ do: "deleteRule", ...peerRule(table), family });
+  for (const table of tablesWithRule)
+    if (!expected.has(table)) changes.push({ do: "deleteRule", ...buildPeerRule(table), family });
   for (const [table, via] of routes)
-    if (!wanted.has(table)) changes.push({ do: "deleteRoute", to: "default", link, table, ...(via && { via }) });
+    if (!expected.has(table)) changes.push({ do: "deleteRoute", to: "default", link, table, ...(via && { via }) });
   for (const { slice, via } of hops) {
     const table = firstTable + slice;
     if (routes.get(table) !== via) changes.push({ do: "replaceRoute", to: "default", via, link, table });
-    if (!ruled.has(table)) changes.push({ do: "addRule", ...peerRule(table), family });
+    if (!tablesWithRule.has(table)) changes.push({ do: "addRule", ...buildPeerRule(table), family });
   }
   for (const rule of [endRule, reversePathRule, skipRule])
     if (!hasRule(observed.rules, rule)) changes.push({ do: "addRule", ...rule, family });
@@ -68,22 +69,24 @@ export function replyRoutingSetup(
 }
 
 /** Returns the changes that remove the rules. The routes disappear when mesh0 is deleted or its IPv6 is disabled. */
-export function replyRulesRemoval(rules: readonly RuleRow[], family: IpFamily): readonly KernelChange[] {
+export function planReplyRulesRemoval(rules: readonly RuleRow[], family: IpFamily): readonly KernelChange[] {
   const fixed = [skipRule, reversePathRule, endRule].filter((rule) => hasRule(rules, rule));
-  return [...fixed, ...peerTablesIn(rules).map(peerRule)].map((rule) => ({ do: "deleteRule", ...rule, family }));
+  return [...fixed, ...findPeerTables(rules).map(buildPeerRule)].map((rule) => ({ do: "deleteRule", ...rule, family }));
 }
 
-export function hasRule(rules: readonly RuleRow[], wanted: MarkRule): boolean {
-  return rules.some(({ priority, mask }) => priority === wanted.priority && mask === wanted.mask);
+export function hasRule(rules: readonly RuleRow[], expected: MarkRule): boolean {
+  return rules.some(({ priority, mask }) => priority === expected.priority && mask === expected.mask);
 }
 
-function peerRule(table: number): MarkRule {
-  return { priority: priorities.peer, mark: nodeMark(table - firstTable), mask: nodeMask, table };
+function buildPeerRule(table: number): MarkRule {
+  return { priority: priorities.peer, mark: getNodeMark(table - firstTable), mask: nodeMask, table };
 }
 
-function peerTablesIn(rules: readonly RuleRow[]): readonly number[] {
-  const own = rules.filter((rule) => rule.priority === priorities.peer && rule.mask === nodeMask && isPeerTable(rule));
-  return own.map(({ table }) => table);
+function findPeerTables(rules: readonly RuleRow[]): readonly number[] {
+  const peerRules = rules.filter(
+    (rule) => rule.priority === priorities.peer && rule.mask === nodeMask && isPeerTable(rule),
+  );
+  return peerRules.map(({ table }) => table);
 }
 
 function isPeerTable({ table }: { readonly table: number }): boolean {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { isSystemdStub, nameserversOf, parseResolvConf } from "./resolv-conf.ts";
+import { isSystemdStub, parseResolvConf, selectNameservers } from "./resolv-conf.ts";
 
 describe("resolv.conf parsing", () => {
   test.each([
@@ -38,7 +38,7 @@ describe("upstream nameservers", () => {
   const fallback = ["192.0.2.8"];
   const isSkeinResolver = (address: string): boolean => address.startsWith("10.200.");
   const choose = (host: string, systemd?: string): readonly string[] =>
-    nameserversOf({
+    selectNameservers({
       host: parseResolvConf(host),
       systemd: systemd === undefined ? undefined : parseResolvConf(systemd),
       isSkeinResolver,

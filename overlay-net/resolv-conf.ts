@@ -29,18 +29,18 @@ export function parseResolvConf(text: string): ResolvConf {
       .trim()
       .split(/\s+/),
   );
-  const valuesOf = (keyword: string): readonly string[][] =>
+  const getValues = (keyword: string): readonly string[][] =>
     lines.flatMap(([first, ...values]) => (first === keyword ? [values] : []));
-  const options = valuesOf("options").flat();
-  const numberOf = (name: string): number | undefined => {
+  const options = getValues("options").flat();
+  const getNumericOption = (name: string): number | undefined => {
     const value = options.findLast((option) => option.startsWith(`${name}:`))?.slice(name.length + 1) ?? "";
     return /^\d+$/.test(value) ? Math.max(1, Number(value)) : undefined;
   };
-  const timeoutS = numberOf("timeout");
+  const timeoutS = getNumericOption("timeout");
   return {
-    nameservers: valuesOf("nameserver").flatMap(([address = ""]) => addressIn(address) ?? []),
+    nameservers: getValues("nameserver").flatMap(([address = ""]) => normalizeAddress(address) ?? []),
     rotate: options.includes("rotate"),
-    attempts: Math.min(numberOf("attempts") ?? defaults.attempts, bounds.attempts),
+    attempts: Math.min(getNumericOption("attempts") ?? defaults.attempts, bounds.attempts),
     timeoutMs: timeoutS === undefined ? defaults.timeoutMs : Math.min(timeoutS, bounds.timeoutS) * 1_000,
   };
 }
@@ -63,7 +63,7 @@ export interface NameserverChoice {
 }
 
 /** Returns the nameservers to query, in order. */
-export function nameserversOf({ host, systemd, isSkeinResolver, fallback }: NameserverChoice): readonly string[] {
+export function selectNameservers({ host, systemd, isSkeinResolver, fallback }: NameserverChoice): readonly string[] {
   const usable = ({ nameservers }: ResolvConf): readonly string[] =>
     [...new Set(nameservers)].filter((address) => !(isIpv4(address) && isSkeinResolver(address))).slice(0, serversMax);
   if (host.nameservers.length === 0) return fallback;
@@ -77,7 +77,7 @@ export function nameserversOf({ host, systemd, isSkeinResolver, fallback }: Name
  * Normalizes an address for use with sockets. Returns undefined for anything else, which a socket would try to resolve
  * as a hostname.
  */
-function addressIn(text: string): string | undefined {
+function normalizeAddress(text: string): string | undefined {
   const [, address = "", zone = ""] = /^([^%]*)(%[^%/]{1,15})?$/.exec(text) ?? [];
   if (!isIpAddress(address) || (zone !== "" && isIpv4(address))) return undefined;
   const mapped = /^::ffff:([\d.]+)$/i.exec(address)?.[1] ?? "";

@@ -1,7 +1,7 @@
-import type { Desired } from "./desired.ts";
+import type { DesiredDataPlane } from "./desired.ts";
 import { gatewayGroup } from "./link-name.ts";
-import { type Script, script, word } from "./script.ts";
-import { sliceGateway } from "./slice.ts";
+import { type Script, script, token } from "./script.ts";
+import { getNodeGateway } from "./slice.ts";
 
 /*
  * Tasks send DNS queries to port 53 of their node's mesh address. The resolver listens on a different port, because on
@@ -19,9 +19,9 @@ import { sliceGateway } from "./slice.ts";
 export const resolverPorts = [61_053, 61_153, 61_253, 61_353, 61_453] as const;
 
 /** The chains of the host's table that redirect tasks' DNS queries to the resolver. */
-export function resolverRules({ self, resolverPort = resolverPorts[0] }: Desired): readonly Script[] {
-  const gateway = word.address(sliceGateway(self.meshPool, self.slice));
-  const [group, port] = [word.number(gatewayGroup), word.port(resolverPort)];
+export function buildResolverRules({ self, resolverPort = resolverPorts[0] }: DesiredDataPlane): readonly Script[] {
+  const gateway = token.address(getNodeGateway(self.meshPool, self.slice));
+  const [group, port] = [token.number(gatewayGroup), token.port(resolverPort)];
   const protocols = [script`udp`, script`tcp`];
   const toResolver = script`iifgroup ${group} ip daddr ${gateway}`;
   return [

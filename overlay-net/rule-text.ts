@@ -1,15 +1,15 @@
 import { familyOf } from "../base/ip/address.ts";
 import { parseAddress } from "../base/ip/ipv4.ts";
 import { parseAddress6 } from "../base/ip/ipv6.ts";
-import { anyAddress, familyWords } from "./family-words.ts";
-import { joined, type Script, script, word } from "./script.ts";
-import { assignShares } from "./share.ts";
+import { familyKeywords, toAddressToken } from "./family-words.ts";
+import { joinScripts, type Script, script, token } from "./script.ts";
+import { assignBuckets } from "./share.ts";
 
 /* Building blocks of all nft scripts. */
 
 /** A script that creates or replaces a table in one transaction. */
 export function replaceTable(table: Script, body: readonly Script[]): Script {
-  return joined([...deleteTable(table), ...defineTable(table, body)], "\n");
+  return joinScripts([...deleteTable(table), ...defineTable(table, body)], "\n");
 }
 
 /** A table definition. nft adds the contents to a table that already exists. */
@@ -23,8 +23,8 @@ export function deleteTable(table: Script): readonly Script[] {
 }
 
 /** Builds the `elements` clause of a set or map. Returns an empty script for an empty list, which nft would reject. */
-export function elements(list: readonly Script[]): Script {
-  return list.length === 0 ? script`` : script`elements = { ${joined(list, ", ")} };`;
+export function formatElements(list: readonly Script[]): Script {
+  return list.length === 0 ? script`` : script`elements = { ${joinScripts(list, ", ")} };`;
 }
 
 export interface Backend {
@@ -37,43 +37,43 @@ export interface Backend {
  * Builds a DNAT statement that balances across a non-empty list of backends. The backend is chosen at random per
  * connection or, if `isSticky`, by the client's address.
  */
-export function balance(backends: readonly Backend[], isSticky = false): Script {
+export function buildDnat(backends: readonly Backend[], isSticky = false): Script {
   const [first, second] = backends;
-  if (first !== undefined && second === undefined) return script`dnat to ${soleTarget(first)}`;
-  const targets = backends.map(targetOf);
-  const { ip } = familyWords[familyOf(first?.address ?? "")];
+  if (first !== undefined && second === undefined) return script`dnat to ${formatSingleTarget(first)}`;
+  const targets = backends.map(formatTarget);
+  const { ip } = familyKeywords[familyOf(first?.address ?? "")];
   // nftables 0.9.8 does not infer that a map's values are an address and a port.
   const dnat = first?.port === undefined ? script`dnat` : script`dnat ${ip} addr . port`;
   if (!isSticky)
-    return script`${dnat} to numgen random mod ${word.number(targets.length)} map { ${numbered(targets)} }`;
-  const shares = stickyShares(backends).map(targetOf);
+    return script`${dnat} to numgen random mod ${token.number(targets.length)} map { ${formatIndexedMap(targets)} }`;
+  const buckets = getStickyBuckets(backends).map(formatTarget);
   // Uses a fixed seed. Otherwise clients would map to different backends on each node and after each rule change.
-  return script`${dnat} to jhash ${ip} saddr mod ${word.number(shares.length)} seed 0x1 map { ${numbered(shares)} }`;
+  return script`${dnat} to jhash ${ip} saddr mod ${token.number(buckets.length)} seed 0x1 map { ${formatIndexedMap(buckets)} }`;
 }
 
 /** Returns the backend for each hash bucket of client addresses. */
-export function stickyShares(backends: readonly Backend[]): readonly Backend[] {
-  return assignShares(backends.map(numberOf)).flatMap((index) => backends[index] ?? []);
+export function getStickyBuckets(backends: readonly Backend[]): readonly Backend[] {
+  return assignBuckets(backends.map(getBackendKey)).flatMap((index) => backends[index] ?? []);
 }
 
-function targetOf({ address, port }: Backend): Script {
-  return port === undefined ? anyAddress(address) : script`${anyAddress(address)} . ${word.port(port)}`;
+function formatTarget({ address, port }: Backend): Script {
+  return port === undefined ? toAddressToken(address) : script`${toAddressToken(address)} . ${token.port(port)}`;
 }
 
-function soleTarget({ address, port }: Backend): Script {
-  if (port === undefined) return anyAddress(address);
-  const host = familyOf(address) === 4 ? word.address(address) : script`[${word.address6(address)}]`;
-  return script`${host}:${word.port(port)}`;
+function formatSingleTarget({ address, port }: Backend): Script {
+  if (port === undefined) return toAddressToken(address);
+  const host = familyOf(address) === 4 ? token.address(address) : script`[${token.address6(address)}]`;
+  return script`${host}:${token.port(port)}`;
 }
 
 /** Returns the low 32 bits of the address, which are unique within a network in both families. */
-function numberOf({ address }: Backend): number {
+function getBackendKey({ address }: Backend): number {
   return familyOf(address) === 4 ? parseAddress(address) : Number(parseAddress6(address) & 0xffffffffn);
 }
 
-function numbered(targets: readonly Script[]): Script {
-  return joined(
-    targets.map((target, index) => script`${word.number(index)} : ${target}`),
+function formatIndexedMap(targets: readonly Script[]): Script {
+  return joinScripts(
+    targets.map((target, index) => script`${token.number(index)} : ${target}`),
     ", ",
   );
 }

@@ -1,24 +1,24 @@
 /** Enough buckets to divide clients almost evenly among dozens of backends. Each bucket is an nft map element. */
-const shares = 256;
+const bucketCount = 256;
 
 /**
  * Returns the backend index for each hash bucket of clients. Adding or removing a backend moves only that backend's
  * buckets, and every node computes the same result. This is rendezvous hashing (Thaler and Ravishankar, 1998).
  */
-export function assignShares(backends: readonly number[]): readonly number[] {
-  return Array.from({ length: shares }, (_, share) => ownerOf(share, backends));
+export function assignBuckets(backends: readonly number[]): readonly number[] {
+  return Array.from({ length: bucketCount }, (_, bucket) => pickBackend(bucket, backends));
 }
 
 /** Returns the backend index for one bucket. */
-export function ownerOf(share: number, backends: readonly number[]): number {
-  const salt = mix(share + 1);
+export function pickBackend(bucket: number, backends: readonly number[]): number {
+  const salt = mix(bucket + 1);
   const weights = backends.map((backend) => mix(backend ^ salt));
   return weights.indexOf(Math.max(...weights));
 }
 
 /** Spreads similar numbers over all 32 bits, like the MurmurHash3 finalizer. */
 function mix(value: number): number {
-  const half = Math.imul(value ^ (value >>> 16), 0x85ebca6b);
-  const whole = Math.imul(half ^ (half >>> 13), 0xc2b2ae35);
-  return (whole ^ (whole >>> 16)) >>> 0;
+  const firstRound = Math.imul(value ^ (value >>> 16), 0x85ebca6b);
+  const secondRound = Math.imul(firstRound ^ (firstRound >>> 13), 0xc2b2ae35);
+  return (secondRound ^ (secondRound >>> 16)) >>> 0;
 }

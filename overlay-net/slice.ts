@@ -2,9 +2,9 @@ import { invalid, SkeinError } from "../base/error.ts";
 import { formatAddress, overlaps, parseSubnet } from "../base/ip/ipv4.ts";
 
 /** The exclusive upper bound for node indexes, which must fit in thirteen bits of a connection mark. */
-const slicesEnd = 8_192;
-const blockSlices = 256;
-const blocks = slicesEnd / blockSlices;
+const nodeIndexLimit = 8_192;
+const nodesPerBlock = 256;
+const blocks = nodeIndexLimit / nodesPerBlock;
 
 /**
  * Candidate mesh pools, in order of preference. Each is followed by free space for the mesh to grow into. The last pool
@@ -24,11 +24,11 @@ export function chooseMeshPool(networks: readonly string[]): string {
  * lookups. If no node has left, the result is the lowest free index. Blocks are filled in order. Throws PRECONDITION if
  * no index is free.
  */
-export function allocateSlice(taken: (slice: number) => boolean): number {
+export function allocateNodeIndex(taken: (nodeIndex: number) => boolean): number {
   for (let block = 0; block < blocks; block += 1) {
-    let above = (block + 1) * blockSlices - 1;
+    let above = (block + 1) * nodesPerBlock - 1;
     if (taken(above)) continue; // The block is full or has only gaps, which are used last.
-    let below = block * blockSlices - (block === 0 ? 0 : 1);
+    let below = block * nodesPerBlock - (block === 0 ? 0 : 1);
     while (above - below > 1) {
       const middle = (below + above) >>> 1;
       if (taken(middle)) below = middle;
@@ -36,64 +36,65 @@ export function allocateSlice(taken: (slice: number) => boolean): number {
     }
     return above;
   }
-  return firstFree(taken);
+  return findFirstFree(taken);
 }
 
 /** Throws INVALID unless the number is a valid node index. */
-export function checkSlice(slice: number): void {
-  if (!Number.isInteger(slice) || slice < 1 || slice >= slicesEnd) throw invalid(`${slice} is not a valid node index`);
+export function validateNodeIndex(nodeIndex: number): void {
+  if (!Number.isInteger(nodeIndex) || nodeIndex < 1 || nodeIndex >= nodeIndexLimit)
+    throw invalid(`${nodeIndex} is not a valid node index`);
 }
 
 /** Returns the /16 mesh block of a node index. Block 0 is the pool itself, and block 1 is the next /16. */
-export function blockOf(slice: number): number {
-  return Math.floor(slice / blockSlices);
+export function getMeshBlock(nodeIndex: number): number {
+  return Math.floor(nodeIndex / nodesPerBlock);
 }
 
 /** Returns the blocks after the pool that overlap any of the subnets and therefore cannot be used for nodes. */
-export function foreignBlocks(meshPool: string, subnets: readonly string[]): ReadonlySet<number> {
+export function findConflictingBlocks(meshPool: string, subnets: readonly string[]): ReadonlySet<number> {
   const ranges = subnets.map(parseSubnet);
   const { base } = parseSubnet(meshPool);
   const numbers = Array.from({ length: blocks - 1 }, (_, at) => at + 1);
   const isForeign = (block: number): boolean => {
-    const subnet = { base: base + block * blockSlices * 256, prefix: 16 };
+    const subnet = { base: base + block * nodesPerBlock * 256, prefix: 16 };
     return ranges.some((range) => overlaps(range, subnet));
   };
   return new Set(numbers.filter(isForeign));
 }
 
 /** Returns the pool and the subsequent blocks that contain node subnets. */
-export function blocksInUse(meshPool: string, used: (block: number) => boolean): readonly string[] {
+export function getBlocksInUse(meshPool: string, used: (block: number) => boolean): readonly string[] {
   const numbers = Array.from({ length: blocks }, (_, block) => block).filter((block) => block === 0 || used(block));
-  return numbers.map((block) => blockSubnet(meshPool, block));
+  return numbers.map((block) => getBlockSubnet(meshPool, block));
 }
 
 /** Returns whether a route's destination could be a node's subnet in this mesh. */
-export function isSlice(destination: string, meshPool: string): boolean {
+export function isNodeSubnet(destination: string, meshPool: string): boolean {
   if (!destination.endsWith(".0/24")) return false;
   const offset = parseSubnet(destination).base - parseSubnet(meshPool).base;
-  return offset >= 0 && offset < slicesEnd * 256;
+  return offset >= 0 && offset < nodeIndexLimit * 256;
 }
 
 /**
  * Returns a node's mesh subnet. In the pool 10.200.0.0/16, index 3 is "10.200.3.0/24" and index 259 is "10.201.3.0/24".
  */
-export function sliceSubnet(meshPool: string, slice: number): string {
-  return `${formatAddress(parseSubnet(meshPool).base + slice * 256)}/24`;
+export function getNodeSubnet(meshPool: string, nodeIndex: number): string {
+  return `${formatAddress(parseSubnet(meshPool).base + nodeIndex * 256)}/24`;
 }
 
 /**
  * Returns the first address of a node's mesh subnet. It is the node's mesh address, and the gateway and DNS server for
  * its tasks.
  */
-export function sliceGateway(meshPool: string, slice: number): string {
-  return formatAddress(parseSubnet(meshPool).base + slice * 256 + 1);
+export function getNodeGateway(meshPool: string, nodeIndex: number): string {
+  return formatAddress(parseSubnet(meshPool).base + nodeIndex * 256 + 1);
 }
 
 /**
  * Returns the last byte (2 to 254) of a free mesh address on a node, or undefined if all 253 are in use. The search
  * starts at `nextHost`, which callers advance so that a freed address is not reused immediately.
  */
-export function freeGatewayHost(taken: (host: number) => boolean, nextHost: number): number | undefined {
+export function findFreeMeshHost(taken: (host: number) => boolean, nextHost: number): number | undefined {
   const start = nextHost >= 2 && nextHost <= 254 ? nextHost : 2;
   for (let step = 0; step < 253; step += 1) {
     const host = 2 + ((start - 2 + step) % 253);
@@ -102,14 +103,14 @@ export function freeGatewayHost(taken: (host: number) => boolean, nextHost: numb
   return undefined;
 }
 
-function blockSubnet(meshPool: string, block: number): string {
-  return `${formatAddress(parseSubnet(meshPool).base + block * blockSlices * 256)}/16`;
+function getBlockSubnet(meshPool: string, block: number): string {
+  return `${formatAddress(parseSubnet(meshPool).base + block * nodesPerBlock * 256)}/16`;
 }
 
 /** A linear fallback for when the mesh is almost full and the binary search finds nothing. */
-function firstFree(taken: (slice: number) => boolean): number {
-  for (let slice = 1; slice < slicesEnd; slice += 1) if (!taken(slice)) return slice;
+function findFirstFree(taken: (nodeIndex: number) => boolean): number {
+  for (let nodeIndex = 1; nodeIndex < nodeIndexLimit; nodeIndex += 1) if (!taken(nodeIndex)) return nodeIndex;
   throw new SkeinError("PRECONDITION", {
-    reason: `the routing mesh is full: it supports at most ${slicesEnd - 1} nodes`,
+    reason: `the routing mesh is full: it supports at most ${nodeIndexLimit - 1} nodes`,
   });
 }

@@ -2,7 +2,7 @@ import { bareAddress, contains, formatSubnet, parseAddress, parseInterface, size
 import { linkNames } from "./link-name.ts";
 import type { KernelChange } from "./netlink/change.ts";
 import { replaceTable } from "./rule-text.ts";
-import { joined, type Script, script, word } from "./script.ts";
+import { joinScripts, type Script, script, token } from "./script.ts";
 
 /*
  * All network namespaces of a host share one ARP table, which holds 1,024 dynamic entries by default. On a flat network each container
@@ -13,16 +13,20 @@ import { joined, type Script, script, word } from "./script.ts";
  */
 
 /** Networks with at least this many containers are routed. Fewer containers cannot fill a default ARP table. */
-export const routedFromContainers = 32;
+export const routingThreshold = 32;
 
 /**
  * Returns the routes for a container's interface. Each subnet is split into two halves, which take precedence over the
  * existing subnet route.
  */
-export function containerRoutes(link: string, address: string, gateways: readonly string[]): readonly KernelChange[] {
-  const own = gateways.find((gateway) => contains(parseInterface(gateway), parseAddress(address)));
-  if (own === undefined) return [];
-  const via = bareAddress(own);
+export function planContainerRoutes(
+  link: string,
+  address: string,
+  gateways: readonly string[],
+): readonly KernelChange[] {
+  const ownGateway = gateways.find((gateway) => contains(parseInterface(gateway), parseAddress(address)));
+  if (ownGateway === undefined) return [];
+  const via = bareAddress(ownGateway);
   const halves = gateways.map(parseInterface).flatMap(({ base, prefix }) => {
     const half = { base, prefix: prefix + 1 };
     return prefix >= 30 ? [] : [half, { ...half, base: base + sizeOf(half) }];
@@ -35,9 +39,9 @@ export function containerRoutes(link: string, address: string, gateways: readonl
 }
 
 /** The nft script that exempts routed packets from connection tracking in the overlay's namespace, which sees only one direction. */
-export function untrackedRouting(gateways: readonly string[]): Script {
-  const subnets = joined(
-    gateways.map((gateway) => word.subnet(formatSubnet(parseInterface(gateway)))),
+export function buildNotrackRules(gateways: readonly string[]): Script {
+  const subnets = joinScripts(
+    gateways.map((gateway) => token.subnet(formatSubnet(parseInterface(gateway)))),
     ", ",
   );
   return replaceTable(script`ip skein-routing`, [

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { contains, overlaps, parseAddress, parseSubnet } from "../base/ip/ipv4.ts";
-import { allocateAddress, allocateSubnet, gatewayOf } from "./subnet.ts";
+import { allocateAddress, allocateSubnet, chooseGateway } from "./subnet.ts";
 
 describe("allocateSubnet", () => {
   const pools = ["10.0.0.0/8"];
@@ -62,12 +62,12 @@ describe("allocateSubnet", () => {
 });
 
 test("uses the requested gateway, or else the first address", () => {
-  expect(gatewayOf("10.0.1.0/24")).toBe("10.0.1.1");
-  expect(gatewayOf("10.0.1.0/24", "10.0.1.254")).toBe("10.0.1.254");
-  expect(() => gatewayOf("10.0.1.0/24", "10.0.2.1")).toThrow(
+  expect(chooseGateway("10.0.1.0/24")).toBe("10.0.1.1");
+  expect(chooseGateway("10.0.1.0/24", "10.0.1.254")).toBe("10.0.1.254");
+  expect(() => chooseGateway("10.0.1.0/24", "10.0.2.1")).toThrow(
     "gateway 10.0.2.1 is not a host address in subnet 10.0.1.0/24",
   );
-  expect(() => gatewayOf("10.0.1.0/24", "10.0.1.255")).toThrow("is not a host address in subnet");
+  expect(() => chooseGateway("10.0.1.0/24", "10.0.1.255")).toThrow("is not a host address in subnet");
 });
 
 describe("allocateAddress", () => {

@@ -33,13 +33,13 @@ export interface SubnetRequest {
 
 /** Returns the requested subnet, or else the lowest free subnet in the pools. Throws INVALID or PRECONDITION. */
 export function allocateSubnet({ pools, size, taken, avoided = [], requested }: SubnetRequest): string {
-  const others = taken.map(parseSubnet);
-  if (requested !== undefined) return requestedSubnet(requested, others);
+  const existing = taken.map(parseSubnet);
+  if (requested !== undefined) return validateRequestedSubnet(requested, existing);
   // First avoid the whole /16 around each host subnet, which may be part of a larger network. Then avoid only the host
   // subnets, and finally avoid nothing.
-  for (const apart of [avoided.map(surroundings), avoided.map(parseSubnet), []]) {
+  for (const excluded of [avoided.map(toEnclosing16), avoided.map(parseSubnet), []]) {
     for (const pool of pools.map(parseSubnet)) {
-      const free = firstFree(pool, Math.max(size, pool.prefix), [...others, ...apart]);
+      const free = findFirstFree(pool, Math.max(size, pool.prefix), [...existing, ...excluded]);
       if (free !== undefined) return formatSubnet(free);
     }
   }
@@ -49,18 +49,18 @@ export function allocateSubnet({ pools, size, taken, avoided = [], requested }: 
 }
 
 /** The gateway of a network: the requested address, which must be in the subnet, or else the subnet's first address. */
-export function gatewayOf(subnet: string, requested?: string): string {
+export function chooseGateway(subnet: string, requested?: string): string {
   if (requested === undefined || requested === "") return formatAddress(parseSubnet(subnet).base + 1);
-  return hostIn(subnet, requested, "gateway");
+  return requireHostAddress(subnet, requested, "gateway");
 }
 
 /**
  * Returns the address if it is a valid host address in the subnet, and throws INVALID otherwise. The last argument
  * names the address in the message.
  */
-export function hostIn(subnet: string, address: string, what: string): string {
+export function requireHostAddress(subnet: string, address: string, label: string): string {
   const isAddress = isHost(parseSubnet(subnet), parseAddress(address));
-  if (!isAddress) throw invalid(`${what} ${address} is not a host address in subnet ${subnet}`);
+  if (!isAddress) throw invalid(`${label} ${address} is not a host address in subnet ${subnet}`);
   return address;
 }
 
@@ -107,28 +107,28 @@ export function allocateAddress(request: AddressRequest): AllocatedAddress | und
 const reserved = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3"].map(parseSubnet);
 
 /** The /16 that contains a network. */
-function surroundings(network: string): Subnet {
+function toEnclosing16(network: string): Subnet {
   return parseInterface(`${bareAddress(network)}/16`);
 }
 
-function requestedSubnet(text: string, others: readonly Subnet[]): string {
+function validateRequestedSubnet(text: string, existing: readonly Subnet[]): string {
   const subnet = parseSubnet(text);
   if (subnet.prefix > prefixMax) throw invalid(`subnet ${text} is too small: use /${prefixMax} or larger`);
   if (subnet.prefix < 8) throw invalid(`subnet ${text} is too large: use /8 or smaller`);
-  if (reserved.some((one) => overlaps(one, subnet))) throw invalid(`subnet ${text} is in a reserved address range`);
-  const other = others.find((one) => overlaps(one, subnet));
+  if (reserved.some((range) => overlaps(range, subnet))) throw invalid(`subnet ${text} is in a reserved address range`);
+  const other = existing.find((range) => overlaps(range, subnet));
   if (other !== undefined) {
     throw invalid(`Pool overlaps with other one on this address space: ${text} and ${formatSubnet(other)}`);
   }
   return text;
 }
 
-function firstFree(pool: Subnet, prefix: number, others: readonly Subnet[]): Subnet | undefined {
+function findFirstFree(pool: Subnet, prefix: number, existing: readonly Subnet[]): Subnet | undefined {
   const step = 2 ** (32 - prefix);
   const end = pool.base + sizeOf(pool);
   let { base } = pool;
   // One pass in address order. Comparing each candidate with each of thousands of networks would block the leader for seconds.
-  for (const other of others.toSorted((left, right) => left.base - right.base)) {
+  for (const other of existing.toSorted((left, right) => left.base - right.base)) {
     if (other.base >= base + step) break;
     // Skips the entire overlapping subnet, which may be much larger than the requested size.
     base = Math.max(base, alignUp(other.base + sizeOf(other), step));

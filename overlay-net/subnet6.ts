@@ -25,45 +25,45 @@ export interface Ipv6Request {
 
 /** Returns the requested IPv6 subnet, or else a free /64 from the cluster's prefix. Throws INVALID or PRECONDITION. */
 export function allocateIpv6Pool({ clusterId, config, size, taken }: Ipv6Request): Ipv6Pool {
-  const others = [meshSubnet6, ...taken].map(parseSubnet6);
-  const whole = config.Subnet ? requested(config.Subnet, others) : firstFree(clusterId, others);
-  const subnet = formatSubnet6(whole);
-  const range = config.IPRange ? parseSubnet6(config.IPRange) : whole;
-  if (range.prefix < whole.prefix || !contains6(whole, range.base))
+  const existing = [meshSubnet6, ...taken].map(parseSubnet6);
+  const pool = config.Subnet ? validateRequestedSubnet(config.Subnet, existing) : findFirstFree(clusterId, existing);
+  const subnet = formatSubnet6(pool);
+  const range = config.IPRange ? parseSubnet6(config.IPRange) : pool;
+  if (range.prefix < pool.prefix || !contains6(pool, range.base))
     throw invalid(`IPRange ${config.IPRange} is not inside ${subnet}`);
   if (sizeOf6(range) < size) {
-    const remedy = `use /${128 - Math.ceil(Math.log2(size))} or larger`;
-    throw invalid(`${formatSubnet6(range)} has fewer addresses than the network's IPv4 subnets; ${remedy}`);
+    const hint = `use /${128 - Math.ceil(Math.log2(size))} or larger`;
+    throw invalid(`${formatSubnet6(range)} has fewer addresses than the network's IPv4 subnets; ${hint}`);
   }
-  const host = (address: string, what: string): bigint => {
+  const host = (address: string, label: string): bigint => {
     const number = parseAddress6(address);
-    if (contains6(whole, number) && number !== whole.base) return number;
-    throw invalid(`${what} ${address} is not a host address in subnet ${subnet}`);
+    if (contains6(pool, number) && number !== pool.base) return number;
+    throw invalid(`${label} ${address} is not a host address in subnet ${subnet}`);
   };
   for (const address of Object.values(config.AuxiliaryAddresses ?? {})) host(address, "auxiliary address");
-  const gateway = config.Gateway ? host(config.Gateway, "gateway") : whole.base + 1n;
+  const gateway = config.Gateway ? host(config.Gateway, "gateway") : pool.base + 1n;
   return { subnet, gateway: formatAddress6(gateway), first: formatAddress6(range.base) };
 }
 
 /** Ranges with a special meaning: loopback and embedded IPv4, link-local and site-local, multicast. */
 const reserved = ["::/8", "fe80::/9", "ff00::/8"];
 
-function requested(text: string, others: readonly Subnet6[]): Subnet6 {
+function validateRequestedSubnet(text: string, existing: readonly Subnet6[]): Subnet6 {
   const subnet = parseSubnet6(text);
-  if (reserved.some((one) => overlaps6(parseSubnet6(one), subnet)))
+  if (reserved.some((range) => overlaps6(parseSubnet6(range), subnet)))
     throw invalid(`subnet ${text} is in a reserved address range; use a subnet such as fd00:1::/64`);
-  const other = others.find((one) => overlaps6(one, subnet));
+  const other = existing.find((range) => overlaps6(range, subnet));
   if (other === undefined) return subnet;
   throw invalid(`Pool overlaps with other one on this address space: ${text} and ${formatSubnet6(other)}`);
 }
 
 /** Unique local addresses need forty random bits (RFC 4193), which the cluster's id provides. */
-function firstFree(clusterId: string, others: readonly Subnet6[]): Subnet6 {
+function findFirstFree(clusterId: string, existing: readonly Subnet6[]): Subnet6 {
   const site = new TextEncoder().encode(clusterId).reduce((sum, byte) => (sum * 131n + BigInt(byte)) % 2n ** 40n, 0n);
   const base = (0xfdn << 120n) | (site << 80n);
   for (let number = 1n; number < 0x10000n; number += 1n) {
     const subnet = { base: base | (number << 64n), prefix: 64 };
-    if (!others.some((one) => overlaps6(one, subnet))) return subnet;
+    if (!existing.some((range) => overlaps6(range, subnet))) return subnet;
   }
   const reason = `no free IPv6 subnet is left in ${formatSubnet6({ base, prefix: 48 })}; choose a subnet with --subnet`;
   throw new SkeinError("PRECONDITION", { reason });

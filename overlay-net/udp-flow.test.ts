@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
 import type { PortItem, SelfItem } from "../model/task/assignment.ts";
-import { isStaleInContainer, isStaleOnHost, losesBackend, onlyGains } from "./udp-flow.ts";
+import { isStaleInContainer, isStaleOnHost, onlyAddsBackends, removesBackend } from "./udp-flow.ts";
 
 const self: SelfItem = {
   kind: "self",
@@ -44,8 +44,8 @@ test("considers only flows to virtual IPs inside a container", () => {
 
 test("reports possible stale flows in a container only when a backend is removed", () => {
   const [one, two] = [serviceOf("10.0.1.100", ["10.0.1.10"]), serviceOf("10.0.1.100", ["10.0.1.10", "10.0.1.11"])];
-  expect(losesBackend([one], [two, serviceOf("10.0.1.101", ["10.0.1.12"])])).toBe(false);
-  expect(losesBackend([two], [one])).toBe(true);
+  expect(removesBackend([one], [two, serviceOf("10.0.1.101", ["10.0.1.12"])])).toBe(false);
+  expect(removesBackend([two], [one])).toBe(true);
 });
 
 test.each([
@@ -67,7 +67,7 @@ test.each([
   const addresses = ["10.0.1.10", "10.0.1.11"];
   const services = (list: typeof before) =>
     list.map(([address, count]) => serviceOf(String(address), addresses.slice(0, Number(count))));
-  expect(onlyGains(services(before), services(after))).toBe(expected);
+  expect(onlyAddsBackends(services(before), services(after))).toBe(expected);
 });
 
 function portOf(publishedPort: number, addresses: readonly string[]): PortItem {

@@ -1,7 +1,7 @@
 import { contains, parseAddress, parseSubnet } from "../base/ip/ipv4.ts";
-import type { Desired } from "./desired.ts";
+import type { DesiredDataPlane } from "./desired.ts";
 import { isOnMesh6 } from "./dual-stack.ts";
-import { meshSubnets } from "./host-rules.ts";
+import { getMeshSubnets } from "./host-rules.ts";
 import type { VirtualService } from "./vip-rules.ts";
 
 /**
@@ -22,30 +22,38 @@ export interface UdpFlow {
  * ready. The set holds this host's addresses.
  */
 export function isStaleOnHost(
-  desired: Pick<Desired, "self" | "peers" | "ports">,
-  own: ReadonlySet<string>,
+  desired: Pick<DesiredDataPlane, "self" | "peers" | "ports">,
+  hostAddresses: ReadonlySet<string>,
 ): (flow: UdpFlow) => boolean {
-  const mesh = meshSubnets(desired).map(parseSubnet);
-  return isStaleFor(desired.ports, own, (backend) => mesh.some((subnet) => contains(subnet, parseAddress(backend))));
+  const mesh = getMeshSubnets(desired).map(parseSubnet);
+  return isStaleFor(desired.ports, hostAddresses, (backend) =>
+    mesh.some((subnet) => contains(subnet, parseAddress(backend))),
+  );
 }
 
 /** The IPv6 version of `isStaleOnHost`. The ports' backends must have IPv6 addresses. */
-export function isStaleOnHost6(ports: Desired["ports"], own: ReadonlySet<string>): (flow: UdpFlow) => boolean {
-  return isStaleFor(ports, own, isOnMesh6);
+export function isStaleOnHost6(
+  ports: DesiredDataPlane["ports"],
+  hostAddresses: ReadonlySet<string>,
+): (flow: UdpFlow) => boolean {
+  return isStaleFor(ports, hostAddresses, isOnMesh6);
 }
 
 function isStaleFor(
-  ports: Desired["ports"],
-  own: ReadonlySet<string>,
+  ports: DesiredDataPlane["ports"],
+  hostAddresses: ReadonlySet<string>,
   isMesh: (address: string) => boolean,
 ): (flow: UdpFlow) => boolean {
   const served = ports.filter(({ protocol, backends }) => protocol === "udp" && backends.length > 0);
-  const backendsOf = new Map(
-    served.map((port) => [port.publishedPort, new Set(port.backends.map((one) => `${one.address}:${one.port}`))]),
+  const backendsByKey = new Map(
+    served.map((port) => [
+      port.publishedPort,
+      new Set(port.backends.map((target) => `${target.address}:${target.port}`)),
+    ]),
   );
   return ({ address, port, backend, backendPort }) => {
-    const backends = backendsOf.get(port);
-    if (backend === address) return backends !== undefined && own.has(address);
+    const backends = backendsByKey.get(port);
+    if (backend === address) return backends !== undefined && hostAddresses.has(address);
     if (backends?.has(`${backend}:${backendPort}`)) return false;
     // NAT to an address outside the mesh belongs to other software, such as Docker's own published ports.
     return isMesh(backend);
@@ -56,14 +64,14 @@ function isStaleFor(
 export function isStaleInContainer(
   services: readonly VirtualService[],
 ): (flow: Pick<UdpFlow, "address" | "backend">) => boolean {
-  const backendsOf = new Map(
+  const backendsByKey = new Map(
     services.map(({ address, backends }) => [address, new Set(backends.map((backend) => backend.address))]),
   );
-  return ({ address, backend }) => backendsOf.get(address)?.has(backend) === false;
+  return ({ address, backend }) => backendsByKey.get(address)?.has(backend) === false;
 }
 
 /** Whether a change of a container's services removes a backend, so that flows may be stale. */
-export function losesBackend(before: readonly VirtualService[], after: readonly VirtualService[]): boolean {
+export function removesBackend(before: readonly VirtualService[], after: readonly VirtualService[]): boolean {
   const isStale = isStaleInContainer(after);
   return before.some(({ address, backends }) =>
     backends.some((backend) => isStale({ address, backend: backend.address })),
@@ -74,15 +82,15 @@ export function losesBackend(before: readonly VirtualService[], after: readonly 
  * Returns whether the change only adds backends to services that already had some, so that clients are served with or
  * without it.
  */
-export function onlyGains(before: readonly VirtualService[], after: readonly VirtualService[]): boolean {
-  if (losesBackend(before, after)) return false;
+export function onlyAddsBackends(before: readonly VirtualService[], after: readonly VirtualService[]): boolean {
+  if (removesBackend(before, after)) return false;
   const known = new Map(before.map((service) => [service.address, service]));
   return (
     before.length === after.length &&
     after.every(({ address, backends, isSticky }) => {
-      const former = known.get(address);
-      if (former === undefined || former.isSticky !== isSticky) return false;
-      return former.backends.length > 0 || backends.length === 0;
+      const previous = known.get(address);
+      if (previous === undefined || previous.isSticky !== isSticky) return false;
+      return previous.backends.length > 0 || backends.length === 0;
     })
   );
 }

@@ -2,15 +2,15 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
 import { type AssignmentItem, type Assignments, getItemKey, type PeerItem } from "../model/task/assignment.ts";
-import { desiredOf } from "./desired.ts";
-import { hostRules } from "./host-rules.ts";
-import { meshLinks, meshPeers, meshSetup } from "./mesh-links.ts";
+import { computeDesiredState } from "./desired.ts";
+import { buildHostRules } from "./host-rules.ts";
+import { getMeshPeers, meshLinks, planMeshSetup } from "./mesh-links.ts";
 import { encodeChange } from "./netlink/change.ts";
-import { overlayLinks, overlayPeers, overlaySetup } from "./overlay-links.ts";
-import { peerChange } from "./peer-table.ts";
-import { earlyTunnelRules } from "./tunnel-rules.ts";
+import { getOverlayPeers, overlayLinks, planOverlaySetup } from "./overlay-links.ts";
+import { diffPeerTable } from "./peer-table.ts";
+import { buildEarlyTunnelRules } from "./tunnel-rules.ts";
 import type { ReportInvalid } from "./valid-items.ts";
-import { vipRules, virtualServices } from "./vip-rules.ts";
+import { buildVipRules, getVirtualServices } from "./vip-rules.ts";
 
 const networkId = asId<"network">("n-app");
 const serviceId = asId<"service">("s-web");
@@ -89,26 +89,28 @@ const items: readonly AssignmentItem[] = [
   ),
 ];
 
-const right = textOf(items);
+const baseline = buildAllRules(items);
 const address = String.raw`\d+\.\d+\.\d+\.\d+`;
 /** Values that may legitimately replace a token of the baseline script. */
-const others = [
+const allowedTokens = [
   ...[String.raw`\d+`, "0x[0-9a-f]{8}", "[0-9a-f]{2}(:[0-9a-f]{2}){5}", String.raw`:?${address}(/\d+|:\d+)?`],
   ...[String.raw`(only-)?port-(tcp|udp|sctp)-\d+`, String.raw`@?on-\d+`, String.raw`to(-\d+){4}`],
 ];
-const other = new RegExp(`^(${others.join("|")})$`);
+const other = new RegExp(`^(${allowedTokens.join("|")})$`);
 
 test("generates scripts without injected tokens for any field value", () => {
   const start = fc.constantFrom("", "10.0.1.3", "192.0.2.0/24", "tcp", "n-app", "1500");
   const text = fc.tuple(start, fc.string({ unit: "binary" })).map((parts) => `${parts.join("")}\nevil`);
-  const place = fc.constantFrom(...items.flatMap((item, index) => leavesOf(item).map((path) => ({ index, path }))));
-  const known = new Set(wordsOf(right));
+  const place = fc.constantFrom(
+    ...items.flatMap((item, index) => findLeafPaths(item).map((path) => ({ index, path }))),
+  );
+  const known = new Set(tokenize(baseline));
   fc.assert(
     fc.property(place, text, fc.oneof(fc.double(), fc.integer()), ({ index, path }, someText, someNumber) => {
-      const made = textOf(
-        items.map((item, at) => (at === index ? changed(item, path, { someText, someNumber }) : item)),
+      const made = buildAllRules(
+        items.map((item, at) => (at === index ? withValueAt(item, path, { someText, someNumber }) : item)),
       );
-      expect(wordsOf(made).filter((word) => !known.has(word) && !other.test(word))).toEqual([]);
+      expect(tokenize(made).filter((word) => !known.has(word) && !other.test(word))).toEqual([]);
     }),
     { numRuns: 500 },
   );
@@ -117,7 +119,7 @@ test("generates scripts without injected tokens for any field value", () => {
 test("skips a node with an invalid address, logs the reason, and serves all other nodes", () => {
   const bad = { ...peer(4), dataPathAddress: "192.0.2.4\nflush ruleset" };
   const heard: string[] = [];
-  expect(textOf([...items, bad], (sentence) => heard.push(sentence))).toBe(right);
+  expect(buildAllRules([...items, bad], (sentence) => heard.push(sentence))).toBe(baseline);
   expect(heard).toEqual([
     'ignoring peer n4 in the data plane: "192.0.2.4\\nflush ruleset" is not a valid host address',
   ]);
@@ -134,7 +136,7 @@ test("skips only the invalid part of an item, such as an out-of-range MTU", () =
       backends: [...item.backends, ...item.backends.slice(0, 1).map((one) => ({ ...one, port: 0 }))],
     };
   });
-  const desired = desiredOf(setOf(bad), 1_500, (sentence) => heard.push(sentence));
+  const desired = computeDesiredState(toAssignments(bad), 1_500, (sentence) => heard.push(sentence));
   expect(desired?.ports).toEqual(items.filter((item) => item.kind === "port"));
   expect(desired?.networks.get(networkId)?.mtu).toBe(1_450);
   expect(heard).toEqual([
@@ -148,55 +150,55 @@ function peer(number: number): PeerItem {
   return { kind: "peer", nodeId: asId(`n${number}`), slice: number, dataPathAddress: `192.0.2.${number}` };
 }
 
-function setOf(list: readonly AssignmentItem[]): Assignments {
+function toAssignments(list: readonly AssignmentItem[]): Assignments {
   return new Map(list.map((item) => [getItemKey(item), item]));
 }
 
 /**
  * Returns all nftables rules of a fresh host for these assignments, and checks that the link changes can be encoded.
  */
-function textOf(list: readonly AssignmentItem[], reportInvalid?: ReportInvalid): string {
-  const desired = desiredOf(setOf(list), 1_500, reportInvalid);
+function buildAllRules(list: readonly AssignmentItem[], reportInvalid?: ReportInvalid): string {
+  const desired = computeDesiredState(toAssignments(list), 1_500, reportInvalid);
   if (desired === undefined) return "";
   const nothing = { link: undefined, routes: [], blackholes: [], rules: [], replyRoutes: [] };
   const empty = { neighbours: new Map(), tunnels: new Map(), bridged: new Set<string>() };
   const overlays = [...desired.networks.values()].flatMap((network) => {
-    const setup = overlaySetup(network, desired.self, { namespace: `/run/${network.id}`, links: [] });
-    const peers = peerChange(empty, overlayPeers(network.remotes), overlayLinks);
+    const setup = planOverlaySetup(network, desired.self, { namespace: `/run/${network.id}`, links: [] });
+    const peers = diffPeerTable(empty, getOverlayPeers(network.remotes), overlayLinks);
     return [...Object.values(setup).flat(), ...peers];
   });
-  const mesh = [...meshSetup(desired, 1_450, nothing), ...peerChange(empty, meshPeers(desired), meshLinks)];
+  const mesh = [...planMeshSetup(desired, 1_450, nothing), ...diffPeerTable(empty, getMeshPeers(desired), meshLinks)];
   const numbers = { indexOf: () => 1, descriptorOf: () => 1 };
   for (const change of [...mesh, ...overlays]) encodeChange(change, 1, numbers);
   return [
-    ...[earlyTunnelRules({ ...desired, attached: [] }), hostRules(desired)],
-    vipRules(virtualServices(desired.networks, [...desired.networks.keys()])),
+    ...[buildEarlyTunnelRules({ ...desired, attached: [] }), buildHostRules(desired)],
+    buildVipRules(getVirtualServices(desired.networks, [...desired.networks.keys()])),
   ].join("\n");
 }
 
-function wordsOf(text: string): readonly string[] {
+function tokenize(text: string): readonly string[] {
   return text.split(/[\s{};,"]+/);
 }
 
 type Path = readonly string[];
 
 /** Returns the paths of an item's strings and numbers, except for its kind, which selects the checks. */
-function leavesOf(value: object): readonly Path[] {
+function findLeafPaths(value: object): readonly Path[] {
   return Object.entries(value).flatMap(([key, inner]: [string, unknown]): readonly Path[] => {
     if (key === "kind" || typeof inner === "boolean") return [];
     if (typeof inner !== "object" || inner === null) return [[key]];
-    return leavesOf(inner).map((path) => [key, ...path]);
+    return findLeafPaths(inner).map((path) => [key, ...path]);
   });
 }
 
-function changed<Value extends object>(
+function withValueAt<Value extends object>(
   value: Value,
   [key = "", ...rest]: Path,
   to: { readonly someText: string; readonly someNumber: number },
 ): Value {
   const copy = structuredClone(value);
   const inner: unknown = Reflect.get(copy, key);
-  if (typeof inner === "object" && inner !== null) Reflect.set(copy, key, changed(inner, rest, to));
+  if (typeof inner === "object" && inner !== null) Reflect.set(copy, key, withValueAt(inner, rest, to));
   else Reflect.set(copy, key, typeof inner === "number" ? to.someNumber : to.someText);
   return copy;
 }

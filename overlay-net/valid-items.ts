@@ -4,20 +4,20 @@ import { parseSubnet } from "../base/ip/ipv4.ts";
 import { getVni, isWireguardKey } from "../model/network/encryption.ts";
 import { type AssignmentItem, type Assignments, getItemKey, type NamedTask } from "../model/task/assignment.ts";
 import { mtuOption } from "./container-networking.ts";
-import { ipv6In } from "./dual-stack.ts";
-import { familyWords } from "./family-words.ts";
-import { word } from "./script.ts";
-import { checkSlice } from "./slice.ts";
+import { createIpv6Mapper } from "./dual-stack.ts";
+import { familyKeywords } from "./family-words.ts";
+import { token } from "./script.ts";
+import { validateNodeIndex } from "./slice.ts";
 
 /** Called with a message that names the skipped part and the reason. */
-export type ReportInvalid = (sentence: string) => void;
+export type ReportInvalid = (message: string) => void;
 
 /**
  * Returns the assignments without their invalid parts, so that one bad value (such as one stored by an older manager)
  * does not block the rest. Items without an address are dropped silently: a node whose data path address is not known
  * yet, or a task on the host network.
  */
-export function validItems(assignments: Assignments, reportInvalid: ReportInvalid): readonly AssignmentItem[] {
+export function filterValidItems(assignments: Assignments, reportInvalid: ReportInvalid): readonly AssignmentItem[] {
   const self = assignments.get("self");
   const family = familyOf(self?.kind === "self" ? self.dataPathAddress : "");
   return [...assignments.values()].flatMap((item) => {
@@ -56,37 +56,37 @@ function checkItem(item: AssignmentItem): void {
   switch (item.kind) {
     case "self":
       parseSubnet(item.meshPool);
-      word.port(item.dataPathPort);
-      if (item.encryption !== undefined) word.port(item.encryption.port);
-      checkSlice(item.slice);
-      word.machine(item.dataPathAddress);
+      token.port(item.dataPathPort);
+      if (item.encryption !== undefined) token.port(item.encryption.port);
+      validateNodeIndex(item.slice);
+      token.machine(item.dataPathAddress);
       return;
     case "peer":
       if (item.wireguard && !isWireguardKey(item.wireguard.publicKey)) throw invalid("invalid WireGuard public key");
-      if (item.wireguard?.translatedTo !== undefined) word.machine(item.wireguard.translatedTo);
-      for (const address of item.sourceAddresses ?? []) word.machine(address);
-      checkSlice(item.slice);
-      word.machine(item.dataPathAddress);
+      if (item.wireguard?.translatedTo !== undefined) token.machine(item.wireguard.translatedTo);
+      for (const address of item.sourceAddresses ?? []) token.machine(address);
+      validateNodeIndex(item.slice);
+      token.machine(item.dataPathAddress);
       return;
     case "network":
       if (item.vni === 0) return; // An engine network, such as "host".
-      word.id(item.id);
-      word.vni(getVni(item));
-      ipv6In(item);
+      token.id(item.id);
+      token.vni(getVni(item));
+      createIpv6Mapper(item);
       return;
     case "endpoint":
-      word.subnet(item.address);
-      word.machine(item.dataPathAddress);
+      token.subnet(item.address);
+      token.machine(item.dataPathAddress);
       return;
     case "service":
-      if (item.virtualIp !== undefined) word.address(item.virtualIp);
+      if (item.virtualIp !== undefined) token.address(item.virtualIp);
       return;
     case "port":
-      word.protocol(item.protocol);
-      word.port(item.publishedPort);
+      token.protocol(item.protocol);
+      token.port(item.publishedPort);
       return;
     case "task":
-      word.subnet(item.gatewayAddress);
+      token.subnet(item.gatewayAddress);
       return;
     case "secret":
     case "config":
@@ -97,22 +97,23 @@ function withValidParts(item: AssignmentItem, isValid: IsValid): AssignmentItem 
   switch (item.kind) {
     case "network": {
       const { [mtuOption]: mtu = "0", ...options } = item.options;
-      const isUsable = Number(mtu) === 0 || isValid("the MTU of ", () => word.mtu(Number(mtu)));
+      const isUsable = Number(mtu) === 0 || isValid("the MTU of ", () => token.mtu(Number(mtu)));
       return isUsable ? item : { ...item, options };
     }
     case "service": {
-      const isUsable = ({ address }: NamedTask): boolean => isValid("a task of ", () => word.address(address));
+      const isUsable = ({ address }: NamedTask): boolean => isValid("a task of ", () => token.address(address));
       const starting = item.starting?.filter(isUsable);
       return { ...item, backends: item.backends.filter(isUsable), ...(starting && { starting }) };
     }
     case "port": {
-      const places = item.on?.filter((place) =>
-        isValid("an address of ", () => familyWords[familyOf(place)].subnet(place)),
+      const addresses = item.on?.filter((entry) =>
+        isValid("an address of ", () => familyKeywords[familyOf(entry)].subnet(entry)),
       );
       const backends = item.backends.filter(
-        ({ address, port }) => address !== "" && isValid("a task of ", () => [word.address(address), word.port(port)]),
+        ({ address, port }) =>
+          address !== "" && isValid("a task of ", () => [token.address(address), token.port(port)]),
       );
-      return { ...item, backends, ...(places !== undefined && { on: places }) };
+      return { ...item, backends, ...(addresses !== undefined && { on: addresses }) };
     }
     default:
       return item;

@@ -2,10 +2,10 @@ import type { NetworkId } from "../base/id.ts";
 import { familyOf, type IpFamily } from "../base/ip/address.ts";
 import type { ServiceItem } from "../model/task/assignment.ts";
 import type { DesiredNetwork } from "./desired.ts";
-import { anyAddress, familyWords } from "./family-words.ts";
-import { balance, defineTable, deleteTable, elements, replaceTable } from "./rule-text.ts";
-import { joined, type Script, script, word } from "./script.ts";
-import { servicesOverIpv6 } from "./services6.ts";
+import { familyKeywords, toAddressToken } from "./family-words.ts";
+import { buildDnat, defineTable, deleteTable, formatElements, replaceTable } from "./rule-text.ts";
+import { joinScripts, type Script, script, token } from "./script.ts";
+import { getIpv6Services } from "./services6.ts";
 
 /**
  * Builds the nft rules that DNAT virtual IPs to ready tasks inside one container. The rules are in the container's
@@ -15,43 +15,45 @@ import { servicesOverIpv6 } from "./services6.ts";
  * This layout has a chain per service and works with every supported nftables version. Containers use the layout in
  * vip-table.ts where possible.
  */
-export function vipRules(services: readonly VirtualService[], isNew = false): Script {
-  const tables = familiesOf(services).map((family) => {
-    const own = services.filter(({ address }) => familyOf(address) === family);
-    return tableOf(family, own, isNew);
+export function buildVipRules(services: readonly VirtualService[], isNew = false): Script {
+  const tables = getFamilies(services).map((family) => {
+    const familyServices = services.filter(({ address }) => familyOf(address) === family);
+    return buildTable(family, familyServices, isNew);
   });
-  return joined(tables, "\n");
+  return joinScripts(tables, "\n");
 }
 
 /** Returns the address families that need a table for these services. */
-export function familiesOf(services: readonly VirtualService[]): readonly IpFamily[] {
+export function getFamilies(services: readonly VirtualService[]): readonly IpFamily[] {
   return services.some(({ address }) => familyOf(address) === 6) ? [4, 6] : [4];
 }
 
 export const vipTable6 = script`ip6 skein`;
-export const deleteVipTable6 = joined(deleteTable(vipTable6), "\n");
+export const deleteVipTable6 = joinScripts(deleteTable(vipTable6), "\n");
 
-function tableOf(family: IpFamily, services: readonly VirtualService[], isNew: boolean): Script {
-  const { ip, type } = familyWords[family];
+function buildTable(family: IpFamily, services: readonly VirtualService[], isNew: boolean): Script {
+  const { ip, type } = familyKeywords[family];
   const table = script`${ip} skein`;
-  const full = services.filter(({ backends }) => backends.length > 0);
+  const withBackends = services.filter(({ backends }) => backends.length > 0);
   const empty = services.filter(({ backends }) => backends.length === 0);
   const body = [
     script`map services { type ${type} : verdict; }`,
-    script`set empty { type ${type}; ${elements(empty.map(({ address }) => anyAddress(address)))} }`,
-    ...full.map((service) => script`chain ${chainOf(service)} { ${balance(service.backends, service.isSticky)}; }`),
-    ...baseChains(family),
+    script`set empty { type ${type}; ${formatElements(empty.map(({ address }) => toAddressToken(address)))} }`,
+    ...withBackends.map(
+      (service) => script`chain ${getChainName(service)} { ${buildDnat(service.backends, service.isSticky)}; }`,
+    ),
+    ...buildBaseChains(family),
   ];
-  const joins = full.map((service) => {
-    const way = script`${anyAddress(service.address)} : goto ${chainOf(service)}`;
-    return script`add element ${table} services { ${way} }`;
+  const joins = withBackends.map((service) => {
+    const entry = script`${toAddressToken(service.address)} : goto ${getChainName(service)}`;
+    return script`add element ${table} services { ${entry} }`;
   });
-  return joined([...(isNew ? defineTable(table, body) : [replaceTable(table, body)]), ...joins], "\n");
+  return joinScripts([...(isNew ? defineTable(table, body) : [replaceTable(table, body)]), ...joins], "\n");
 }
 
 /** The chains that consult the map `services` and the set `empty`. */
-export function baseChains(family: IpFamily): readonly Script[] {
-  const { ip } = familyWords[family];
+export function buildBaseChains(family: IpFamily): readonly Script[] {
+  const { ip } = familyKeywords[family];
   return [
     script`chain translate { type nat hook output priority -100; ${ip} daddr vmap @services; }`,
     // If no task is ready, connections are refused immediately instead of timing out.
@@ -70,23 +72,23 @@ export interface VirtualService {
 }
 
 /** The services that have a virtual IP on one of these networks. */
-export function virtualServices(
+export function getVirtualServices(
   networks: ReadonlyMap<NetworkId, DesiredNetwork>,
   attached: readonly NetworkId[],
 ): readonly VirtualService[] {
   return attached.flatMap((id) => {
     const network = networks.get(id);
     const services = network?.services ?? [];
-    return [...services, ...(network === undefined ? [] : servicesOverIpv6(network))].flatMap(virtual);
+    return [...services, ...(network === undefined ? [] : getIpv6Services(network))].flatMap(toVirtualService);
   });
 }
 
-function virtual(service: ServiceItem): readonly VirtualService[] {
+function toVirtualService(service: ServiceItem): readonly VirtualService[] {
   if (service.virtualIp === undefined) return [];
   const backends = service.backends.map(({ address }) => ({ address }));
   return [{ address: service.virtualIp, backends, ...(service.isSticky && { isSticky: true }) }];
 }
 
-function chainOf({ address }: VirtualService): Script {
-  return script`to-${word.id(anyAddress(address).replaceAll(/[.:]/g, "-"))}`;
+function getChainName({ address }: VirtualService): Script {
+  return script`to-${token.id(toAddressToken(address).replaceAll(/[.:]/g, "-"))}`;
 }

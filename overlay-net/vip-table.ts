@@ -1,8 +1,8 @@
 import { familyOf, type IpFamily } from "../base/ip/address.ts";
-import { anyAddress, familyWords } from "./family-words.ts";
-import { defineTable, deleteTable, stickyShares } from "./rule-text.ts";
-import { joined, type Script, script, word } from "./script.ts";
-import { baseChains, type VirtualService } from "./vip-rules.ts";
+import { familyKeywords, toAddressToken } from "./family-words.ts";
+import { defineTable, deleteTable, getStickyBuckets } from "./rule-text.ts";
+import { joinScripts, type Script, script, token } from "./script.ts";
+import { buildBaseChains, type VirtualService } from "./vip-rules.ts";
 
 /*
  * The nftables table that balances virtual IPs in a container, laid out so that an update changes only map elements. `backends` maps a
@@ -37,7 +37,7 @@ function buildEntry(service: VirtualService, previous: VipEntry | undefined): Vi
   const addresses = service.backends.map(({ address }) => address);
   const [backends, isSticky] = [addresses.join(), service.isSticky === true && addresses.length > 1];
   if (previous?.backends === backends && previous.isSticky === isSticky) return previous;
-  if (isSticky) return { backends, isSticky, slots: stickyShares(service.backends).map(({ address }) => address) };
+  if (isSticky) return { backends, isSticky, slots: getStickyBuckets(service.backends).map(({ address }) => address) };
   const unplaced = new Set(addresses);
   const kept = addresses.map((_, slot) => {
     const address = previous?.slots[slot];
@@ -49,53 +49,57 @@ function buildEntry(service: VirtualService, previous: VipEntry | undefined): Vi
 
 /** Builds the nft script that writes the whole table. See vipRules for `isNew`. */
 export function writeVipTable(table: VipTable, isNew: boolean): Script {
-  const lines = familiesIn(table).flatMap((family) => {
-    const { ip, type } = familyWords[family];
+  const lines = getFamilies(table).flatMap((family) => {
+    const { ip, type } = familyKeywords[family];
     const body = [
       script`map services { type ${type} : verdict; }`,
       script`map backends { typeof ${ip} daddr . numgen random mod 2 : ${ip} daddr; }`,
       script`set empty { type ${type}; }`,
-      ...baseChains(family),
+      ...buildBaseChains(family),
     ];
     const name = script`${ip} skein`;
-    return [...(isNew ? [] : deleteTable(name)), ...defineTable(name, body), ...changeFamily(family, new Map(), table)];
+    return [...(isNew ? [] : deleteTable(name)), ...defineTable(name, body), ...diffFamily(family, new Map(), table)];
   });
-  return joined(lines, "\n");
+  return joinScripts(lines, "\n");
 }
 
 /** The nft script that turns `before` into `after`; empty if they are equal, and undefined if IPv6 is added or removed. */
-export function changeVipTable(before: VipTable, after: VipTable): Script | undefined {
-  const families = familiesIn(after);
-  if (families.length !== familiesIn(before).length) return undefined;
-  return joined(
-    families.flatMap((family) => changeFamily(family, before, after)),
+export function diffVipTable(before: VipTable, after: VipTable): Script | undefined {
+  const families = getFamilies(after);
+  if (families.length !== getFamilies(before).length) return undefined;
+  return joinScripts(
+    families.flatMap((family) => diffFamily(family, before, after)),
     "\n",
   );
 }
 
-function familiesIn(table: VipTable): readonly IpFamily[] {
+function getFamilies(table: VipTable): readonly IpFamily[] {
   return [...table.keys()].some((address) => familyOf(address) === 6) ? [4, 6] : [4];
 }
 
-function changeFamily(family: IpFamily, before: VipTable, after: VipTable): readonly Script[] {
-  const table = script`${familyWords[family].ip} skein`;
+function diffFamily(family: IpFamily, before: VipTable, after: VipTable): readonly Script[] {
+  const table = script`${familyKeywords[family].ip} skein`;
   const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
     (address) => before.get(address) !== after.get(address) && familyOf(address) === family,
   );
   const elementLines = (verb: Script, from: VipTable, other: VipTable): readonly Script[] => {
-    const elements = changed.flatMap((address) => elementsOnlyIn(address, from.get(address), other.get(address)));
+    const elements = changed.flatMap((address) => findMissingElements(address, from.get(address), other.get(address)));
     return [...Map.groupBy(elements, ({ set }) => set)].map(([set, group]) => {
-      const texts = group.map(({ key, value }) => (verb === "add" && value ? script`${key} : ${value}` : key));
-      return script`${verb} element ${table} ${set} { ${joined(texts, ", ")} }`;
+      const entries = group.map(({ key, value }) => (verb === "add" && value ? script`${key} : ${value}` : key));
+      return script`${verb} element ${table} ${set} { ${joinScripts(entries, ", ")} }`;
     });
   };
-  const [had, needs] = [pickersOf(family, before), pickersOf(family, after)];
-  const added = [...needs].filter(([name]) => !had.has(name)).map(([, entry]) => pickerChain(family, entry));
+  const [previousPickers, nextPickers] = [getPickers(family, before), getPickers(family, after)];
+  const added = [...nextPickers]
+    .filter(([name]) => !previousPickers.has(name))
+    .map(([, entry]) => buildPickerChain(family, entry));
   return [
     ...(added.length > 0 ? defineTable(table, added) : []),
     ...elementLines(script`delete`, before, after),
     ...elementLines(script`add`, after, before),
-    ...[...had.keys()].filter((name) => !needs.has(name)).map((name) => script`delete chain ${table} ${name}`),
+    ...[...previousPickers.keys()]
+      .filter((name) => !nextPickers.has(name))
+      .map((name) => script`delete chain ${table} ${name}`),
   ];
 }
 
@@ -106,34 +110,38 @@ interface Element {
 }
 
 /** The elements that `entry` needs and `other` does not. */
-function elementsOnlyIn(address: string, entry: VipEntry | undefined, other: VipEntry | undefined): readonly Element[] {
+function findMissingElements(
+  address: string,
+  entry: VipEntry | undefined,
+  other: VipEntry | undefined,
+): readonly Element[] {
   if (entry === undefined) return [];
-  const key = anyAddress(address);
+  const key = toAddressToken(address);
   if (entry.slots.length === 0) return other?.slots.length === 0 ? [] : [{ set: script`empty`, key }];
   const slots = entry.slots.flatMap((backend, slot) =>
     other?.slots[slot] === backend
       ? []
-      : { set: script`backends`, key: script`${key} . ${word.number(slot)}`, value: anyAddress(backend) },
+      : { set: script`backends`, key: script`${key} . ${token.number(slot)}`, value: toAddressToken(backend) },
   );
-  if (other !== undefined && pickerName(other) === pickerName(entry)) return slots;
-  return [...slots, { set: script`services`, key, value: script`goto ${pickerName(entry)}` }];
+  if (other !== undefined && getPickerName(other) === getPickerName(entry)) return slots;
+  return [...slots, { set: script`services`, key, value: script`goto ${getPickerName(entry)}` }];
 }
 
 /** One entry for each chain that the table needs, by the chain's name. */
-function pickersOf(family: IpFamily, table: VipTable): ReadonlyMap<Script, VipEntry> {
+function getPickers(family: IpFamily, table: VipTable): ReadonlyMap<Script, VipEntry> {
   const served = [...table].filter(([address, { slots }]) => slots.length > 0 && familyOf(address) === family);
-  return new Map(served.map(([, entry]) => [pickerName(entry), entry]));
+  return new Map(served.map(([, entry]) => [getPickerName(entry), entry]));
 }
 
-function pickerName({ isSticky, slots }: VipEntry): Script {
-  return isSticky ? script`sticky` : script`random-${word.number(slots.length)}`;
+function getPickerName({ isSticky, slots }: VipEntry): Script {
+  return isSticky ? script`sticky` : script`random-${token.number(slots.length)}`;
 }
 
-function pickerChain(family: IpFamily, entry: VipEntry): Script {
-  const { ip } = familyWords[family];
-  const count = word.number(entry.slots.length);
+function buildPickerChain(family: IpFamily, entry: VipEntry): Script {
+  const { ip } = familyKeywords[family];
+  const count = token.number(entry.slots.length);
   const slot = entry.isSticky ? script`jhash ${ip} saddr mod ${count} seed 0x1` : script`numgen random mod ${count}`;
   const dnat = (pick: Script): Script => script`dnat to ${ip} daddr . ${pick} map @backends;`;
   // The second rule falls back to slot 0 if a transaction removes the chosen slot between the two lookups.
-  return script`chain ${pickerName(entry)} { ${dnat(slot)} ${dnat(script`numgen random mod 1`)} }`;
+  return script`chain ${getPickerName(entry)} { ${dnat(slot)} ${dnat(script`numgen random mod 1`)} }`;
 }

@@ -17,6 +17,6 @@ export function isVxlan(link: Link | undefined, { vni, local, port }: Vxlan): bo
 }
 
 /** Returns the change that sets an existing interface's MTU, if it differs. Traffic is not interrupted. */
-export function resized(link: Link | undefined, mtu: number): readonly KernelChange[] {
+export function planMtuChange(link: Link | undefined, mtu: number): readonly KernelChange[] {
   return link === undefined || link.mtu === mtu ? [] : [{ do: "setMtu", link: link.name, mtu }];
 }

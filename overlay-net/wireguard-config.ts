@@ -1,5 +1,5 @@
 import type { PeerItem } from "../model/task/assignment.ts";
-import { tunnelAddress } from "./wireguard.ts";
+import { getTunnelAddress } from "./wireguard.ts";
 
 /** The settings of a WireGuard device. */
 export interface WireguardConfig {
@@ -15,13 +15,13 @@ export interface WireguardPeer {
   readonly endpoint: string;
   readonly allowedIps: string;
   /** Whether the device has completed a handshake with the peer at this endpoint. */
-  readonly hasAnswered?: boolean;
+  readonly hasHandshake?: boolean;
 }
 
 /** Shorter than the 30-second UDP NAT timeout of many routers. */
 const keepaliveSeconds = 25;
 
-interface OwnEnd {
+interface LocalPeerSettings {
   readonly port: number;
   readonly translatedTo: string | undefined;
   /** Undefined for a key that cannot be used. */
@@ -29,15 +29,17 @@ interface OwnEnd {
 }
 
 /** Returns the WireGuard peers for the nodes that have a key. */
-export function wireguardPeers(nodes: readonly PeerItem[], own: OwnEnd): readonly WireguardPeer[] {
+export function buildWireguardPeers(nodes: readonly PeerItem[], local: LocalPeerSettings): readonly WireguardPeer[] {
   // A node that claims another node's key must not be able to take away that node's address.
   const byKey = Map.groupBy(nodes, (node) => node.wireguard?.publicKey);
   return [...byKey].flatMap(([publicKey, holders]) => {
     const [node] = holders;
     if (publicKey === undefined || node === undefined) return [];
-    const presharedKey = own.presharedKeyWith(publicKey);
-    const allowedIps = holders.map(({ slice }) => `${tunnelAddress(slice)}/32`).join(",");
-    return presharedKey === undefined ? [] : [{ publicKey, presharedKey, endpoint: endpointOf(node, own), allowedIps }];
+    const presharedKey = local.presharedKeyWith(publicKey);
+    const allowedIps = holders.map(({ slice }) => `${getTunnelAddress(slice)}/32`).join(",");
+    return presharedKey === undefined
+      ? []
+      : [{ publicKey, presharedKey, endpoint: getInitialEndpoint(node, local), allowedIps }];
   });
 }
 
@@ -45,10 +47,10 @@ export function wireguardPeers(nodes: readonly PeerItem[], own: OwnEnd): readonl
  * Returns a peer's initial endpoint, used until WireGuard learns the real endpoint. Nodes behind the same router
  * connect directly.
  */
-function endpointOf({ wireguard, dataPathAddress }: PeerItem, own: OwnEnd): string {
-  const outside = wireguard?.translatedTo;
-  const address = outside === undefined || outside === own.translatedTo ? dataPathAddress : outside;
-  return `${address.includes(":") ? `[${address}]` : address}:${own.port}`;
+function getInitialEndpoint({ wireguard, dataPathAddress }: PeerItem, local: LocalPeerSettings): string {
+  const publicAddress = wireguard?.translatedTo;
+  const address = publicAddress === undefined || publicAddress === local.translatedTo ? dataPathAddress : publicAddress;
+  return `${address.includes(":") ? `[${address}]` : address}:${local.port}`;
 }
 
 /** Parses the output of `wg show DEVICE dump`. */
@@ -66,32 +68,32 @@ export interface ConfigChange {
   /** For `wg addconf`; empty if there is nothing to set. */
   readonly text: string;
   /** The public keys of the peers to remove afterwards. */
-  readonly gone: readonly string[];
+  readonly removedKeys: readonly string[];
 }
 
 /**
  * Returns only the settings that differ, so that existing sessions continue. A learned endpoint is kept, even when the
  * peer's key changes, unless the desired endpoint differs from `before`.
  */
-export function configChange(observed: WireguardConfig, wanted: WireguardConfig, before = wanted): ConfigChange {
-  const [current, former] = [byAddress(observed), byAddress(before)];
-  const own = [
-    ...(observed.privateKey === wanted.privateKey ? [] : [`PrivateKey = ${wanted.privateKey}`]),
-    ...(observed.port === wanted.port ? [] : [`ListenPort = ${wanted.port}`]),
+export function diffConfig(observed: WireguardConfig, desired: WireguardConfig, before = desired): ConfigChange {
+  const [current, previous] = [indexByAddress(observed), indexByAddress(before)];
+  const local = [
+    ...(observed.privateKey === desired.privateKey ? [] : [`PrivateKey = ${desired.privateKey}`]),
+    ...(observed.port === desired.port ? [] : [`ListenPort = ${desired.port}`]),
   ];
-  const peers = wanted.peers.flatMap((peer) => {
+  const peers = desired.peers.flatMap((peer) => {
     const found = current.get(peer.allowedIps);
-    const isLearned = found?.hasAnswered === true && former.get(peer.allowedIps)?.endpoint === peer.endpoint;
-    return peerSection(isLearned ? { ...peer, endpoint: found.endpoint } : peer, found);
+    const isLearned = found?.hasHandshake === true && previous.get(peer.allowedIps)?.endpoint === peer.endpoint;
+    return formatPeerSection(isLearned ? { ...peer, endpoint: found.endpoint } : peer, found);
   });
-  const kept = new Set(wanted.peers.map(({ publicKey }) => publicKey));
+  const kept = new Set(desired.peers.map(({ publicKey }) => publicKey));
   return {
-    text: [...(own.length === 0 ? [] : ["[Interface]", ...own]), ...peers].join("\n"),
-    gone: observed.peers.map(({ publicKey }) => publicKey).filter((key) => !kept.has(key)),
+    text: [...(local.length === 0 ? [] : ["[Interface]", ...local]), ...peers].join("\n"),
+    removedKeys: observed.peers.map(({ publicKey }) => publicKey).filter((key) => !kept.has(key)),
   };
 }
 
-function peerSection(peer: WireguardPeer, found: WireguardPeer | undefined): readonly string[] {
+function formatPeerSection(peer: WireguardPeer, found: WireguardPeer | undefined): readonly string[] {
   const isSame = (["publicKey", "presharedKey", "endpoint"] as const).every((name) => found?.[name] === peer[name]);
   if (isSame) return [];
   return [
@@ -104,6 +106,6 @@ function peerSection(peer: WireguardPeer, found: WireguardPeer | undefined): rea
   ];
 }
 
-function byAddress({ peers }: WireguardConfig): ReadonlyMap<string, WireguardPeer> {
+function indexByAddress({ peers }: WireguardConfig): ReadonlyMap<string, WireguardPeer> {
   return new Map(peers.map((peer) => [peer.allowedIps, peer]));
 }

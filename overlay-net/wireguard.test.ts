@@ -2,24 +2,24 @@ import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
 import type { PeerEncryption } from "../model/network/encryption.ts";
 import type { PeerItem, SelfItem } from "../model/task/assignment.ts";
-import { isTurnToRotate, withKnownEncryption } from "./wireguard.ts";
-import { configChange, parseDump, type WireguardConfig, wireguardPeers } from "./wireguard-config.ts";
+import { isNextToRotate, withKnownEncryption } from "./wireguard.ts";
+import { buildWireguardPeers, diffConfig, parseDump, type WireguardConfig } from "./wireguard-config.ts";
 
 function node(slice: number, more: Partial<PeerEncryption> = {}, dataPathAddress = `192.0.2.${slice}`): PeerItem {
   const wireguard = { publicKey: `key${slice}`, ...more };
   return { kind: "peer", nodeId: asId(`n${slice}`), slice, dataPathAddress, wireguard };
 }
 
-function configOf(...nodes: PeerItem[]): WireguardConfig {
+function buildConfig(...nodes: PeerItem[]): WireguardConfig {
   const own = { port: 4790, translatedTo: "203.0.113.1", presharedKeyWith: () => "shared" };
-  return { privateKey: "private", port: 4790, peers: wireguardPeers(nodes, own) };
+  return { privateKey: "private", port: 4790, peers: buildWireguardPeers(nodes, own) };
 }
 
 const learned = parseDump("private\tpublic\t4790\toff\nkey2\tshared\t203.0.113.9:61000\t240.0.0.2/32\t17\t0\t0\t25\n");
 
 test("uses a node's own address as its endpoint unless it is behind a different NAT", () => {
   const translated = [node(3, { translatedTo: "203.0.113.1" }), node(4, { translatedTo: "203.0.113.9" })];
-  expect(configOf(node(2), ...translated, node(5, {}, "fd00::5")).peers.map(({ endpoint }) => endpoint)).toEqual([
+  expect(buildConfig(node(2), ...translated, node(5, {}, "fd00::5")).peers.map(({ endpoint }) => endpoint)).toEqual([
     "192.0.2.2:4790",
     "192.0.2.3:4790",
     "203.0.113.9:4790",
@@ -28,24 +28,24 @@ test("uses a node's own address as its endpoint unless it is behind a different 
 });
 
 test("keeps a learned endpoint, even across a key change, until the node's address changes", () => {
-  const before = configOf(node(2));
-  expect(configChange(learned, before)).toEqual({ text: "", gone: [] });
-  expect(configChange(learned, configOf(node(2, { publicKey: "next" })), before)).toEqual({
+  const before = buildConfig(node(2));
+  expect(diffConfig(learned, before)).toEqual({ text: "", gone: [] });
+  expect(diffConfig(learned, buildConfig(node(2, { publicKey: "next" })), before)).toEqual({
     text: expect.stringMatching(/next.*Endpoint = 203.0.113.9:61000.*Keepalive = 25/s),
     gone: ["key2"],
   });
-  expect(configChange(learned, configOf(node(2, {}, "192.0.2.99")), before).text).toContain("192.0.2.99:4790");
+  expect(diffConfig(learned, buildConfig(node(2, {}, "192.0.2.99")), before).text).toContain("192.0.2.99:4790");
 });
 
 test("does not let a node take another node's address by claiming its key", () => {
-  expect(configOf(node(2), node(300, { publicKey: "key2" })).peers).toMatchObject([
+  expect(buildConfig(node(2), node(300, { publicKey: "key2" })).peers).toMatchObject([
     { publicKey: "key2", allowedIps: "240.0.0.2/32,240.0.1.44/32" },
   ]);
 });
 
 test("rotates keys one node at a time without waiting for offline nodes", () => {
   const nodes = [node(1, { generation: 1 }), node(2), node(3, { generation: 0 }), node(4, { generation: 0 })];
-  expect([3, 4].map((slice) => isTurnToRotate(slice, nodes, 1))).toEqual([true, false]);
+  expect([3, 4].map((slice) => isNextToRotate(slice, nodes, 1))).toEqual([true, false]);
 });
 
 test("keeps encryption on when an older leader sends no encryption settings", () => {

@@ -15,13 +15,16 @@ export const wireguardOverhead = 80;
  * Returns a node's address inside the WireGuard tunnel. The range is reserved, so a VXLAN's local address shows whether
  * it is encrypted.
  */
-export function tunnelAddress(slice: number): string {
+export function getTunnelAddress(slice: number): string {
   return `240.0.${slice >>> 8}.${slice & 255}`;
 }
 
 /** Returns the node's VXLAN tunnel endpoint. */
-export function vxlanEnd(node: Pick<PeerItem, "slice" | "dataPathAddress">, isEncrypted: boolean | undefined): string {
-  return isEncrypted === true ? tunnelAddress(node.slice) : node.dataPathAddress;
+export function getVxlanEndpoint(
+  node: Pick<PeerItem, "slice" | "dataPathAddress">,
+  isEncrypted: boolean | undefined,
+): string {
+  return isEncrypted === true ? getTunnelAddress(node.slice) : node.dataPathAddress;
 }
 
 /** This node as the sender of VXLAN packets. */
@@ -31,25 +34,25 @@ export interface VxlanSender extends SelfItem {
 }
 
 /** The source address of this node's VXLAN packets. With the wildcard address, the routing table chooses the source. */
-export function vxlanSource(self: VxlanSender, isEncrypted: boolean | undefined): string {
-  if (isEncrypted === true || self.isBehindNat !== true) return vxlanEnd(self, isEncrypted);
+export function getVxlanSource(self: VxlanSender, isEncrypted: boolean | undefined): string {
+  if (isEncrypted === true || self.isBehindNat !== true) return getVxlanEndpoint(self, isEncrypted);
   return familyOf(self.dataPathAddress) === 6 ? "::" : "0.0.0.0";
 }
 
 /** Returns the MTU inside a VXLAN, given the MTU of an unencrypted VXLAN. */
-export function overlayMtu(plainMtu: number, isEncrypted: boolean | undefined): number {
-  return isEncrypted === true ? plainMtu - wireguardOverhead : plainMtu;
+export function getOverlayMtu(unencryptedMtu: number, isEncrypted: boolean | undefined): number {
+  return isEncrypted === true ? unencryptedMtu - wireguardOverhead : unencryptedMtu;
 }
 
-export function meshMtu(self: SelfItem, plainMtu: number): number {
-  return overlayMtu(plainMtu, isMeshEncrypted(self));
+export function getMeshMtu(self: SelfItem, unencryptedMtu: number): number {
+  return getOverlayMtu(unencryptedMtu, isMeshEncrypted(self));
 }
 
 /**
  * Returns whether this node may rotate its key pair to the given generation. Nodes rotate one at a time: WireGuard
  * queues packets while one peer changes its key, but would drop them if both did.
  */
-export function isTurnToRotate(slice: number, peers: readonly PeerItem[], generation: number): boolean {
+export function isNextToRotate(slice: number, peers: readonly PeerItem[], generation: number): boolean {
   return peers.every((peer) => peer.slice >= slice || (peer.wireguard?.generation ?? generation) === generation);
 }
 
@@ -64,6 +67,6 @@ export function withKnownEncryption(assignments: Assignments, known: SelfItem | 
 }
 
 /** Returns the mount path of the WireGuard namespace. */
-export function tunnelNamespace(directory: string): string {
+export function getTunnelNamespacePath(directory: string): string {
   return `${directory}/tunnel`;
 }

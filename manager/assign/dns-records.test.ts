@@ -6,8 +6,8 @@ import { parseReport } from "../../model/parse/node-message.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import type { TaskReport } from "../../model/task/assignment.ts";
 import type { Task } from "../../model/task/task.ts";
-import { type Desired, desiredOf } from "../../overlay-net/desired.ts";
-import { addressesOf, pointerOf, zoneOf } from "../../overlay-net/dns-zone.ts";
+import { computeDesiredState, type DesiredDataPlane } from "../../overlay-net/desired.ts";
+import { buildZone, lookUpAddresses, lookUpPointer } from "../../overlay-net/dns-zone.ts";
 import { Script } from "../plan/scenario/script.ts";
 import { joining, nodeStatus } from "../plan/scenario/world.ts";
 import { Assigner } from "./assigner.ts";
@@ -166,23 +166,23 @@ function addressOf({ attachments }: Task): string {
   return bareAddress(attachments[0]?.address ?? "");
 }
 
-function desiredOnM1(): Desired {
+function desiredOnM1(): DesiredDataPlane {
   const { own, shared } = assertPresent(assigner.wantedOf(asId("m1")), "the assignments");
   const items = shared.flatMap((part) =>
     [...part.keys()].map((key) => [key, assertPresent(part.get(key), key).item] as const),
   );
-  return assertPresent(desiredOf(new Map([...items, ...own]), 1500), "the desired state");
+  return assertPresent(computeDesiredState(new Map([...items, ...own]), 1500), "the desired state");
 }
 
 function resolve(name: string): readonly string[] | undefined {
   const desired = desiredOnM1();
-  return addressesOf(zoneOf(desired), desired.tasks[0]?.gatewayAddress ?? "", name);
+  return lookUpAddresses(buildZone(desired), desired.tasks[0]?.gatewayAddress ?? "", name);
 }
 
 function reverse(task: Task): string | undefined {
   const desired = desiredOnM1();
   const name = `${addressOf(task).split(".").reverse().join(".")}.in-addr.arpa`;
-  return pointerOf(zoneOf(desired), desired.tasks[0]?.gatewayAddress ?? "", name);
+  return lookUpPointer(buildZone(desired), desired.tasks[0]?.gatewayAddress ?? "", name);
 }
 
 function balancedTasks(): readonly string[] {

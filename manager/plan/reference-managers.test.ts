@@ -4,8 +4,8 @@ import { asId, type NodeId } from "../../base/id.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { MeshReachability } from "../../model/node/reachability.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
-import { desiredOf } from "../../overlay-net/desired.ts";
-import { MeshReachMonitor } from "../../overlay-net/io/mesh-reach.ts";
+import { computeDesiredState } from "../../overlay-net/desired.ts";
+import { MeshReachabilityMonitor } from "../../overlay-net/io/mesh-reach.ts";
 import { Assigner } from "../assign/assigner.ts";
 import { joining, nodeStatus, World } from "./scenario/world.ts";
 
@@ -43,8 +43,8 @@ async function probeWithoutResponses(): Promise<MeshReachability> {
   const items = shared.flatMap((part) =>
     [...part.keys()].map((key) => [key, assertPresent(part.get(key), key).item] as const),
   );
-  const desired = assertPresent(desiredOf(new Map([...items, ...own]), 1_500), "the desired state");
-  const monitor = new MeshReachMonitor({ probe: async () => false, now: () => 0, log: () => {} });
+  const desired = assertPresent(computeDesiredState(new Map([...items, ...own]), 1_500), "the desired state");
+  const monitor = new MeshReachabilityMonitor({ probe: async () => false, now: () => 0, log: () => {} });
   for (let round = 0; round < 5; round += 1) await monitor.check(desired);
   return monitor.reach;
 }

@@ -4,7 +4,7 @@ import { hostname } from "node:os";
 import type { NodeBackend } from "../../manager/api/backend.ts";
 import type { Authenticator } from "../../manager/api/http/server.ts";
 import type { Caller } from "../../model/cluster/access.ts";
-import { peerOf } from "../../overlay-net/io/kernel/foreign.ts";
+import { getPeerCredentials } from "../../overlay-net/io/kernel/foreign.ts";
 
 type LocalNode = Pick<NodeBackend, "state" | "appliedRows">;
 
@@ -36,7 +36,7 @@ export function createLocalAuthenticator(node: LocalNode): Authenticator {
 function nameOf(socket: Socket, node: LocalNode): string {
   const descriptor = descriptorOf(socket);
   // A socket without a descriptor is closed, so its request has been aborted.
-  return descriptor === undefined ? "root" : peerName(peerOf(descriptor), { node, read: readOrEmpty });
+  return descriptor === undefined ? "root" : peerName(getPeerCredentials(descriptor), { node, read: readOrEmpty });
 }
 
 /** Node.js has no public API for a socket's file descriptor. */

@@ -1,12 +1,14 @@
 import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
-import { tcpListeners } from "../../overlay-net/io/kernel/listeners.ts";
+import { listTcpListeners } from "../../overlay-net/io/kernel/listeners.ts";
 
 /**
  * Returns the sorted TCP ports below 30000 that listen on a wildcard address on this host. Higher ports are omitted,
  * because they change often and the cluster allocates published ports in that range.
  */
-export async function listeningPorts(listeners: typeof tcpListeners = tcpListeners): Promise<readonly number[]> {
+export async function listeningPorts(
+  listeners: typeof listTcpListeners = listTcpListeners,
+): Promise<readonly number[]> {
   const found =
     listeners()?.flatMap(({ port, on }) => (on === "all" ? [port] : [])) ??
     (await Promise.all(["/proc/net/tcp", "/proc/net/tcp6"].map(readSocketTable))).flat();

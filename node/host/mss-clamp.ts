@@ -1,6 +1,6 @@
 import type { Server } from "node:net";
 import { getHost } from "../../model/network/host-port.ts";
-import { limitSegments } from "../../overlay-net/io/kernel/foreign.ts";
+import { setMaxSegmentSize } from "../../overlay-net/io/kernel/foreign.ts";
 import { pathMtuMin } from "../../overlay-net/path-mtu.ts";
 import { isLoopback } from "../api/hosts.ts";
 import { descriptorOf } from "../api/local-authenticator.ts";
@@ -15,5 +15,5 @@ const headerBytes = 60;
 export function clampControlSegments(server: Server, advertiseAddress: string): void {
   const descriptor = descriptorOf(server);
   if (descriptor !== undefined && !isLoopback(getHost(advertiseAddress)))
-    limitSegments(descriptor, pathMtuMin - headerBytes);
+    setMaxSegmentSize(descriptor, pathMtuMin - headerBytes);
 }

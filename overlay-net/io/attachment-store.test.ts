@@ -30,7 +30,7 @@ test("may lose endpoints on power loss, but never the networks that the engine a
   await store.setSelf(self);
   await store.setNetwork("engine-app", app);
   store.setEndpoint("e1", endpoint);
-  expect(new AttachmentStore(directory).endpointWithNetwork("e1")).toEqual({ endpoint: endpoint, network: app });
+  expect(new AttachmentStore(directory).getEndpointWithNetwork("e1")).toEqual({ endpoint: endpoint, network: app });
   truncateSync(join(directory, "attachments.json")); // After a power loss, a file that was renamed but not synced can look like this.
   const after = new AttachmentStore(directory);
   expect([after.self, after.network("engine-app"), after.endpoints.size]).toEqual([self, app, 0]);

@@ -73,13 +73,13 @@ export class AttachmentStore {
   #networks: Table<NetworkRecord>;
   readonly #endpoints: Map<string, EndpointRecord>;
   /** Set when the file still lists endpoints that have been removed. */
-  #isBehind = false;
+  #isDirty = false;
 
   constructor(directory: string) {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     this.#directory = directory;
-    const synced = read(`${directory}/networks.json`) ?? {};
-    const { self = synced.self, networks, endpoints = {} } = read(`${directory}/attachments.json`) ?? {};
+    const synced = readStateFile(`${directory}/networks.json`) ?? {};
+    const { self = synced.self, networks, endpoints = {} } = readStateFile(`${directory}/attachments.json`) ?? {};
     this.#self = self;
     // This may restore a network that the engine has removed. That is harmless, because the engine never refers to it
     // again.
@@ -107,7 +107,7 @@ export class AttachmentStore {
   }
 
   /** Returns the id of the overlay that an engine network represents. */
-  overlayIdOf(id: string): NetworkId | undefined {
+  getOverlayId(id: string): NetworkId | undefined {
     const network = this.network(id);
     return network?.kind === "overlay" ? network.network : undefined;
   }
@@ -118,7 +118,7 @@ export class AttachmentStore {
   }
 
   /** The network namespace of the running container that has this mesh address. */
-  sandboxAt(meshAddress: string): string | undefined {
+  findSandbox(meshAddress: string): string | undefined {
     for (const { address, mesh = address, sandbox } of this.#endpoints.values())
       if (mesh === meshAddress && sandbox !== undefined) return sandbox;
     return undefined;
@@ -129,7 +129,9 @@ export class AttachmentStore {
   }
 
   /** Returns an endpoint's record together with its network's record. */
-  endpointWithNetwork(id: string): { readonly endpoint: EndpointRecord; readonly network: NetworkRecord } | undefined {
+  getEndpointWithNetwork(
+    id: string,
+  ): { readonly endpoint: EndpointRecord; readonly network: NetworkRecord } | undefined {
     const endpoint = this.endpoint(id);
     const network = endpoint === undefined ? undefined : this.network(endpoint.network);
     return endpoint === undefined || network === undefined ? undefined : { endpoint, network };
@@ -146,7 +148,7 @@ export class AttachmentStore {
 
   /** Stores a network's record, or deletes it if `record` is undefined. Resolves when the change is synced to disk. */
   async setNetwork(id: string, record: NetworkRecord | undefined): Promise<void> {
-    this.#networks = changed(this.#networks, id, record);
+    this.#networks = withEntry(this.#networks, id, record);
     this.#write();
     await this.#networksWriter.request();
   }
@@ -163,18 +165,18 @@ export class AttachmentStore {
     if (endpoint?.sandbox === undefined) return;
     const { sandbox: _, ...rest } = endpoint;
     this.#endpoints.set(id, rest);
-    this.#isBehind = true;
+    this.#isDirty = true;
   }
 
   /** Deletes an endpoint's record. The file is updated with the next write. */
   dropEndpoint(id: string): void {
-    if (this.#endpoints.delete(id)) this.#isBehind = true;
+    if (this.#endpoints.delete(id)) this.#isDirty = true;
   }
 
   /** Flushes pending changes. Call this on shutdown. */
   close(): void {
     try {
-      if (this.#isBehind) this.#write();
+      if (this.#isDirty) this.#write();
     } catch {
       // The disk may be full. Stale endpoints in the file are detected at the next start, as after a crash.
     }
@@ -187,7 +189,7 @@ export class AttachmentStore {
       mode: 0o600,
     });
     renameSync(`${path}.new`, path);
-    this.#isBehind = false;
+    this.#isDirty = false;
   }
 
   #writeNetworks(): Promise<void> {
@@ -198,13 +200,13 @@ export class AttachmentStore {
   }
 }
 
-function changed<Value>(table: Table<Value>, key: string, value: Value | undefined): Table<Value> {
+function withEntry<Value>(table: Table<Value>, key: string, value: Value | undefined): Table<Value> {
   const { [key]: _, ...rest } = table;
   return value === undefined ? rest : { ...rest, [key]: value };
 }
 
 /** Undefined if the file does not exist, or if a power loss left it empty. */
-function read(path: string): Content | undefined {
+function readStateFile(path: string): Content | undefined {
   try {
     return JSON.parse(readFileSync(path, "utf8")) as Content; // Only this class writes the files.
   } catch {

@@ -12,9 +12,9 @@ export class CommandError extends Error {
 
 /** Runs a command with `input` on stdin and returns its stdout. Throws CommandError on a non-zero exit code. */
 export function run(argv: readonly string[], input = ""): Promise<string> {
-  const [program = "", ...rest] = argv;
+  const [executable = "", ...rest] = argv;
   return new Promise((resolve, reject) => {
-    const child = spawn(program, rest, { stdio: "pipe" });
+    const child = spawn(executable, rest, { stdio: "pipe" });
     let stdout = "";
     let stderr = "";
     child.stdout.setEncoding("utf8").on("data", (text: string) => {

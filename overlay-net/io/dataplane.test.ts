@@ -11,7 +11,7 @@ import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { asId } from "../../base/id.ts";
 import { type AssignmentItem, getItemKey, type SelfItem } from "../../model/task/assignment.ts";
 import { AttachmentStore } from "./attachment-store.ts";
-import { createDataplane } from "./dataplane.ts";
+import { createDataPlane } from "./dataplane.ts";
 import { Sandboxes } from "./sandboxes.ts";
 
 const isRoot = process.getuid?.() === 0;
@@ -62,15 +62,15 @@ const items: readonly AssignmentItem[] = [
 test.runIf(isRoot)("responds to DNS queries after a restart before reconciling the kernel", async () => {
   await new AttachmentStore(directory).setSelf(self);
   writeFileSync(join(directory, "netns"), ""); // Creates a file in place of the directory, so that every reconcile fails before changing the kernel.
-  const dataplane = createDataplane({ stateDir: directory, pluginDir: join(directory, "plugins"), log: () => {} });
-  await dataplane.start();
+  const dataPlane = createDataPlane({ stateDir: directory, pluginDir: join(directory, "plugins"), log: () => {} });
+  await dataPlane.start();
   try {
-    await expect(dataplane.apply(new Map(items.map((item) => [getItemKey(item), item])))).rejects.toThrow("ENOTDIR");
+    await expect(dataPlane.apply(new Map(items.map((item) => [getItemKey(item), item])))).rejects.toThrow("ENOTDIR");
     const resolver = new Resolver({ timeout: 10_000, tries: 1 });
     resolver.setServers(["127.200.1.1:61053"]);
     expect(await resolver.resolve4("web")).toEqual(["10.0.1.100"]);
   } finally {
-    await dataplane.stop();
+    await dataPlane.stop();
   }
 });
 
@@ -82,30 +82,30 @@ test.runIf(isRoot)(
     await store.setSelf(self);
     writeFileSync(join(stateDir, "netns"), "");
     writeFileSync(join(stateDir, "resolv.conf"), "nameserver 127.0.0.75\n");
-    const outside = createSocket("udp4").bind(53, "127.0.0.75");
-    outside.on("message", (question, { port, address }) => {
-      outside.send(encode({ ...decode(question), type: "response", flags: 5, additionals: [] }), port, address); // Responds with REFUSED.
+    const upstream = createSocket("udp4").bind(53, "127.0.0.75");
+    upstream.on("message", (packet, { port, address }) => {
+      upstream.send(encode({ ...decode(packet), type: "response", flags: 5, additionals: [] }), port, address); // Responds with REFUSED.
     });
     const internal = items.map((item) => (item.kind === "network" ? { ...item, internal: true } : item));
-    const ask = async (): Promise<unknown> => {
+    const query = async (): Promise<unknown> => {
       const options = { stateDir, pluginDir: join(stateDir, "plugins"), resolvConf: join(stateDir, "resolv.conf") };
-      const dataplane = createDataplane({ ...options, log: () => {} });
-      await dataplane.start();
+      const dataPlane = createDataPlane({ ...options, log: () => {} });
+      await dataPlane.start();
       try {
-        await expect(dataplane.apply(new Map(internal.map((item) => [getItemKey(item), item])))).rejects.toThrow(
+        await expect(dataPlane.apply(new Map(internal.map((item) => [getItemKey(item), item])))).rejects.toThrow(
           "ENOTDIR",
         );
         const resolver = new Resolver({ timeout: 10_000, tries: 1 });
         resolver.setServers(["127.200.1.1:61053"]);
         return await resolver.resolve4("x.example").catch(({ code }: { code: string }) => code);
       } finally {
-        await dataplane.stop();
+        await dataPlane.stop();
       }
     };
-    expect(await ask()).toBe("ENOTFOUND");
+    expect(await query()).toBe("ENOTFOUND");
     store.setEndpoint("e1", { network: "gateway", address: "127.0.0.1", isAside: true });
-    expect(await ask()).toBe("EREFUSED");
-    outside.close();
+    expect(await query()).toBe("EREFUSED");
+    upstream.close();
   },
 );
 
@@ -115,13 +115,13 @@ test("logs an invalid item once instead of on every change", async () => {
   mkdirSync(stateDir);
   writeFileSync(join(stateDir, "netns"), ""); // Creates a file in place of the directory, so that every reconcile fails.
   const log = (message: string): void => void logged.push(message);
-  const dataplane = createDataplane({ stateDir, pluginDir: join(directory, "plugins"), log });
+  const dataPlane = createDataPlane({ stateDir, pluginDir: join(directory, "plugins"), log });
   const peer = { kind: "peer", nodeId: asId<"node">("n2"), slice: 2, dataPathAddress: "here" } as const;
   for (const more of [[], [peer], [peer], [], [peer]]) {
     const assignments = new Map([...items, ...more].map((item) => [getItemKey(item), item]));
-    await expect(dataplane.apply(assignments)).rejects.toThrow("ENOTDIR");
+    await expect(dataPlane.apply(assignments)).rejects.toThrow("ENOTDIR");
   }
-  await dataplane.stop();
+  await dataPlane.stop();
   const fault = 'ignoring peer n2 in the data plane: "here" is not a valid host address';
   expect(logged).toEqual([fault, fault]); // The fault was corrected in between, so it is logged again.
 });
@@ -133,10 +133,10 @@ test("delays a DNS response until the starting container's rules are written", a
   store.setEndpoint("e1", { network: "overlay", address: "10.0.1.10", mesh: "127.0.0.1", sandbox: "/sandbox" });
   writeFileSync(join(stateDir, "netns"), "");
   const ready = vi.spyOn(Sandboxes.prototype, "ready");
-  const dataplane = createDataplane({ stateDir, pluginDir: join(stateDir, "plugins"), log: () => {} });
-  await dataplane.start();
-  onTestFinished(() => dataplane.stop());
-  await expect(dataplane.apply(new Map(items.map((item) => [getItemKey(item), item])))).rejects.toThrow("ENOTDIR");
+  const dataPlane = createDataPlane({ stateDir, pluginDir: join(stateDir, "plugins"), log: () => {} });
+  await dataPlane.start();
+  onTestFinished(() => dataPlane.stop());
+  await expect(dataPlane.apply(new Map(items.map((item) => [getItemKey(item), item])))).rejects.toThrow("ENOTDIR");
   const resolver = new Resolver({ timeout: 10_000, tries: 1 });
   resolver.setServers(["127.200.1.1:61053"]);
   expect(await resolver.resolve4("web")).toEqual(["10.0.1.100"]);
@@ -150,9 +150,9 @@ test.each([
 ])("on node %d, gives %s the prefix length %d", async (slice, address, prefix) => {
   const stateDir = join(directory, `ipam-${slice}-${prefix}`);
   await new AttachmentStore(stateDir).setSelf({ ...self, slice, meshPool: "10.200.0.0/16" });
-  const dataplane = createDataplane({ stateDir, pluginDir: stateDir, log: () => {} });
-  await dataplane.start();
-  onTestFinished(() => dataplane.stop());
+  const dataPlane = createDataPlane({ stateDir, pluginDir: stateDir, log: () => {} });
+  await dataPlane.start();
+  onTestFinished(() => dataPlane.stop());
   const options = {
     socketPath: join(stateDir, "skein.sock"),
     method: "POST",

@@ -4,16 +4,16 @@ import { CoalescedJob } from "../../base/io/coalesced-job.ts";
 import type { ContainerNetworking } from "../../model/network/container-networking.ts";
 import type { DoctorStep, ProbeResult } from "../../model/network/doctor.ts";
 import type { Assignments, TaskItem } from "../../model/task/assignment.ts";
-import { containerNetworking, driverName } from "../container-networking.ts";
-import { type Desired, desiredOf, innerMtu } from "../desired.ts";
-import { type Zone, zoneOf } from "../dns-zone.ts";
+import { driverName, getContainerNetworking } from "../container-networking.ts";
+import { computeDesiredState, type DesiredDataPlane, getInnerMtu } from "../desired.ts";
+import { buildZone, type Zone } from "../dns-zone.ts";
 import { isMeshAddress } from "../host-rules.ts";
-import { meshMtuForIpv6 } from "../mesh6.ts";
-import { NameserverMemory } from "../nameserver-order.ts";
+import { raiseMeshMtuForIpv6 } from "../mesh6.ts";
+import { NameserverHealth } from "../nameserver-order.ts";
 import { dockerFallback } from "../resolv-conf.ts";
-import { sliceGateway } from "../slice.ts";
-import { type VirtualService, virtualServices } from "../vip-rules.ts";
-import { meshMtu, tunnelNamespace, withKnownEncryption } from "../wireguard.ts";
+import { getNodeGateway } from "../slice.ts";
+import { getVirtualServices, type VirtualService } from "../vip-rules.ts";
+import { getMeshMtu, getTunnelNamespacePath, withKnownEncryption } from "../wireguard.ts";
 import { AttachmentStore } from "./attachment-store.ts";
 import type { Doctor } from "./doctor/doctor.ts";
 import { DriftMonitor } from "./drift-monitor.ts";
@@ -24,20 +24,20 @@ import { Endpoints } from "./endpoints.ts";
 import { removeEngineNetworks } from "./engine-networks.ts";
 import { leaveFirewalldZone } from "./firewalld.ts";
 import { disallowForwarding } from "./forward-rules.ts";
-import { Forwarding, hostForwarding } from "./forwarding.ts";
+import { createHostForwarding, Forwarding } from "./forwarding.ts";
 import { HostIpv6 } from "./host-ipv6.ts";
-import { hostLinks } from "./host-links.ts";
+import { listHostLinks } from "./host-links.ts";
 import { repairHostSysctls } from "./host-sysctls.ts";
-import { ipamDriver } from "./ipam-driver.ts";
+import { createIpamDriver } from "./ipam-driver.ts";
 import { ChangeWatch, type HostChanges } from "./kernel/change-watch.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { Mesh } from "./mesh.ts";
-import { MeshReachMonitor } from "./mesh-reach.ts";
+import { MeshReachabilityMonitor } from "./mesh-reach.ts";
 import { isNamespace } from "./namespace.ts";
-import { networkDriver } from "./network-driver.ts";
+import { createNetworkDriver } from "./network-driver.ts";
 import { withOtherRoutes } from "./other-routes.ts";
 import { Overlays } from "./overlays.ts";
-import { allOf, inParallel } from "./parallel.ts";
+import { awaitAll, runInParallel } from "./parallel.ts";
 import { listenAsPlugin } from "./plugin-server.ts";
 import { Prober } from "./reachability.ts";
 import { recoverEndpoints } from "./recover-endpoints.ts";
@@ -49,7 +49,7 @@ import { SubnetRoutes } from "./subnet-routes.ts";
 import { Underlay } from "./underlay.ts";
 import { VxlanSource } from "./vxlan-source.ts";
 
-export interface DataplaneOptions {
+export interface DataPlaneOptions {
   /** The directory for network and endpoint records and for network namespace mounts. */
   readonly stateDir: string;
   /** The directory for the WireGuard private key, which should be on a tmpfs. Defaults to a directory in `stateDir`. */
@@ -64,10 +64,10 @@ export interface DataplaneOptions {
 }
 
 /** This node's data plane: VXLANs, nftables rules, the DNS resolver and the Docker network driver. */
-export interface Dataplane {
+export interface DataPlane {
   readonly encryption: Pick<Encryption, "state" | "onState">;
   readonly underlay: Pick<Underlay, "ownMtu" | "onOwnMtu">;
-  readonly meshReach: Pick<MeshReachMonitor, "reach" | "onChange">;
+  readonly meshReach: Pick<MeshReachabilityMonitor, "reach" | "onChange">;
   /** Starts the `skein` network and IPAM drivers. Must be called before the engine starts any container. */
   start(): Promise<void>;
   /**
@@ -96,18 +96,18 @@ export interface Dataplane {
 
 const parallelMax = 4;
 
-export function createDataplane(options: DataplaneOptions): Dataplane {
-  return new KernelDataplane(options);
+export function createDataPlane(options: DataPlaneOptions): DataPlane {
+  return new KernelDataPlane(options);
 }
 
-class KernelDataplane implements Dataplane {
+class KernelDataPlane implements DataPlane {
   readonly encryption: Encryption;
-  readonly #options: DataplaneOptions;
+  readonly #options: DataPlaneOptions;
   readonly #store: AttachmentStore;
   readonly #host = new NetworkStack();
   readonly #source = new VxlanSource(this.#host);
   readonly underlay: Underlay;
-  readonly meshReach: MeshReachMonitor;
+  readonly meshReach: MeshReachabilityMonitor;
   readonly #endpointMtus: EndpointMtus;
   readonly #endpointRepair: EndpointRepair;
   readonly #endpoints: Endpoints;
@@ -119,9 +119,9 @@ class KernelDataplane implements Dataplane {
   readonly #resolver: Resolver;
   readonly #sandboxResolvers: SandboxResolvers;
   readonly #prober: Prober;
-  readonly #forwarding = new Forwarding(hostForwarding((message, error) => this.#options.log(message, error)));
+  readonly #forwarding = new Forwarding(createHostForwarding((message, error) => this.#options.log(message, error)));
   readonly #reconciler = new CoalescedJob(() => this.#reconcile());
-  readonly #ended = new AbortController();
+  readonly #shutdown = new AbortController();
   readonly #drift: DriftMonitor;
   #monitoring: Promise<void> = Promise.resolve();
   /** Open while the drift monitor runs. */
@@ -129,17 +129,19 @@ class KernelDataplane implements Dataplane {
   #doctor: Doctor | undefined;
   #plugin: Server | undefined;
   #assignments: Assignments = new Map();
-  #desired: Desired | undefined;
+  #desired: DesiredDataPlane | undefined;
   /** Caches the virtual services derived from `desired`, keyed by a container's set of networks. */
-  #services: { readonly desired: Desired; readonly byNetworks: Map<string, readonly VirtualService[]> } | undefined;
+  #services:
+    | { readonly desired: DesiredDataPlane; readonly byNetworks: Map<string, readonly VirtualService[]> }
+    | undefined;
   readonly #firstZone = Promise.withResolvers<Zone>();
   #zone: Promise<Zone> = this.#firstZone.promise;
   /** The invalid items in the last assignments, kept so that each is logged only once. */
-  #faults: ReadonlySet<string> = new Set();
-  #staleRemoved = false;
-  #recovered = false;
+  #invalidItems: ReadonlySet<string> = new Set();
+  #hasRemovedStaleEndpoints = false;
+  #hasRecoveredEndpoints = false;
 
-  constructor(options: DataplaneOptions) {
+  constructor(options: DataPlaneOptions) {
     this.#options = options;
     this.#store = new AttachmentStore(options.stateDir);
     this.#drift = new DriftMonitor(
@@ -166,19 +168,19 @@ class KernelDataplane implements Dataplane {
       source: this.#source,
       listen: (namespace, meshOf) => this.#resolver.listenIn(namespace, meshOf),
     });
-    this.#mesh = new Mesh({ host: this.#host, wireguard, attached: () => this.#attached() });
+    this.#mesh = new Mesh({ host: this.#host, wireguard, attached: () => this.#getAttachedVnis() });
     this.#ipv6 = new HostIpv6(this.#host, options);
     this.#sandboxes = new Sandboxes({
       log: options.log,
-      servicesFor: (sandbox) => this.#servicesFor(sandbox),
+      getServices: (sandbox) => this.#getServices(sandbox),
     });
     // The drift monitor logs and retries failures.
     const onChange = (): void => void this.#reconciler.request().catch(() => {});
     this.#prober = new Prober({ log: options.log, onChange });
     const probe = this.#prober.responds.bind(this.#prober);
-    this.meshReach = new MeshReachMonitor({ probe, now: () => performance.now(), log: options.log });
-    const tunnel = tunnelNamespace(`${options.stateDir}/wireguard`);
-    this.underlay = new Underlay({ log: options.log, signal: this.#ended.signal, tunnel, onChange });
+    this.meshReach = new MeshReachabilityMonitor({ probe, now: () => performance.now(), log: options.log });
+    const tunnel = getTunnelNamespacePath(`${options.stateDir}/wireguard`);
+    this.underlay = new Underlay({ log: options.log, signal: this.#shutdown.signal, tunnel, onChange });
     this.#endpointMtus = new EndpointMtus(this.#store, this.#overlays, this.underlay);
     this.#endpointRepair = new EndpointRepair(this.#store, this.#overlays, this.#host);
     this.#sandboxResolvers = new SandboxResolvers({ store: this.#store, zone: () => this.#zone, log: options.log });
@@ -203,10 +205,10 @@ class KernelDataplane implements Dataplane {
     this.#resolver = new Resolver({
       resolvConf: options.resolvConf ?? "/etc/resolv.conf",
       fallback: dockerFallback,
-      memory: new NameserverMemory(),
+      health: new NameserverHealth(),
       isSkeinResolver: (address) => this.#isMesh(address),
       zone: () => this.#zone,
-      ready: (client) => this.#rulesReady(client),
+      ready: (client) => this.#waitForRules(client),
       // Only a standalone container can have its default route on another network. See EndpointRecord.
       hasOtherEgress: (client) =>
         [...this.#store.endpoints.values()].some(
@@ -219,12 +221,12 @@ class KernelDataplane implements Dataplane {
     const { pluginDir, log } = this.#options;
     const methods = {
       "/Plugin.Activate": () => ({ Implements: ["NetworkDriver", "IpamDriver"] }),
-      ...networkDriver(this.#store, this.#endpoints),
-      ...ipamDriver((address) => this.#isMesh(address)),
+      ...createNetworkDriver(this.#store, this.#endpoints),
+      ...createIpamDriver((address) => this.#isMesh(address)),
     };
     await this.#sandboxes.start();
     this.#plugin = await listenAsPlugin({ directory: pluginDir, name: driverName, methods, log });
-    await this.#resumeAnswering();
+    await this.#resumeResolver();
     this.#monitoring = this.#monitorDrift();
   }
 
@@ -234,7 +236,7 @@ class KernelDataplane implements Dataplane {
   }
 
   networkingOf(task: TaskItem, assignments: Assignments): ContainerNetworking {
-    return containerNetworking(task, assignments);
+    return getContainerNetworking(task, assignments);
   }
 
   onCutOff(listener: (reason: string | undefined) => void): void {
@@ -243,18 +245,18 @@ class KernelDataplane implements Dataplane {
 
   async diagnose(step: DoctorStep): Promise<readonly ProbeResult[]> {
     const { Doctor } = await import("./doctor/doctor.ts");
-    this.#ended.signal.throwIfAborted();
+    this.#shutdown.signal.throwIfAborted();
     const parts = { ...this.#options, host: this.#host, store: this.#store };
     this.#doctor ??= new Doctor({
       ...parts,
       desired: () => this.#desired,
       isSkeinResolver: (address) => this.#isMesh(address),
     });
-    return await this.#doctor.take(step);
+    return await this.#doctor.runStep(step);
   }
 
   async stop(): Promise<void> {
-    this.#ended.abort();
+    this.#shutdown.abort();
     await this.#closePlugin(); // Closed first, because in-flight plugin calls need the other components.
     await this.#monitoring;
     await this.#reconciler.idle();
@@ -273,7 +275,7 @@ class KernelDataplane implements Dataplane {
 
   async teardown(): Promise<void> {
     const { engineSocket, stateDir } = this.#options;
-    this.#ended.abort();
+    this.#shutdown.abort();
     await this.#monitoring;
     await this.#reconciler.idle();
     // The engine calls its driver for each network that it removes, so the driver must still be running.
@@ -296,40 +298,40 @@ class KernelDataplane implements Dataplane {
    * Starts the resolver before the first assignments arrive, because running tasks keep sending queries across a
    * restart.
    */
-  async #resumeAnswering(): Promise<void> {
+  async #resumeResolver(): Promise<void> {
     const self = this.#store.self;
     if (self === undefined) return;
     // After a reboot the address does not exist yet. apply() then creates it and starts the resolver.
-    await this.#resolver.listen(sliceGateway(self.meshPool, self.slice)).catch(() => {});
+    await this.#resolver.listen(getNodeGateway(self.meshPool, self.slice)).catch(() => {});
   }
 
   async #reconcile(): Promise<void> {
     this.#drift.markActive();
     const assignments = this.#assignments;
-    const mtu = this.underlay.follow(assignments);
-    const assigned = this.#read(mtu);
+    const mtu = this.underlay.updatePeers(assignments);
+    const assigned = this.#computeDesired(mtu);
     if (assigned === undefined) return;
-    const reachable = this.#prober.heard(withOtherRoutes(assigned, this.#store));
+    const reachable = this.#prober.filterUnresponsive(withOtherRoutes(assigned, this.#store));
     const { self } = reachable;
     // Updates DNS first, because tasks are already sending queries after a restart and DNS needs no kernel changes.
-    this.#zone = Promise.resolve(zoneOf(reachable));
+    this.#zone = Promise.resolve(buildZone(reachable));
     this.#firstZone.resolve(this.#zone);
     this.#drift.markApplying();
     await this.#store.setSelf(self);
-    if (!this.#staleRemoved) await removeStaleEndpoints(this.#store, this.#overlays, this.#host);
-    this.#staleRemoved = true;
+    if (!this.#hasRemovedStaleEndpoints) await removeStaleEndpoints(this.#store, this.#overlays, this.#host);
+    this.#hasRemovedStaleEndpoints = true;
     const isBehindNat = await this.#source.isBehindNat(self.dataPathAddress);
     const desired = { ...reachable, self: { ...self, isBehindNat } };
     this.#desired = desired;
     await this.#removeUnusedOverlays(); // Done first, because the VXLAN identifier may have been reassigned to another network.
     await this.#mesh.guard(desired);
     const mesh = async (): Promise<void> => {
-      const listen = (): Promise<number> => this.#resolver.listen(sliceGateway(self.meshPool, self.slice));
-      await this.#mesh.apply(desired, meshMtuForIpv6(desired, meshMtu(self, innerMtu(mtu, self))), listen);
+      const listen = (): Promise<number> => this.#resolver.listen(getNodeGateway(self.meshPool, self.slice));
+      await this.#mesh.apply(desired, raiseMeshMtuForIpv6(desired, getMeshMtu(self, getInnerMtu(mtu, self))), listen);
       await this.#ipv6.apply(desired);
       await this.#mesh.removeLegacyReplyPath(self.meshPool);
     };
-    await allOf([
+    await awaitAll([
       this.encryption.apply(desired),
       mesh(),
       this.#applyOverlays(desired),
@@ -342,16 +344,16 @@ class KernelDataplane implements Dataplane {
   }
 
   /** Computes the desired state, and logs each invalid item once. */
-  #read(mtu: number): Desired | undefined {
-    const faults = new Set<string>();
-    const desired = desiredOf(this.#assignments, mtu, (sentence) => faults.add(sentence));
-    for (const fault of faults) if (!this.#faults.has(fault)) this.#options.log(fault);
-    this.#faults = faults;
+  #computeDesired(mtu: number): DesiredDataPlane | undefined {
+    const invalidItems = new Set<string>();
+    const desired = computeDesiredState(this.#assignments, mtu, (message) => invalidItems.add(message));
+    for (const invalidItem of invalidItems) if (!this.#invalidItems.has(invalidItem)) this.#options.log(invalidItem);
+    this.#invalidItems = invalidItems;
     return desired;
   }
 
-  async #applyOverlays(desired: Desired): Promise<void> {
-    await inParallel([...desired.networks.values()], parallelMax, async (network) => {
+  async #applyOverlays(desired: DesiredDataPlane): Promise<void> {
+    await runInParallel([...desired.networks.values()], parallelMax, async (network) => {
       const overlay = this.#overlays.get(network.id);
       await overlay.ensure(network, desired.self);
       await overlay.setRemotes(network.remotes);
@@ -367,14 +369,14 @@ class KernelDataplane implements Dataplane {
     const desired = this.#desired;
     if (desired === undefined) return; // Before the first assignments, it is unknown which overlays are unused.
     const attached = new Set(
-      [...this.#store.endpoints.values()].map(({ network }) => this.#store.overlayIdOf(network)),
+      [...this.#store.endpoints.values()].map(({ network }) => this.#store.getOverlayId(network)),
     );
     await this.#overlays.removeUnless((id) => desired.networks.has(id) || attached.has(id));
   }
 
   async #monitorDrift(): Promise<void> {
     this.#watch = new ChangeWatch(this.#host);
-    await this.#drift.run(this.#ended.signal);
+    await this.#drift.run(this.#shutdown.signal);
     this.#watch.close();
   }
 
@@ -384,9 +386,9 @@ class KernelDataplane implements Dataplane {
     await this.#endpointMtus.check(this.#desired);
     await this.#subnetRoutes.apply(this.#desired);
     if (this.encryption.isDue()) await this.#reconciler.request();
-    const changes = await this.#watch.changes(this.underlay.link.last);
+    const changes = await this.#watch.pollChanges(this.underlay.link.last);
     this.underlay.check(this.#desired, changes.network);
-    this.#forwarding.note(changes);
+    this.#forwarding.recordChanges(changes);
     void this.meshReach.check(this.#desired); // Never rejects.
     await this.#endpointRepair.check(changes.network);
     return changes;
@@ -395,8 +397,8 @@ class KernelDataplane implements Dataplane {
   async #runFullCheck({ network, rules }: HostChanges): Promise<void> {
     await this.#forwarding.check();
     const isIntact = await this.#mesh.isIntact();
-    if (!isIntact) this.#mesh.forget();
-    if (network) await this.#overlays.doubt();
+    if (!isIntact) this.#mesh.invalidate();
+    if (network) await this.#overlays.invalidate();
     if ((await this.#source.hasAppeared()) || network || !isIntact) await this.#reconciler.request();
     await this.#ipv6.check(rules);
   }
@@ -411,27 +413,27 @@ class KernelDataplane implements Dataplane {
   /** Runs once per process, because records can be lost only while skeind is not running. */
   async #recoverEndpoints(): Promise<void> {
     const { engineSocket } = this.#options;
-    if (this.#recovered || engineSocket === undefined) return;
+    if (this.#hasRecoveredEndpoints || engineSocket === undefined) return;
     const ports = await Promise.all(this.#overlays.existing.map((id) => this.#overlays.get(id).linkNames()));
-    const links = [...hostLinks(), ...ports.flatMap((names) => [...names])];
+    const links = [...listHostLinks(), ...ports.flatMap((names) => [...names])];
     if (await recoverEndpoints(this.#store, engineSocket, links)) await this.#reconciler.request();
-    this.#recovered = true;
+    this.#hasRecoveredEndpoints = true;
   }
 
-  #servicesFor(sandbox: string): readonly VirtualService[] | undefined {
+  #getServices(sandbox: string): readonly VirtualService[] | undefined {
     const desired = this.#desired;
     if (desired === undefined) return undefined;
     if (this.#services?.desired !== desired) this.#services = { desired, byNetworks: new Map() };
     const endpoints = [...this.#store.endpoints.values()].filter((endpoint) => endpoint.sandbox === sandbox);
-    const networks = endpoints.flatMap((endpoint) => this.#store.overlayIdOf(endpoint.network) ?? []).sort();
+    const networks = endpoints.flatMap((endpoint) => this.#store.getOverlayId(endpoint.network) ?? []).sort();
     const { byNetworks } = this.#services;
-    const services = byNetworks.get(networks.join()) ?? virtualServices(desired.networks, networks);
+    const services = byNetworks.get(networks.join()) ?? getVirtualServices(desired.networks, networks);
     byNetworks.set(networks.join(), services);
     return services;
   }
 
   /** Returns the VXLAN identifiers of the networks that have containers attached. */
-  #attached(): readonly number[] {
+  #getAttachedVnis(): readonly number[] {
     const networks = [...this.#store.endpoints.values()].map(({ network }) => this.#store.network(network));
     return networks.flatMap((network) => (network?.kind === "overlay" ? [network.vni] : []));
   }
@@ -440,8 +442,8 @@ class KernelDataplane implements Dataplane {
    * `client` is a mesh address. A container resolves a name before it connects, so its subnet routes are added here
    * too.
    */
-  async #rulesReady(client: string): Promise<void> {
-    const sandbox = this.#store.sandboxAt(client);
+  async #waitForRules(client: string): Promise<void> {
+    const sandbox = this.#store.findSandbox(client);
     if (sandbox === undefined) return;
     await this.#sandboxes.ready(sandbox);
     if (this.#desired !== undefined) await this.#subnetRoutes.apply(this.#desired, sandbox);

@@ -1,22 +1,22 @@
 import type { Socket as Stream } from "node:net";
 import { setImmediate as turn } from "node:timers/promises";
 import { limits } from "../../base/limit.ts";
-import { FrameReader, framed } from "../dns-frames.ts";
+import { FrameReader, frameMessage } from "../dns-frames.ts";
 
 /** The idle timeout for TCP clients. */
 const idleMs = 10_000;
 
-type Answering = (message: Uint8Array) => Promise<Uint8Array | undefined>;
+type QueryHandler = (message: Uint8Array) => Promise<Uint8Array | undefined>;
 
 /**
  * Serves a client's DNS queries over TCP sequentially: the next query is read only after the previous response is
  * written. If the handler returns undefined, the message is not DNS and the connection is closed. Never rejects.
  */
-export async function serveStream(stream: Stream, answer: Answering): Promise<void> {
+export async function serveStream(stream: Stream, handleQuery: QueryHandler): Promise<void> {
   stream.setTimeout(idleMs, () => stream.destroy());
   stream.on("error", () => {}); // The client disconnected.
   try {
-    await converse(stream, answer);
+    await serveQueries(stream, handleQuery);
     // The client may still be reading. Further queries are drained, because closing a socket with unread data would
     // discard responses in flight.
     stream.end();
@@ -27,14 +27,14 @@ export async function serveStream(stream: Stream, answer: Answering): Promise<vo
 }
 
 /** Returns when the client closes its side or the connection reaches its byte limit. */
-async function converse(stream: Stream, answer: Answering): Promise<void> {
+async function serveQueries(stream: Stream, handleQuery: QueryHandler): Promise<void> {
   const frames = new FrameReader();
   let bytes = 0;
   for await (const chunk of stream.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-    for (const message of frames.take(chunk)) {
-      const reply = await answer(message);
+    for (const message of frames.push(chunk)) {
+      const reply = await handleQuery(message);
       if (reply === undefined) throw new Error("received a message that is not a DNS query");
-      await written(stream, framed(reply));
+      await writeAll(stream, frameMessage(reply));
       bytes += reply.length;
       if (bytes > limits.nameConnectionBytesMax) return;
       await turn(); // Yields to other clients, because one chunk can contain thousands of queries.
@@ -42,7 +42,7 @@ async function converse(stream: Stream, answer: Answering): Promise<void> {
   }
 }
 
-function written(stream: Stream, bytes: Uint8Array): Promise<void> {
+function writeAll(stream: Stream, bytes: Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {
     stream.write(bytes, (error) => (error == null ? resolve() : reject(error)));
   });

@@ -1,14 +1,14 @@
 import { rmSync } from "node:fs";
 import { getErrorMessage } from "../../base/error.ts";
 import { getEncryption, type NodeEncryption } from "../../model/network/encryption.ts";
-import type { Desired } from "../desired.ts";
-import { isTurnToRotate } from "../wireguard.ts";
-import { wireguardPeers } from "../wireguard-config.ts";
+import type { DesiredDataPlane } from "../desired.ts";
+import { isNextToRotate } from "../wireguard.ts";
+import { buildWireguardPeers } from "../wireguard-config.ts";
 import type { NetworkStack } from "./kernel/network-stack.ts";
 import { SerialQueue } from "./serial-queue.ts";
 import { type DeviceOptions, WireguardDevice } from "./wireguard-device.ts";
-import { createKeyPair, type KeyPair, keepSecret, presharedKeys, readKeyPair } from "./wireguard-key.ts";
-import { missingForWireguard } from "./wireguard-programs.ts";
+import { createKeyPair, createPresharedKeyDeriver, type KeyPair, persistSecret, readKeyPair } from "./wireguard-key.ts";
+import { findMissingPrerequisite } from "./wireguard-programs.ts";
 
 export interface EncryptionOptions extends DeviceOptions {
   readonly log: (message: string, error?: unknown) => void;
@@ -23,7 +23,7 @@ const slowRetryMs = 10_000;
  * How long this node delays its key rotation to complete handshakes with already rotated peers. Packets waiting for a
  * handshake would otherwise be lost.
  */
-const rotationPauseMs = { least: 1_000, most: 12_000 } as const;
+const rotationDelayMs = { least: 1_000, most: 12_000 } as const;
 
 /**
  * Manages this node's WireGuard key pair, and the device while anything is encrypted. Device failures are reported to
@@ -34,12 +34,12 @@ export class Encryption {
   readonly #device: WireguardDevice;
   readonly #serial = new SerialQueue();
   #key: KeyPair | undefined;
-  #desired: Desired | undefined;
+  #desired: DesiredDataPlane | undefined;
   /** The inputs of the last device configuration. */
   #inputs: string | undefined;
   #failure: { readonly count: number; readonly message: string; readonly at: number } | undefined;
   /** When this node became next in line to rotate its key. */
-  #turnAt: number | undefined;
+  #rotationEligibleAt: number | undefined;
   #listener: (state: NodeEncryption) => void = () => {};
 
   constructor(options: EncryptionOptions) {
@@ -51,7 +51,7 @@ export class Encryption {
   /** Returns the encryption status for the node's description. */
   state(): NodeEncryption {
     const [key, failure] = [this.#key, this.#failure];
-    const problem = missingForWireguard() ?? (failure && failure.count >= failuresMax ? failure.message : "");
+    const problem = findMissingPrerequisite() ?? (failure && failure.count >= failuresMax ? failure.message : "");
     return { problem, ...(key && { publicKey: key.publicKey, generation: key.generation }) };
   }
 
@@ -65,7 +65,7 @@ export class Encryption {
     return this.#serial.run(() => this.#device.namespace());
   }
 
-  async apply(desired: Desired): Promise<void> {
+  async apply(desired: DesiredDataPlane): Promise<void> {
     if (desired.self.encryption === undefined) return;
     this.#desired = desired;
     await this.#serial.run(() => this.#apply(desired));
@@ -77,7 +77,7 @@ export class Encryption {
     const failure = this.#failure;
     const isRetry = failure && (failure.count < failuresMax || performance.now() - failure.at >= slowRetryMs);
     if (this.#device.hasChanged() || isRetry) this.#inputs = undefined;
-    return this.#inputs === undefined || this.#turnAt !== undefined || this.#isLeftOver(this.#desired);
+    return this.#inputs === undefined || this.#rotationEligibleAt !== undefined || this.#isLeftOver(this.#desired);
   }
 
   /** Removes the device and the key once nothing is encrypted. The VXLANs must already be gone from the namespace. */
@@ -91,7 +91,7 @@ export class Encryption {
     this.#key = undefined;
     this.#inputs = undefined;
     this.#failure = undefined;
-    this.#turnAt = undefined;
+    this.#rotationEligibleAt = undefined;
     this.#desired = undefined;
     this.#listener(this.state());
   }
@@ -101,16 +101,16 @@ export class Encryption {
     return this.#serial.run(() => this.#device.close());
   }
 
-  #isNeeded({ self, networks }: Desired): boolean {
+  #isNeeded({ self, networks }: DesiredDataPlane): boolean {
     const isAssigned = [...networks.values()].some(({ isEncrypted }) => isEncrypted);
     return getEncryption(self) !== undefined || isAssigned || this.#options.isAttached();
   }
 
-  #isLeftOver(desired: Desired): boolean {
+  #isLeftOver(desired: DesiredDataPlane): boolean {
     return (this.#key !== undefined || this.#failure !== undefined) && !this.#isNeeded(desired);
   }
 
-  async #apply(desired: Desired): Promise<void> {
+  async #apply(desired: DesiredDataPlane): Promise<void> {
     const { self, peers } = desired;
     const settings = this.#isNeeded(desired) ? self.encryption : undefined;
     const rotates = settings !== undefined && (await this.#mayRotate(desired, settings.generation));
@@ -122,36 +122,43 @@ export class Encryption {
     let key = this.#key;
     try {
       if (key === undefined || rotates) key = createKeyPair(this.#options.keyDir, generation);
-      const missing = missingForWireguard();
+      const missing = findMissingPrerequisite();
       if (missing !== undefined) throw new Error(missing);
-      const secret = keepSecret(this.#options.keyDir, settings.secret);
-      const others =
+      const secret = persistSecret(this.#options.keyDir, settings.secret);
+      const peerConfigs =
         secret === undefined
           ? []
-          : wireguardPeers(peers, { port, translatedTo, presharedKeyWith: presharedKeys(key, secret) });
-      await this.#device.ensure({ privateKey: key.privateKey, port, peers: others }, self.slice);
+          : buildWireguardPeers(peers, {
+              port,
+              translatedTo,
+              presharedKeyWith: createPresharedKeyDeriver(key, secret),
+            });
+      await this.#device.ensure({ privateKey: key.privateKey, port, peers: peerConfigs }, self.slice);
       this.#failure = undefined;
     } catch (error) {
-      this.#failed(error);
+      this.#recordFailure(error);
     }
     // Publishes the key only after the device has it, because a premature handshake is retried only after five seconds.
     this.#key = key;
     this.#listener(this.state());
   }
 
-  async #mayRotate({ self, peers }: Desired, generation: number): Promise<boolean> {
+  async #mayRotate({ self, peers }: DesiredDataPlane, generation: number): Promise<boolean> {
     const isOld = this.#key !== undefined && this.#key.generation !== generation;
     const now = performance.now();
-    this.#turnAt = isOld && isTurnToRotate(self.slice, peers, generation) ? (this.#turnAt ?? now) : undefined;
-    const waitedMs = now - (this.#turnAt ?? now);
-    if (waitedMs < rotationPauseMs.least) return false;
+    this.#rotationEligibleAt =
+      isOld && isNextToRotate(self.slice, peers, generation) ? (this.#rotationEligibleAt ?? now) : undefined;
+    const waitedMs = now - (this.#rotationEligibleAt ?? now);
+    if (waitedMs < rotationDelayMs.least) return false;
     const rotated = new Set(peers.map(({ wireguard }) => wireguard?.generation === generation && wireguard.publicKey));
     const observed = await this.#device.observe().catch(() => undefined); // A broken device has no packets to lose.
-    const isWaiting = observed?.peers.some(({ publicKey, hasAnswered }) => rotated.has(publicKey) && !hasAnswered);
-    return !isWaiting || waitedMs >= rotationPauseMs.most;
+    const isWaiting = observed?.peers.some(
+      ({ publicKey, hasHandshake: hasAnswered }) => rotated.has(publicKey) && !hasAnswered,
+    );
+    return !isWaiting || waitedMs >= rotationDelayMs.most;
   }
 
-  #failed(error: unknown): void {
+  #recordFailure(error: unknown): void {
     const message = getErrorMessage(error);
     if (message !== this.#failure?.message) this.#options.log("failed to set up WireGuard encryption; retrying", error);
     this.#failure = { count: (this.#failure?.count ?? 0) + 1, message, at: performance.now() };

@@ -1,14 +1,14 @@
 import type { SelfItem } from "../../model/task/assignment.ts";
-import { type Desired, innerMtu } from "../desired.ts";
-import { mtuForIpv6 } from "../dual-stack.ts";
+import { type DesiredDataPlane, getInnerMtu } from "../desired.ts";
+import { raiseMtuForIpv6 } from "../dual-stack.ts";
 import { linkNames } from "../link-name.ts";
 import type { Link } from "../netlink/observed.ts";
-import { meshMtu, overlayMtu } from "../wireguard.ts";
+import { getMeshMtu, getOverlayMtu } from "../wireguard.ts";
 import type { AttachmentStore, NetworkRecord } from "./attachment-store.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { isNamespace } from "./namespace.ts";
 import type { Overlays } from "./overlays.ts";
-import { setSysctls, taskLinkSettings } from "./sysctl.ts";
+import { getTaskLinkSysctls, setSysctls } from "./sysctl.ts";
 import type { Underlay } from "./underlay.ts";
 
 /** A container's veth pair and its desired MTU. */
@@ -27,9 +27,9 @@ export class EndpointMtus {
   readonly #overlays: Overlays;
   readonly #underlay: Underlay;
   /** The last known MTU of each endpoint. */
-  readonly #known = new Map<string, number>();
+  readonly #knownMtus = new Map<string, number>();
   /** The desired state for which all endpoint MTUs were last verified. */
-  #checked: Desired | undefined;
+  #lastVerified: DesiredDataPlane | undefined;
 
   constructor(store: AttachmentStore, overlays: Overlays, underlay: Underlay) {
     this.#store = store;
@@ -38,46 +38,46 @@ export class EndpointMtus {
   }
 
   /** Returns the interface MTU for the network. */
-  of(network: NetworkRecord, self: SelfItem, pathMtu = this.#underlay.getMtu(self.dataPathAddress)): number {
-    const inner = innerMtu(pathMtu, self);
-    if (network.kind === "gateway") return meshMtu(self, inner);
-    return network.mtu ?? mtuForIpv6(network, overlayMtu(inner, network.isEncrypted));
+  getMtu(network: NetworkRecord, self: SelfItem, pathMtu = this.#underlay.getTunnelMtu(self.dataPathAddress)): number {
+    const inner = getInnerMtu(pathMtu, self);
+    if (network.kind === "gateway") return getMeshMtu(self, inner);
+    return network.mtu ?? raiseMtuForIpv6(network, getOverlayMtu(inner, network.isEncrypted));
   }
 
   /** Returns and records the MTU for an endpoint that the caller is about to create. */
-  forNew(id: string, network: NetworkRecord, self: SelfItem): number {
-    const mtu = this.of(network, self);
-    this.#known.set(id, mtu);
-    this.#checked = undefined;
+  recordNewEndpoint(id: string, network: NetworkRecord, self: SelfItem): number {
+    const mtu = this.getMtu(network, self);
+    this.#knownMtus.set(id, mtu);
+    this.#lastVerified = undefined;
     return mtu;
   }
 
   /**
    * Does nothing if the desired state is unchanged. Queries the kernel only for endpoints whose MTU may be outdated.
    */
-  async check(desired: Desired): Promise<void> {
-    if (this.#checked === desired) return;
-    this.#checked = undefined;
-    for (const id of this.#known.keys()) if (!this.#store.endpoints.has(id)) this.#known.delete(id);
+  async check(desired: DesiredDataPlane): Promise<void> {
+    if (this.#lastVerified === desired) return;
+    this.#lastVerified = undefined;
+    for (const id of this.#knownMtus.keys()) if (!this.#store.endpoints.has(id)) this.#knownMtus.delete(id);
     let isComplete = true;
-    for (const [overlay, group] of Map.groupBy(this.#outdated(desired.self), (endpoint) => endpoint.overlay)) {
-      await within(overlay, async (stack, links) => {
+    for (const [overlay, group] of Map.groupBy(this.#findOutdated(desired.self), (endpoint) => endpoint.overlay)) {
+      await inNamespace(overlay, async (stack, links) => {
         for (const endpoint of group) {
-          if (await resize(endpoint, stack, links)) this.#known.set(endpoint.id, endpoint.mtu);
+          if (await resize(endpoint, stack, links)) this.#knownMtus.set(endpoint.id, endpoint.mtu);
           else isComplete = false;
         }
       });
     }
-    if (isComplete) this.#checked = desired;
+    if (isComplete) this.#lastVerified = desired;
   }
 
-  #outdated(self: SelfItem): readonly SizedEndpoint[] {
-    const pathMtu = this.#underlay.getMtu(self.dataPathAddress);
+  #findOutdated(self: SelfItem): readonly SizedEndpoint[] {
+    const pathMtu = this.#underlay.getTunnelMtu(self.dataPathAddress);
     return [...this.#store.endpoints].flatMap(([id, { network: networkId, sandbox }]) => {
       const network = this.#store.network(networkId);
-      if (network === undefined || (sandbox === undefined && !this.#known.has(id))) return [];
-      const mtu = this.of(network, self, pathMtu);
-      if (this.#known.get(id) === mtu) return [];
+      if (network === undefined || (sandbox === undefined && !this.#knownMtus.has(id))) return [];
+      const mtu = this.getMtu(network, self, pathMtu);
+      if (this.#knownMtus.get(id) === mtu) return [];
       return {
         id,
         mtu,
@@ -94,14 +94,14 @@ export class EndpointMtus {
  */
 async function resize(
   { id, mtu, sandbox, overlay }: SizedEndpoint,
-  outside: NetworkStack,
+  outerStack: NetworkStack,
   links: readonly Link[],
 ): Promise<boolean> {
   if (sandbox === undefined) return false;
   const link = overlay === undefined ? linkNames.gateway(id) : linkNames.port(id);
   const outer = links.find(({ name }) => name === link);
   if (outer === undefined || outer.mtu === mtu) return true;
-  const isDone = await within(sandbox, async (stack, inside) => {
+  const isDone = await inNamespace(sandbox, async (stack, inside) => {
     // Skips an interface that still has its initial name, because the engine is about to rename it.
     const inner = inside.find(
       ({ index, peer, name }) => index === outer.peer && peer === outer.index && name !== linkNames.container(id),
@@ -110,14 +110,14 @@ async function resize(
     return inner !== undefined;
   });
   if (isDone !== true) return false;
-  await outside.applyIgnoringMissing([{ do: "setMtu", link, mtu }]);
+  await outerStack.applyIgnoringMissing([{ do: "setMtu", link, mtu }]);
   // Raising the MTU from below 1280 re-enables IPv6 on the interface with default settings.
-  if (overlay === undefined) setSysctls(taskLinkSettings(link));
+  if (overlay === undefined) setSysctls(getTaskLinkSysctls(link));
   return true;
 }
 
 /** Runs the job in the namespace. Returns undefined if the namespace does not exist. */
-async function within<Result>(
+async function inNamespace<Result>(
   namespace: string | undefined,
   job: (stack: NetworkStack, links: readonly Link[]) => Promise<Result>,
 ): Promise<Result | undefined> {

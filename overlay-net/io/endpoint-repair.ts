@@ -1,4 +1,4 @@
-import { gatewayEndpointSetup, overlayPortSetup } from "../endpoint-links.ts";
+import { planGatewayRoute, planOverlayPort } from "../endpoint-links.ts";
 import { linkNames } from "../link-name.ts";
 import type { KernelChange } from "../netlink/change.ts";
 import type { AttachmentStore, EndpointRecord } from "./attachment-store.ts";
@@ -16,7 +16,7 @@ type Endpoint = readonly [id: string, record: EndpointRecord];
  * cannot be repaired, so the worker replaces that task.
  */
 export class EndpointRepair {
-  readonly #store: Pick<AttachmentStore, "endpoints" | "network" | "overlayIdOf">;
+  readonly #store: Pick<AttachmentStore, "endpoints" | "network" | "getOverlayId">;
   readonly #overlays: Pick<Overlays, "get">;
   readonly #host: NetworkStack;
   #isHostVerified = false;
@@ -37,7 +37,7 @@ export class EndpointRepair {
     }
     if (now - this.#overlaysCheckedAt < overlayCheckMs) return;
     this.#overlaysCheckedAt = now;
-    const byOverlay = Map.groupBy(this.#joined(), ([, { network }]) => this.#store.overlayIdOf(network));
+    const byOverlay = Map.groupBy(this.#getJoinedEndpoints(), ([, { network }]) => this.#store.getOverlayId(network));
     for (const [overlay, endpoints] of byOverlay) {
       if (overlay !== undefined) await repairPorts(this.#overlays.get(overlay).path, endpoints);
     }
@@ -47,20 +47,22 @@ export class EndpointRepair {
    * The endpoints whose interfaces were set up completely. A container that exits while skeind is stopped leaves its endpoint behind, so
    * an address belongs to the newest endpoint that has it.
    */
-  #joined(): readonly Endpoint[] {
+  #getJoinedEndpoints(): readonly Endpoint[] {
     const endpoints = [...this.#store.endpoints];
-    const keyOf = ({ network, address }: EndpointRecord): string =>
-      `${this.#store.overlayIdOf(network) ?? "mesh"} ${address}`;
+    const getAddressKey = ({ network, address }: EndpointRecord): string =>
+      `${this.#store.getOverlayId(network) ?? "mesh"} ${address}`;
     const owners = new Map<string, string>();
     for (const [id, record] of endpoints) {
-      owners.set(keyOf(record), id);
+      owners.set(getAddressKey(record), id);
       if (record.mesh !== undefined) owners.set(`mesh ${record.mesh}`, id);
     }
-    return endpoints.filter(([id, record]) => record.sandbox !== undefined && owners.get(keyOf(record)) === id);
+    return endpoints.filter(([id, record]) => record.sandbox !== undefined && owners.get(getAddressKey(record)) === id);
   }
 
   async #repairGatewayLinks(): Promise<void> {
-    const endpoints = this.#joined().filter(([, { network }]) => this.#store.network(network)?.kind === "gateway");
+    const endpoints = this.#getJoinedEndpoints().filter(
+      ([, { network }]) => this.#store.network(network)?.kind === "gateway",
+    );
     if (endpoints.length === 0) return;
     const [links, routes] = [await this.#host.links(), await this.#host.routes()];
     const routed = new Set(routes.map(({ to, link }) => `${to} ${link}`));
@@ -68,7 +70,7 @@ export class EndpointRepair {
       const link = links.find(({ name }) => name === linkNames.gateway(endpointId));
       // Linux deletes the route when the interface goes down.
       const isIntact = link === undefined || routed.has(`${address}/32 ${link.index}`);
-      return isIntact ? [] : gatewayEndpointSetup({ endpointId, address });
+      return isIntact ? [] : planGatewayRoute({ endpointId, address });
     });
     await this.#host.applyIgnoringMissing(changes);
   }
@@ -83,7 +85,7 @@ async function repairPorts(namespace: string, endpoints: readonly Endpoint[]): P
     const changes = endpoints.flatMap(([endpointId, { address }]): readonly KernelChange[] => {
       const port = links.get(linkNames.port(endpointId));
       const isIntact = port === undefined || (port.isUp && port.master === bridge.index);
-      return isIntact ? [] : overlayPortSetup({ endpointId, address });
+      return isIntact ? [] : planOverlayPort({ endpointId, address });
     });
     await stack.applyIgnoringMissing(changes);
   } catch (error) {

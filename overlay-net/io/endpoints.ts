@@ -1,21 +1,21 @@
 import { SkeinError } from "../../base/error.ts";
 import type { Assignments, SelfItem } from "../../model/task/assignment.ts";
-import { engineNetworkAt } from "../container-networking.ts";
-import { gatewayEndpointLinks } from "../endpoint-links.ts";
+import { findEngineNetwork } from "../container-networking.ts";
+import { planGatewayEndpoint } from "../endpoint-links.ts";
 import { linkNames } from "../link-name.ts";
-import { sliceGateway } from "../slice.ts";
+import { getNodeGateway } from "../slice.ts";
 import type { AddressMapping } from "../uplink.ts";
 import type { AttachmentStore, EndpointRecord, NetworkRecord, OverlayRecord } from "./attachment-store.ts";
 import type { EndpointMtus } from "./endpoint-mtus.ts";
-import { hostLinks } from "./host-links.ts";
+import { listHostLinks } from "./host-links.ts";
 import type { NetworkStack } from "./kernel/network-stack.ts";
-import { type EndpointHandler, gatewayWithPrefix } from "./network-driver.ts";
+import { type EndpointHandler, formatGatewayCidr } from "./network-driver.ts";
 import type { Overlays } from "./overlays.ts";
 import type { SandboxResolvers } from "./sandbox-resolvers.ts";
 import type { Sandboxes } from "./sandboxes.ts";
-import { setSysctls, taskLinkSettings } from "./sysctl.ts";
+import { getTaskLinkSysctls, setSysctls } from "./sysctl.ts";
 
-export interface EndpointParts {
+export interface EndpointDependencies {
   readonly store: AttachmentStore;
   readonly host: NetworkStack;
   readonly overlays: Overlays;
@@ -32,33 +32,35 @@ export interface EndpointParts {
 
 /** Changes the kernel when the engine connects and disconnects containers. */
 export class Endpoints implements EndpointHandler {
-  readonly #parts: EndpointParts;
+  readonly #dependencies: EndpointDependencies;
 
-  constructor(parts: EndpointParts) {
-    this.#parts = parts;
+  constructor(dependencies: EndpointDependencies) {
+    this.#dependencies = dependencies;
   }
 
   async add(endpointId: string, endpoint: EndpointRecord, network: NetworkRecord): Promise<void> {
-    const self = this.#joined();
-    const mtu = this.#parts.mtus.forNew(endpointId, network, self);
+    const self = this.#requireSelf();
+    const mtu = this.#dependencies.mtus.recordNewEndpoint(endpointId, network, self);
     await this.#removeLink(linkNames.container(endpointId)); // Removes leftovers from an earlier attempt that the engine abandoned.
     if (network.kind === "gateway") {
-      await this.#parts.host.change(
-        gatewayEndpointLinks({ endpointId, address: endpoint.address, mtu }, network.slice),
+      await this.#dependencies.host.change(
+        planGatewayEndpoint({ endpointId, address: endpoint.address, mtu }, network.slice),
       );
-      setSysctls(taskLinkSettings(linkNames.gateway(endpointId)));
+      setSysctls(getTaskLinkSysctls(linkNames.gateway(endpointId)));
       return;
     }
-    await this.#parts.guard(self);
-    const overlay = this.#parts.overlays.get(network.network);
+    await this.#dependencies.guard(self);
+    const overlay = this.#dependencies.overlays.get(network.network);
     await overlay.ensure({ ...network, mtu }, self);
     await overlay.addEndpoint({ endpointId, address: endpoint.address, mtu });
   }
 
   async added(sandbox: string, network: NetworkRecord): Promise<void> {
-    const { store, sandboxes, resolvers, reconcile } = this.#parts;
-    const isConnected = resolvers.isWanted(sandbox);
-    const isReconnected = [...store.endpoints.values()].some((one) => one.sandbox === sandbox && one.isReconnected);
+    const { store, sandboxes, resolvers, reconcile } = this.#dependencies;
+    const isConnected = resolvers.isNeededIn(sandbox);
+    const isReconnected = [...store.endpoints.values()].some(
+      (record) => record.sandbox === sandbox && record.isReconnected,
+    );
     sandboxes.expect(sandbox, isConnected || isReconnected);
     if (isConnected) {
       await resolvers.expect(sandbox, sandboxes.ready(sandbox));
@@ -68,7 +70,7 @@ export class Endpoints implements EndpointHandler {
   }
 
   async remove(endpointId: string, network: NetworkRecord | undefined): Promise<void> {
-    const { store, sandboxes, resolvers, overlays, removeUnusedOverlays } = this.#parts;
+    const { store, sandboxes, resolvers, overlays, removeUnusedOverlays } = this.#dependencies;
     sandboxes.keepOnly(store.sandboxes);
     await resolvers.apply();
     if (network?.kind === "overlay") {
@@ -82,16 +84,16 @@ export class Endpoints implements EndpointHandler {
   }
 
   networkRemoved(): Promise<void> {
-    return this.#parts.removeUnusedOverlays();
+    return this.#dependencies.removeUnusedOverlays();
   }
 
   networkAt(address: string): ReturnType<EndpointHandler["networkAt"]> {
-    return engineNetworkAt(address, this.#parts.assignments());
+    return findEngineNetwork(address, this.#dependencies.assignments());
   }
 
   resolver(): string {
-    const self = this.#joined();
-    return sliceGateway(self.meshPool, self.slice);
+    const self = this.#requireSelf();
+    return getNodeGateway(self.meshPool, self.slice);
   }
 
   /**
@@ -99,32 +101,33 @@ export class Endpoints implements EndpointHandler {
    * call includes every container.
    */
   async setMappings(network: OverlayRecord): Promise<void> {
-    const self = this.#joined();
-    const mappings = [...this.#parts.store.endpoints.values()].flatMap(
+    const self = this.#requireSelf();
+    const mappings = [...this.#dependencies.store.endpoints.values()].flatMap(
       ({ network: id, address, ipv6Address, mesh, sandbox }): readonly [string, AddressMapping][] =>
-        mesh === undefined || sandbox === undefined || this.#parts.store.overlayIdOf(id) !== network.network
+        mesh === undefined || sandbox === undefined || this.#dependencies.store.getOverlayId(id) !== network.network
           ? []
           : [[mesh, { mesh, address, ...(ipv6Address && { ipv6Address }) }]],
     );
-    const mtu = this.#parts.mtus.of(network, self);
+    const mtu = this.#dependencies.mtus.getMtu(network, self);
     const uplink = { ...network, mtu, gateway: this.gatewayOf(network) };
-    await this.#parts.overlays.get(network.network).setMappings([...new Map(mappings).values()], uplink, self);
+    await this.#dependencies.overlays.get(network.network).setMappings([...new Map(mappings).values()], uplink, self);
   }
 
   /** Older versions did not record a network's gateway, so this falls back to the assignments. */
   gatewayOf({ network, gateway }: OverlayRecord): string {
-    const item = this.#parts.assignments().get(`network/${network}`);
-    return gateway ?? (item?.kind === "network" ? gatewayWithPrefix(item) : "");
+    const item = this.#dependencies.assignments().get(`network/${network}`);
+    return gateway ?? (item?.kind === "network" ? formatGatewayCidr(item) : "");
   }
 
-  #joined(): SelfItem {
-    const self = this.#parts.store.self;
+  #requireSelf(): SelfItem {
+    const self = this.#dependencies.store.self;
     if (self === undefined) throw new SkeinError("UNAVAILABLE", { reason: "this node is not part of a swarm yet" });
     return self;
   }
 
   /** Removes a host interface, which also removes its veth peer. */
   async #removeLink(link: string): Promise<void> {
-    if (hostLinks().includes(link)) await this.#parts.host.applyIgnoringMissing([{ do: "deleteLink", link }]);
+    if (listHostLinks().includes(link))
+      await this.#dependencies.host.applyIgnoringMissing([{ do: "deleteLink", link }]);
   }
 }

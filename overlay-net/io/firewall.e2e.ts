@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { Lab } from "../../deploy/lab/lab.ts";
 import { until } from "../../deploy/tools/until.ts";
-import { hosts, type Plan, World } from "./test/world.ts";
+import { hosts, LabCluster, type Plan } from "./test/world.ts";
 
 /* Tests the data plane together with the host's firewall as an administrator adds, flushes and reloads rules. */
 
-const [friend, stranger] = ["10.99.0.250", "10.99.0.251"];
+const [allowedClient, blockedClient] = ["10.99.0.250", "10.99.0.251"];
 const address = { w1: "10.99.0.101", w2: "10.99.0.102", w3: "10.99.0.103" } as const;
 const [web, near] = [8_080, 8_081];
 
@@ -28,14 +28,14 @@ const plan: Plan = {
 };
 
 const lab = new Lab("ovlfire");
-let world: World;
+let cluster: LabCluster;
 
 beforeAll(async () => {
-  world = await World.open(lab.name);
-  await world.apply(plan);
+  cluster = await LabCluster.open(lab.name);
+  await cluster.apply(plan);
   const serve = "mkdir /w; hostname >/w/index.html; exec httpd -f -p 80 -h /w";
-  await Promise.all(plan.tasks.map((task) => world.startContainer(task.name, serve)));
-  await world.onHost("client", `ip address add ${stranger}/24 dev eth0`);
+  await Promise.all(plan.tasks.map((task) => cluster.startContainer(task.name, serve)));
+  await cluster.onHost("client", `ip address add ${blockedClient}/24 dev eth0`);
 });
 
 afterAll(async () => {
@@ -46,7 +46,7 @@ afterAll(async () => {
 async function servers(from: string, url: string, source = "eth0"): Promise<readonly string[]> {
   const interfaces = from === "client" ? `--interface ${source}` : "";
   const once = `curl -s -m 2 ${interfaces} http://${url}/ || { echo none; break; }`;
-  const output = await world.onHost(from, `i=0; while [ $i -lt 20 ]; do i=$((i+1)); ${once}; done`);
+  const output = await cluster.onHost(from, `i=0; while [ $i -lt 20 ]; do i=$((i+1)); ${once}; done`);
   return [...new Set(output.split("\n"))].sort();
 }
 
@@ -54,7 +54,7 @@ const everywhere = async (): Promise<readonly (readonly string[])[]> =>
   Promise.all(hosts.map((host) => servers("client", `${address[host]}:${web}`)));
 const all = hosts.map(() => ["web1", "web2"]);
 
-async function untilBack(what: string): Promise<void> {
+async function waitForRecovery(what: string): Promise<void> {
   await until({ what: `published ports after ${what}`, timeoutMs: 10_000 }, async () =>
     (await everywhere()).every((names) => names.join() === "web1,web2"),
   );
@@ -63,7 +63,7 @@ async function untilBack(what: string): Promise<void> {
 /** Two ways to restrict the published port to one client. Both are documented in docs/guides/networking.md. */
 const restriction = {
   "DOCKER-USER": {
-    add: `iptables -I DOCKER-USER -i eth0 -p tcp -m conntrack --ctorigdstport ${web} --ctdir ORIGINAL ! -s ${friend} -j DROP`,
+    add: `iptables -I DOCKER-USER -i eth0 -p tcp -m conntrack --ctorigdstport ${web} --ctdir ORIGINAL ! -s ${allowedClient} -j DROP`,
     remove: `iptables -D DOCKER-USER 1`,
   },
   "an nftables chain": {
@@ -71,7 +71,7 @@ const restriction = {
       table inet site {
         chain forward {
           type filter hook forward priority 0
-          iifname eth0 meta l4proto tcp ct direction original ct original proto-dst ${web} ip saddr != ${friend} drop
+          iifname eth0 meta l4proto tcp ct direction original ct original proto-dst ${web} ip saddr != ${allowedClient} drop
         }
       }\nEND`,
     remove: "nft delete table inet site",
@@ -82,26 +82,26 @@ test.each(["DOCKER-USER", "an nftables chain"] as const)("honors a drop rule in 
   const { add, remove } = restriction[kind];
   expect(await everywhere()).toEqual(all);
   for (const host of hosts) {
-    expect(await world.onHost(host, `{ ${add}\n} 2>&1`)).toBe("");
-    expect(await servers("client", `${address[host]}:${web}`, stranger)).toEqual(["none"]);
+    expect(await cluster.onHost(host, `{ ${add}\n} 2>&1`)).toBe("");
+    expect(await servers("client", `${address[host]}:${web}`, blockedClient)).toEqual(["none"]);
   }
-  expect(await servers("client", `${address.w1}:${near}`, stranger)).toEqual(["web1"]);
+  expect(await servers("client", `${address.w1}:${near}`, blockedClient)).toEqual(["web1"]);
   expect(await everywhere()).toEqual(all);
-  for (const host of hosts) expect(await world.onHost(host, `{ ${remove}; } 2>&1`)).toBe("");
-  expect(await servers("client", `${address.w3}:${web}`, stranger)).toEqual(["web1", "web2"]);
+  for (const host of hosts) expect(await cluster.onHost(host, `{ ${remove}; } 2>&1`)).toBe("");
+  expect(await servers("client", `${address.w3}:${web}`, blockedClient)).toEqual(["web1", "web2"]);
 });
 
 test("keeps default bridge containers working while Docker's rules are flushed", async () => {
   const ping = (): Promise<string> =>
-    world.docker("w1", "run", "--rm", "busybox", "sh", "-c", `ping -c 1 -W 2 ${friend} || :`);
-  await world.docker("w1", "run", "-d", "--name", "plain", "-p", "8082:80", "busybox", "httpd", "-f", "-p", "80");
+    cluster.docker("w1", "run", "--rm", "busybox", "sh", "-c", `ping -c 1 -W 2 ${allowedClient} || :`);
+  await cluster.docker("w1", "run", "-d", "--name", "plain", "-p", "8082:80", "busybox", "httpd", "-f", "-p", "80");
   const asked = (): Promise<string> =>
-    world.onHost("client", `curl -s -m 2 -o /dev/null http://${address.w1}:8082/; echo $?`);
+    cluster.onHost("client", `curl -s -m 2 -o /dev/null http://${address.w1}:8082/; echo $?`);
   expect(await asked()).toBe("0");
-  await world.onHost("w1", "iptables -F");
+  await cluster.onHost("w1", "iptables -F");
   await until({ what: "a way out", timeoutMs: 10_000 }, async () => (await ping()).includes("1 packets received"));
   expect(await asked()).toBe("0");
-  await world.docker("w1", "rm", "-f", "plain");
+  await cluster.docker("w1", "rm", "-f", "plain");
 });
 
 test.each([
@@ -114,8 +114,8 @@ test.each([
   "for link in $(ls /sys/class/net | grep ^sku); do ip link delete $link; done",
   "echo 0 >/proc/sys/net/ipv4/ip_forward",
 ])("restores published ports within seconds after: %s", async (line) => {
-  for (const host of hosts) await world.onHost(host, line);
-  await untilBack(line);
+  for (const host of hosts) await cluster.onHost(host, line);
+  await waitForRecovery(line);
 });
 
 const strict = {
@@ -141,11 +141,11 @@ const lenient = "iptables -P INPUT ACCEPT; iptables -F INPUT; nft delete table i
 
 describe.each(["iptables", "nftables"] as const)("with only the documented ports open in %s", (kind) => {
   beforeAll(async () => {
-    for (const host of hosts) expect(await world.onHost(host, `{ ${strict[kind]}\n} 2>&1`)).toBe("");
+    for (const host of hosts) expect(await cluster.onHost(host, `{ ${strict[kind]}\n} 2>&1`)).toBe("");
   });
 
   afterAll(async () => {
-    for (const host of hosts) await world.onHost(host, lenient);
+    for (const host of hosts) await cluster.onHost(host, lenient);
   });
 
   test("serves published ports, including on loopback and in host mode", async () => {
@@ -153,26 +153,26 @@ describe.each(["iptables", "nftables"] as const)("with only the documented ports
     for (const host of hosts) expect(await servers(host, `127.0.0.1:${web}`)).toEqual(["web1", "web2"]);
     expect(await servers("client", `${address.w2}:${near}`)).toEqual(["web2"]);
     expect(await servers("w1", `127.0.0.1:${near}`)).toEqual(["web1"]);
-    expect(await world.inTask("web1", "ping -c 1 -W 2 10.0.1.11")).toContain("1 packets received");
+    expect(await cluster.inTask("web1", "ping -c 1 -W 2 10.0.1.11")).toContain("1 packets received");
   });
 
   test("resolves DNS names in tasks", async () => {
-    expect(await world.inTask("web1", "nslookup tasks.web 2>&1 || :")).toContain("10.0.1.11");
+    expect(await cluster.inTask("web1", "nslookup tasks.web 2>&1 || :")).toContain("10.0.1.11");
   });
 });
 
 test.each(["nft", "legacy"])(
   "lets the engine set the FORWARD policy even if Skein started first: iptables-%s",
   async (kind) => {
-    await world.onHost("w3", "kill $(pidof dockerd); while pidof dockerd; do sleep 0.1; done");
-    await world.agent("w3").kill();
-    await world.onHost("w3", "iptables -P FORWARD ACCEPT; iptables -F; echo 0 >/proc/sys/net/ipv4/ip_forward");
-    await world.onHost("w3", `ln -sf /usr/sbin/iptables-${kind} /etc/alternatives/iptables`);
-    await world.startAgent("w3");
-    await world.apply(plan, ["w3"]);
+    await cluster.onHost("w3", "kill $(pidof dockerd); while pidof dockerd; do sleep 0.1; done");
+    await cluster.agent("w3").kill();
+    await cluster.onHost("w3", "iptables -P FORWARD ACCEPT; iptables -F; echo 0 >/proc/sys/net/ipv4/ip_forward");
+    await cluster.onHost("w3", `ln -sf /usr/sbin/iptables-${kind} /etc/alternatives/iptables`);
+    await cluster.startAgent("w3");
+    await cluster.apply(plan, ["w3"]);
     expect(await servers("client", `${address.w3}:${web}`)).toEqual(["web1", "web2"]);
-    await world.lab.start("w3");
-    expect(await world.onHost("w3", `iptables-${kind} -S FORWARD | head -1`)).toBe("-P FORWARD DROP");
-    await untilBack("the engine's start");
+    await cluster.lab.start("w3");
+    expect(await cluster.onHost("w3", `iptables-${kind} -S FORWARD | head -1`)).toBe("-P FORWARD DROP");
+    await waitForRecovery("the engine's start");
   },
 );

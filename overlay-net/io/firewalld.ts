@@ -17,10 +17,10 @@ const [dockerZone, trustedZone] = ["docker", "trusted"];
  * are already in a zone stay there.
  */
 export async function joinFirewalldZone(): Promise<void> {
-  const zones = await activeZones();
+  const zones = await getActiveZones();
   if (zones === undefined) return;
   const bound = [...zones.values()].flat();
-  await change(
+  await changeZone(
     zones.has(dockerZone) ? dockerZone : trustedZone,
     "add",
     interfaces.filter((name) => !bound.includes(name)),
@@ -28,16 +28,16 @@ export async function joinFirewalldZone(): Promise<void> {
 }
 
 export async function leaveFirewalldZone(): Promise<void> {
-  const zones = await activeZones();
+  const zones = await getActiveZones();
   for (const zone of [dockerZone, trustedZone])
-    await change(
+    await changeZone(
       zone,
       "remove",
       interfaces.filter((name) => zones?.get(zone)?.includes(name)),
     );
 }
 
-async function change(zone: string, verb: "add" | "remove", names: readonly string[]): Promise<void> {
+async function changeZone(zone: string, verb: "add" | "remove", names: readonly string[]): Promise<void> {
   if (names.length > 0)
     await run(["firewall-cmd", `--zone=${zone}`, ...names.map((name) => `--${verb}-interface=${name}`)]);
 }
@@ -46,7 +46,7 @@ async function change(zone: string, verb: "add" | "remove", names: readonly stri
  * Returns the interfaces in each zone, or undefined if firewalld is not running. Spawns no process if firewalld has not
  * run since boot.
  */
-async function activeZones(): Promise<ReadonlyMap<string, readonly string[]> | undefined> {
+async function getActiveZones(): Promise<ReadonlyMap<string, readonly string[]> | undefined> {
   if (!existsSync("/run/firewalld")) return undefined;
   try {
     const zones = (await run(["env", "LC_ALL=C", "firewall-cmd", "--get-active-zones"])).matchAll(

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import type { IpFamily } from "../../base/ip/address.ts";
-import { forwardingChange, forwardingRemoval } from "../forward-rules.ts";
+import { planForwardRules, planForwardRulesRemoval } from "../forward-rules.ts";
 import { CommandError, run } from "./command.ts";
 
 /** The number of attempts, in case another process changes the same chain concurrently. */
@@ -11,30 +11,33 @@ const attemptsMax = 3;
  * this again whenever firewall rules change. Runs the same `iptables` or `ip6tables` that Docker uses.
  */
 export async function allowForwarding(family: IpFamily = 4): Promise<void> {
-  await changeEach(family, (lines) => forwardingChange(lines, family));
+  await updateAllBackends(family, (lines) => planForwardRules(lines, family));
 }
 
 export async function disallowForwarding(family: IpFamily = 4): Promise<void> {
-  await changeEach(family, forwardingRemoval);
+  await updateAllBackends(family, planForwardRulesRemoval);
 }
 
-async function changeEach(family: IpFamily, changeOf: (rules: readonly string[]) => string | undefined): Promise<void> {
+async function updateAllBackends(
+  family: IpFamily,
+  planChange: (listRules: readonly string[]) => string | undefined,
+): Promise<void> {
   const ip = family === 4 ? "ip" : "ip6";
   const both = isLegacyUsed(ip) ? [await rules(`${ip}tables-legacy`), await rules(`${ip}tables-nft`)] : [];
   const tables = both.some((table) => table !== undefined) ? both : [await rules(`${ip}tables`)];
-  for (const table of tables) if (table !== undefined) await change(table, changeOf);
+  for (const table of tables) if (table !== undefined) await updateTable(table, planChange);
 }
 
-async function change(
+async function updateTable(
   { program, lines }: Table,
-  changeOf: (rules: readonly string[]) => string | undefined,
+  planChange: (listRules: readonly string[]) => string | undefined,
 ): Promise<void> {
-  let present: readonly string[] | undefined = lines;
-  for (let attempt = 0; attempt < attemptsMax && present !== undefined; attempt += 1) {
-    const wanted = changeOf(present);
-    if (wanted === undefined) return;
-    await run([`${program}-restore`, "-w", "--noflush"], wanted);
-    present = (await rules(program))?.lines;
+  let currentLines: readonly string[] | undefined = lines;
+  for (let attempt = 0; attempt < attemptsMax && currentLines !== undefined; attempt += 1) {
+    const input = planChange(currentLines);
+    if (input === undefined) return;
+    await run([`${program}-restore`, "-w", "--noflush"], input);
+    currentLines = (await rules(program))?.lines;
   }
 }
 

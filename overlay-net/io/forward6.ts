@@ -1,13 +1,13 @@
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 
-const directory = "/proc/sys/net/ipv6/conf";
+const sysctlDirectory = "/proc/sys/net/ipv6/conf";
 
 /**
  * Returns false if the kernel was built or booted without IPv6. The per-interface `disable_ipv6` setting is irrelevant
  * here.
  */
 export function kernelHasIpv6(): boolean {
-  return existsSync(directory);
+  return existsSync(sysctlDirectory);
 }
 
 /**
@@ -27,41 +27,41 @@ export class Ipv6Forwarding {
    * Whether forwarding would be off without Skein. Another process that enables it later is detected because it also
    * changes `default`.
    */
-  get isForSkeinAlone(): boolean {
+  get isEnabledOnlyBySkein(): boolean {
     return read("all/forwarding") === "0" || (existsSync(this.#marker) && read("default/forwarding") === "0");
   }
 
   enable(): void {
     if (read("all/forwarding") !== "0") return;
     writeFileSync(this.#marker, "");
-    const hosts = readdirSync(directory).filter(
+    const nonForwarding = readdirSync(sysctlDirectory).filter(
       (name) => name === "default" || (name !== "all" && read(`${name}/forwarding`) === "0"),
     );
-    const advertised = hosts.filter((name) => read(`${name}/accept_ra`) === "1");
+    const advertised = nonForwarding.filter((name) => read(`${name}/accept_ra`) === "1");
     // With accept_ra=2, an interface keeps its advertised routes when forwarding is enabled.
     for (const name of advertised) write(`${name}/accept_ra`, "2");
     write("all/forwarding", "1");
-    for (const name of hosts) write(`${name}/forwarding`, "0");
+    for (const name of nonForwarding) write(`${name}/forwarding`, "0");
     for (const name of advertised) write(`${name}/accept_ra`, "1");
   }
 
   /** Disables forwarding, unless another process has also enabled it. */
   release(): void {
-    if (this.isForSkeinAlone && read("all/forwarding") !== "0") write("all/forwarding", "0");
+    if (this.isEnabledOnlyBySkein && read("all/forwarding") !== "0") write("all/forwarding", "0");
     rmSync(this.#marker, { force: true });
   }
 }
 
 function read(setting: string): string | undefined {
-  return unlessGone(() => readFileSync(`${directory}/${setting}`, "utf8").trim());
+  return ignoreMissing(() => readFileSync(`${sysctlDirectory}/${setting}`, "utf8").trim());
 }
 
 function write(setting: string, value: string): void {
-  unlessGone(() => writeFileSync(`${directory}/${setting}`, value));
+  ignoreMissing(() => writeFileSync(`${sysctlDirectory}/${setting}`, value));
 }
 
 /** Ignores ENOENT, because container interfaces can disappear at any time. */
-function unlessGone<Value>(access: () => Value): Value | undefined {
+function ignoreMissing<Value>(access: () => Value): Value | undefined {
   try {
     return access();
   } catch (error) {

@@ -10,10 +10,10 @@ test("runs iptables only after firewall rules have changed", async () => {
   const { allow, forwarding } = setUp();
   await forwarding.ensure();
   await forwarding.check();
-  forwarding.note({ rules: false, anyRules: false });
+  forwarding.recordChanges({ rules: false, anyRules: false });
   await forwarding.check();
   expect(allow).toHaveBeenCalledTimes(1);
-  forwarding.note({ rules: true, anyRules: true });
+  forwarding.recordChanges({ rules: true, anyRules: true });
   await forwarding.ensure();
   expect(allow).toHaveBeenCalledTimes(2);
 });
@@ -21,7 +21,7 @@ test("runs iptables only after firewall rules have changed", async () => {
 test("runs iptables once, in the full check, after Skein's own rule changes", async () => {
   const { allow, forwarding } = setUp();
   await forwarding.ensure();
-  forwarding.note({ rules: false, anyRules: true });
+  forwarding.recordChanges({ rules: false, anyRules: true });
   await forwarding.ensure();
   expect(allow).toHaveBeenCalledTimes(1);
   await forwarding.check();

@@ -3,7 +3,7 @@ import { allowForwarding } from "./forward-rules.ts";
 import { enableForwarding } from "./ip-forward.ts";
 import type { HostChanges } from "./kernel/change-watch.ts";
 
-export interface ForwardingPort {
+export interface ForwardingBackend {
   /** Enables forwarding in the kernel. Cheap enough to call on every check. */
   readonly enable: () => void;
   /** Allows the packets in iptables. Spawns a process. */
@@ -14,7 +14,7 @@ export interface ForwardingPort {
  * The real host implementation. A firewalld error is only logged, because the administrator's own rules may already
  * allow the traffic.
  */
-export function hostForwarding(log: (message: string, error: unknown) => void): ForwardingPort {
+export function createHostForwarding(log: (message: string, error: unknown) => void): ForwardingBackend {
   return {
     enable: enableForwarding,
     allow: async () => {
@@ -28,17 +28,17 @@ export function hostForwarding(log: (message: string, error: unknown) => void): 
 
 /** Keeps the host forwarding cluster traffic. Runs `iptables` only after firewall rules have changed. */
 export class Forwarding {
-  readonly #port: ForwardingPort;
+  readonly #backend: ForwardingBackend;
   /** True once the rules are verified. Reset when another process may have changed them. */
   #isAllowed = false;
   #hasOwnChanges = false;
 
-  constructor(port: ForwardingPort) {
-    this.#port = port;
+  constructor(backend: ForwardingBackend) {
+    this.#backend = backend;
   }
 
   /** Call this with every detected change. */
-  note({ rules, anyRules }: Pick<HostChanges, "rules" | "anyRules">): void {
+  recordChanges({ rules, anyRules }: Pick<HostChanges, "rules" | "anyRules">): void {
     if (rules) this.#isAllowed = false;
     this.#hasOwnChanges ||= anyRules;
   }
@@ -46,8 +46,8 @@ export class Forwarding {
   /** Enables forwarding unless it is already known to be enabled. */
   async ensure(): Promise<void> {
     if (this.#isAllowed) return;
-    this.#port.enable();
-    await this.#port.allow();
+    this.#backend.enable();
+    await this.#backend.allow();
     this.#isAllowed = true;
   }
 
@@ -56,7 +56,7 @@ export class Forwarding {
    * another process.
    */
   async check(): Promise<void> {
-    this.#port.enable();
+    this.#backend.enable();
     if (this.#hasOwnChanges) this.#isAllowed = false;
     this.#hasOwnChanges = false;
     await this.ensure();

@@ -1,8 +1,8 @@
 import { getErrorMessage } from "../../base/error.ts";
-import type { Desired } from "../desired.ts";
-import { relayedPorts } from "../relayed-ports.ts";
+import type { DesiredDataPlane } from "../desired.ts";
+import { getRelayedPorts } from "../relayed-ports.ts";
 import { kernelHasIpv6 } from "./forward6.ts";
-import { Ipv6Router, ownAddresses6 } from "./ipv6-router.ts";
+import { Ipv6Router, listHostAddresses6 } from "./ipv6-router.ts";
 import type { NetworkStack } from "./kernel/network-stack.ts";
 import type { Relay } from "./relay.ts";
 import { SerialQueue } from "./serial-queue.ts";
@@ -21,7 +21,7 @@ export class HostIpv6 {
   readonly #router: Ipv6Router | undefined;
   readonly #serial = new SerialQueue();
   #relay: Relay | undefined;
-  #desired: Desired | undefined;
+  #desired: DesiredDataPlane | undefined;
   #failures: readonly string[] = [];
 
   constructor(host: NetworkStack, { stateDir, log }: HostIpv6Options) {
@@ -29,7 +29,7 @@ export class HostIpv6 {
     this.#router = kernelHasIpv6() ? new Ipv6Router(host, stateDir) : undefined;
   }
 
-  apply(desired: Desired): Promise<void> {
+  apply(desired: DesiredDataPlane): Promise<void> {
     this.#desired = desired;
     return this.#serial.run(() => this.#apply());
   }
@@ -37,7 +37,7 @@ export class HostIpv6 {
   /** Repairs changes made by other processes. `rules` indicates that firewall rules changed. */
   check(rules: boolean): Promise<void> {
     return this.#serial.run(async () => {
-      await this.#router?.doubt(rules);
+      await this.#router?.invalidate(rules);
       await this.#apply();
     });
   }
@@ -62,8 +62,8 @@ export class HostIpv6 {
     this.#failures = failures;
   }
 
-  async #applyRelay(desired: Desired): Promise<void> {
-    const ports = relayedPorts(desired, ownAddresses6);
+  async #applyRelay(desired: DesiredDataPlane): Promise<void> {
+    const ports = getRelayedPorts(desired, listHostAddresses6);
     if (ports.length > 0) this.#relay ??= new (await import("./relay.ts")).Relay();
     await this.#relay?.set(ports);
   }

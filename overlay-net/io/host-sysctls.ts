@@ -1,7 +1,7 @@
 import { linkNames } from "../link-name.ts";
-import { hostLinks } from "./host-links.ts";
+import { listHostLinks } from "./host-links.ts";
 import { overlayNamespaceSettings } from "./namespace.ts";
-import { meshSettings, repairSysctls, taskLinkSettings4 } from "./sysctl.ts";
+import { getTaskLinkSysctls4, meshSysctls, repairSysctls } from "./sysctl.ts";
 
 /**
  * Restores the sysctls of Skein's interfaces and overlay namespaces, and returns the names of the changed settings.
@@ -9,12 +9,12 @@ import { meshSettings, repairSysctls, taskLinkSettings4 } from "./sysctl.ts";
  * interfaces, and br_netfilter may be loaded at any time.
  */
 export function repairHostSysctls(overlayNamespaces: readonly string[]): readonly string[] {
-  const links = hostLinks();
+  const links = listHostLinks();
   const taskLinks = links.filter((name) => [linkNames.gateway(""), "sku"].some((prefix) => name.startsWith(prefix)));
   // Not reported, because a link that is being created has no settings yet.
-  for (const link of taskLinks) repairSysctls(taskLinkSettings4(link));
+  for (const link of taskLinks) repairSysctls(getTaskLinkSysctls4(link));
   return [
-    ...(links.includes(linkNames.mesh) ? repairSysctls(meshSettings) : []),
+    ...(links.includes(linkNames.mesh) ? repairSysctls(meshSysctls) : []),
     ...overlayNamespaces.flatMap((namespace) => repairSysctls(overlayNamespaceSettings, namespace)),
   ].map((name) => name.replaceAll("/", "."));
 }

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { prepareOlderNftables } from "../../deploy/setup/older-nftables.ts";
 import { probeFailures } from "../../model/network/doctor.ts";
-import { nextHop6 } from "../dual-stack.ts";
+import { getNextHop6 } from "../dual-stack.ts";
 import { clientAddress, NamespaceCluster, virtualIp } from "./test/namespace-cluster.ts";
 
 const isRoot = process.getuid?.() === 0;
-const patiently = { timeout: 15_000 };
+const pollOptions = { timeout: 15_000 };
 
 /** Listens on port 53 of all addresses like dnsmasq, and responds with bytes that are not valid DNS. */
 const dnsServer = `
@@ -33,7 +33,7 @@ describe.runIf(isRoot).each([
     ["fd99:1::2", 8_080, clientAddress[6]],
     ["fd99:1::2", 8_090, clientAddress[6]],
   ])("preserves the client address on %s port %d", async (host, port, client) => {
-    await expect.poll(() => cluster.request("client", host, port), patiently).toBe(client);
+    await expect.poll(() => cluster.request("client", host, port), pollOptions).toBe(client);
   });
 
   test.each([
@@ -45,7 +45,7 @@ describe.runIf(isRoot).each([
 
   test("connects tasks over the overlay and through a virtual IP", async () => {
     expect(await cluster.request("task1", "10.0.1.12", 80)).toBe("10.0.1.11");
-    await expect.poll(() => cluster.request("task2", virtualIp, 80), patiently).toBe("10.0.1.12");
+    await expect.poll(() => cluster.request("task2", virtualIp, 80), pollOptions).toBe("10.0.1.12");
   });
 
   test("resolves names when a DNS server bound the host's port 53 first, including after a crash", async () => {
@@ -88,7 +88,7 @@ describe.runIf(isRoot).each([
     const harden = `cd /proc/sys/net/ipv4; echo 0 | tee fwmark_reflect conf/*/route_localnet
       echo 1 | tee conf/*/arp_ignore conf/all/src_valid_mark conf/*/rp_filter`;
     await cluster.at.node1.sh(harden);
-    await expect.poll(() => cluster.request("client", "10.99.2.2", 8_081), patiently).toBe(clientAddress[4]);
+    await expect.poll(() => cluster.request("client", "10.99.2.2", 8_081), pollOptions).toBe(clientAddress[4]);
     expect(await cluster.request("node1", "127.0.0.1", 8_082)).toBe("10.200.1.1");
     await cluster.at.gatewayTask.sh("ip neighbour flush all");
     expect(await cluster.resolve("gatewayTask", "udp")).toBe(virtualIp);
@@ -98,7 +98,7 @@ describe.runIf(isRoot).each([
     await cluster.killNode(2);
     await cluster.at.node2.sh(`
       nft add table netdev skein
-      for hop in 10.200.0.0 ${nextHop6(0)}; do
+      for hop in 10.200.0.0 ${getNextHop6(0)}; do
         ip neighbour add $hop lladdr 02:ee:ff:ff:ff:ff dev mesh0; ip route add default via $hop dev mesh0 onlink table 5077
       done
       for family in -4 -6; do ip $family rule add pref 5077 fwmark 0x40000000/0xe0000000 lookup 5077 protocol kernel; done`);
@@ -114,8 +114,8 @@ describe.runIf(isRoot).each([
     await cluster.at.node2.sh(
       "for family in -4 -6; do ip $family rule del pref 5080; ip $family rule del pref 5081; done",
     );
-    await expect.poll(() => cluster.request("client", "10.99.1.2", 8_082), patiently).toBe(clientAddress[4]);
-    await expect.poll(() => cluster.request("client", "fd99:1::2", 8_082), patiently).toBe(clientAddress[6]);
+    await expect.poll(() => cluster.request("client", "10.99.1.2", 8_082), pollOptions).toBe(clientAddress[4]);
+    await expect.poll(() => cluster.request("client", "fd99:1::2", 8_082), pollOptions).toBe(clientAddress[6]);
   });
 });
 
@@ -135,7 +135,7 @@ describe.runIf(isRoot)("when node 2 advertises an address behind 1:1 NAT", { tim
   afterAll(() => cluster.close());
 
   async function expectTraffic(): Promise<void> {
-    await expect.poll(() => cluster.request("task1", "10.0.1.12", 80), patiently).toBe("10.0.1.11");
+    await expect.poll(() => cluster.request("task1", "10.0.1.12", 80), pollOptions).toBe("10.0.1.11");
     expect(await cluster.request("task2", "10.0.1.11", 80)).toBe("10.0.1.12");
     expect(await cluster.request("client", "10.99.1.2", 8_082)).toBe(clientAddress[4]);
     expect(await cluster.request("client", publicAddress, 8_081)).toBe(clientAddress[4]);

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 
-const directory = "/proc/sys/net/ipv4";
+const sysctlDirectory = "/proc/sys/net/ipv4";
 
 /**
  * Enables IPv4 forwarding per interface instead of setting `ip_forward`. Docker sets the FORWARD policy to DROP only if
@@ -8,13 +8,13 @@ const directory = "/proc/sys/net/ipv4";
  * settings.
  */
 export function enableForwarding(): void {
-  if (isOn(`${directory}/ip_forward`)) return;
-  const interfaces = readdirSync(`${directory}/conf`).filter((name) => name !== "all" && name !== "default");
+  if (isOn(`${sysctlDirectory}/ip_forward`)) return;
+  const interfaces = readdirSync(`${sysctlDirectory}/conf`).filter((name) => name !== "all" && name !== "default");
   // Sets the default first, so that no new interface is missed.
-  for (const name of ["default", ...interfaces]) turnOn(`${directory}/conf/${name}/forwarding`);
+  for (const name of ["default", ...interfaces]) enableSetting(`${sysctlDirectory}/conf/${name}/forwarding`);
 }
 
-function turnOn(path: string): void {
+function enableSetting(path: string): void {
   try {
     if (!isOn(path)) writeFileSync(path, "1");
   } catch (error) {

@@ -11,8 +11,8 @@ const addressSpace = "skein";
  * allocated them. It is stateless, so subnets may overlap with each other and with other drivers' networks. `isMesh`
  * identifies mesh addresses.
  */
-export function ipamDriver(isMesh: (address: string) => boolean): Readonly<Record<string, PluginMethod>> {
-  return { ...methods, "/IpamDriver.RequestAddress": (request) => giveAddress(request, isMesh) };
+export function createIpamDriver(isMesh: (address: string) => boolean): Readonly<Record<string, PluginMethod>> {
+  return { ...methods, "/IpamDriver.RequestAddress": (request) => requestAddress(request, isMesh) };
 }
 
 const methods: Readonly<Record<string, PluginMethod>> = {
@@ -22,18 +22,21 @@ const methods: Readonly<Record<string, PluginMethod>> = {
     GlobalDefaultAddressSpace: addressSpace,
   }),
   "/IpamDriver.RequestPool": ({ Pool }) => {
-    const pool = text(Pool);
-    if (pool === "") throw refusal("a network with the skein driver requires the subnet of its swarm network");
-    prefixOf(pool);
+    const pool = asString(Pool);
+    if (pool === "") throw badRequest("a network with the skein driver requires the subnet of its swarm network");
+    parsePrefix(pool);
     return { PoolID: `${addressSpace}/${pool}`, Pool: pool, Data: {} };
   },
 };
 
-function giveAddress({ PoolID, Address, Options }: Parameters<PluginMethod>[0], isMesh: (address: string) => boolean) {
-  const prefix = prefixOf(text(PoolID).slice(addressSpace.length + 1));
-  const address = text(Address);
+function requestAddress(
+  { PoolID, Address, Options }: Parameters<PluginMethod>[0],
+  isMesh: (address: string) => boolean,
+) {
+  const prefix = parsePrefix(asString(PoolID).slice(addressSpace.length + 1));
+  const address = asString(Address);
   if (address === "")
-    throw refusal("no address was allocated; use docker run --network to attach a container to a swarm network");
+    throw badRequest("no address was allocated; use docker run --network to attach a container to a swarm network");
   const options = Options as { readonly RequestAddressType?: string } | null; // The options format that libnetwork sends.
   const forGateway = options?.RequestAddressType !== undefined;
   // Mesh addresses get a /32 because they are routed. On the gateway network, a task can reach only its own node
@@ -42,14 +45,14 @@ function giveAddress({ PoolID, Address, Options }: Parameters<PluginMethod>[0], 
 }
 
 /** Throws INVALID if the string is not a subnet. */
-function prefixOf(pool: string): number {
+function parsePrefix(pool: string): number {
   return (familyOf(pool) === 4 ? parseInterface(pool) : parseInterface6(pool)).prefix;
 }
 
-function text(value: unknown): string {
+function asString(value: unknown): string {
   return typeof value === "string" ? value : "";
 }
 
-function refusal(reason: string): SkeinError {
+function badRequest(reason: string): SkeinError {
   return new SkeinError("BAD_REQUEST", { reason });
 }

@@ -1,18 +1,18 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { formatAddress6 } from "../../base/ip/ipv6.ts";
-import type { Desired } from "../desired.ts";
-import { hostRules6, hostTable6 } from "../host-rules6.ts";
+import type { DesiredDataPlane } from "../desired.ts";
+import { buildHostRules6, hostTable6 } from "../host-rules6.ts";
 import { linkNames } from "../link-name.ts";
-import { observedMesh } from "../mesh-links.ts";
-import { directPorts, meshRemoval6, meshSetup6, ownAddress6, routesIpv6 } from "../mesh6.ts";
+import { observeMesh } from "../mesh-links.ts";
+import { getDirectIpv6Ports, getNodeAddress6, planMeshRemoval6, planMeshSetup6, routesIpv6 } from "../mesh6.ts";
 import { deleteTable } from "../rule-text.ts";
-import { joined } from "../script.ts";
+import { joinScripts } from "../script.ts";
 import { isStaleOnHost6 } from "../udp-flow.ts";
 import { allowForwarding, disallowForwarding } from "./forward-rules.ts";
 import { Ipv6Forwarding } from "./forward6.ts";
 import type { NetworkStack } from "./kernel/network-stack.ts";
-import { ipv6Settings, setSysctls } from "./sysctl.ts";
-import { forgetFlows } from "./udp-flows.ts";
+import { getIpv6Sysctls, setSysctls } from "./sysctl.ts";
+import { deleteFlows } from "./udp-flows.ts";
 
 /** Routes IPv6 between external networks, the mesh and local tasks while any task or port needs it. */
 export class Ipv6Router {
@@ -36,25 +36,28 @@ export class Ipv6Router {
   }
 
   /** mesh0 must exist. */
-  async apply(desired: Desired): Promise<void> {
+  async apply(desired: DesiredDataPlane): Promise<void> {
     if (!routesIpv6(desired)) return this.remove();
     if (!this.#isUsed) writeFileSync(this.#marker, "");
     this.#isUsed = true;
     await this.#applyLinks(desired);
-    const rules = hostRules6(desired, this.#forwarding.isForSkeinAlone ? { bridges: this.#bridges } : undefined);
+    const rules = buildHostRules6(
+      desired,
+      this.#forwarding.isEnabledOnlyBySkein ? { bridges: this.#bridges } : undefined,
+    );
     if (rules !== this.#rules) await this.#host.nft(rules);
     this.#rules = rules;
     this.#forwarding.enable(); // Enabled only after the rules are in place, because they stop the host from forwarding arbitrary traffic.
     if (!this.#isAllowed) await allowForwarding(6);
     this.#isAllowed = true;
-    const udp = directPorts(desired.ports).filter(({ protocol }) => protocol === "udp");
+    const udp = getDirectIpv6Ports(desired.ports).filter(({ protocol }) => protocol === "udp");
     if (this.#udpPorts === JSON.stringify(udp)) return;
-    await forgetFlows(this.#host, isStaleOnHost6(udp, new Set(ownAddresses6())), 6);
+    await deleteFlows(this.#host, isStaleOnHost6(udp, new Set(listHostAddresses6())), 6);
     this.#udpPorts = JSON.stringify(udp);
   }
 
   /** Makes the next apply() repair changes made by other processes. `rules` indicates that firewall rules changed. */
-  async doubt(rules: boolean): Promise<void> {
+  async invalidate(rules: boolean): Promise<void> {
     this.#links = undefined;
     if (rules) this.#isAllowed = false;
     if (!this.#isUsed || (await this.#host.hasTables([hostTable6]))) return;
@@ -65,29 +68,29 @@ export class Ipv6Router {
   async remove(): Promise<void> {
     if (!this.#isUsed) return;
     this.#forwarding.release();
-    await this.#host.nft(joined(deleteTable(hostTable6), "\n"));
-    await this.doubt(true);
-    await forgetFlows(this.#host, isStaleOnHost6([], new Set()), 6);
-    setSysctls(ipv6Settings(linkNames.mesh, false));
-    await this.#host.applyIgnoringMissing(meshRemoval6(await this.#host.rules(6)));
+    await this.#host.nft(joinScripts(deleteTable(hostTable6), "\n"));
+    await this.invalidate(true);
+    await deleteFlows(this.#host, isStaleOnHost6([], new Set()), 6);
+    setSysctls(getIpv6Sysctls(linkNames.mesh, false));
+    await this.#host.applyIgnoringMissing(planMeshRemoval6(await this.#host.rules(6)));
     await disallowForwarding(6);
     rmSync(this.#marker, { force: true });
     this.#isUsed = false;
   }
 
-  async #applyLinks(desired: Desired): Promise<void> {
+  async #applyLinks(desired: DesiredDataPlane): Promise<void> {
     const host = this.#host;
     // The interface index reveals whether mesh0 was recreated.
     const index = readFileSync(`/sys/class/net/${linkNames.mesh}/ifindex`, "utf8");
-    const wanted = JSON.stringify([desired.self, desired.peers, index]);
-    if (this.#links === wanted) return;
-    setSysctls({ ...ipv6Settings(linkNames.mesh, true), "net/ipv6/fwmark_reflect": "1" });
+    const inputs = JSON.stringify([desired.self, desired.peers, index]);
+    if (this.#links === inputs) return;
+    setSysctls({ ...getIpv6Sysctls(linkNames.mesh, true), "net/ipv6/fwmark_reflect": "1" });
     const links = await host.links();
-    const observed = observedMesh(links, await host.routes(6), await host.rules(6));
-    const hasAddress = ownAddresses6().includes(ownAddress6(desired.self));
-    await host.change(meshSetup6(desired, { ...observed, hasAddress, neighbours: await host.neighbours() }));
+    const observed = observeMesh(links, await host.routes(6), await host.rules(6));
+    const hasAddress = listHostAddresses6().includes(getNodeAddress6(desired.self));
+    await host.change(planMeshSetup6(desired, { ...observed, hasAddress, neighbours: await host.neighbours() }));
     this.#bridges = links.filter(({ kind }) => kind === "bridge").map((link) => link.index);
-    this.#links = wanted;
+    this.#links = inputs;
   }
 }
 
@@ -98,7 +101,7 @@ const tentative = 0x40;
  * Returns the host's usable IPv6 addresses, excluding link-local addresses. Unlike os.networkInterfaces(), this
  * includes interfaces without a carrier.
  */
-export function ownAddresses6(): readonly string[] {
+export function listHostAddresses6(): readonly string[] {
   return readFileSync("/proc/net/if_inet6", "utf8")
     .split("\n")
     .flatMap((line) => {

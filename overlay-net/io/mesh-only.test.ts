@@ -2,9 +2,9 @@ import { execFileSync } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import type { PortItem, SelfItem } from "../../model/task/assignment.ts";
-import type { Desired } from "../desired.ts";
-import { hostRules } from "../host-rules.ts";
-import { hostRules6 } from "../host-rules6.ts";
+import type { DesiredDataPlane } from "../desired.ts";
+import { buildHostRules } from "../host-rules.ts";
+import { buildHostRules6 } from "../host-rules6.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 
 /*
@@ -28,15 +28,15 @@ const port: PortItem = {
   backends: [{ taskId: asId("t"), address: task, port: 53, hasIpv6: true }],
 };
 
-async function leavesByCable(covers: "networks" | "mesh", to: string): Promise<boolean> {
+async function leavesViaUplink(covers: "networks" | "mesh", to: string): Promise<boolean> {
   const encryption = { covers, port: 4_790, generation: 0, secret: "" };
   // The rules read no other fields.
   const self = { slice: 1, dataPathAddress: "10.99.0.1", meshPool, dataPathPort: 4_789, encryption } as SelfItem;
   const peers = [{ kind: "peer", nodeId: asId<"node">("n2"), slice: 2, dataPathAddress: "10.99.0.2" }] as const;
-  const desired: Desired = { self, peers, networks: new Map(), ports: [port], tasks: [] };
+  const desired: DesiredDataPlane = { self, peers, networks: new Map(), ports: [port], tasks: [] };
   const stack = new NetworkStack(`/run/netns/${name}`);
   try {
-    for (const rules of [hostRules(desired), hostRules6(desired)]) await stack.nft(rules);
+    for (const rules of [buildHostRules(desired), buildHostRules6(desired)]) await stack.nft(rules);
   } finally {
     await stack.close();
   }
@@ -65,10 +65,10 @@ describe.runIf(process.getuid?.() === 0)("when the mesh routes are missing", () 
     ["a request over IPv6", "fd99::1/5300"],
     ["what the relay sends to a task", `${task}/53`],
   ])("%s leaves in plaintext only if the mesh is unencrypted", async (_, to) => {
-    expect([await leavesByCable("networks", to), await leavesByCable("mesh", to)]).toEqual([true, false]);
+    expect([await leavesViaUplink("networks", to), await leavesViaUplink("mesh", to)]).toEqual([true, false]);
   });
 
   test("still reaches a mesh pool address that is not assigned to any node", async () => {
-    expect(await leavesByCable("mesh", "10.200.250.1/53")).toBe(true);
+    expect(await leavesViaUplink("mesh", "10.200.250.1/53")).toBe(true);
   });
 });

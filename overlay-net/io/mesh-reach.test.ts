@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import type { PeerItem, SelfItem } from "../../model/task/assignment.ts";
-import { MeshReachMonitor } from "./mesh-reach.ts";
+import { MeshReachabilityMonitor } from "./mesh-reach.ts";
 
 const self = { slice: 1 } as SelfItem; // Only passed on to the probe.
 const worker = (slice: number): PeerItem => ({ kind: "peer", nodeId: asId(`n${slice}`), slice, dataPathAddress: "" });
@@ -13,7 +13,7 @@ function start(peers: readonly PeerItem[]) {
     world.probes += 1;
     return world.responding.has(slice);
   };
-  const monitor = new MeshReachMonitor({ probe, now: () => world.now, log: () => {} });
+  const monitor = new MeshReachabilityMonitor({ probe, now: () => world.now, log: () => {} });
   monitor.onChange((reach) => world.reported.push(reach));
   const runSeconds = async (seconds: number): Promise<void> => {
     for (const end = world.now + seconds * 1_000; world.now < end; world.now += 1_000)

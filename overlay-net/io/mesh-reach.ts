@@ -1,28 +1,28 @@
 import type { MeshReachability } from "../../model/node/reachability.ts";
 import type { PeerItem } from "../../model/task/assignment.ts";
-import type { Desired } from "../desired.ts";
+import type { DesiredDataPlane } from "../desired.ts";
 
-export interface MeshReachOptions {
+export interface MeshReachabilityOptions {
   /** Resolves to whether the peer responds over the routing mesh. */
-  readonly probe: (self: Desired["self"], peer: PeerItem) => Promise<boolean>;
+  readonly probe: (self: DesiredDataPlane["self"], peer: PeerItem) => Promise<boolean>;
   readonly now: () => number;
   readonly log: (message: string) => void;
 }
 
 /** The probe interval while a manager responds. Otherwise, every check sends probes. */
-const calmMs = 20_000;
+const healthyIntervalMs = 20_000;
 /**
  * The number of consecutive failed rounds before a failure is reported. Peers need a moment to learn about a new node.
  */
-const roundsMax = 5;
+const failedRoundsMax = 5;
 const workersPerRound = 16;
 
 /**
  * Probes whether this node can reach the cluster over the data plane, so that the leader does not place tasks on an
  * unreachable node.
  */
-export class MeshReachMonitor {
-  readonly #options: MeshReachOptions;
+export class MeshReachabilityMonitor {
+  readonly #options: MeshReachabilityOptions;
   #reach: MeshReachability = "probing";
   #failedRounds = 0;
   #hasWorkerResponded = false;
@@ -32,7 +32,7 @@ export class MeshReachMonitor {
   #round: Promise<void> | undefined;
   #listener: (reach: MeshReachability) => void = () => {};
 
-  constructor(options: MeshReachOptions) {
+  constructor(options: MeshReachabilityOptions) {
     this.#options = options;
   }
 
@@ -45,7 +45,7 @@ export class MeshReachMonitor {
   }
 
   /** Starts a round of probes if one is due. Resolves when the current round finishes. */
-  check(desired: Pick<Desired, "self" | "peers">): Promise<void> {
+  check(desired: Pick<DesiredDataPlane, "self" | "peers">): Promise<void> {
     const managers = desired.peers.filter(({ isManager }) => isManager);
     const ids = managers.map(({ nodeId }) => nodeId).join();
     if (this.#round === undefined && (ids !== this.#managers || this.#options.now() >= this.#dueAt)) {
@@ -57,23 +57,26 @@ export class MeshReachMonitor {
     return this.#round ?? Promise.resolve();
   }
 
-  async #probe({ self, peers }: Pick<Desired, "self" | "peers">, managers: readonly PeerItem[]): Promise<void> {
+  async #probe(
+    { self, peers }: Pick<DesiredDataPlane, "self" | "peers">,
+    managers: readonly PeerItem[],
+  ): Promise<void> {
     const anyResponds = async (nodes: readonly PeerItem[]): Promise<boolean> =>
       (await Promise.all(nodes.map((peer) => this.#options.probe(self, peer)))).includes(true);
     // A sole manager always counts as reachable. If no node responds to it, the other nodes may all be down.
     if (managers.length === 0 || (await anyResponds(managers))) {
-      [this.#failedRounds, this.#hasWorkerResponded, this.#dueAt] = [0, false, this.#options.now() + calmMs];
+      [this.#failedRounds, this.#hasWorkerResponded, this.#dueAt] = [0, false, this.#options.now() + healthyIntervalMs];
       return this.#report("managers");
     }
     this.#dueAt = 0;
-    this.#hasWorkerResponded ||= await anyResponds(this.#someWorkers(peers));
+    this.#hasWorkerResponded ||= await anyResponds(this.#nextWorkerBatch(peers));
     this.#failedRounds += 1;
-    if (this.#failedRounds < roundsMax) return;
+    if (this.#failedRounds < failedRoundsMax) return;
     this.#report(this.#hasWorkerResponded ? "workers" : "none");
     [this.#failedRounds, this.#hasWorkerResponded] = [0, false];
   }
 
-  #someWorkers(peers: readonly PeerItem[]): readonly PeerItem[] {
+  #nextWorkerBatch(peers: readonly PeerItem[]): readonly PeerItem[] {
     const workers = peers.filter(({ isManager }) => !isManager);
     const from = this.#nextWorker < workers.length ? this.#nextWorker : 0;
     this.#nextWorker = from + workersPerRound;

@@ -2,14 +2,14 @@ import { randomInt } from "node:crypto";
 import { wait } from "../../base/io/wait.ts";
 import { isMeshEncrypted } from "../../model/network/encryption.ts";
 import type { PeerItem } from "../../model/task/assignment.ts";
-import { innerMtu } from "../desired.ts";
+import { getInnerMtu } from "../desired.ts";
 import { linkNames } from "../link-name.ts";
-import { answeredProbe, probePacket } from "../mtu-probe.ts";
+import { encodeProbe, parseProbeResponse } from "../mtu-probe.ts";
 import { searchMtu } from "../path-mtu.ts";
-import { unusedAddress } from "../reachability.ts";
-import { type VxlanSender, vxlanEnd, vxlanSource } from "../wireguard.ts";
-import { closeLater, closeSocket, inside, receive } from "./kernel/foreign.ts";
-import { captureSocket, sendDatagram, unfragmentedSocket } from "./kernel/probe-sockets.ts";
+import { getProbeAddress } from "../reachability.ts";
+import { getVxlanEndpoint, getVxlanSource, type VxlanSender } from "../wireguard.ts";
+import { closeAsync, closeSocket, receive, runInNamespace } from "./kernel/foreign.ts";
+import { openCaptureSocket, openDontFragmentSocket, sendDatagram } from "./kernel/probe-sockets.ts";
 
 export interface ProbeRequest {
   readonly self: VxlanSender;
@@ -27,18 +27,18 @@ export interface ProbeRequest {
 /** WireGuard overhead: the IPv4, UDP and WireGuard headers. Padding can make results up to 15 bytes too low. */
 const wireguardBytes = 60;
 /** The delays between polls for a burst's responses, about half a second in total. */
-const pausesMs = [10, 20, 40, 80, 160, 200] as const;
+const pollDelaysMs = [10, 20, 40, 80, 160, 200] as const;
 
 /** Measures the path MTU to each responding peer, keyed by node index. Rejects if this node has no mesh yet. */
 export async function probePathMtus(request: ProbeRequest, signal: AbortSignal): Promise<ReadonlyMap<number, number>> {
-  const answers = new Answers(request);
+  const responses = new ProbeResponses(request);
   const found = new Map<number, number>();
   const searches = request.peers.map(async (peer) => {
-    const mtu = await search(peer, request, answers, signal);
+    const mtu = await search(peer, request, responses, signal);
     if (mtu !== undefined) found.set(peer.slice, mtu);
   });
   await Promise.allSettled(searches); // All searches must finish before the socket is closed.
-  await answers.close();
+  await responses.close();
   await Promise.all(searches);
   return found;
 }
@@ -46,24 +46,26 @@ export async function probePathMtus(request: ProbeRequest, signal: AbortSignal):
 async function search(
   peer: PeerItem,
   request: ProbeRequest,
-  answers: Answers,
+  responses: ProbeResponses,
   signal: AbortSignal,
 ): Promise<number | undefined> {
   const { self, interfaceMtu, before, namespace, tunnel } = request;
   const isEncrypted = tunnel !== undefined && isMeshEncrypted(self);
   const { slice } = peer;
   // Uses one socket per peer, because packets to a dead peer stay in the socket's send buffer.
-  const socket = inside(isEncrypted ? tunnel : namespace, () => unfragmentedSocket(vxlanSource(self, isEncrypted)));
+  const socket = runInNamespace(isEncrypted ? tunnel : namespace, () =>
+    openDontFragmentSocket(getVxlanSource(self, isEncrypted)),
+  );
   try {
     const bursts = searchMtu(interfaceMtu, before?.get(slice));
     let burst = bursts.next();
     while (burst.done !== true) {
       for (const size of burst.value) {
-        const innerSize = innerMtu(size, self) - (isEncrypted ? wireguardBytes : 0);
-        const packet = probePacket(self, { slice, size, nonce: answers.nonce }, innerSize);
-        sendDatagram(socket, packet, vxlanEnd(peer, isEncrypted), self.dataPathPort);
+        const innerSize = getInnerMtu(size, self) - (isEncrypted ? wireguardBytes : 0);
+        const packet = encodeProbe(self, { slice, size, nonce: responses.nonce }, innerSize);
+        sendDatagram(socket, packet, getVxlanEndpoint(peer, isEncrypted), self.dataPathPort);
       }
-      burst = bursts.next(await answers.take(slice, Math.min(...burst.value), signal));
+      burst = bursts.next(await responses.collect(slice, Math.min(...burst.value), signal));
     }
     return burst.value;
   } finally {
@@ -72,7 +74,7 @@ async function search(
 }
 
 /** Collects the TCP resets that return over the mesh. */
-class Answers {
+class ProbeResponses {
   readonly nonce = randomInt(2 ** 31);
   readonly #socket: number;
   readonly #buffer = new Uint8Array(64);
@@ -80,17 +82,19 @@ class Answers {
 
   constructor({ self, peers, namespace }: ProbeRequest) {
     this.#sizes = new Map(peers.map(({ slice }) => [slice, []]));
-    this.#socket = inside(namespace, () => captureSocket(linkNames.mesh, unusedAddress(self.meshPool, self.slice)));
+    this.#socket = runInNamespace(namespace, () =>
+      openCaptureSocket(linkNames.mesh, getProbeAddress(self.meshPool, self.slice)),
+    );
   }
 
   /**
    * Returns the probe sizes that a peer has acknowledged since the last call. Waits until `last` is acknowledged or the
    * timeout expires.
    */
-  async take(slice: number, last: number, signal: AbortSignal): Promise<readonly number[]> {
+  async collect(slice: number, last: number, signal: AbortSignal): Promise<readonly number[]> {
     const sizes = this.#sizes.get(slice) ?? [];
-    for (const pause of pausesMs) {
-      await wait(pause, signal);
+    for (const delayMs of pollDelaysMs) {
+      await wait(delayMs, signal);
       this.#read();
       if (sizes.includes(last)) break;
     }
@@ -98,14 +102,14 @@ class Answers {
   }
 
   close(): Promise<void> {
-    return closeLater(this.#socket);
+    return closeAsync(this.#socket);
   }
 
   #read(): void {
     for (;;) {
       const packet = receive(this.#socket, this.#buffer);
       if (packet === undefined || packet === "lost") return;
-      const probe = answeredProbe(packet);
+      const probe = parseProbeResponse(packet);
       if (probe?.nonce === this.nonce) this.#sizes.get(probe.slice)?.push(probe.size);
     }
   }

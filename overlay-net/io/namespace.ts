@@ -38,6 +38,6 @@ export async function removeNamespace(path: string): Promise<void> {
 }
 
 /** Lists the namespaces in a directory, including files that a power loss left unmounted. */
-export function namespacesIn(directory: string): readonly string[] {
+export function listNamespaces(directory: string): readonly string[] {
   return existsSync(directory) ? readdirSync(directory) : [];
 }

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { type AssignmentItem, type Assignments, getItemKey } from "../../model/task/assignment.ts";
-import { engineNetworkAt } from "../container-networking.ts";
+import { findEngineNetwork } from "../container-networking.ts";
 import { AttachmentStore } from "./attachment-store.ts";
-import { networkDriver, networkRecord } from "./network-driver.ts";
+import { buildNetworkRecord, createNetworkDriver } from "./network-driver.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "skein-driver-"));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -40,12 +40,12 @@ const store = new AttachmentStore(directory);
 const nothing = async (): Promise<void> => {};
 /** The recorded containers at each call of `added`. */
 const recorded: string[][] = [];
-const methods = networkDriver(store, {
+const methods = createNetworkDriver(store, {
   add: nothing,
   added: async () => void recorded.push([...store.endpoints.values()].flatMap(({ sandbox }) => sandbox ?? [])),
   remove: nothing,
   networkRemoved: nothing,
-  networkAt: (address) => engineNetworkAt(address, assignments),
+  networkAt: (address) => findEngineNetwork(address, assignments),
   gatewayOf: ({ gateway = "10.0.9.1/24" }) => gateway,
   resolver: () => "10.200.3.1",
 });
@@ -55,14 +55,14 @@ const createEndpoint = async (NetworkID: string, Address: string): Promise<unkno
 test("recovers a lost network record when the first container joins the network", async () => {
   await createEndpoint("engine-app", "10.0.1.10/24");
   await createEndpoint("engine-gateway", "10.200.3.10/32");
-  expect(store.endpointWithNetwork("10.0.1.10/24")?.network).toEqual({
+  expect(store.getEndpointWithNetwork("10.0.1.10/24")?.network).toEqual({
     kind: "overlay",
     network: "n-app",
     vni: 4_097,
     mtu: 1_300,
     gateway: "10.0.1.1/24",
   });
-  expect(store.endpointWithNetwork("10.200.3.10/32")?.network).toEqual({
+  expect(store.getEndpointWithNetwork("10.200.3.10/32")?.network).toEqual({
     kind: "gateway",
     slice: 3,
     gateway: "10.200.3.1",
@@ -144,6 +144,6 @@ test("sets up egress for every container when several join concurrently", async 
 
 test("prevents user options from turning an overlay into an unencrypted gateway network", () => {
   const options = { "skein.slice": "1", encrypted: "", "skein.network": "app", "skein.vni": "4097" };
-  const record = networkRecord({ options, subnet: "10.0.1.0/24", gateway: "10.0.1.1" });
+  const record = buildNetworkRecord({ options, subnet: "10.0.1.0/24", gateway: "10.0.1.1" });
   expect(record).toMatchObject({ kind: "overlay", isEncrypted: true });
 });

@@ -8,7 +8,7 @@ import type { EngineNetwork } from "../../model/network/container-networking.ts"
 import { requestsEncryption } from "../../model/network/encryption.ts";
 import { endpointOption, mtuOption, networkOption } from "../container-networking.ts";
 import { linkNames } from "../link-name.ts";
-import { isMtu, word } from "../script.ts";
+import { isMtu, token } from "../script.ts";
 import type { AttachmentStore, EndpointRecord, NetworkRecord, OverlayRecord } from "./attachment-store.ts";
 import type { PluginMethod } from "./plugin-server.ts";
 
@@ -23,20 +23,20 @@ export interface EndpointHandler {
   /** Called after the engine removes a network. */
   networkRemoved(network: NetworkRecord): Promise<void>;
   /** Returns the last assigned definition of the engine network that contains the address. */
-  networkAt(address: string): Announced | undefined;
+  networkAt(address: string): EngineNetworkInfo | undefined;
   /** An overlay's gateway with its prefix length; "" if it is unknown. */
   gatewayOf(network: OverlayRecord): string;
   /** Returns the address of the DNS server for containers. */
   resolver(): string;
 }
 
-interface Call {
+interface PluginRequest {
   readonly NetworkID: string;
   readonly EndpointID: string;
   readonly SandboxKey: string;
   readonly Options?: Readonly<Record<string, unknown>>;
   readonly IPv4Data?: readonly { readonly Pool?: string; readonly Gateway?: string }[];
-  readonly IPv6Data?: Call["IPv4Data"] | null;
+  readonly IPv6Data?: PluginRequest["IPv4Data"] | null;
   readonly Interface?: { readonly Address?: string; readonly AddressIPv6?: string; readonly MacAddress?: string };
 }
 
@@ -44,59 +44,65 @@ interface Call {
  * The `skein` Docker network driver. It records the engine's calls and delegates kernel changes to the endpoint
  * handler.
  */
-export function networkDriver(
+export function createNetworkDriver(
   store: AttachmentStore,
-  attaching: EndpointHandler,
+  handler: EndpointHandler,
 ): Readonly<Record<string, PluginMethod>> {
-  const methods: Readonly<Record<string, (call: Call) => unknown>> = {
+  const methods: Readonly<Record<string, (call: PluginRequest) => unknown>> = {
     GetCapabilities: () => ({ Scope: "local", ConnectivityScope: "local" }),
-    CreateNetwork: (call) => store.setNetwork(call.NetworkID, announced(call)),
+    CreateNetwork: (call) => store.setNetwork(call.NetworkID, toNetworkRecord(call)),
     DeleteNetwork: async ({ NetworkID }) => {
       const network = store.network(NetworkID);
       await store.setNetwork(NetworkID, undefined);
-      if (network !== undefined) await attaching.networkRemoved(network);
+      if (network !== undefined) await handler.networkRemoved(network);
     },
-    CreateEndpoint: (call) => createEndpoint(store, attaching, call),
+    CreateEndpoint: (call) => createEndpoint(store, handler, call),
     EndpointOperInfo: () => ({ Value: {} }),
-    Join: (call) => join(store, attaching, call),
+    Join: (call) => join(store, handler, call),
     // The nftables rules disappear with the container's namespace, or are updated at the next change.
     Leave: ({ EndpointID }) => store.leaveSandbox(EndpointID),
     DeleteEndpoint: async ({ EndpointID }) => {
-      const known = store.endpointWithNetwork(EndpointID);
+      const known = store.getEndpointWithNetwork(EndpointID);
       store.dropEndpoint(EndpointID);
-      await attaching.remove(EndpointID, known?.network);
+      await handler.remove(EndpointID, known?.network);
     },
   };
   // The cast is safe because requests follow Docker's plugin protocol and only the engine can reach the socket.
   const entries = Object.entries(methods).map(([name, method]): [string, PluginMethod] => [
     `/NetworkDriver.${name}`,
-    (request) => method(request as unknown as Call),
+    (request) => method(request as unknown as PluginRequest),
   ]);
   return Object.fromEntries(entries);
 }
 
-function announced({ Options, IPv4Data, IPv6Data }: Call): NetworkRecord {
+function toNetworkRecord({ Options, IPv4Data, IPv6Data }: PluginRequest): NetworkRecord {
   // The options of `docker network create -o`, which libnetwork puts under this key.
   const options = (Options?.["com.docker.network.generic"] ?? {}) as Readonly<Record<string, string>>;
   const pools = [...(IPv4Data ?? []), ...(IPv6Data ?? [])].map(({ Pool: subnet = "", Gateway = "" }) => ({
     subnet,
     gateway: bareAddress(Gateway),
   }));
-  return networkRecord({ options, ...byFamily(pools) });
+  return buildNetworkRecord({ options, ...groupPoolsByFamily(pools) });
 }
 
 /** A network as the engine describes it. */
-type Announced = Pick<EngineNetwork, "options" | "subnet" | "gateway" | "morePools"> & { readonly ipv6?: Pool };
+type EngineNetworkInfo = Pick<EngineNetwork, "options" | "subnet" | "gateway" | "morePools"> & { readonly ipv6?: Pool };
 
 /** Groups a network's pools by address family. */
-export function byFamily(pools: readonly Pool[]): Omit<Announced, "options"> {
+export function groupPoolsByFamily(pools: readonly Pool[]): Omit<EngineNetworkInfo, "options"> {
   const [first = { subnet: "", gateway: "" }, ...morePools] = pools.filter(({ subnet }) => familyOf(subnet) === 4);
   const ipv6 = pools.find(({ subnet }) => familyOf(subnet) === 6);
   return { ...first, morePools, ...(ipv6 !== undefined && { ipv6 }) };
 }
 
 /** Builds a network's record from its creation options. */
-export function networkRecord({ options, subnet, gateway, morePools = [], ipv6 }: Announced): NetworkRecord {
+export function buildNetworkRecord({
+  options,
+  subnet,
+  gateway,
+  morePools = [],
+  ipv6,
+}: EngineNetworkInfo): NetworkRecord {
   const slice = options[networkOption.slice];
   const network = options[networkOption.network];
   // An overlay also carries user options, which can have any name.
@@ -106,46 +112,47 @@ export function networkRecord({ options, subnet, gateway, morePools = [], ipv6 }
     const reason = "the skein driver cannot be used directly; use docker network create --driver overlay";
     throw new SkeinError("BAD_REQUEST", { reason });
   }
-  word.id(network);
-  word.vni(vni);
+  token.id(network);
+  token.vni(vni);
   const mtu = Number(options[mtuOption]);
-  const hop = gatewayWithPrefix({ subnet, gateway });
+  const gatewayCidr = formatGatewayCidr({ subnet, gateway });
   return {
     kind: "overlay",
     network: asId(network),
     vni,
     ...(requestsEncryption(options) && { isEncrypted: true }),
     ...(isMtu(mtu) && { mtu }),
-    ...(hop !== "" && { gateway: hop }),
-    ...(morePools.length > 0 && { moreGateways: morePools.map(gatewayWithPrefix) }),
-    ...(ipv6 !== undefined && { ipv6: { gateway: gatewayWithPrefix(ipv6) } }),
+    ...(gatewayCidr !== "" && { gateway: gatewayCidr }),
+    ...(morePools.length > 0 && { moreGateways: morePools.map(formatGatewayCidr) }),
+    ...(ipv6 !== undefined && { ipv6: { gateway: formatGatewayCidr(ipv6) } }),
   };
 }
 
 /** Returns the gateway address with its prefix length, or "" if the network has no gateway. */
-export function gatewayWithPrefix({ subnet, gateway }: Pick<Announced, "subnet" | "gateway">): string {
+export function formatGatewayCidr({ subnet, gateway }: Pick<EngineNetworkInfo, "subnet" | "gateway">): string {
   return gateway === "" || subnet === "" ? "" : `${bareAddress(gateway)}/${subnet.split("/")[1]}`;
 }
 
-async function createEndpoint(store: AttachmentStore, attaching: EndpointHandler, call: Call): Promise<unknown> {
+async function createEndpoint(store: AttachmentStore, handler: EndpointHandler, call: PluginRequest): Promise<unknown> {
   const { NetworkID, EndpointID, Interface, Options } = call;
   const address = bareAddress(Interface?.Address ?? "");
   const mac = macOf(address);
-  const asked = Interface?.MacAddress ?? "";
-  if (asked !== "" && asked !== mac) {
+  const requestedMac = Interface?.MacAddress ?? "";
+  if (requestedMac !== "" && requestedMac !== mac) {
     // The MAC address must be derived from the IP address, because other nodes compute it.
     throw new SkeinError("BAD_REQUEST", {
       reason: `custom MAC addresses are not supported on swarm networks; ${address} must use ${mac}`,
     });
   }
-  if (store.network(NetworkID) === undefined) await store.setNetwork(NetworkID, recovered(attaching, call, address));
+  if (store.network(NetworkID) === undefined)
+    await store.setNetwork(NetworkID, recoverNetworkRecord(handler, call, address));
   const ipv6 = Interface?.AddressIPv6 && { ipv6Address: bareAddress(Interface.AddressIPv6) };
-  store.setEndpoint(EndpointID, { network: NetworkID, address, ...ipv6, ...endpointWishes(Options ?? {}) });
-  return { Interface: asked === "" ? { MacAddress: mac } : {} };
+  store.setEndpoint(EndpointID, { network: NetworkID, address, ...ipv6, ...parseEndpointOptions(Options ?? {}) });
+  return { Interface: requestedMac === "" ? { MacAddress: mac } : {} };
 }
 
 /** Parses an endpoint's driver options. */
-export function endpointWishes(options: Readonly<Record<string, unknown>>): Partial<EndpointRecord> {
+export function parseEndpointOptions(options: Readonly<Record<string, unknown>>): Partial<EndpointRecord> {
   const { [endpointOption.mesh]: mesh, [endpointOption.prefix]: prefix, [defaultRouteOption]: defaultRoute } = options;
   return {
     ...(typeof mesh === "string" && isIpv4(mesh) && { mesh }),
@@ -157,62 +164,63 @@ export function endpointWishes(options: Readonly<Record<string, unknown>>): Part
   };
 }
 
-async function join(store: AttachmentStore, attaching: EndpointHandler, call: Call): Promise<unknown> {
+async function join(store: AttachmentStore, handler: EndpointHandler, call: PluginRequest): Promise<unknown> {
   const { EndpointID, SandboxKey } = call;
-  const known = store.endpointWithNetwork(EndpointID);
+  const known = store.getEndpointWithNetwork(EndpointID);
   if (known === undefined) throw new SkeinError("NOT_FOUND", { kind: "endpoint", name: EndpointID });
   const endpoint = { ...known.endpoint, sandbox: SandboxKey };
-  await attaching.add(EndpointID, endpoint, known.network);
+  await handler.add(EndpointID, endpoint, known.network);
   store.setEndpoint(EndpointID, endpoint);
-  await attaching.added(SandboxKey, known.network);
+  await handler.added(SandboxKey, known.network);
   const names = { SrcName: linkNames.container(EndpointID), DstPrefix: endpoint.prefix ?? "eth" };
-  return { InterfaceName: names, ...routesOf(endpoint, known.network, attaching) };
+  return { InterfaceName: names, ...buildRoutes(endpoint, known.network, handler) };
 }
 
 /** libnetwork's route types. */
 const [overNextHop, connected] = [0, 1];
 
 /** Otherwise the engine would attach its own gateway bridge for egress. */
-const nothing = { DisableGatewayService: true };
+const noGateway = { DisableGatewayService: true };
 
-function through(NextHop: string, ...subnets: readonly string[]): readonly object[] {
+function routesVia(NextHop: string, ...subnets: readonly string[]): readonly object[] {
   return subnets.map((Destination) => ({ Destination, RouteType: overNextHop, NextHop }));
 }
 
-function overlayRoutes(endpoint: EndpointRecord, network: OverlayRecord, attaching: EndpointHandler): object {
+function buildOverlayRoutes(endpoint: EndpointRecord, network: OverlayRecord, handler: EndpointHandler): object {
   const { moreGateways = [], ipv6 } = network;
-  const first = attaching.gatewayOf(network);
-  const own = moreGateways.find((one) => contains(parseInterface(one), parseAddress(endpoint.address))) ?? first;
+  const first = handler.gatewayOf(network);
+  const ownGateway =
+    moreGateways.find((cidr) => contains(parseInterface(cidr), parseAddress(endpoint.address))) ?? first;
   // All subnets of a network are on one bridge.
-  const others = [first, ...moreGateways]
-    .filter((one) => one !== own)
-    .map((one) => ({ Destination: formatSubnet(parseInterface(one)), RouteType: connected }));
-  const near = others.length > 0 && { StaticRoutes: others };
-  const Gateway = bareAddress(own);
-  if (endpoint.mesh === undefined || Gateway === "") return { ...nothing, ...near };
+  const subnetRoutes = [first, ...moreGateways]
+    .filter((cidr) => cidr !== ownGateway)
+    .map((cidr) => ({ Destination: formatSubnet(parseInterface(cidr)), RouteType: connected }));
+  const staticRoutes = subnetRoutes.length > 0 && { StaticRoutes: subnetRoutes };
+  const Gateway = bareAddress(ownGateway);
+  if (endpoint.mesh === undefined || Gateway === "") return { ...noGateway, ...staticRoutes };
   if (endpoint.isAside)
-    return { ...nothing, StaticRoutes: [...others, ...through(Gateway, `${attaching.resolver()}/32`)] };
-  return { Gateway, ...near, ...(ipv6 && endpoint.ipv6Address && { GatewayIPv6: bareAddress(ipv6.gateway) }) };
+    return { ...noGateway, StaticRoutes: [...subnetRoutes, ...routesVia(Gateway, `${handler.resolver()}/32`)] };
+  return { Gateway, ...staticRoutes, ...(ipv6 && endpoint.ipv6Address && { GatewayIPv6: bareAddress(ipv6.gateway) }) };
 }
 
 /** Returns the routing fields of the Join response. */
-function routesOf(endpoint: EndpointRecord, network: NetworkRecord, attaching: EndpointHandler): object {
-  if (network.kind === "overlay") return overlayRoutes(endpoint, network, attaching);
+function buildRoutes(endpoint: EndpointRecord, network: NetworkRecord, handler: EndpointHandler): object {
+  if (network.kind === "overlay") return buildOverlayRoutes(endpoint, network, handler);
   const { gateway } = network;
   const toGateway = { Destination: `${gateway}/32`, RouteType: connected };
-  if (endpoint.isAside) return { ...nothing, StaticRoutes: [toGateway] };
+  if (endpoint.isAside) return { ...noGateway, StaticRoutes: [toGateway] };
   if (!endpoint.isOverride) return { StaticRoutes: [toGateway], Gateway: gateway };
   // Two /1 routes take precedence over the container's existing default route.
-  return { ...nothing, StaticRoutes: [toGateway, ...through(gateway, "0.0.0.0/1", "128.0.0.0/1")] };
+  return { ...noGateway, StaticRoutes: [toGateway, ...routesVia(gateway, "0.0.0.0/1", "128.0.0.0/1")] };
 }
 
 /**
  * Rebuilds the record of a network that is missing from the store, because the record was lost or a backup was
  * restored. The engine never announces a network twice, so the assignments are used.
  */
-function recovered(attaching: EndpointHandler, { NetworkID }: Call, address: string): NetworkRecord {
-  const network = attaching.networkAt(address);
-  if (network !== undefined) return networkRecord(network);
+function recoverNetworkRecord(handler: EndpointHandler, { NetworkID }: PluginRequest, address: string): NetworkRecord {
+  const network = handler.networkAt(address);
+  if (network !== undefined) return buildNetworkRecord(network);
   const reason = `unknown network ${NetworkID}: remove it from the engine so that Skein can recreate it`;
   throw new SkeinError("PRECONDITION", { reason });
 }

@@ -1,19 +1,19 @@
 import type { SelfItem } from "../../model/task/assignment.ts";
 import type { RemoteEndpoint } from "../desired.ts";
-import { type Endpoint, overlayEndpointLinks } from "../endpoint-links.ts";
+import { type Endpoint, planOverlayEndpoint } from "../endpoint-links.ts";
 import { linkNames } from "../link-name.ts";
-import { overlayLinks, overlayPeers, overlaySetup } from "../overlay-links.ts";
-import { observedTable, type PeerTable, peerChange, tableOf } from "../peer-table.ts";
-import { untrackedRouting } from "../subnet-routes.ts";
+import { getOverlayPeers, overlayLinks, planOverlaySetup } from "../overlay-links.ts";
+import { buildPeerTable, diffPeerTable, observePeerTable, type PeerTable } from "../peer-table.ts";
+import { buildNotrackRules } from "../subnet-routes.ts";
 import type { AddressMapping, UplinkNetwork } from "../uplink.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { ensureNamespace, isNamespace, removeNamespace } from "./namespace.ts";
 import { SerialQueue } from "./serial-queue.ts";
-import { ipv6Settings, setSysctls } from "./sysctl.ts";
-import { forwardingSettings, Uplink, type UplinkOptions } from "./uplink.ts";
+import { getIpv6Sysctls, setSysctls } from "./sysctl.ts";
+import { forwardingSysctls, Uplink, type UplinkOptions } from "./uplink.ts";
 import type { VxlanSource } from "./vxlan-source.ts";
 
-export interface OverlayShape {
+export interface OverlaySettings {
   readonly vni: number;
   readonly mtu: number;
   readonly isEncrypted?: boolean;
@@ -32,24 +32,24 @@ export interface OverlayContext extends Pick<UplinkOptions, "host" | "listen"> {
 export class Overlay {
   readonly #directory: string;
   readonly #name: string;
-  readonly #outside: OverlayContext;
+  readonly #context: OverlayContext;
   readonly #serial = new SerialQueue();
   #stack: NetworkStack | undefined;
   #uplink: Uplink | undefined;
   /** The arguments of the last setMappings() call. */
   #mappings: Parameters<Uplink["set"]> | undefined;
   /** The kernel state after the last successful change. Undefined if the kernel must be read again. */
-  #shape: string | undefined;
+  #appliedSettings: string | undefined;
   #table: PeerTable | undefined;
   /** The serialized input of `#table`. */
   #remotes: string | undefined;
   /** The gateways for which routing is known to be enabled. */
-  #routed: string | undefined;
+  #routedGateways: string | undefined;
 
-  constructor(directory: string, name: string, outside: OverlayContext) {
+  constructor(directory: string, name: string, context: OverlayContext) {
     this.#directory = directory;
     this.#name = name;
-    this.#outside = outside;
+    this.#context = context;
   }
 
   get path(): string {
@@ -61,15 +61,15 @@ export class Overlay {
   }
 
   /** Creates or repairs the namespace, so that ports can be added. */
-  ensure(shape: OverlayShape, self: SelfItem): Promise<void> {
-    return this.#serial.run(() => this.#ensure(shape, self));
+  ensure(settings: OverlaySettings, self: SelfItem): Promise<void> {
+    return this.#serial.run(() => this.#ensure(settings, self));
   }
 
   /** Creates the interfaces of a local task's endpoint. The namespace must exist. */
   addEndpoint(endpoint: Endpoint): Promise<void> {
     return this.#serial.run(async () => {
-      const links = overlayEndpointLinks(endpoint, this.path);
-      await this.#outside.host.change(links.host);
+      const links = planOverlayEndpoint(endpoint, this.path);
+      await this.#context.host.change(links.host);
       await this.#open().change(links.namespace);
     });
   }
@@ -94,7 +94,7 @@ export class Overlay {
     return this.#serial.run(async () => {
       const newest = this.#mappings ?? [mappings, network, self];
       if (!isNamespace(this.path) || (newest[0].length === 0 && this.#uplink === undefined)) return;
-      this.#uplink ??= new Uplink({ ...this.#outside, own: this.#open(), namespace: this.path });
+      this.#uplink ??= new Uplink({ ...this.#context, own: this.#open(), namespace: this.path });
       await this.#uplink.set(...newest);
     });
   }
@@ -102,20 +102,20 @@ export class Overlay {
   /** Makes the bridge route packets within the network: see subnet-routes.ts. */
   enableRouting(gateways: readonly string[]): Promise<void> {
     return this.#serial.run(async () => {
-      if (this.#routed === gateways.join()) return;
+      if (this.#routedGateways === gateways.join()) return;
       const stack = this.#open();
-      await stack.nft(untrackedRouting(gateways));
+      await stack.nft(buildNotrackRules(gateways));
       await stack.change(gateways.map((address) => ({ do: "addAddress", link: linkNames.bridge, address })));
-      setSysctls(forwardingSettings, this.path);
-      this.#routed = gateways.join();
+      setSysctls(forwardingSysctls, this.path);
+      this.#routedGateways = gateways.join();
     });
   }
 
   /** Invalidates the cached kernel state, because another process may have changed it. */
-  async doubt(): Promise<void> {
+  async invalidate(): Promise<void> {
     await this.#serial.run(async () => {
-      this.#forget();
-      this.#uplink?.doubt();
+      this.#clearCache();
+      this.#uplink?.invalidate();
     });
   }
 
@@ -136,43 +136,43 @@ export class Overlay {
     return new Set(isNamespace(this.path) ? (await this.#open().links()).map((link) => link.name) : []);
   }
 
-  async #ensure(shape: OverlayShape, self: SelfItem): Promise<void> {
-    const isBehindNat = await this.#outside.source.isBehindNat(self.dataPathAddress);
-    const wanted = JSON.stringify([
-      shape.vni,
-      shape.mtu,
+  async #ensure(settings: OverlaySettings, self: SelfItem): Promise<void> {
+    const isBehindNat = await this.#context.source.isBehindNat(self.dataPathAddress);
+    const serialized = JSON.stringify([
+      settings.vni,
+      settings.mtu,
       self.dataPathAddress,
       self.dataPathPort,
       self.slice,
       isBehindNat,
     ]);
-    if (this.#shape === wanted && isNamespace(this.path)) return;
+    if (this.#appliedSettings === serialized && isNamespace(this.path)) return;
     if (!isNamespace(this.path)) await this.#close(); // Any open connections belong to a namespace that another process has removed.
-    this.#forget();
+    this.#clearCache();
     const namespace = await ensureNamespace(this.#directory, this.#name);
     const stack = this.#open();
-    const setup = overlaySetup(shape, { ...self, isBehindNat }, { namespace, links: await stack.links() });
+    const setup = planOverlaySetup(settings, { ...self, isBehindNat }, { namespace, links: await stack.links() });
     await stack.change(setup.before);
-    const underlay = shape.isEncrypted === true ? await this.#outside.wireguard() : this.#outside.host;
+    const underlay = settings.isEncrypted === true ? await this.#context.wireguard() : this.#context.host;
     await underlay.change(setup.host);
     await stack.change(setup.after);
-    if (shape.ipv6 !== undefined) setSysctls(ipv6Settings(linkNames.bridge, true), namespace);
-    this.#shape = wanted;
+    if (settings.ipv6 !== undefined) setSysctls(getIpv6Sysctls(linkNames.bridge, true), namespace);
+    this.#appliedSettings = serialized;
   }
 
   async #setRemotes(remotes: readonly RemoteEndpoint[]): Promise<void> {
-    const wanted = JSON.stringify(remotes);
-    if (this.#table !== undefined && this.#remotes === wanted) return;
-    const peers = overlayPeers(remotes);
-    const change = peerChange(this.#table ?? (await this.#readTable()), peers, overlayLinks);
+    const serialized = JSON.stringify(remotes);
+    if (this.#table !== undefined && this.#remotes === serialized) return;
+    const peers = getOverlayPeers(remotes);
+    const change = diffPeerTable(this.#table ?? (await this.#readTable()), peers, overlayLinks);
     this.#table = undefined; // Unknown until the change has succeeded.
     await this.#open().change(change);
-    this.#table = tableOf(peers, overlayLinks);
-    this.#remotes = wanted;
+    this.#table = buildPeerTable(peers, overlayLinks);
+    this.#remotes = serialized;
   }
 
   async #readTable(): Promise<PeerTable> {
-    return observedTable(await this.#open().peers(), overlayLinks);
+    return observePeerTable(await this.#open().peers(), overlayLinks);
   }
 
   #open(): NetworkStack {
@@ -181,16 +181,16 @@ export class Overlay {
   }
 
   async #close(): Promise<void> {
-    this.#forget();
+    this.#clearCache();
     await this.#uplink?.close();
     await this.#stack?.close();
     this.#uplink = undefined;
     this.#stack = undefined;
   }
 
-  #forget(): void {
-    this.#shape = undefined;
-    this.#routed = undefined;
+  #clearCache(): void {
+    this.#appliedSettings = undefined;
+    this.#routedGateways = undefined;
     this.#table = undefined;
   }
 }

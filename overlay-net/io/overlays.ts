@@ -1,8 +1,8 @@
 import { rmSync } from "node:fs";
 import { asId, type NetworkId } from "../../base/id.ts";
-import { namespacesIn } from "./namespace.ts";
+import { listNamespaces } from "./namespace.ts";
 import { Overlay, type OverlayContext } from "./overlay.ts";
-import { inParallel } from "./parallel.ts";
+import { runInParallel } from "./parallel.ts";
 
 const parallelMax = 4;
 
@@ -13,7 +13,7 @@ const parallelMax = 4;
 export class Overlays {
   readonly #directory: string;
   readonly #context: OverlayContext;
-  readonly #known = new Map<NetworkId, Overlay>();
+  readonly #overlays = new Map<NetworkId, Overlay>();
 
   constructor(directory: string, context: OverlayContext) {
     this.#directory = directory;
@@ -21,29 +21,29 @@ export class Overlays {
   }
 
   get(id: NetworkId): Overlay {
-    const known = this.#known.get(id) ?? new Overlay(this.#directory, id, this.#context);
-    this.#known.set(id, known);
-    return known;
+    const overlay = this.#overlays.get(id) ?? new Overlay(this.#directory, id, this.#context);
+    this.#overlays.set(id, overlay);
+    return overlay;
   }
 
   /** The overlays that exist on this node, including overlays created before a restart. */
   get existing(): readonly NetworkId[] {
-    return namespacesIn(this.#directory).map((name) => asId<"network">(name));
+    return listNamespaces(this.#directory).map((name) => asId<"network">(name));
   }
 
   /** Invalidates the cached kernel state of all overlays. */
-  async doubt(): Promise<void> {
-    await Promise.all([...this.#known.values()].map((overlay) => overlay.doubt()));
+  async invalidate(): Promise<void> {
+    await Promise.all([...this.#overlays.values()].map((overlay) => overlay.invalidate()));
   }
 
   /** Releases this process's resources. The networks stay in place. */
   async close(): Promise<void> {
-    await Promise.all([...this.#known.values()].map((overlay) => overlay.close()));
+    await Promise.all([...this.#overlays.values()].map((overlay) => overlay.close()));
   }
 
-  async removeUnless(wanted: (id: NetworkId) => boolean): Promise<void> {
-    const unwanted = this.existing.filter((id) => !wanted(id));
-    await inParallel(unwanted, parallelMax, (id) => this.#remove(id));
+  async removeUnless(isInUse: (id: NetworkId) => boolean): Promise<void> {
+    const unused = this.existing.filter((id) => !isInUse(id));
+    await runInParallel(unused, parallelMax, (id) => this.#remove(id));
   }
 
   async removeAll(): Promise<void> {
@@ -55,6 +55,6 @@ export class Overlays {
     const overlay = this.get(id);
     await overlay.remove();
     // If another caller requested the overlay concurrently, all callers must keep using the same object.
-    if (overlay.isIdle) this.#known.delete(id);
+    if (overlay.isIdle) this.#overlays.delete(id);
   }
 }

@@ -1,22 +1,22 @@
 import { expect, test } from "vitest";
-import { allOf, inParallel } from "./parallel.ts";
+import { awaitAll, runInParallel } from "./parallel.ts";
 
 test("inParallel runs all jobs, never more than the limit at once, and reports the first failure at the end", async () => {
   let [now, most, done] = [0, 0, 0];
-  const work = inParallel([1, 2, 3, 4, 5], 2, async (item) => {
+  const work = runInParallel([1, 2, 3, 4, 5], 2, async (item) => {
     now += 1;
     most = Math.max(most, now);
-    await turn();
+    await nextTick();
     now -= 1;
     done += 1;
     if (item === 2) throw new Error("two");
   });
   await expect(work).rejects.toThrow("two");
   expect([most, done]).toEqual([2, 5]);
-  await expect(allOf([Promise.resolve(), Promise.reject(new Error("late"))])).rejects.toThrow("late");
+  await expect(awaitAll([Promise.resolve(), Promise.reject(new Error("late"))])).rejects.toThrow("late");
 });
 
 /** Waits for one iteration of the event loop. */
-function turn(): Promise<void> {
+function nextTick(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

@@ -1,7 +1,7 @@
 /**
  * Runs the job for each item, at most `limit` at a time. After all jobs finish, rejects with the first failure, if any.
  */
-export async function inParallel<Item>(
+export async function runInParallel<Item>(
   items: readonly Item[],
   limit: number,
   job: (item: Item) => Promise<void>,
@@ -16,7 +16,7 @@ export async function inParallel<Item>(
 }
 
 /** Waits until all promises have settled, then rejects with the first failure, if any. */
-export async function allOf(promises: readonly Promise<unknown>[]): Promise<void> {
+export async function awaitAll(promises: readonly Promise<unknown>[]): Promise<void> {
   const results = await Promise.allSettled(promises);
   const failed = results.find((result) => result.status === "rejected");
   if (failed !== undefined) throw failed.reason;

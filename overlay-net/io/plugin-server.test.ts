@@ -14,7 +14,7 @@ import { EngineClient } from "./test/engine-client.ts";
 const directory = mkdtempSync(join(tmpdir(), "skein-plugin-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-function ask(name: string): Promise<string> {
+function callPlugin(name: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const call = request(
       { socketPath: join(directory, `${name}.sock`), path: "/Plugin.Activate", method: "POST" },
@@ -36,10 +36,10 @@ test("does not take over the socket of a running plugin when started twice", asy
     });
   const first = await start("first");
   await expect(start("second")).rejects.toThrow(`another process is listening on ${directory}/twice.sock`);
-  expect(await ask("twice")).toBe('{"who":"first"}');
+  expect(await callPlugin("twice")).toBe('{"who":"first"}');
   await once(first.close(), "close");
   const second = await start("second");
-  expect(await ask("twice")).toBe('{"who":"second"}');
+  expect(await callPlugin("twice")).toBe('{"who":"second"}');
   await once(second.close(), "close");
 });
 

@@ -4,7 +4,7 @@ import type { Socket } from "node:net";
 import { brokenCall } from "../../base/docker/broken-call.ts";
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import { removeStaleSocket } from "../../base/io/stale-socket.ts";
-import { callIn, contentType, replyTo } from "../plugin-call.ts";
+import { contentType, encodePluginResponse, parsePluginCall } from "../plugin-call.ts";
 
 /** Handles one call of the Docker plugin protocol. The engine shows the message of a thrown error. */
 export type PluginMethod = (request: Readonly<Record<string, unknown>>) => unknown;
@@ -27,7 +27,7 @@ export async function listenAsPlugin({ directory, name, methods, log }: PluginSe
   await removeStaleSocket(path);
   const server = new PluginServer(path, async (method, body) => {
     try {
-      return { status: 200, body: JSON.stringify((await answer(methods, method, await body)) ?? {}) };
+      return { status: 200, body: JSON.stringify((await dispatch(methods, method, await body)) ?? {}) };
     } catch (error) {
       log(`plugin call ${method} failed`, error);
       return { status: 500, body: JSON.stringify({ Err: getErrorMessage(error) }) };
@@ -41,7 +41,7 @@ export async function listenAsPlugin({ directory, name, methods, log }: PluginSe
 }
 
 /** The grace period for in-flight calls after close(). */
-const lastCallsMs = 5_000;
+const closeGraceMs = 5_000;
 
 interface Reply {
   readonly status: 200 | 500;
@@ -49,7 +49,7 @@ interface Reply {
 }
 
 /** Never rejects. */
-type Answering = (path: string, body: string | Promise<string>) => Promise<Reply>;
+type RequestHandler = (path: string, body: string | Promise<string>) => Promise<Reply>;
 
 /**
  * Never closes a connection on which the engine may be sending. The engine discards a call's body once it is written,
@@ -61,19 +61,19 @@ type Answering = (path: string, body: string | Promise<string>) => Promise<Reply
  */
 class PluginServer extends Server {
   readonly #path: string;
-  readonly #answer: Answering;
+  readonly #handle: RequestHandler;
   /** The connections that bypass the HTTP server. */
-  readonly #plain = new Set<Socket>();
+  readonly #fastPathSockets = new Set<Socket>();
 
-  constructor(path: string, answering: Answering) {
+  constructor(path: string, handler: RequestHandler) {
     super({ keepAliveTimeout: 0, headersTimeout: 0, requestTimeout: 0 }, (request, response) => {
       void this.#serve(request, response);
     });
     this.#path = path;
-    this.#answer = answering;
-    const [byHttp] = this.listeners("connection");
+    this.#handle = handler;
+    const [httpListener] = this.listeners("connection");
     this.removeAllListeners("connection").on("connection", (socket: Socket) => {
-      this.#meet(socket, () => byHttp?.call(this, socket));
+      this.#acceptConnection(socket, () => httpListener?.call(this, socket));
     });
     // Each response asks the engine to close the connection, so that no connection is idle when skeind stops.
     this.maxRequestsPerSocket = 1;
@@ -81,48 +81,48 @@ class PluginServer extends Server {
 
   override closeAllConnections(): void {
     super.closeAllConnections();
-    for (const socket of this.#plain) socket.destroy();
+    for (const socket of this.#fastPathSockets) socket.destroy();
   }
 
-  #meet(socket: Socket, handOver: () => void): void {
+  #acceptConnection(socket: Socket, fallBackToHttp: () => void): void {
     const end = (): void => void socket.end();
-    this.#plain.add(socket);
+    this.#fastPathSockets.add(socket);
     socket.on("error", () => undefined); // The engine aborted the call.
-    socket.on("close", () => this.#plain.delete(socket));
+    socket.on("close", () => this.#fastPathSockets.delete(socket));
     socket.once("end", end);
     socket.once("data", (packet: Buffer) => {
-      const call = callIn(packet);
+      const call = parsePluginCall(packet);
       if (call !== undefined) {
         socket.resume(); // Keep reading to detect when the engine closes the connection.
-        void this.#answer(call.path, call.body).then(
-          ({ status, body }) => socket.writable && socket.write(replyTo(status, body)),
+        void this.#handle(call.path, call.body).then(
+          ({ status, body }) => socket.writable && socket.write(encodePluginResponse(status, body)),
         );
         return;
       }
-      this.#plain.delete(socket);
+      this.#fastPathSockets.delete(socket);
       socket.off("end", end).pause();
       socket.unshift(packet);
-      handOver();
+      fallBackToHttp();
       socket.resume();
     });
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { status, body } = await this.#answer(request.url ?? "", bodyOf(request));
+    const { status, body } = await this.#handle(request.url ?? "", readBody(request));
     response.writeHead(status, { "content-type": contentType }).end(body);
   }
 
   /** Stops accepting connections and completes the calls on existing connections. */
   override close(callback?: (error?: Error) => void): this {
-    void this.#acceptLast().then(() => {
+    void this.#drainAcceptQueue().then(() => {
       super.close(callback);
-      setTimeout(() => this.closeAllConnections(), lastCallsMs).unref();
+      setTimeout(() => this.closeAllConnections(), closeGraceMs).unref();
     });
     return this;
   }
 
   /** Drains the accept queue, because closing the socket would break connections that are not yet accepted. */
-  async #acceptLast(): Promise<void> {
+  async #drainAcceptQueue(): Promise<void> {
     const hidden = `${this.#path}.closing`;
     try {
       renameSync(this.#path, hidden); // New connection attempts fail from here on.
@@ -143,14 +143,14 @@ class PluginServer extends Server {
 const bodyLengthMax = 1024 * 1024;
 
 /** The calls that the engine makes without arguments. */
-const bareCalls: ReadonlySet<string> = new Set([
+const callsWithoutBody: ReadonlySet<string> = new Set([
   "/Plugin.Activate",
   "/NetworkDriver.GetCapabilities",
   "/IpamDriver.GetCapabilities",
   "/IpamDriver.GetDefaultAddressSpaces",
 ]);
 
-async function bodyOf(request: IncomingMessage): Promise<string> {
+async function readBody(request: IncomingMessage): Promise<string> {
   let body = "";
   for await (const chunk of request.setEncoding("utf8")) {
     body += String(chunk);
@@ -159,10 +159,10 @@ async function bodyOf(request: IncomingMessage): Promise<string> {
   return body;
 }
 
-async function answer(methods: PluginServerOptions["methods"], path: string, body: string): Promise<unknown> {
+async function dispatch(methods: PluginServerOptions["methods"], path: string, body: string): Promise<unknown> {
   const method = methods[path];
   if (method === undefined) return {}; // Some calls in the protocol are optional, and an empty response is valid for them.
-  if (bareCalls.has(path)) return await method({});
+  if (callsWithoutBody.has(path)) return await method({});
   if (body.trim() === "") throw new SkeinError("UNAVAILABLE", { reason: brokenCall });
   return await method(JSON.parse(body) as Record<string, unknown>); // Plugin requests are always JSON objects.
 }

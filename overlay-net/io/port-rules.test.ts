@@ -2,8 +2,8 @@ import { execFileSync } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import type { PortItem, SelfItem } from "../../model/task/assignment.ts";
-import type { Desired, DesiredNetwork } from "../desired.ts";
-import { fixedHostRules, hostRules, portRulesChange, taskSetsChange } from "../host-rules.ts";
+import type { DesiredDataPlane, DesiredNetwork } from "../desired.ts";
+import { buildFixedHostRules, buildHostRules, diffPortRules, diffTaskSets } from "../host-rules.ts";
 import { script } from "../script.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 
@@ -13,7 +13,8 @@ const on = (line: string): string =>
 
 // The rules read no other fields.
 const self = { slice: 1, dataPathAddress: "10.99.0.1", meshPool: "10.200.0.0/16", dataPathPort: 4_789 } as SelfItem;
-const rulesOf = (ports: readonly PortItem[]) => hostRules({ self, peers: [], networks: new Map(), ports, tasks: [] });
+const buildDesired = (ports: readonly PortItem[]) =>
+  buildHostRules({ self, peers: [], networks: new Map(), ports, tasks: [] });
 
 function port(publishedPort: number, tasks: readonly number[], more: Partial<PortItem> = {}): PortItem {
   const backends = tasks.map((task) => ({ taskId: asId<"task">(`t${task}`), address: `10.200.2.${task}`, port: 80 }));
@@ -21,7 +22,7 @@ function port(publishedPort: number, tasks: readonly number[], more: Partial<Por
 }
 
 /** Lists the kernel's chains, sets and maps, independent of creation order. */
-function listed(): readonly string[] {
+function listRuleset(): readonly string[] {
   const blocks = on("nft list table ip skein").match(/^\t\w.*?^\t}/gms) ?? [];
   return blocks.toSorted();
 }
@@ -29,11 +30,11 @@ function listed(): readonly string[] {
 const only = { on: ["10.99.0.0/24"] };
 
 test("generates no change when the ports are unchanged", () => {
-  expect(portRulesChange([port(80, [2, 3]), port(81, [])], [port(80, [2, 3])])).toBe("");
+  expect(diffPortRules([port(80, [2, 3]), port(81, [])], [port(80, [2, 3])])).toBe("");
 });
 
 test("replaces the tables when a port's address restriction is removed", () => {
-  expect(portRulesChange([port(80, [2], only)], [port(80, [2])])).toBeUndefined();
+  expect(diffPortRules([port(80, [2], only)], [port(80, [2])])).toBeUndefined();
 });
 
 describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
@@ -58,12 +59,12 @@ describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
     ["a first task on some addresses", [], [port(80, [2], only)]],
     ["other tasks on other addresses", [port(80, [2], only)], [port(80, [3, 4], { on: ["10.98.0.1/32"] })]],
   ])("an incremental change to %s matches a full table replacement", async (_, before, next) => {
-    await stack.nft(rulesOf(next));
-    const wanted = listed();
-    await stack.nft(rulesOf(before));
-    expect(listed()).not.toEqual(wanted);
-    await stack.nft(portRulesChange(before, next) ?? script`no change`);
-    expect(listed()).toEqual(wanted);
+    await stack.nft(buildDesired(next));
+    const wanted = listRuleset();
+    await stack.nft(buildDesired(before));
+    expect(listRuleset()).not.toEqual(wanted);
+    await stack.nft(diffPortRules(before, next) ?? script`no change`);
+    expect(listRuleset()).toEqual(wanted);
   });
 
   test("changes only set elements when local tasks are replaced", async () => {
@@ -75,22 +76,22 @@ describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
       remotes: [],
       services: [],
     };
-    const withTasks = (...hosts: readonly number[]): Desired => {
+    const withTasks = (...hosts: readonly number[]): DesiredDataPlane => {
       const common = { id: asId<"task">("t"), networks: [network.id], confined: true, hasNameservers: false };
       const tasks = hosts.map((host) => ({ ...common, gatewayAddress: `10.200.1.${host}` }));
       return { self, peers: [], networks: new Map([[network.id, network]]), ports: [], tasks };
     };
     const [before, next] = [withTasks(2, 3), withTasks(3, 4, 5)];
-    expect(fixedHostRules(before, [])).toBe(fixedHostRules(next, []));
+    expect(buildFixedHostRules(before, [])).toBe(buildFixedHostRules(next, []));
     const words = (): readonly string[] =>
-      listed()
+      listRuleset()
         .join()
         .split(/[\s,]+/)
         .sort(); // Sets have no order.
-    await stack.nft(hostRules(next));
+    await stack.nft(buildHostRules(next));
     const wanted = words();
-    await stack.nft(hostRules(before));
-    await stack.nft(taskSetsChange(before, next));
+    await stack.nft(buildHostRules(before));
+    await stack.nft(diffTaskSets(before, next));
     expect(words()).toEqual(wanted);
   });
 
@@ -98,7 +99,7 @@ describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
     "fails an incremental change after a flush without leaving a partial table",
     async (before) => {
       on("nft flush ruleset");
-      await expect(stack.nft(portRulesChange(before, [port(80, [2, 3])]) ?? script``)).rejects.toThrow("refused");
+      await expect(stack.nft(diffPortRules(before, [port(80, [2, 3])]) ?? script``)).rejects.toThrow("refused");
       expect(on("nft list tables")).toBe("");
     },
   );

@@ -1,5 +1,5 @@
 import { defineTable, deleteTable, replaceTable } from "../rule-text.ts";
-import { joined, type Script, script } from "../script.ts";
+import { joinScripts, type Script, script } from "../script.ts";
 import type { NetworkStack } from "./kernel/network-stack.ts";
 
 /** An nftables table that is only useful while this process runs. */
@@ -18,10 +18,10 @@ export async function createProcessTable(
   body: readonly Script[],
 ): Promise<ProcessTable> {
   try {
-    await stack.nft(joined(defineTable(table, [script`flags owner;`, ...body]), "\n"));
+    await stack.nft(joinScripts(defineTable(table, [script`flags owner;`, ...body]), "\n"));
     return { release: async () => {} };
   } catch {
     await stack.nft(replaceTable(table, body)); // An error in `body` is thrown here.
-    return { release: () => stack.nft(joined(deleteTable(table), "\n")) };
+    return { release: () => stack.nft(joinScripts(deleteTable(table), "\n")) };
   }
 }

@@ -1,9 +1,9 @@
 import { connect, type Socket } from "node:net";
 import { realClock } from "../../base/io/real.ts";
 import type { PeerItem } from "../../model/task/assignment.ts";
-import type { Desired } from "../desired.ts";
-import { Reachability, slicesInUse, unusedAddress, withoutSilent } from "../reachability.ts";
-import { sliceGateway } from "../slice.ts";
+import type { DesiredDataPlane } from "../desired.ts";
+import { getBackendNodeIndexes, getProbeAddress, LivenessTracker, withoutUnresponsive } from "../reachability.ts";
+import { getNodeGateway } from "../slice.ts";
 
 export interface ProberOptions {
   readonly log: (message: string) => void;
@@ -12,7 +12,7 @@ export interface ProberOptions {
 }
 
 /** The probe timeout. */
-const answerMs = 500;
+const probeTimeoutMs = 500;
 /** Any port works, because the peer rejects every connection to the probe address. */
 const port = 9;
 
@@ -22,10 +22,10 @@ const port = 9;
  */
 export class Prober {
   readonly #options: ProberOptions;
-  readonly #nodes = new Reachability();
+  readonly #nodes = new LivenessTracker();
   readonly #open = new Set<Socket>();
-  #desired: Desired | undefined;
-  #silent: ReadonlySet<number> = new Set();
+  #desired: DesiredDataPlane | undefined;
+  #unresponsive: ReadonlySet<number> = new Set();
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: ProberOptions) {
@@ -33,18 +33,18 @@ export class Prober {
   }
 
   /** Starts probing the nodes in `desired`, and returns the desired state without the tasks on unresponsive nodes. */
-  heard(desired: Desired): Desired {
+  filterUnresponsive(desired: DesiredDataPlane): DesiredDataPlane {
     this.#desired = desired;
-    this.#nodes.watch(slicesInUse(desired), realClock.monotonic());
-    this.#silent = this.#nodes.silent;
+    this.#nodes.watch(getBackendNodeIndexes(desired), realClock.monotonic());
+    this.#unresponsive = this.#nodes.silent;
     this.#schedule();
-    return withoutSilent(desired, this.#silent);
+    return withoutUnresponsive(desired, this.#unresponsive);
   }
 
   /** Probes one peer once. */
-  responds({ meshPool, slice }: Desired["self"], peer: PeerItem): Promise<boolean> {
-    const ends = { from: sliceGateway(meshPool, slice), to: unusedAddress(meshPool, peer.slice) };
-    return new Promise((resolve) => this.#connect(ends, (result) => resolve(result === "answered")));
+  responds({ meshPool, slice }: DesiredDataPlane["self"], peer: PeerItem): Promise<boolean> {
+    const addresses = { from: getNodeGateway(meshPool, slice), to: getProbeAddress(meshPool, peer.slice) };
+    return new Promise((resolve) => this.#connect(addresses, (result) => resolve(result === "answered")));
   }
 
   stop(): void {
@@ -57,17 +57,17 @@ export class Prober {
     clearTimeout(this.#timer);
     const at = this.#nodes.wakeAt;
     if (this.#desired === undefined || at === undefined) return;
-    this.#timer = setTimeout(() => this.#ask(), Math.max(0, at - realClock.monotonic()));
+    this.#timer = setTimeout(() => this.#sendProbes(), Math.max(0, at - realClock.monotonic()));
   }
 
-  #ask(): void {
+  #sendProbes(): void {
     const self = this.#desired?.self;
     if (self === undefined) return;
-    for (const slice of this.#nodes.ask(realClock.monotonic())) {
-      const from = sliceGateway(self.meshPool, self.slice);
-      this.#connect({ from, to: unusedAddress(self.meshPool, slice) }, (result) => {
+    for (const slice of this.#nodes.takeDueProbes(realClock.monotonic())) {
+      const from = getNodeGateway(self.meshPool, self.slice);
+      this.#connect({ from, to: getProbeAddress(self.meshPool, slice) }, (result) => {
         this.#nodes[result](slice, realClock.monotonic());
-        this.#compare();
+        this.#reportChanges();
         this.#schedule();
       });
     }
@@ -89,7 +89,7 @@ export class Prober {
         if (!socket.destroyed) result = "missed";
         socket.destroy();
       });
-    }, answerMs);
+    }, probeTimeoutMs);
     socket.on("connect", () => {
       result = "answered";
       socket.destroy();
@@ -104,20 +104,20 @@ export class Prober {
     });
   }
 
-  #compare(): void {
+  #reportChanges(): void {
     const { silent } = this.#nodes;
-    const fallen = [...silent].filter((slice) => !this.#silent.has(slice));
-    const back = [...this.#silent].filter((slice) => !silent.has(slice));
-    if (fallen.length + back.length === 0) return;
-    this.#silent = silent;
-    for (const slice of fallen)
-      this.#say(slice, "is not responding on the routing mesh; sending requests to tasks on other nodes");
-    for (const slice of back) this.#say(slice, "is responding on the routing mesh again");
+    const failed = [...silent].filter((slice) => !this.#unresponsive.has(slice));
+    const recovered = [...this.#unresponsive].filter((slice) => !silent.has(slice));
+    if (failed.length + recovered.length === 0) return;
+    this.#unresponsive = silent;
+    for (const slice of failed)
+      this.#logNode(slice, "is not responding on the routing mesh; sending requests to tasks on other nodes");
+    for (const slice of recovered) this.#logNode(slice, "is responding on the routing mesh again");
     this.#options.onChange();
   }
 
-  #say(slice: number, what: string): void {
-    const peer = this.#desired?.peers.find((one) => one.slice === slice);
-    if (peer !== undefined) this.#options.log(`node ${peer.nodeId} (${peer.dataPathAddress}) ${what}`);
+  #logNode(slice: number, event: string): void {
+    const peer = this.#desired?.peers.find((candidate) => candidate.slice === slice);
+    if (peer !== undefined) this.#options.log(`node ${peer.nodeId} (${peer.dataPathAddress}) ${event}`);
   }
 }

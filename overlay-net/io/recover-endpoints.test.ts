@@ -11,7 +11,7 @@ const directory = mkdtempSync(join(tmpdir(), "skein-recover-"));
 const socket = join(directory, "engine.sock");
 
 /** The engine's responses, keyed by request path suffix. */
-const answers: Readonly<Record<string, unknown>> = {
+const responses: Readonly<Record<string, unknown>> = {
   "/networks": [{ Id: "app" }, { Id: "gateway" }],
   "/networks/app": {
     Options: { "skein.network": "n-app", "skein.vni": "4097" },
@@ -33,7 +33,7 @@ const answers: Readonly<Record<string, unknown>> = {
 const engine = createServer(({ url = "" }, response) => {
   const path = url.replace(/^\/v[\d.]+/, "").replace(/\?.*/, "");
   response.setHeader("Api-Version", "1.41");
-  response.end(JSON.stringify(answers[path]));
+  response.end(JSON.stringify(responses[path]));
 });
 
 beforeAll(() => new Promise<void>((resolve) => engine.listen(socket, resolve)));

@@ -2,7 +2,7 @@ import { bareAddress } from "../../base/ip/ipv4.ts";
 import { linkNames } from "../link-name.ts";
 import type { AttachmentStore } from "./attachment-store.ts";
 import { engineContainer, engineNetworks } from "./engine-networks.ts";
-import { byFamily, endpointWishes, networkRecord } from "./network-driver.ts";
+import { buildNetworkRecord, groupPoolsByFamily, parseEndpointOptions } from "./network-driver.ts";
 
 /**
  * Restores lost records of running containers from the engine, such as after an old backup is restored. Without a
@@ -15,8 +15,9 @@ export async function recoverEndpoints(
   links: readonly string[],
 ): Promise<boolean> {
   const kinds = [linkNames.gateway, linkNames.port];
-  const known = new Set([...store.endpoints.keys()].flatMap((id) => kinds.map((nameOf) => nameOf(id))));
-  if (!links.some((link) => kinds.some((nameOf) => link.startsWith(nameOf(""))) && !known.has(link))) return false;
+  const known = new Set([...store.endpoints.keys()].flatMap((id) => kinds.map((toLinkName) => toLinkName(id))));
+  if (!links.some((link) => kinds.some((toLinkName) => link.startsWith(toLinkName(""))) && !known.has(link)))
+    return false;
   let found = false;
   for await (const { Id, Options = {}, IPAM, Containers = {} } of engineNetworks(engineSocket)) {
     const pools = (IPAM?.Config ?? []).map(({ Subnet: subnet = "", Gateway: gateway = "" }) => ({ subnet, gateway }));
@@ -25,13 +26,13 @@ export async function recoverEndpoints(
       const container = await engineContainer(engineSocket, containerId);
       if (container === undefined) continue;
       if (store.network(Id) === undefined)
-        await store.setNetwork(Id, networkRecord({ options: Options, ...byFamily(pools) }));
-      const wishes = endpointWishes(container.options.get(EndpointID) ?? {});
+        await store.setNetwork(Id, buildNetworkRecord({ options: Options, ...groupPoolsByFamily(pools) }));
+      const endpointOptions = parseEndpointOptions(container.options.get(EndpointID) ?? {});
       store.setEndpoint(EndpointID, {
         network: Id,
         address: bareAddress(IPv4Address),
         ...(IPv6Address && { ipv6Address: bareAddress(IPv6Address) }),
-        ...wishes,
+        ...endpointOptions,
         sandbox: container.sandbox,
       });
       found = true;

@@ -6,8 +6,8 @@ import { crc32 } from "node:zlib";
 import { assertPresent } from "../../base/assert.ts";
 import { parseAddress } from "../../base/ip/ipv4.ts";
 import type { RelayedPort } from "../relayed-ports.ts";
-import { ownerOf } from "../share.ts";
-import { allOf } from "./parallel.ts";
+import { pickBackend } from "../share.ts";
+import { awaitAll } from "./parallel.ts";
 
 type Backend = RelayedPort["backends"][number];
 
@@ -16,7 +16,7 @@ interface Listener {
   close(): void;
 }
 
-interface Conversation {
+interface UdpSession {
   readonly listener: Listener;
   readonly backend: Backend;
   readonly socket: UdpSocket;
@@ -24,7 +24,7 @@ interface Conversation {
 }
 
 /** Matches the conntrack timeout for UDP flows. */
-const silenceMs = 120_000;
+const udpIdleMs = 120_000;
 /** TCP keepalives free the slots of clients that have disappeared. */
 const tcpOptions = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 } as const;
 
@@ -34,7 +34,7 @@ export class Relay {
   readonly #listeners = new Map<string, Listener>();
   readonly #connections = new Set<Socket>();
   /** Ordered from least to most recently used. */
-  readonly #conversations = new Map<string, Conversation>();
+  readonly #udpSessions = new Map<string, UdpSession>();
 
   /** `clientsMax` is a per-protocol limit, so that clients cannot exhaust skeind's file descriptors and memory. */
   constructor(clientsMax = 2_048) {
@@ -46,10 +46,10 @@ export class Relay {
    * then throws.
    */
   async set(ports: readonly RelayedPort[]): Promise<void> {
-    const wanted = new Map(ports.map((port) => [keyOf(port), port]));
-    this.#keepOnly(wanted);
-    const added = [...wanted].filter(([key]) => !this.#listeners.has(key));
-    await allOf(
+    const desired = new Map(ports.map((port) => [getListenerKey(port), port]));
+    this.#keepOnly(desired);
+    const added = [...desired].filter(([key]) => !this.#listeners.has(key));
+    await awaitAll(
       added.map(async ([key, port]) => {
         this.#listeners.set(key, await (port.protocol === "udp" ? this.#listenUdp(port) : this.#listenTcp(port)));
       }),
@@ -61,15 +61,15 @@ export class Relay {
     for (const client of this.#connections) abort(client);
   }
 
-  #keepOnly(wanted: ReadonlyMap<string, RelayedPort>): void {
+  #keepOnly(desired: ReadonlyMap<string, RelayedPort>): void {
     for (const [key, listener] of this.#listeners) {
-      listener.port = wanted.get(key) ?? { ...listener.port, backends: [] };
-      if (wanted.has(key)) continue;
+      listener.port = desired.get(key) ?? { ...listener.port, backends: [] };
+      if (desired.has(key)) continue;
       listener.close();
       this.#listeners.delete(key);
     }
-    for (const [key, { listener, backend }] of this.#conversations)
-      if (!listener.port.backends.some((one) => isSame(one, backend))) this.#end(key);
+    for (const [key, { listener, backend }] of this.#udpSessions)
+      if (!listener.port.backends.some((candidate) => isSame(candidate, backend))) this.#closeUdpSession(key);
   }
 
   async #listenTcp(port: RelayedPort): Promise<Listener> {
@@ -86,7 +86,7 @@ export class Relay {
       abort(client);
       return;
     }
-    const backend = choose(port, client.remoteAddress ?? "");
+    const backend = chooseBackend(port, client.remoteAddress ?? "");
     const task = connect({ ...tcpOptions, host: backend.address, port: backend.port });
     this.#connections.add(client);
     task.on("error", () => abort(client));
@@ -99,50 +99,50 @@ export class Relay {
   }
 
   async #listenUdp(port: RelayedPort): Promise<Listener> {
-    const outer = createSocket("udp6");
-    const listener: Listener = { port, close: () => void outer.close() };
-    outer.on("error", () => {}); // An error only means that one packet was lost.
-    outer.on("message", (data, client) => {
+    const clientSocket = createSocket("udp6");
+    const listener: Listener = { port, close: () => void clientSocket.close() };
+    clientSocket.on("error", () => {}); // An error only means that one packet was lost.
+    clientSocket.on("message", (data, client) => {
       if (client.port === 0) return; // Replies cannot be sent to port 0.
-      const { socket, backend } = this.#conversation(listener, outer, client);
+      const { socket, backend } = this.#getUdpSession(listener, clientSocket, client);
       socket.send(data, backend.port, backend.address);
     });
-    await once(outer.bind(port.publishedPort, port.address), "listening").catch((error: unknown) => {
-      outer.close();
+    await once(clientSocket.bind(port.publishedPort, port.address), "listening").catch((error: unknown) => {
+      clientSocket.close();
       throw error;
     });
     return listener;
   }
 
-  #conversation(listener: Listener, outer: UdpSocket, client: RemoteInfo): Conversation {
-    const key = `${keyOf(listener.port)} ${client.address} ${client.port}`;
-    const known = this.#conversations.get(key);
-    if (known !== undefined) {
-      known.timer.refresh();
-      this.#conversations.delete(key);
-      this.#conversations.set(key, known);
-      return known;
+  #getUdpSession(listener: Listener, clientSocket: UdpSocket, client: RemoteInfo): UdpSession {
+    const key = `${getListenerKey(listener.port)} ${client.address} ${client.port}`;
+    const existing = this.#udpSessions.get(key);
+    if (existing !== undefined) {
+      existing.timer.refresh();
+      this.#udpSessions.delete(key);
+      this.#udpSessions.set(key, existing);
+      return existing;
     }
-    const [oldest = ""] = this.#conversations.keys();
-    if (this.#conversations.size >= this.#clientsMax) this.#end(oldest);
-    const backend = choose(listener.port, client.address);
-    const timer = setTimeout(() => this.#end(key), silenceMs);
+    const [oldest = ""] = this.#udpSessions.keys();
+    if (this.#udpSessions.size >= this.#clientsMax) this.#closeUdpSession(oldest);
+    const backend = chooseBackend(listener.port, client.address);
+    const timer = setTimeout(() => this.#closeUdpSession(key), udpIdleMs);
     const socket = createSocket("udp4", (data, sender) => {
       if (!isSame(sender, backend)) return;
       timer.refresh();
-      outer.send(data, client.port, client.address);
+      clientSocket.send(data, client.port, client.address);
     });
-    socket.on("error", () => this.#end(key));
-    const conversation = { listener, backend, socket, timer };
-    this.#conversations.set(key, conversation);
-    return conversation;
+    socket.on("error", () => this.#closeUdpSession(key));
+    const session = { listener, backend, socket, timer };
+    this.#udpSessions.set(key, session);
+    return session;
   }
 
-  #end(key: string): void {
-    const conversation = this.#conversations.get(key);
-    this.#conversations.delete(key);
-    clearTimeout(conversation?.timer);
-    conversation?.socket.close();
+  #closeUdpSession(key: string): void {
+    const session = this.#udpSessions.get(key);
+    this.#udpSessions.delete(key);
+    clearTimeout(session?.timer);
+    session?.socket.close();
   }
 }
 
@@ -155,9 +155,9 @@ function abort(socket: Socket): void {
   else socket.resetAndDestroy();
 }
 
-function choose({ backends, isSticky }: RelayedPort, client: string): Backend {
+function chooseBackend({ backends, isSticky }: RelayedPort, client: string): Backend {
   const index = isSticky
-    ? ownerOf(
+    ? pickBackend(
         crc32(client),
         backends.map(({ address }) => parseAddress(address)),
       )
@@ -169,6 +169,6 @@ function isSame(left: Pick<Backend, "address" | "port">, right: Backend): boolea
   return left.address === right.address && left.port === right.port;
 }
 
-function keyOf({ protocol, address, publishedPort }: RelayedPort): string {
+function getListenerKey({ protocol, address, publishedPort }: RelayedPort): string {
   return `${protocol} ${address} ${publishedPort}`;
 }

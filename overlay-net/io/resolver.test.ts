@@ -9,7 +9,7 @@ import fc from "fast-check";
 import { afterAll, afterEach, beforeEach, describe, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
-import { FrameReader, framed } from "../dns-frames.ts";
+import { FrameReader, frameMessage } from "../dns-frames.ts";
 import type { Zone } from "../dns-zone.ts";
 import { run } from "./command.ts";
 import { Resolver } from "./resolver.ts";
@@ -26,7 +26,7 @@ afterAll(() => rmSync(directory, { recursive: true }));
 const [own, upstream] = ["127.0.0.61", "127.0.0.62"];
 const [task, neighbour, confined, stranger] = ["127.0.0.63", "127.0.0.64", "127.0.0.65", "127.0.0.66"];
 const app = asId<"network">("n-app");
-const taskAt = (gatewayAddress: string) => ({
+const makeTask = (gatewayAddress: string) => ({
   id: asId<"task">(gatewayAddress),
   gatewayAddress,
   networks: [app],
@@ -40,7 +40,7 @@ const addresses = new Map([
 ]);
 const zone: Zone = {
   self: own,
-  tasks: new Map([task, neighbour, confined].map((address) => [address, taskAt(address)])),
+  tasks: new Map([task, neighbour, confined].map((address) => [address, makeTask(address)])),
   networks: new Map([[app, { name: "app", addresses, pointers: new Map() }]]),
 };
 
@@ -76,7 +76,7 @@ describe.runIf(isRoot)("name resolution", () => {
     });
     const codes = [task, own, confined, stranger].map(async (from, index) => {
       const client = await udp(from);
-      return [await codeOf(client, `x${index}.example`), await codeOf(client, "web")];
+      return [await queryResponseCode(client, `x${index}.example`), await queryResponseCode(client, "web")];
     });
     expect(await Promise.all(codes)).toEqual([
       ["NOERROR", "NOERROR"],
@@ -88,7 +88,7 @@ describe.runIf(isRoot)("name resolution", () => {
   });
 
   test("holds a query until the first assignments arrive", async () => {
-    const asked = codeOf(await udp(task), "web");
+    const asked = queryResponseCode(await udp(task), "web");
     const complaint = await udp(neighbour);
     complaint.send(Buffer.alloc(12), 53, own);
     await once(complaint, "message"); // Both queries have arrived.
@@ -102,49 +102,49 @@ describe.runIf(isRoot)("with an unresponsive nameserver", () => {
     assigned.resolve(zone);
     const client = await udp(task);
     const asked: string[] = [];
-    const answered: string[] = [];
+    const responses: string[] = [];
     let arrived = Promise.withResolvers<void>();
     const note = (names: string[]) => (message: Buffer) => {
       names.push(nameIn(message));
       arrived.resolve();
     };
     server.on("message", note(asked));
-    client.on("message", note(answered));
+    client.on("message", note(responses));
     // Sends queries one at a time, because a burst of datagrams could be dropped.
-    for (let count = 0; answered.length < 20; count += 1) {
+    for (let count = 0; responses.length < 20; count += 1) {
       arrived = Promise.withResolvers();
-      client.send(ask(`x${count}.example`), 53, own);
+      client.send(sendQuery(`x${count}.example`), 53, own);
       await arrived.promise;
     }
     const sockets = process.getActiveResourcesInfo().filter((name) => name === "UDPWrap");
     expect(sockets.length).toBeLessThanOrEqual(limits.nameQuestionsPerTaskMax + 5);
     const beside = await udp(neighbour);
-    beside.send(ask("beside.example"), 53, own);
+    beside.send(sendQuery("beside.example"), 53, own);
     while (asked.at(-1) !== "beside.example") await once(server, "message");
-    expect(await codeOf(beside, "web")).toBe("NOERROR");
+    expect(await queryResponseCode(beside, "web")).toBe("NOERROR");
   });
 
   test("aborts in-flight queries on close", async () => {
     assigned.resolve(zone);
     const client = await udp(task);
-    client.send(ask("x.example"), 53, own);
+    client.send(sendQuery("x.example"), 53, own);
     await once(server, "message");
     await resolver.close();
     await resolver.listen(own, [53]);
-    expect(await codeOf(client, "web")).toBe("NOERROR");
+    expect(await queryResponseCode(client, "web")).toBe("NOERROR");
   });
 });
 
 describe.runIf(isRoot)("over TCP", () => {
   test("stops reading from a client that does not read its responses", async () => {
     assigned.resolve(zone);
-    const question = framed(ask("tasks.web"));
+    const question = frameMessage(sendQuery("tasks.web"));
     const questions = Buffer.concat(Array<Uint8Array>(200_000).fill(question)); // The responses would total 3 GB.
     const before = process.memoryUsage().rss;
     const streams = [await tcp(task), await tcp(task), await tcp(task)];
     for (const stream of streams) stream.write(questions);
     const beside = await udp(neighbour);
-    for (let count = 0; count < 2_000; count += 1) await codeOf(beside, "web"); // Long enough for the resolver to stop reading.
+    for (let count = 0; count < 2_000; count += 1) await queryResponseCode(beside, "web"); // Long enough for the resolver to stop reading.
     expect(process.memoryUsage().rss - before).toBeLessThan(100_000_000);
     for (const stream of streams) {
       const sizes: number[] = [];
@@ -159,11 +159,11 @@ describe.runIf(isRoot)("over TCP", () => {
     assigned.resolve(zone);
     const stream = await tcp(task);
     const names = Array.from({ length: 50 }, (_, index) => (index % 2 === 0 ? "web" : "tasks.web"));
-    stream.end(Buffer.concat(names.map((name) => framed(ask(name)))));
+    stream.end(Buffer.concat(names.map((name) => frameMessage(sendQuery(name)))));
     const frames = new FrameReader();
     const answers: Packet[] = [];
     for await (const chunk of stream as AsyncIterable<Buffer>) {
-      for (const answer of frames.take(chunk)) answers.push(decode(Buffer.from(answer)));
+      for (const answer of frames.push(chunk)) answers.push(decode(Buffer.from(answer)));
     }
     expect(answers.map(({ answers: records }) => records?.length)).toEqual(
       names.map((name) => (name === "web" ? 1 : 1_000)),
@@ -177,7 +177,7 @@ describe.runIf(isRoot)("over TCP", () => {
     next.resume();
     await once(next, "end");
     const beside = await tcp(neighbour);
-    beside.write(framed(ask("web")));
+    beside.write(frameMessage(sendQuery("web")));
     expect(await once(beside, "data")).toBeDefined();
   });
 });
@@ -192,12 +192,12 @@ describe.runIf(isRoot)("malformed input", () => {
         const stream = await tcp(confined);
         for (const message of messages) {
           client.send(message, 53, own);
-          stream.write(framed(message));
+          stream.write(frameMessage(message));
         }
         stream.end();
         stream.resume();
         await once(stream, "close");
-        expect(await codeOf(client, "web")).toBe("NOERROR");
+        expect(await queryResponseCode(client, "web")).toBe("NOERROR");
       }),
     );
   });
@@ -207,10 +207,10 @@ describe.runIf(isRoot)("malformed input", () => {
     // Perl can send raw packets and is installed on every Debian system. This is a UDP header from port 0 to port 53,
     // without a checksum.
     const script = `use Socket; socket(my $s, PF_INET, SOCK_RAW, 17) or die $!;
-      bind($s, sockaddr_in(0, inet_aton("${task}"))) or die $!; my $m = pack("H*", "${ask("web").toString("hex")}");
+      bind($s, sockaddr_in(0, inet_aton("${task}"))) or die $!; my $m = pack("H*", "${sendQuery("web").toString("hex")}");
       send($s, pack("n4", 0, 53, 8 + length($m), 0) . $m, 0, sockaddr_in(0, inet_aton("${own}"))) or die $!;`;
     await run(["perl", "-e", script]);
-    expect(await codeOf(await udp(task), "web")).toBe("NOERROR");
+    expect(await queryResponseCode(await udp(task), "web")).toBe("NOERROR");
   });
 });
 
@@ -229,7 +229,7 @@ async function tcp(localAddress: string): Promise<Stream> {
   return stream;
 }
 
-function ask(name: string): Buffer {
+function sendQuery(name: string): Buffer {
   return encode({ type: "query", id: 7, questions: [{ name, type: "A" }] });
 }
 
@@ -238,8 +238,8 @@ function nameIn(message: Buffer): string {
 }
 
 /** Sends a query and returns its response code, skipping responses to other queries. */
-async function codeOf(client: Socket, name: string): Promise<unknown> {
-  client.send(ask(name), 53, own);
+async function queryResponseCode(client: Socket, name: string): Promise<unknown> {
+  client.send(sendQuery(name), 53, own);
   for (;;) {
     const [message] = (await once(client, "message")) as [Buffer];
     if (message.length > 12 && nameIn(message) === name) return (decode(message) as { rcode?: string }).rcode;

@@ -3,19 +3,25 @@ import { createServer, type Server, type Socket as Stream } from "node:net";
 import { abortable } from "../../base/io/abortable.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
 import { limits } from "../../base/limit.ts";
-import { type Answer, answerOf, formatErrorOf, messageOf, refusalOf } from "../dns-answer.ts";
-import { type Question, questionOf } from "../dns-message.ts";
+import {
+  type DnsAnswer,
+  encodeFormatError,
+  encodeResponse,
+  getForwardingDenial,
+  resolveClusterName,
+} from "../dns-answer.ts";
+import { type DnsQuery, parseQuery } from "../dns-message.ts";
 import type { Zone } from "../dns-zone.ts";
 import { FairLimiter } from "../fair-limiter.ts";
 import { resolverPorts } from "../resolver-rules.ts";
 import { serveStream } from "./dns-stream.ts";
-import { boundSocket, inside } from "./kernel/foreign.ts";
-import { askUpstream, type DnsRequest, type UpstreamOptions } from "./upstream.ts";
+import { openBoundSocket, runInNamespace } from "./kernel/foreign.ts";
+import { type DnsRequest, queryUpstream, type UpstreamOptions } from "./upstream.ts";
 
 /** How long a query waits for the first assignments. */
-const zoneMs = 4_000;
+const zoneTimeoutMs = 4_000;
 /** How long a query waits for the nftables rules of a starting container. */
-const rulesMs = 2_000;
+const rulesTimeoutMs = 2_000;
 
 export interface ResolverOptions extends UpstreamOptions {
   /** Resolves once the first assignments arrive, so that queries received during startup can wait. */
@@ -33,7 +39,7 @@ export interface Listener {
 /** The DNS server for this node's tasks. The client's address determines which networks' names it can resolve. */
 export class Resolver {
   readonly #options: ResolverOptions;
-  readonly #questions = new FairLimiter({
+  readonly #queries = new FairLimiter({
     perClientMax: limits.nameQuestionsPerTaskMax,
     totalMax: limits.nameQuestionsMax,
   });
@@ -78,30 +84,33 @@ export class Resolver {
    * Serves DNS on port 53 of all addresses in a network namespace until the listener is closed. The callback maps a
    * sender's address to the client's mesh address.
    */
-  async listenIn(namespace: string, clientOf: (sender: string) => string | undefined): Promise<Listener> {
-    const [datagrams, streams] = inside(namespace, () => [boundSocket("datagram", 53), boundSocket("stream", 53)]);
-    return await this.#serveAt({ datagrams, streams }, (sender) => clientOf(sender) ?? sender);
+  async listenIn(namespace: string, getClient: (sender: string) => string | undefined): Promise<Listener> {
+    const [datagrams, streams] = runInNamespace(namespace, () => [
+      openBoundSocket("datagram", 53),
+      openBoundSocket("stream", 53),
+    ]);
+    return await this.#serveAt({ datagrams, streams }, (sender) => getClient(sender) ?? sender);
   }
 
   async close(): Promise<void> {
     this.#host = undefined;
     this.#connections.clear();
-    this.#questions.clear();
+    this.#queries.clear();
     await Promise.all([...this.#listeners].map((listener) => listener.close()));
   }
 
-  async #serveAt(place: Place, clientOf: (sender: string) => string): Promise<Listener> {
+  async #serveAt(target: BindTarget, getClient: (sender: string) => string): Promise<Listener> {
     const socket = createSocket("udp4");
-    const server = createServer({ allowHalfOpen: true }, (stream) => this.#serve(stream, clientOf));
+    const server = createServer({ allowHalfOpen: true }, (stream) => this.#serve(stream, getClient));
     socket.on("message", (message, sender) => {
-      this.#answer(message, clientOf(sender.address), "udp").then(
+      this.#handleQuery(message, getClient(sender.address), "udp").then(
         (reply) => reply !== undefined && send(socket, reply, sender),
         () => {}, // The handler never rejects.
       );
     });
     try {
-      await bound(socket, place);
-      await listening(server, place);
+      await bindSocket(socket, target);
+      await startListening(server, target);
     } catch (error) {
       socket.close();
       server.close();
@@ -123,26 +132,26 @@ export class Resolver {
   }
 
   /** Returns undefined if no response should be sent. Never rejects. */
-  async #answer(
+  async #handleQuery(
     message: Uint8Array,
     client: string,
     protocol: DnsRequest["protocol"],
   ): Promise<Uint8Array | undefined> {
-    const query = questionOf(message);
-    if (query === undefined) return formatErrorOf(message);
+    const query = parseQuery(message);
+    if (query === undefined) return encodeFormatError(message);
     this.#rotation += 1;
     const options = { protocol, rotation: this.#rotation };
-    const given = new AbortController();
-    const leave = this.#questions.acquire(client, () => given.abort());
-    if (leave === undefined) return messageOf(query, { code: "refused" }, options);
+    const eviction = new AbortController();
+    const release = this.#queries.acquire(client, () => eviction.abort());
+    if (release === undefined) return encodeResponse(query, { code: "refused" }, options);
     try {
-      const answer = await this.#answerTo({ query, message, protocol }, client, given.signal);
-      return answer instanceof Uint8Array ? answer : messageOf(query, answer, options);
+      const answer = await this.#resolve({ query, message, protocol }, client, eviction.signal);
+      return answer instanceof Uint8Array ? answer : encodeResponse(query, answer, options);
     } catch {
       // The query was evicted in favor of another client's query, or the resolver is closing.
-      return messageOf(query, { code: "serverFailure" }, options);
+      return encodeResponse(query, { code: "serverFailure" }, options);
     } finally {
-      leave();
+      release();
     }
   }
 
@@ -150,49 +159,49 @@ export class Resolver {
    * Resolves to an answer for a cluster name, or to the raw response of an upstream nameserver. Rejects when the signal
    * aborts.
    */
-  async #answerTo(
-    request: DnsRequest & { readonly query: Question },
+  async #resolve(
+    request: DnsRequest & { readonly query: DnsQuery },
     client: string,
     signal: AbortSignal,
-  ): Promise<Answer | Uint8Array> {
-    const zone = await this.#zone(signal);
+  ): Promise<DnsAnswer | Uint8Array> {
+    const zone = await this.#waitForZone(signal);
     if (zone === undefined) return { code: "serverFailure" };
-    const own = answerOf(zone, client, request.query);
-    if (own !== undefined) {
-      if (hasRecords(own)) await this.#rulesReady(client, signal);
-      return own;
+    const clusterAnswer = resolveClusterName(zone, client, request.query);
+    if (clusterAnswer !== undefined) {
+      if (hasRecords(clusterAnswer)) await this.#waitForRules(client, signal);
+      return clusterAnswer;
     }
-    const denial = refusalOf(zone, client, this.#options.hasOtherEgress);
-    return denial ?? (await askUpstream(request, this.#options, signal)) ?? { code: "serverFailure" };
+    const denial = getForwardingDenial(zone, client, this.#options.hasOtherEgress);
+    return denial ?? (await queryUpstream(request, this.#options, signal)) ?? { code: "serverFailure" };
   }
 
   /** Undefined if the first assignments do not arrive in time. */
-  async #zone(signal: AbortSignal): Promise<Zone | undefined> {
+  async #waitForZone(signal: AbortSignal): Promise<Zone | undefined> {
     const assigned = this.#assigned.signal;
-    if (!assigned.aborted) await withTimeout(zoneMs, signal, (patience) => eitherAborted(assigned, patience));
+    if (!assigned.aborted) await withTimeout(zoneTimeoutMs, signal, (deadline) => waitForAnyAbort(assigned, deadline));
     return assigned.aborted ? this.#options.zone() : undefined;
   }
 
   /** Waits for the task's nftables rules, without which it could not connect to the virtual IP in the response. */
-  async #rulesReady(client: string, signal: AbortSignal): Promise<void> {
+  async #waitForRules(client: string, signal: AbortSignal): Promise<void> {
     const ready = this.#options.ready(client);
     // On timeout the response is sent anyway, because the rules may be in place by the time the task connects.
-    await withTimeout(rulesMs, signal, (patience) => abortable(ready, patience)).catch(() => {});
+    await withTimeout(rulesTimeoutMs, signal, (deadline) => abortable(ready, deadline)).catch(() => {});
   }
 
-  #serve(stream: Stream, clientOf: (sender: string) => string): void {
-    const client = clientOf(stream.remoteAddress ?? ""); // remoteAddress is undefined if the client has disconnected.
-    const leave = this.#connections.acquire(client, () => stream.destroy());
-    if (leave === undefined) {
+  #serve(stream: Stream, getClient: (sender: string) => string): void {
+    const client = getClient(stream.remoteAddress ?? ""); // remoteAddress is undefined if the client has disconnected.
+    const release = this.#connections.acquire(client, () => stream.destroy());
+    if (release === undefined) {
       stream.destroy();
       return;
     }
-    stream.on("close", leave);
-    void serveStream(stream, (message) => this.#answer(message, client, "tcp"));
+    stream.on("close", release);
+    void serveStream(stream, (message) => this.#handleQuery(message, client, "tcp"));
   }
 }
 
-function hasRecords({ addresses = [], pointer }: Answer): boolean {
+function hasRecords({ addresses = [], pointer }: DnsAnswer): boolean {
   return addresses.length > 0 || pointer !== undefined;
 }
 
@@ -205,7 +214,7 @@ function send(socket: Socket, reply: Uint8Array, { port, address }: RemoteInfo):
 }
 
 /** Resolves when any of the signals aborts. Unlike Promise.race, this removes its listeners from the other signals. */
-async function eitherAborted(...signals: readonly AbortSignal[]): Promise<void> {
+async function waitForAnyAbort(...signals: readonly AbortSignal[]): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const end = (): void => resolve();
   for (const signal of signals) signal.addEventListener("abort", end);
@@ -215,24 +224,24 @@ async function eitherAborted(...signals: readonly AbortSignal[]): Promise<void> 
 }
 
 /** Either a host address to bind, or sockets that are already bound. */
-type Place =
+type BindTarget =
   | { readonly address: string; readonly port: number }
   | { readonly datagrams: number; readonly streams: number };
 
-function bound(socket: Socket, place: Place): Promise<void> {
+function bindSocket(socket: Socket, target: BindTarget): Promise<void> {
   return new Promise((resolve, reject) => {
     socket.once("error", reject);
-    socket.bind("address" in place ? place : { fd: place.datagrams }, () => {
+    socket.bind("address" in target ? target : { fd: target.datagrams }, () => {
       socket.off("error", reject);
       resolve();
     });
   });
 }
 
-function listening(server: Server, place: Place): Promise<void> {
+function startListening(server: Server, target: BindTarget): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once("error", reject);
-    server.listen("address" in place ? { host: place.address, port: place.port } : { fd: place.streams }, () => {
+    server.listen("address" in target ? { host: target.address, port: target.port } : { fd: target.streams }, () => {
       server.off("error", reject);
       resolve();
     });

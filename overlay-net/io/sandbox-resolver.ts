@@ -4,24 +4,24 @@ import { type AddressInfo, createServer, Socket } from "node:net";
 import { abortable } from "../../base/io/abortable.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
 import { limits } from "../../base/limit.ts";
-import { type Answer, formatErrorOf, messageOf } from "../dns-answer.ts";
-import { FrameReader, framed } from "../dns-frames.ts";
-import { type Question, questionOf, viewOf } from "../dns-message.ts";
-import { joined, type Script, script, word } from "../script.ts";
-import { deleteVipTable6, vipRules } from "../vip-rules.ts";
+import { type DnsAnswer, encodeFormatError, encodeResponse } from "../dns-answer.ts";
+import { FrameReader, frameMessage } from "../dns-frames.ts";
+import { type DnsQuery, parseQuery, toDataView } from "../dns-message.ts";
+import { joinScripts, type Script, script, token } from "../script.ts";
+import { buildVipRules, deleteVipTable6 } from "../vip-rules.ts";
 import { serveStream } from "./dns-stream.ts";
-import { boundSocket, inside } from "./kernel/foreign.ts";
+import { openBoundSocket, runInNamespace } from "./kernel/foreign.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { createProcessTable } from "./process-table.ts";
-import { forgetFlows } from "./udp-flows.ts";
+import { deleteFlows } from "./udp-flows.ts";
 
 /** The in-container addresses of the engine's resolver and of this resolver. */
-const [engine, own] = ["127.0.0.11", "127.0.0.12"];
+const [engineAddress, resolverAddress] = ["127.0.0.11", "127.0.0.12"];
 /** The engine allows four seconds for each of up to three nameservers. */
-const answerMs = 13_000;
+const queryTimeoutMs = 13_000;
 
 /** Resolves to undefined for a name that is not a cluster name. */
-type Lookup = (question: Question) => Promise<Answer | undefined>;
+type Lookup = (query: DnsQuery) => Promise<DnsAnswer | undefined>;
 
 /**
  * Resolves cluster names inside a single container. A container's DNS servers are fixed at creation, so this resolver
@@ -33,7 +33,7 @@ export class SandboxResolver {
   readonly #stack: NetworkStack;
   readonly #closed = new AbortController();
   readonly #streams = new Set<Socket>();
-  #questions = 0;
+  #pendingQueries = 0;
 
   private constructor(sandbox: string, lookup: Lookup) {
     this.#sandbox = sandbox;
@@ -45,8 +45,8 @@ export class SandboxResolver {
     const resolver = new SandboxResolver(sandbox, lookup);
     try {
       const ports = { udp: await resolver.#serveDatagrams(), tcp: await resolver.#serveStreams() };
-      await createProcessTable(resolver.#stack, table, [redirection(ports)]);
-      await resolver.#forgetQuestions();
+      await createProcessTable(resolver.#stack, table, [buildRedirectChain(ports)]);
+      await resolver.#deleteDnsFlows();
       return resolver;
     } catch (error) {
       await resolver.#release();
@@ -61,8 +61,8 @@ export class SandboxResolver {
   async close({ hasLeft }: { readonly hasLeft: boolean }): Promise<void> {
     try {
       await this.#stack.nft(script`delete table ${table}`);
-      await this.#forgetQuestions();
-      if (hasLeft) await this.#stack.nft(joined([vipRules([]), deleteVipTable6], "\n"));
+      await this.#deleteDnsFlows();
+      if (hasLeft) await this.#stack.nft(joinScripts([buildVipRules([]), deleteVipTable6], "\n"));
     } finally {
       await this.#release();
     }
@@ -77,14 +77,14 @@ export class SandboxResolver {
   /**
    * Otherwise a client that reuses its socket, such as nginx, would stay pinned to the previous resolver by conntrack.
    */
-  #forgetQuestions(): Promise<void> {
-    return forgetFlows(this.#stack, ({ address }) => address === engine);
+  #deleteDnsFlows(): Promise<void> {
+    return deleteFlows(this.#stack, ({ address }) => address === engineAddress);
   }
 
   async #serveDatagrams(): Promise<number> {
     const { signal } = this.#closed;
     const socket = createSocket({ type: "udp4", signal }, (message, { port, address }) => {
-      this.#answer(message, "udp")
+      this.#handleQuery(message, "udp")
         .then((reply) => reply !== undefined && socket.send(reply, port, address))
         .catch(() => {}); // The resolver was closed concurrently.
     });
@@ -100,7 +100,7 @@ export class SandboxResolver {
   async #serveStreams(): Promise<number> {
     const server = createServer({ allowHalfOpen: true }, (stream) => {
       this.#streams.add(stream.on("close", () => this.#streams.delete(stream)));
-      void serveStream(stream, (message) => this.#answer(message, "tcp"));
+      void serveStream(stream, (message) => this.#handleQuery(message, "tcp"));
     });
     server.maxConnections = limits.nameConnectionsPerTaskMax;
     server.on("error", () => {}); // If a connection cannot be accepted, the client reconnects.
@@ -109,31 +109,33 @@ export class SandboxResolver {
     return (server.address() as AddressInfo).port; // A TCP server's address is always an AddressInfo.
   }
 
-  async #answer(message: Uint8Array, protocol: "udp" | "tcp"): Promise<Uint8Array | undefined> {
-    const question = questionOf(message);
-    if (question === undefined) return formatErrorOf(message);
+  async #handleQuery(message: Uint8Array, protocol: "udp" | "tcp"): Promise<Uint8Array | undefined> {
+    const query = parseQuery(message);
+    if (query === undefined) return encodeFormatError(message);
     // Uses the random query id to choose which address comes first.
-    const say = (answer: Answer): Uint8Array =>
-      messageOf(question, answer, { protocol, rotation: viewOf(message).getUint16(0) });
-    if (this.#questions >= limits.nameQuestionsPerTaskMax) return say({ code: "refused" });
-    this.#questions += 1;
+    const respond = (answer: DnsAnswer): Uint8Array =>
+      encodeResponse(query, answer, { protocol, rotation: toDataView(message).getUint16(0) });
+    if (this.#pendingQueries >= limits.nameQuestionsPerTaskMax) return respond({ code: "refused" });
+    this.#pendingQueries += 1;
     try {
-      return await withTimeout(answerMs, this.#closed.signal, async (signal) => {
-        const answer = await abortable(this.#lookup(question), signal);
-        if (answer !== undefined) return say(answer);
-        return await (protocol === "udp" ? this.#askByUdp(message, signal) : this.#askByTcp(message, signal));
+      return await withTimeout(queryTimeoutMs, this.#closed.signal, async (signal) => {
+        const answer = await abortable(this.#lookup(query), signal);
+        if (answer !== undefined) return respond(answer);
+        return await (protocol === "udp"
+          ? this.#forwardOverUdp(message, signal)
+          : this.#forwardOverTcp(message, signal));
       });
     } catch {
-      return say({ code: "serverFailure" });
+      return respond({ code: "serverFailure" });
     } finally {
-      this.#questions -= 1;
+      this.#pendingQueries -= 1;
     }
   }
 
-  async #askByUdp(message: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+  async #forwardOverUdp(message: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
     const socket = createSocket("udp4");
     try {
-      socket.bind({ fd: this.#socket("datagram") }).send(message, 53, engine);
+      socket.bind({ fd: this.#socket("datagram") }).send(message, 53, engineAddress);
       const [reply] = await once(socket, "message", { signal });
       return reply;
     } finally {
@@ -141,29 +143,29 @@ export class SandboxResolver {
     }
   }
 
-  async #askByTcp(message: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+  async #forwardOverTcp(message: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
     // Node.js would otherwise start reading before the socket is connected.
     const options = { fd: this.#socket("stream"), signal, pauseOnCreate: true };
-    const socket = new Socket(options).connect(53, engine);
-    socket.write(framed(message));
+    const socket = new Socket(options).connect(53, engineAddress);
+    socket.write(frameMessage(message));
     const frames = new FrameReader();
-    for await (const chunk of socket as AsyncIterable<Buffer>) for (const reply of frames.take(chunk)) return reply;
+    for await (const chunk of socket as AsyncIterable<Buffer>) for (const reply of frames.push(chunk)) return reply;
     throw new Error("the engine's resolver closed the connection without a response");
   }
 
   #socket(kind: "datagram" | "stream"): number {
-    return inside(this.#sandbox, () => boundSocket(kind, 0, own.split(".").map(Number)));
+    return runInNamespace(this.#sandbox, () => openBoundSocket(kind, 0, resolverAddress.split(".").map(Number)));
   }
 }
 
 const table = script`ip skein-names`;
 
 /** The table is removed when this process exits, so that queries go to the engine's resolver again. */
-function redirection(ports: Readonly<Record<"udp" | "tcp", number>>): Script {
-  const asked = script`ip saddr != ${word.address(own)} ip daddr ${word.address(engine)}`;
+function buildRedirectChain(ports: Readonly<Record<"udp" | "tcp", number>>): Script {
+  const match = script`ip saddr != ${token.address(resolverAddress)} ip daddr ${token.address(engineAddress)}`;
   const rules = (["udp", "tcp"] as const).map(
     (protocol) =>
-      script`${asked} ${word.protocol(protocol)} dport 53 dnat to ${word.address(own)}:${word.port(ports[protocol])};`,
+      script`${match} ${token.protocol(protocol)} dport 53 dnat to ${token.address(resolverAddress)}:${token.port(ports[protocol])};`,
   );
-  return script`chain questions { type nat hook output priority -110; ${joined(rules, " ")} }`;
+  return script`chain questions { type nat hook output priority -110; ${joinScripts(rules, " ")} }`;
 }

@@ -1,7 +1,7 @@
 import { asId } from "../../base/id.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
-import { type Answer, answerOf } from "../dns-answer.ts";
-import type { Question } from "../dns-message.ts";
+import { type DnsAnswer, resolveClusterName } from "../dns-answer.ts";
+import type { DnsQuery } from "../dns-message.ts";
 import type { Zone } from "../dns-zone.ts";
 import type { AttachmentStore, EndpointRecord } from "./attachment-store.ts";
 import { isNamespace } from "./namespace.ts";
@@ -24,8 +24,8 @@ export class SandboxResolvers {
     this.#options = options;
   }
 
-  isWanted(sandbox: string): boolean {
-    return this.#endpointsIn(sandbox).some(({ isConnected }) => isConnected);
+  isNeededIn(sandbox: string): boolean {
+    return this.#getEndpoints(sandbox).some(({ isConnected }) => isConnected);
   }
 
   /**
@@ -50,10 +50,10 @@ export class SandboxResolvers {
   async #reconcile(): Promise<void> {
     const { store, log } = this.#options;
     const endpoints = this.#isClosed ? [] : [...store.endpoints.values()];
-    const wanted = new Set(endpoints.flatMap(({ isConnected, sandbox }) => (isConnected && sandbox) || []));
-    for (const sandbox of new Set([...this.#open.keys(), ...wanted])) {
+    const needed = new Set(endpoints.flatMap(({ isConnected, sandbox }) => (isConnected && sandbox) || []));
+    for (const sandbox of new Set([...this.#open.keys(), ...needed])) {
       try {
-        if (!wanted.has(sandbox)) await this.#stopIn(sandbox);
+        if (!needed.has(sandbox)) await this.#stopIn(sandbox);
         else if (!this.#open.has(sandbox) && isNamespace(sandbox)) await this.#startIn(sandbox);
       } catch (error) {
         if (isNamespace(sandbox)) log(`failed to configure DNS in the container at ${sandbox}`, error);
@@ -63,24 +63,24 @@ export class SandboxResolvers {
 
   async #startIn(sandbox: string): Promise<void> {
     const { SandboxResolver } = await import("./sandbox-resolver.ts");
-    this.#open.set(sandbox, await SandboxResolver.start(sandbox, (question) => this.#answer(sandbox, question)));
+    this.#open.set(sandbox, await SandboxResolver.start(sandbox, (query) => this.#resolve(sandbox, query)));
   }
 
   async #stopIn(sandbox: string): Promise<void> {
     const resolver = this.#open.get(sandbox);
     this.#open.delete(sandbox);
-    await resolver?.close({ hasLeft: this.#endpointsIn(sandbox).length === 0 });
+    await resolver?.close({ hasLeft: this.#getEndpoints(sandbox).length === 0 });
   }
 
-  async #answer(sandbox: string, question: Question): Promise<Answer | undefined> {
+  async #resolve(sandbox: string, query: DnsQuery): Promise<DnsAnswer | undefined> {
     const { store, zone } = this.#options;
-    const records = this.#endpointsIn(sandbox).map(({ network }) => store.network(network));
+    const records = this.#getEndpoints(sandbox).map(({ network }) => store.network(network));
     const networks = records.flatMap((record) => (record?.kind === "overlay" ? [record.network] : []));
     const client = { id: asId<"task">(""), gatewayAddress: "", networks, confined: false, hasNameservers: false };
-    return answerOf({ ...(await zone()), tasks: new Map([[sandbox, client]]) }, sandbox, question);
+    return resolveClusterName({ ...(await zone()), tasks: new Map([[sandbox, client]]) }, sandbox, query);
   }
 
-  #endpointsIn(sandbox: string): readonly EndpointRecord[] {
+  #getEndpoints(sandbox: string): readonly EndpointRecord[] {
     return [...this.#options.store.endpoints.values()].filter((endpoint) => endpoint.sandbox === sandbox);
   }
 }

@@ -25,7 +25,7 @@ test("applies added tasks with increasing delays, and removed tasks immediately"
     await sandboxes.apply([sandbox]);
     return nft.mock.calls.length;
   };
-  const sandboxes = new Sandboxes({ servicesFor: () => services, log: () => undefined });
+  const sandboxes = new Sandboxes({ getServices: () => services, log: () => undefined });
   await sandboxes.start();
   expect(await serve(1)).toBe(1);
   for (let count = 2; count <= 50; count += 1) {
@@ -43,7 +43,7 @@ test("applies added tasks with increasing delays, and removed tasks immediately"
 test("batches more new tasks per update when the node has more containers", async () => {
   const ten = Array.from({ length: 10 }, (_, index) => sandbox.replace("/self", `${"/.".repeat(index)}/self`));
   let services: readonly VirtualService[] = [];
-  const sandboxes = new Sandboxes({ servicesFor: () => services, log: () => undefined });
+  const sandboxes = new Sandboxes({ getServices: () => services, log: () => undefined });
   for (let count = 1; count <= 40; count += 1) {
     const backends = Array.from({ length: count }, (_, index) => ({ address: `10.0.1.${index + 10}` }));
     services = [{ address: "10.0.1.2", backends }];

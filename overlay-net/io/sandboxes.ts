@@ -2,28 +2,28 @@ import { mkdirSync, watch } from "node:fs";
 import { basename, dirname } from "node:path";
 import { AdaptiveDebounce } from "../../base/adaptive-debounce.ts";
 import { wait } from "../../base/io/wait.ts";
-import { isStaleInContainer, losesBackend, onlyGains } from "../udp-flow.ts";
-import { deleteVipTable6, familiesOf, type VirtualService, vipTable6 } from "../vip-rules.ts";
+import { isStaleInContainer, onlyAddsBackends, removesBackend } from "../udp-flow.ts";
+import { deleteVipTable6, getFamilies, type VirtualService, vipTable6 } from "../vip-rules.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { isNamespace } from "./namespace.ts";
-import { inParallel } from "./parallel.ts";
+import { runInParallel } from "./parallel.ts";
 import { SerialQueue } from "./serial-queue.ts";
 import { detectVipTableSupport, VipScripts } from "./vip-scripts.ts";
 
 /** The maximum number of namespaces updated concurrently. */
 const parallelMax = 4;
 /** The debounce delay for adding new tasks to the rules. */
-const followMs = { firstMs: 250, mostMs: 2_000 } as const;
+const debounceMs = { firstMs: 250, mostMs: 2_000 } as const;
 /**
  * The minimum debounce delay per local container, capped at the maximum delay, because each container's rules are
  * written separately.
  */
-const followMsPerSandbox = 200;
+const debounceMsPerSandbox = 200;
 /** The timeout between the driver's Join call and the creation of the container's namespace. */
-const namespaceMs = 60_000;
+const namespaceTimeoutMs = 60_000;
 
 /** The services that were last written to a namespace. */
-interface Applied {
+interface AppliedRules {
   readonly services: readonly VirtualService[];
   /** The namespace has no table yet. */
   readonly isNew?: true;
@@ -41,22 +41,22 @@ export interface SandboxesOptions {
    * Returns the services that the container in this namespace can reach, or undefined if they are not known yet.
    * Containers with the same services get the same array.
    */
-  readonly servicesFor: (sandbox: string) => readonly VirtualService[] | undefined;
+  readonly getServices: (sandbox: string) => readonly VirtualService[] | undefined;
   readonly log: (message: string, error?: unknown) => void;
 }
 
 /** Maintains the nftables rules in the network namespaces of this node's containers. */
 export class Sandboxes {
   readonly #options: SandboxesOptions;
-  readonly #applied = new Map<string, Applied>();
-  readonly #serials = new Map<string, SerialQueue>();
+  readonly #applied = new Map<string, AppliedRules>();
+  readonly #queues = new Map<string, SerialQueue>();
   /** Kept open while the container runs, because closing a connection is slow after rules were deleted. */
   readonly #stacks = new Map<string, NetworkStack>();
   readonly #starting = new Map<string, Promise<void>>();
   readonly #stopped = new AbortController();
-  #following: NodeJS.Timeout | undefined;
-  readonly #pause = new AdaptiveDebounce(followMs);
-  #compared: Comparison | undefined;
+  #debounceTimer: NodeJS.Timeout | undefined;
+  readonly #debounce = new AdaptiveDebounce(debounceMs);
+  #lastComparison: Comparison | undefined;
   #scripts = new VipScripts(false);
 
   constructor(options: SandboxesOptions) {
@@ -75,15 +75,15 @@ export class Sandboxes {
   async apply(sandboxes: readonly string[]): Promise<void> {
     this.keepOnly(sandboxes);
     const outdated = sandboxes.filter((sandbox) => !this.#skipIfUnchanged(sandbox));
-    const now = outdated.filter((sandbox) => !this.#canWait(sandbox));
-    if (now.length < outdated.length) this.#follow();
-    await inParallel(now, parallelMax, (sandbox) => this.#refresh(sandbox));
+    const urgent = outdated.filter((sandbox) => !this.#canWait(sandbox));
+    if (urgent.length < outdated.length) this.#scheduleUpdate();
+    await runInParallel(urgent, parallelMax, (sandbox) => this.#refresh(sandbox));
   }
 
   /** Releases the namespaces of all other containers, because an open handle keeps a namespace alive. */
   keepOnly(sandboxes: readonly string[]): void {
     const kept = new Set(sandboxes);
-    for (const known of this.#applied.keys()) if (!kept.has(known)) this.#forget(known);
+    for (const known of this.#applied.keys()) if (!kept.has(known)) this.#release(known);
   }
 
   /**
@@ -91,9 +91,9 @@ export class Sandboxes {
    * the next cached script.
    */
   #skipIfUnchanged(sandbox: string): boolean {
-    const [before, services] = [this.#applied.get(sandbox), this.#options.servicesFor(sandbox)];
+    const [before, services] = [this.#applied.get(sandbox), this.#options.getServices(sandbox)];
     // An update in progress may be about to write older services.
-    if (before === undefined || before.isNew || this.#serials.get(sandbox)?.isIdle === false) return false;
+    if (before === undefined || before.isNew || this.#queues.get(sandbox)?.isIdle === false) return false;
     if (services === undefined || this.#scripts.change(before.services, services) !== "") return false;
     this.#applied.set(sandbox, { services });
     return true;
@@ -101,38 +101,38 @@ export class Sandboxes {
 
   #canWait(sandbox: string): boolean {
     const before = this.#applied.get(sandbox);
-    const services = this.#options.servicesFor(sandbox);
-    if (before === undefined || before.isNew || this.#serials.get(sandbox)?.isIdle === false) return false;
+    const services = this.#options.getServices(sandbox);
+    if (before === undefined || before.isNew || this.#queues.get(sandbox)?.isIdle === false) return false;
     return services !== undefined && this.#compare(before.services, services).onlyGains;
   }
 
   /** Caches the last result, because containers on the same networks are compared consecutively. */
   #compare(before: readonly VirtualService[], after: readonly VirtualService[]): Comparison {
-    if (this.#compared?.before !== before || this.#compared.after !== after)
-      this.#compared = {
+    if (this.#lastComparison?.before !== before || this.#lastComparison.after !== after)
+      this.#lastComparison = {
         before,
         after,
-        onlyGains: onlyGains(before, after),
-        losesBackend: losesBackend(before, after),
+        onlyGains: onlyAddsBackends(before, after),
+        losesBackend: removesBackend(before, after),
       };
-    return this.#compared;
+    return this.#lastComparison;
   }
 
-  #follow(): void {
-    this.#following ??= setTimeout(() => {
-      this.#following = undefined;
-      inParallel([...this.#applied.keys()], parallelMax, (sandbox) => this.#refresh(sandbox)).catch(
+  #scheduleUpdate(): void {
+    this.#debounceTimer ??= setTimeout(() => {
+      this.#debounceTimer = undefined;
+      runInParallel([...this.#applied.keys()], parallelMax, (sandbox) => this.#refresh(sandbox)).catch(
         (error: unknown) => {
           this.#options.log("failed to add new tasks to the load balancing rules of some containers; retrying", error);
-          if (!this.#stopped.signal.aborted) this.#follow();
+          if (!this.#stopped.signal.aborted) this.#scheduleUpdate();
         },
       );
-    }, this.#pauseMs());
+    }, this.#getDebounceMs());
   }
 
-  #pauseMs(): number {
-    const leastMs = Math.min(this.#applied.size * followMsPerSandbox, followMs.mostMs);
-    return Math.max(this.#pause.begin(performance.now()), leastMs);
+  #getDebounceMs(): number {
+    const minimumMs = Math.min(this.#applied.size * debounceMsPerSandbox, debounceMs.mostMs);
+    return Math.max(this.#debounce.begin(performance.now()), minimumMs);
   }
 
   /**
@@ -142,17 +142,19 @@ export class Sandboxes {
   expect(sandbox: string, mayHaveRules = false): void {
     if (!mayHaveRules && !this.#applied.has(sandbox)) this.#applied.set(sandbox, { services: [], isNew: true });
     const before = this.#starting.get(sandbox) ?? Promise.resolve();
-    const born: Promise<void> = before
-      .then(() => untilNamespace(sandbox, AbortSignal.any([this.#stopped.signal, AbortSignal.timeout(namespaceMs)])))
+    const started: Promise<void> = before
+      .then(() =>
+        waitForNamespace(sandbox, AbortSignal.any([this.#stopped.signal, AbortSignal.timeout(namespaceTimeoutMs)])),
+      )
       .then(() => this.#refresh(sandbox))
       .catch((error: unknown) => {
         if (!this.#stopped.signal.aborted)
           this.#options.log(`failed to write load balancing rules for the container at ${sandbox}`, error);
       })
       .finally(() => {
-        if (this.#starting.get(sandbox) === born) this.#starting.delete(sandbox);
+        if (this.#starting.get(sandbox) === started) this.#starting.delete(sandbox);
       });
-    this.#starting.set(sandbox, born);
+    this.#starting.set(sandbox, started);
   }
 
   /** Resolves when the rules of a starting container are in place. Resolves immediately for other containers. */
@@ -162,16 +164,16 @@ export class Sandboxes {
 
   async stop(): Promise<void> {
     this.#stopped.abort();
-    clearTimeout(this.#following);
+    clearTimeout(this.#debounceTimer);
     await Promise.all(this.#starting.values());
     await Promise.all([...this.#stacks.values()].map((stack) => stack.close()));
   }
 
   #refresh(sandbox: string): Promise<void> {
-    const serial = this.#serials.get(sandbox) ?? new SerialQueue();
-    this.#serials.set(sandbox, serial);
-    return serial.run(async () => {
-      const services = this.#options.servicesFor(sandbox);
+    const queue = this.#queues.get(sandbox) ?? new SerialQueue();
+    this.#queues.set(sandbox, queue);
+    return queue.run(async () => {
+      const services = this.#options.getServices(sandbox);
       if (services === undefined || !isNamespace(sandbox)) return;
       const before = this.#applied.get(sandbox);
       const stack = this.#stacks.get(sandbox) ?? new NetworkStack(sandbox);
@@ -191,7 +193,11 @@ export class Sandboxes {
     });
   }
 
-  async #write(stack: NetworkStack, before: Applied | undefined, services: readonly VirtualService[]): Promise<void> {
+  async #write(
+    stack: NetworkStack,
+    before: AppliedRules | undefined,
+    services: readonly VirtualService[],
+  ): Promise<void> {
     const change = before === undefined || before.isNew ? undefined : this.#scripts.change(before.services, services);
     if (change === "") return;
     try {
@@ -200,13 +206,14 @@ export class Sandboxes {
       // A process in the container changed or flushed the table, so the whole table is rewritten.
     }
     await stack.nft(this.#scripts.write(services, before?.isNew === true));
-    const hadIpv6 = before === undefined ? await stack.hasTables([vipTable6]) : familiesOf(before.services).includes(6);
-    if (hadIpv6 && !familiesOf(services).includes(6)) await stack.nft(deleteVipTable6);
+    const hadIpv6 =
+      before === undefined ? await stack.hasTables([vipTable6]) : getFamilies(before.services).includes(6);
+    if (hadIpv6 && !getFamilies(services).includes(6)) await stack.nft(deleteVipTable6);
   }
 
-  #forget(sandbox: string): void {
+  #release(sandbox: string): void {
     this.#applied.delete(sandbox);
-    this.#serials.delete(sandbox);
+    this.#queues.delete(sandbox);
     this.#close(sandbox);
   }
 
@@ -217,14 +224,14 @@ export class Sandboxes {
 }
 
 async function deleteStaleFlows(stack: NetworkStack, services: readonly VirtualService[]): Promise<void> {
-  for (const family of familiesOf(services)) {
+  for (const family of getFamilies(services)) {
     const flows = await stack.udpFlows(family);
-    if (flows.length > 0) for (const flow of flows.filter(isStaleInContainer(services))) await stack.forgetFlow(flow);
+    if (flows.length > 0) for (const flow of flows.filter(isStaleInContainer(services))) await stack.deleteFlow(flow);
   }
 }
 
 /** Resolves when a network namespace is mounted at the path; rejects with the signal's reason. */
-async function untilNamespace(path: string, signal: AbortSignal): Promise<void> {
+async function waitForNamespace(path: string, signal: AbortSignal): Promise<void> {
   const directory = dirname(path);
   mkdirSync(directory, { recursive: true }); // The engine does not create this directory until its first container starts.
   const events = watch(directory);

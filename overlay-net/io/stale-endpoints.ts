@@ -1,6 +1,6 @@
 import { linkNames } from "../link-name.ts";
 import type { AttachmentStore } from "./attachment-store.ts";
-import { hostLinks } from "./host-links.ts";
+import { listHostLinks } from "./host-links.ts";
 import type { NetworkStack } from "./kernel/network-stack.ts";
 import type { Overlays } from "./overlays.ts";
 
@@ -13,7 +13,7 @@ export async function removeStaleEndpoints(
   overlays: Overlays,
   stack: NetworkStack,
 ): Promise<void> {
-  const host = new Set(hostLinks());
+  const host = new Set(listHostLinks());
   const ports = new Map(
     await Promise.all(overlays.existing.map(async (id) => [id, await overlays.get(id).linkNames()] as const)),
   );
@@ -40,7 +40,7 @@ export async function removeEndpointLinks(stack: NetworkStack): Promise<void> {
 
 async function removeLinks(stack: NetworkStack, isUnwanted: (link: string) => boolean): Promise<void> {
   await stack.applyIgnoringMissing(
-    hostLinks()
+    listHostLinks()
       .filter(isUnwanted)
       .map((link) => ({ do: "deleteLink", link })),
   );

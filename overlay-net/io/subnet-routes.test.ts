@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { macOf } from "../../base/ip/ipv4.ts";
-import type { Desired, DesiredNetwork } from "../desired.ts";
-import { routedFromContainers } from "../subnet-routes.ts";
+import type { DesiredDataPlane, DesiredNetwork } from "../desired.ts";
+import { routingThreshold } from "../subnet-routes.ts";
 import { AttachmentStore } from "./attachment-store.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { Overlay } from "./overlay.ts";
@@ -56,7 +56,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-function withContainers(count: number): Pick<Desired, "networks"> {
+function withContainers(count: number): Pick<DesiredDataPlane, "networks"> {
   const remotes = Array.from({ length: count - addresses.length }, () => ({ address: "", dataPathAddress: "" }));
   const desired: DesiredNetwork = { id: network, name: "blue", vni: 4_097, mtu: 1_450, remotes, services: [] };
   return { networks: new Map([[network, desired]]) };
@@ -75,9 +75,9 @@ function countEntriesAfterCalls(): number {
 }
 
 test("needs two ARP entries per container on a large network, instead of one per pair", async () => {
-  await routes.apply(withContainers(routedFromContainers - 1));
+  await routes.apply(withContainers(routingThreshold - 1));
   expect(countEntriesAfterCalls()).toBe(6 * 5);
-  await routes.apply(withContainers(routedFromContainers));
+  await routes.apply(withContainers(routingThreshold));
   expect(errors).toEqual([]);
   expect(countEntriesAfterCalls()).toBe(6 * 2);
   expect(sh("overlay", "cat /proc/sys/net/netfilter/nf_conntrack_count").trim()).toBe("0");

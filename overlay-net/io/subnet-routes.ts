@@ -1,7 +1,7 @@
 import { macOf } from "../../base/ip/ipv4.ts";
-import type { Desired } from "../desired.ts";
+import type { DesiredDataPlane } from "../desired.ts";
 import { linkNames } from "../link-name.ts";
-import { containerRoutes, routedFromContainers } from "../subnet-routes.ts";
+import { planContainerRoutes, routingThreshold } from "../subnet-routes.ts";
 import type { AttachmentStore, OverlayRecord } from "./attachment-store.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { isNamespace } from "./namespace.ts";
@@ -29,7 +29,7 @@ export class SubnetRoutes {
   }
 
   /** Adds the missing routes in all containers, or only in the namespace `only`. Never rejects: without routes, containers use ARP. */
-  async apply(desired: Pick<Desired, "networks">, only?: string): Promise<void> {
+  async apply(desired: Pick<DesiredDataPlane, "networks">, onlySandbox?: string): Promise<void> {
     const { store } = this.#options;
     for (const [id, { sandbox }] of this.#attempts)
       if (store.endpoint(id)?.sandbox !== sandbox) this.#attempts.delete(id);
@@ -38,8 +38,8 @@ export class SubnetRoutes {
       const network = store.network(networkId);
       if (network?.kind !== "overlay") continue;
       const remotes = desired.networks.get(network.network)?.remotes.length ?? 0;
-      if (endpoints.length + remotes < routedFromContainers) continue;
-      for (const [id] of endpoints.filter(([, { sandbox }]) => (only ?? sandbox) === sandbox))
+      if (endpoints.length + remotes < routingThreshold) continue;
+      for (const [id] of endpoints.filter(([, { sandbox }]) => (onlySandbox ?? sandbox) === sandbox))
         await this.#route(id, network);
     }
   }
@@ -73,7 +73,7 @@ export class SubnetRoutes {
       const link = (await stack.links()).find(({ mac }) => mac === macOf(address));
       if (link === undefined || !link.isUp || link.name === linkNames.container(id)) return false;
       await this.#options.overlayOf(network).enableRouting(gateways);
-      await stack.change(containerRoutes(link.name, address, gateways));
+      await stack.change(planContainerRoutes(link.name, address, gateways));
       return true;
     } finally {
       void stack.close(); // Closing waits for all queued nftables changes, and a DNS response may be waiting for this call.

@@ -1,8 +1,8 @@
 import { getErrorMessage } from "../../base/error.ts";
 import { pathMtuMax } from "../../model/node/node.ts";
 import type { Assignments, PeerItem } from "../../model/task/assignment.ts";
-import type { Desired } from "../desired.ts";
-import { probedPeers, sharedMtu } from "../path-mtu.ts";
+import type { DesiredDataPlane } from "../desired.ts";
+import { getClusterMtu, selectProbePeers } from "../path-mtu.ts";
 import { UnderlayLink } from "./host-links.ts";
 import { type ProbeRequest, probePathMtus } from "./mtu-probe.ts";
 
@@ -14,7 +14,7 @@ export interface UnderlayOptions extends Pick<ProbeRequest, "tunnel"> {
 }
 
 /** The interval between measurements: normally, and after a suspected change. */
-const [calmMs, doubtMs] = [60_000, 3_000];
+const [normalIntervalMs, recheckIntervalMs] = [60_000, 3_000];
 
 /** Tracks the path MTU of the underlay network between the nodes. */
 export class Underlay {
@@ -22,10 +22,10 @@ export class Underlay {
   readonly #options: UnderlayOptions;
   #peers: readonly PeerItem[] = [];
   /** The path MTUs that are below the interface MTU, by node index. An unresponsive peer keeps its last value. */
-  #narrow: ReadonlyMap<number, number> = new Map();
+  #lowMtuPaths: ReadonlyMap<number, number> = new Map();
   #measuring: Promise<void> | undefined;
   #measuredAt = Number.NEGATIVE_INFINITY;
-  #isInDoubt = false;
+  #needsRecheck = false;
   /** The interface's MTU at the last measurement. */
   #interfaceMtu: number | undefined;
   #failure: string | undefined;
@@ -37,7 +37,7 @@ export class Underlay {
 
   /** Returns the MTU that this node reports: the smallest MTU of its interface and its paths. */
   ownMtu(address: string): number {
-    return Math.min(this.link.getMtu(address), pathMtuMax, ...this.#narrow.values());
+    return Math.min(this.link.getMtu(address), pathMtuMax, ...this.#lowMtuPaths.values());
   }
 
   onOwnMtu(listener: (mtu: number) => void): void {
@@ -45,33 +45,37 @@ export class Underlay {
   }
 
   /** Returns the MTU that this node's tunnel packets must fit into. */
-  getMtu(address: string): number {
-    return sharedMtu(this.ownMtu(address), this.#peers) ?? this.link.getMtu(address);
+  getTunnelMtu(address: string): number {
+    return getClusterMtu(this.ownMtu(address), this.#peers) ?? this.link.getMtu(address);
   }
 
   /** Records the path MTUs that other nodes reported, and returns the resulting MTU for this node. */
-  follow(assignments: Assignments): number {
+  updatePeers(assignments: Assignments): number {
     const self = assignments.get("self");
-    const own = self?.kind === "self" ? self.nodeId : undefined;
+    const ownNodeId = self?.kind === "self" ? self.nodeId : undefined;
     const peers = [...assignments.values()].filter(
-      (item): item is PeerItem => item.kind === "peer" && item.nodeId !== own,
+      (item): item is PeerItem => item.kind === "peer" && item.nodeId !== ownNodeId,
     );
     const before = this.#peers;
-    this.#isInDoubt ||=
+    this.#needsRecheck ||=
       peers.length !== before.length || peers.some(({ pathMtu }, at) => pathMtu !== before[at]?.pathMtu);
     this.#peers = peers;
-    return this.getMtu(self?.kind === "self" ? self.dataPathAddress : "");
+    return this.getTunnelMtu(self?.kind === "self" ? self.dataPathAddress : "");
   }
 
   /** Starts a measurement if one is due. The flag indicates that interfaces, addresses or routes have changed. */
-  check(desired: Desired, hasNews: boolean): void {
-    if (hasNews) this.link.forget();
-    this.#isInDoubt ||= hasNews;
+  check(desired: DesiredDataPlane, hasNetworkChanged: boolean): void {
+    if (hasNetworkChanged) this.link.invalidate();
+    this.#needsRecheck ||= hasNetworkChanged;
     const now = performance.now();
-    if (this.#measuring !== undefined || now - this.#measuredAt < (this.#isInDoubt ? doubtMs : calmMs)) return;
-    [this.#measuredAt, this.#isInDoubt] = [now, false];
+    if (
+      this.#measuring !== undefined ||
+      now - this.#measuredAt < (this.#needsRecheck ? recheckIntervalMs : normalIntervalMs)
+    )
+      return;
+    [this.#measuredAt, this.#needsRecheck] = [now, false];
     this.#measuring = this.#measure(desired)
-      .catch((error: unknown) => this.#failed(error))
+      .catch((error: unknown) => this.#logFailure(error))
       .finally(() => {
         this.#measuring = undefined;
       });
@@ -81,24 +85,25 @@ export class Underlay {
     await this.#measuring;
   }
 
-  async #measure({ self, peers: all }: Desired): Promise<void> {
+  async #measure({ self, peers: all }: DesiredDataPlane): Promise<void> {
     const { log, signal, tunnel, onChange } = this.#options;
     const interfaceMtu = Math.min(this.link.getMtu(self.dataPathAddress), pathMtuMax);
-    const peers = sharedMtu(interfaceMtu, all) === undefined ? [] : probedPeers(self.slice, all);
-    const before = this.#narrow;
+    const peers = getClusterMtu(interfaceMtu, all) === undefined ? [] : selectProbePeers(self.slice, all);
+    const before = this.#lowMtuPaths;
     const found = await this.#probe({ self, peers, interfaceMtu, before, tunnel });
     if (signal.aborted) return;
-    const narrow = new Map<number, number>();
+    const lowMtuPaths = new Map<number, number>();
     let isChanged = false;
     for (const { slice, nodeId, dataPathAddress } of peers) {
       const mtu = found.get(slice) ?? before.get(slice) ?? interfaceMtu;
-      if (mtu < interfaceMtu) narrow.set(slice, mtu);
-      if (narrow.get(slice) === before.get(slice)) continue;
+      if (mtu < interfaceMtu) lowMtuPaths.set(slice, mtu);
+      if (lowMtuPaths.get(slice) === before.get(slice)) continue;
       log(`path MTU to node ${nodeId} (${dataPathAddress}) is ${mtu} bytes`);
       isChanged = true;
     }
-    this.#narrow = narrow;
-    if (isChanged || narrow.size !== before.size || interfaceMtu !== (this.#interfaceMtu ?? interfaceMtu)) onChange();
+    this.#lowMtuPaths = lowMtuPaths;
+    if (isChanged || lowMtuPaths.size !== before.size || interfaceMtu !== (this.#interfaceMtu ?? interfaceMtu))
+      onChange();
     this.#interfaceMtu = interfaceMtu;
     this.#onOwnMtu(this.ownMtu(self.dataPathAddress));
   }
@@ -107,12 +112,12 @@ export class Underlay {
     try {
       if (request.peers.length > 0) return await probePathMtus(request, this.#options.signal);
     } catch (error) {
-      this.#failed(error);
+      this.#logFailure(error);
     }
     return new Map();
   }
 
-  #failed(error: unknown): void {
+  #logFailure(error: unknown): void {
     const { log, signal } = this.#options;
     const failure = `failed to measure the path MTU: ${getErrorMessage(error)}`;
     if (!signal.aborted && failure !== this.#failure) log(failure);

@@ -5,28 +5,28 @@ import { isOnMesh6 } from "../dual-stack.ts";
 import { linkNames } from "../link-name.ts";
 import {
   type AddressMapping,
-  nameRedirect,
-  nameRedirectTable,
-  ofBothFamilies,
-  taskRoute,
-  taskRouteRemoval,
-  translation,
-  translationChange,
+  buildDnsRedirect,
+  buildNatRules,
+  diffNatRules,
+  dnsRedirectTable,
+  planTaskRoute,
+  planTaskRouteRemoval,
+  planUplinkSetup,
+  planUplinkSetup6,
   type UplinkNetwork,
-  uplinkSetup,
-  uplinkSetup6,
+  withIpv6Mappings,
 } from "../uplink.ts";
 import type { NetworkStack } from "./kernel/network-stack.ts";
 import { createProcessTable, type ProcessTable } from "./process-table.ts";
-import { ipv6Settings, setSysctls, taskLinkSettings } from "./sysctl.ts";
-import { forgetFlows } from "./udp-flows.ts";
+import { getIpv6Sysctls, getTaskLinkSysctls, setSysctls } from "./sysctl.ts";
+import { deleteFlows } from "./udp-flows.ts";
 
 /**
  * Serves DNS inside a network namespace until closed. The callback maps a sender's overlay address to its mesh address.
  */
 type ListenIn = (
   namespace: string,
-  meshOf: (address: string) => string | undefined,
+  getMeshAddress: (address: string) => string | undefined,
 ) => Promise<{ close(): Promise<void> }>;
 
 export interface UplinkOptions {
@@ -55,36 +55,36 @@ export class Uplink {
 
   async set(tasks: readonly AddressMapping[], network: UplinkNetwork, self: SelfItem): Promise<void> {
     const { host, own, namespace } = this.#options;
-    const mappings = ofBothFamilies(tasks);
-    const shape = JSON.stringify([network, self.meshPool, self.slice]);
-    const before = this.#applied?.shape === shape ? this.#applied.mappings : undefined;
+    const mappings = withIpv6Mappings(tasks);
+    const settings = JSON.stringify([network, self.meshPool, self.slice]);
+    const before = this.#applied?.shape === settings ? this.#applied.mappings : undefined;
     this.#applied = undefined;
     if (before === undefined) {
-      const setup = uplinkSetup(network, self, { namespace, hostLinks: await host.links() });
+      const setup = planUplinkSetup(network, self, { namespace, hostLinks: await host.links() });
       await host.change(setup.host);
-      setSysctls(taskLinkSettings(linkNames.uplink(network.vni), network.ipv6 !== undefined));
+      setSysctls(getTaskLinkSysctls(linkNames.uplink(network.vni), network.ipv6 !== undefined));
       await own.change(setup.namespace);
-      setSysctls(forwardingSettings, namespace);
-      for (const family of familiesOf(network)) await own.nft(translation(mappings, family));
+      setSysctls(forwardingSysctls, namespace);
+      for (const family of getFamilies(network)) await own.nft(buildNatRules(mappings, family));
       if (network.ipv6 !== undefined) {
-        setSysctls(settings6, namespace);
-        await own.change(uplinkSetup6(network.ipv6.gateway, self.slice));
+        setSysctls(ipv6Sysctls, namespace);
+        await own.change(planUplinkSetup6(network.ipv6.gateway, self.slice));
       }
     } else if (!isSame(before, mappings)) {
-      await own.nft(translationChange(before, mappings));
+      await own.nft(diffNatRules(before, mappings));
     }
-    const known = before?.map(({ mesh }) => mesh) ?? (await this.#routed(network));
+    const known = before?.map(({ mesh }) => mesh) ?? (await this.#listRoutedAddresses(network));
     const added = mappings.filter(({ mesh }) => before === undefined || !known.includes(mesh));
-    await host.change(added.flatMap(({ mesh }) => taskRoute(mesh, network.vni, self.slice)));
-    const left = new Set(known.filter((mesh) => !mappings.some((mapping) => mapping.mesh === mesh)));
-    if (left.size > 0) await this.#leave(left, network);
+    await host.change(added.flatMap(({ mesh }) => planTaskRoute(mesh, network.vni, self.slice)));
+    const removed = new Set(known.filter((mesh) => !mappings.some((mapping) => mapping.mesh === mesh)));
+    if (removed.size > 0) await this.#removeTasks(removed, network);
     this.#mappings = mappings;
-    this.#applied = { shape, mappings };
-    await this.#answerNames(self);
+    this.#applied = { shape: settings, mappings };
+    await this.#startResolver(self);
   }
 
   /** Makes the next call reapply everything. */
-  doubt(): void {
+  invalidate(): void {
     this.#applied = undefined;
   }
 
@@ -96,7 +96,7 @@ export class Uplink {
   }
 
   /** Returns the mesh addresses that the host has routes for, including routes added before a restart. */
-  async #routed({ vni, ipv6 }: UplinkNetwork): Promise<readonly string[]> {
+  async #listRoutedAddresses({ vni, ipv6 }: UplinkNetwork): Promise<readonly string[]> {
     const { host } = this.#options;
     const link = (await host.links()).find(({ name }) => name === linkNames.uplink(vni));
     const routes6 = ipv6 === undefined ? [] : (await host.routes(6)).filter(({ to }) => isOnMesh6(to));
@@ -107,20 +107,20 @@ export class Uplink {
   }
 
   /** Removes the routes and UDP flows of exited tasks, because their addresses may soon be reused. */
-  async #leave(left: ReadonlySet<string>, network: UplinkNetwork): Promise<void> {
+  async #removeTasks(removed: ReadonlySet<string>, network: UplinkNetwork): Promise<void> {
     const { host, own } = this.#options;
-    await host.applyIgnoringMissing([...left].flatMap((mesh) => taskRouteRemoval(mesh, network.vni)));
-    for (const family of familiesOf(network)) await forgetFlows(own, ({ address }) => left.has(address), family);
+    await host.applyIgnoringMissing([...removed].flatMap((mesh) => planTaskRouteRemoval(mesh, network.vni)));
+    for (const family of getFamilies(network)) await deleteFlows(own, ({ address }) => removed.has(address), family);
   }
 
-  async #answerNames(self: SelfItem): Promise<void> {
+  async #startResolver(self: SelfItem): Promise<void> {
     if (this.#listener !== undefined) return;
     const { own, namespace, listen } = this.#options;
-    const meshOf = (address: string): string | undefined =>
+    const getMeshAddress = (address: string): string | undefined =>
       this.#mappings.find((mapping) => mapping.address === address)?.mesh;
-    const listener = await listen(namespace, meshOf);
+    const listener = await listen(namespace, getMeshAddress);
     try {
-      this.#redirect = await createProcessTable(own, nameRedirectTable, nameRedirect(self));
+      this.#redirect = await createProcessTable(own, dnsRedirectTable, buildDnsRedirect(self));
     } catch (error) {
       await listener.close(); // The next call retries both steps.
       throw error;
@@ -130,7 +130,7 @@ export class Uplink {
 }
 
 /** The overlay's namespace forwards packets, with reverse-path filtering disabled. */
-export const forwardingSettings = {
+export const forwardingSysctls = {
   "net/ipv4/ip_forward": "1",
   "net/ipv4/conf/all/rp_filter": "0",
   "net/ipv4/conf/all/send_redirects": "0",
@@ -140,16 +140,16 @@ export const forwardingSettings = {
   [`net/ipv4/conf/${linkNames.exit}/send_redirects`]: "0",
 };
 
-const settings6 = {
+const ipv6Sysctls = {
   "net/ipv6/conf/all/forwarding": "1",
-  ...ipv6Settings(linkNames.bridge, true),
-  ...ipv6Settings(linkNames.exit, true),
+  ...getIpv6Sysctls(linkNames.bridge, true),
+  ...getIpv6Sysctls(linkNames.exit, true),
 };
 
-function familiesOf({ ipv6 }: UplinkNetwork): readonly IpFamily[] {
+function getFamilies({ ipv6 }: UplinkNetwork): readonly IpFamily[] {
   return ipv6 === undefined ? [4] : [4, 6];
 }
 
-function isSame(left: readonly AddressMapping[], right: readonly AddressMapping[]): boolean {
-  return JSON.stringify(left) === JSON.stringify(right);
+function isSame(removed: readonly AddressMapping[], right: readonly AddressMapping[]): boolean {
+  return JSON.stringify(removed) === JSON.stringify(right);
 }

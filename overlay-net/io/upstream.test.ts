@@ -6,20 +6,20 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, test } from "vitest";
-import { framed } from "../dns-frames.ts";
-import { questionOf } from "../dns-message.ts";
-import { NameserverMemory } from "../nameserver-order.ts";
+import { frameMessage } from "../dns-frames.ts";
+import { parseQuery } from "../dns-message.ts";
+import { NameserverHealth } from "../nameserver-order.ts";
 import { run } from "./command.ts";
-import { askUpstream, type DnsRequest, type UpstreamOptions } from "./upstream.ts";
+import { type DnsRequest, queryUpstream, type UpstreamOptions } from "./upstream.ts";
 
 const isRoot = process.getuid?.() === 0;
 const directory = mkdtempSync(join(tmpdir(), "skein-upstream-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
 const message = Buffer.from("00010100000100000000000001610000010001", "hex");
-const answer = Buffer.from("00018180000100000000000001610000010001", "hex");
+const response = Buffer.from("00018180000100000000000001610000010001", "hex");
 const both = ["127.0.0.53", "127.0.0.9"];
-const lies = [
+const mismatchedResponses = [
   Buffer.from("00028180000100000000000001610000010001", "hex"), // A different id.
   Buffer.from("00018180000100000000000001620000010001", "hex"), // A different name.
   Buffer.from("0001", "hex"),
@@ -68,11 +68,11 @@ describe.runIf(isRoot)("with multiple nameservers", () => {
     ["cannot read the query", 1],
   ])("tries the next nameserver when the first %s", async (_, code) => {
     const [first, second] = [
-      await nameserver("127.0.0.76", () => coded(code)),
-      await nameserver("127.0.0.77", () => answer),
+      await nameserver("127.0.0.76", () => errorResponse(code)),
+      await nameserver("127.0.0.77", () => response),
     ];
-    expect(await ask(["127.0.0.76", "127.0.0.77"], "udp")).toEqual(answer);
-    expect(await ask(["127.0.0.76"], "udp")).toEqual(coded(code)); // The client receives this response if there is no better one.
+    expect(await ask(["127.0.0.76", "127.0.0.77"], "udp")).toEqual(response);
+    expect(await ask(["127.0.0.76"], "udp")).toEqual(errorResponse(code)); // The client receives this response if there is no better one.
     for (const socket of [first, second]) socket.close();
   });
 
@@ -83,45 +83,49 @@ describe.runIf(isRoot)("with multiple nameservers", () => {
         asked.push(address);
         return reply;
       });
-    const sockets = [await noted("127.0.0.76"), await noted("127.0.0.77", answer)];
-    const memory = new NameserverMemory();
+    const sockets = [await noted("127.0.0.76"), await noted("127.0.0.77", response)];
+    const memory = new NameserverHealth();
     for (let count = 0; count < 4; count += 1) {
-      expect(await ask(["127.0.0.76", "127.0.0.77"], "udp", { memory })).toBeDefined();
+      expect(await ask(["127.0.0.76", "127.0.0.77"], "udp", { health: memory })).toBeDefined();
     }
     expect(asked).toEqual([...Array(3).fill(["127.0.0.76", "127.0.0.77"]).flat(), "127.0.0.77"]);
     for (const socket of sockets) socket.close();
   });
 
   test("rereads resolv.conf for every query", async () => {
-    const sockets = [await nameserver("127.0.0.76", () => coded(5)), await nameserver("127.0.0.77", () => answer)];
-    const memory = new NameserverMemory();
-    expect(await ask(["127.0.0.76"], "udp", { memory })).toEqual(coded(5));
-    expect(await ask(["127.0.0.77"], "udp", { memory })).toEqual(answer);
+    const sockets = [
+      await nameserver("127.0.0.76", () => errorResponse(5)),
+      await nameserver("127.0.0.77", () => response),
+    ];
+    const memory = new NameserverHealth();
+    expect(await ask(["127.0.0.76"], "udp", { health: memory })).toEqual(errorResponse(5));
+    expect(await ask(["127.0.0.77"], "udp", { health: memory })).toEqual(response);
     for (const socket of sockets) socket.close();
   });
 });
 
 test.runIf(isRoot)("resends a lost datagram", async () => {
   let count = 0;
-  const socket = await nameserver("127.0.0.78", () => (++count === 2 ? answer : undefined));
-  expect(await ask("127.0.0.78", "udp")).toEqual(answer);
+  const socket = await nameserver("127.0.0.78", () => (++count === 2 ? response : undefined));
+  expect(await ask("127.0.0.78", "udp")).toEqual(response);
   socket.close();
 });
 
 test.runIf(isRoot)("falls back to UDP when a nameserver does not support TCP", async () => {
-  const socket = await nameserver("127.0.0.79", () => answer);
-  expect(await ask("127.0.0.79", "tcp")).toEqual(answer);
+  const socket = await nameserver("127.0.0.79", () => response);
+  expect(await ask("127.0.0.79", "tcp")).toEqual(response);
   socket.close();
 });
 
 test.runIf(isRoot)("ignores responses that do not match the query or come from another sender", async () => {
   const [server, other] = [await listen("127.0.0.71"), await listen("127.0.0.72")];
   server.on("message", (_, { port, address }: RemoteInfo) => {
-    other.send(answer, port, address, () => {
-      for (const reply of [...lies, Buffer.concat([answer, Buffer.from("own")])]) server.send(reply, port, address);
+    other.send(response, port, address, () => {
+      for (const reply of [...mismatchedResponses, Buffer.concat([response, Buffer.from("own")])])
+        server.send(reply, port, address);
     });
   });
-  expect(Buffer.from((await ask("127.0.0.71", "udp")) ?? []).subarray(answer.length)).toEqual(Buffer.from("own"));
+  expect(Buffer.from((await ask("127.0.0.71", "udp")) ?? []).subarray(response.length)).toEqual(Buffer.from("own"));
   for (const socket of [server, other]) socket.close();
 });
 
@@ -131,13 +135,14 @@ test.runIf(isRoot)(
     const server = createServer({ noDelay: true }, (stream) => {
       stream.on("close", () => server.close());
       stream.once("data", () => {
-        for (const byte of Buffer.concat([...lies, answer].map(framed))) stream.write(Uint8Array.of(byte));
+        for (const byte of Buffer.concat([...mismatchedResponses, response].map(frameMessage)))
+          stream.write(Uint8Array.of(byte));
       });
     });
     server.listen(53, "127.0.0.73");
     await once(server, "listening");
     const closed = once(server, "close");
-    expect(Buffer.from((await ask("127.0.0.73", "tcp")) ?? [])).toEqual(answer);
+    expect(Buffer.from((await ask("127.0.0.73", "tcp")) ?? [])).toEqual(response);
     await closed;
   },
 );
@@ -172,14 +177,14 @@ function ask(
       .map((server) => `nameserver ${server}\n`)
       .join(""),
   );
-  const query = questionOf(message);
+  const query = parseQuery(message);
   if (query === undefined) throw new Error("failed to parse the test query");
-  return askUpstream({ query, message, protocol }, { resolvConf, isSkeinResolver: () => false, ...more }, signal);
+  return queryUpstream({ query, message, protocol }, { resolvConf, isSkeinResolver: () => false, ...more }, signal);
 }
 
 /** Returns a response with the given error code and no records. */
-function coded(code: number): Buffer {
-  const reply = Buffer.from(answer);
+function errorResponse(code: number): Buffer {
+  const reply = Buffer.from(response);
   reply[3] = 0x80 | code;
   return reply;
 }

@@ -3,17 +3,17 @@ import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { abortable } from "../../base/io/abortable.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
-import { FrameReader, framed } from "../dns-frames.ts";
-import { isAnswerTo, type Question } from "../dns-message.ts";
-import { fitted, verdictOf } from "../dns-reply.ts";
-import { Inquiry, NameserverMemory, type Verdict } from "../nameserver-order.ts";
-import { isSystemdStub, nameserversOf, parseResolvConf, type ResolvConf } from "../resolv-conf.ts";
+import { FrameReader, frameMessage } from "../dns-frames.ts";
+import { type DnsQuery, isResponseTo } from "../dns-message.ts";
+import { classifyResponse, truncateResponse } from "../dns-reply.ts";
+import { type DnsOutcome, NameserverHealth, QueryScheduler } from "../nameserver-order.ts";
+import { isSystemdStub, parseResolvConf, type ResolvConf, selectNameservers } from "../resolv-conf.ts";
 
 /**
  * The total timeout across all nameservers. The engine, which forwards the tasks' queries, times out after four
  * seconds.
  */
-const patienceMs = 3_800;
+const totalTimeoutMs = 3_800;
 
 export interface UpstreamOptions {
   readonly resolvConf: string;
@@ -24,12 +24,12 @@ export interface UpstreamOptions {
   /** The nameservers to use if the host has none. Without a fallback, such a host resolves no names. */
   readonly fallback?: readonly string[];
   /** Nameserver health learned from earlier queries. */
-  readonly memory?: NameserverMemory;
+  readonly health?: NameserverHealth;
 }
 
 /** A client's query and its transport protocol. */
 export interface DnsRequest {
-  readonly query: Pick<Question, "head"> & Partial<Pick<Question, "datagramMax">>;
+  readonly query: Pick<DnsQuery, "head"> & Partial<Pick<DnsQuery, "datagramMax">>;
   readonly message: Uint8Array;
   readonly protocol: "udp" | "tcp";
 }
@@ -39,32 +39,32 @@ export interface DnsRequest {
  * NXDOMAIN or REFUSED, or to undefined if no server responds. Rejects with the signal's reason. Always closes its
  * sockets and timers.
  */
-export async function askUpstream(
+export async function queryUpstream(
   request: DnsRequest,
   options: UpstreamOptions,
   signal: AbortSignal,
 ): Promise<Uint8Array | undefined> {
   signal.throwIfAborted();
-  const { host, servers } = configuredNameservers(options);
-  const memory = options.memory ?? new NameserverMemory();
-  memory.keepOnly(servers);
-  const inquiry = new Inquiry(host.rotate ? rotated(servers, request) : servers, memory);
-  const replies = new Map<Verdict, Uint8Array>();
-  await withTimeout(patienceMs, signal, (patience) => inquire(request, { host, inquiry, replies }, patience));
+  const { host, servers } = readNameservers(options);
+  const health = options.health ?? new NameserverHealth();
+  health.keepOnly(servers);
+  const scheduler = new QueryScheduler(host.rotate ? rotateServers(servers, request) : servers, health);
+  const replies = new Map<DnsOutcome, Uint8Array>();
+  await withTimeout(totalTimeoutMs, signal, (deadline) => runQueries(request, { host, scheduler, replies }, deadline));
   signal.throwIfAborted();
   const best = replies.get("answer") ?? replies.get("denial") ?? replies.get("failure");
   const { head, datagramMax } = request.query;
   const isBounded = request.protocol === "udp" && datagramMax !== undefined;
-  return best !== undefined && isBounded ? fitted(best, { head, datagramMax }) : best;
+  return best !== undefined && isBounded ? truncateResponse(best, { head, datagramMax }) : best;
 }
 
-export function configuredNameservers(options: UpstreamOptions): { host: ResolvConf; servers: readonly string[] } {
+export function readNameservers(options: UpstreamOptions): { host: ResolvConf; servers: readonly string[] } {
   // The files are small and are read for every query, because DHCP clients and VPNs rewrite them.
-  const host = parseResolvConf(read(options.resolvConf));
+  const host = parseResolvConf(readOptionalFile(options.resolvConf));
   const systemd = isSystemdStub(host)
-    ? parseResolvConf(read(options.systemdResolvConf ?? "/run/systemd/resolve/resolv.conf"))
+    ? parseResolvConf(readOptionalFile(options.systemdResolvConf ?? "/run/systemd/resolve/resolv.conf"))
     : undefined;
-  const servers = nameserversOf({
+  const servers = selectNameservers({
     host,
     systemd,
     isSkeinResolver: options.isSkeinResolver,
@@ -73,45 +73,52 @@ export function configuredNameservers(options: UpstreamOptions): { host: ResolvC
   return { host, servers };
 }
 
-interface Course {
+interface QueryContext {
   readonly host: ResolvConf;
-  readonly inquiry: Inquiry;
+  readonly scheduler: QueryScheduler;
   /** The first response for each outcome. */
-  readonly replies: Map<Verdict, Uint8Array>;
+  readonly replies: Map<DnsOutcome, Uint8Array>;
 }
 
 /** Sends the queries that the scheduler selects, until it finishes or the signal aborts. Never rejects. */
-async function inquire(request: DnsRequest, { host, inquiry, replies }: Course, signal: AbortSignal): Promise<void> {
-  const over = new AbortController();
+async function runQueries(
+  request: DnsRequest,
+  { host, scheduler, replies }: QueryContext,
+  signal: AbortSignal,
+): Promise<void> {
+  const finished = new AbortController();
   const running: Promise<void>[] = [];
-  let news = Promise.withResolvers<void>();
-  const ask = async (server: string): Promise<void> => {
+  let progress = Promise.withResolvers<void>();
+  const queryServer = async (server: string): Promise<void> => {
     const { protocol } = request;
-    const reply = await (protocol === "udp" ? askByUdp : askByTcp)(request, server, host, over.signal).catch(
-      () => undefined,
-    );
-    if (over.signal.aborted) return;
-    const verdict = reply === undefined ? "failure" : verdictOf(reply, protocol);
-    if (reply !== undefined && !replies.has(verdict)) replies.set(verdict, reply);
-    inquiry.note(server, verdict, performance.now());
-    news.resolve();
+    const reply = await (protocol === "udp" ? queryOverUdp : queryOverTcp)(
+      request,
+      server,
+      host,
+      finished.signal,
+    ).catch(() => undefined);
+    if (finished.signal.aborted) return;
+    const outcome = reply === undefined ? "failure" : classifyResponse(reply, protocol);
+    if (reply !== undefined && !replies.has(outcome)) replies.set(outcome, reply);
+    scheduler.recordOutcome(server, outcome, performance.now());
+    progress.resolve();
   };
   while (!signal.aborted) {
-    const step = inquiry.next(performance.now());
-    running.push(...step.ask.map(ask));
+    const step = scheduler.next(performance.now());
+    running.push(...step.ask.map(queryServer));
     if (step.isOver) break;
-    const { promise } = news;
-    const wake = step.wakeInMs ?? patienceMs;
-    await withTimeout(wake, signal, (patience) => abortable(promise, patience)).catch(() => {}); // A timeout just means that the next step is due.
-    news = Promise.withResolvers();
+    const { promise } = progress;
+    const wake = step.wakeInMs ?? totalTimeoutMs;
+    await withTimeout(wake, signal, (deadline) => abortable(promise, deadline)).catch(() => {}); // A timeout just means that the next step is due.
+    progress = Promise.withResolvers();
   }
-  inquiry.end(performance.now());
-  over.abort();
+  scheduler.end(performance.now());
+  finished.abort();
   await Promise.all(running);
 }
 
 /** Uses a new socket for each query, so that an attacker must guess the source port to forge a response. */
-async function askByUdp(
+async function queryOverUdp(
   { query, message }: DnsRequest,
   server: string,
   { attempts, timeoutMs }: ResolvConf,
@@ -123,13 +130,13 @@ async function askByUdp(
   signal.addEventListener("abort", () => reject(signal.reason), { once: true });
   socket.on("error", reject); // ECONNREFUSED is reported here immediately.
   socket.on("message", (reply) => {
-    if (isAnswerTo(query, reply)) resolve(reply);
+    if (isResponseTo(query, reply)) resolve(reply);
   });
-  let left = attempts;
+  let attemptsLeft = attempts;
   const send = (): void => {
-    left -= 1;
+    attemptsLeft -= 1;
     socket.send(message);
-    if (left === 0) clearInterval(repeat);
+    if (attemptsLeft === 0) clearInterval(repeat);
   };
   let repeat: NodeJS.Timeout | undefined;
   // On a connected socket the kernel drops packets from other senders. Without a route to the server, connect fails, and send would throw.
@@ -150,33 +157,33 @@ async function askByUdp(
 /**
  * Falls back to UDP, because some nameservers do not support TCP but can still send a complete long response over UDP.
  */
-async function askByTcp(
+async function queryOverTcp(
   request: DnsRequest,
   server: string,
   host: ResolvConf,
   signal: AbortSignal,
 ): Promise<Uint8Array> {
-  return await askStream(request, server, signal).catch(() => askByUdp(request, server, host, signal));
+  return await queryStream(request, server, signal).catch(() => queryOverUdp(request, server, host, signal));
 }
 
-async function askStream({ query, message }: DnsRequest, server: string, signal: AbortSignal): Promise<Uint8Array> {
+async function queryStream({ query, message }: DnsRequest, server: string, signal: AbortSignal): Promise<Uint8Array> {
   const socket = connect({ host: server, port: 53, signal });
-  socket.write(framed(message));
+  socket.write(frameMessage(message));
   const frames = new FrameReader();
   // Leaving the loop destroys the socket.
   for await (const chunk of socket as AsyncIterable<Buffer>) {
-    for (const reply of frames.take(chunk)) if (isAnswerTo(query, reply)) return reply;
+    for (const reply of frames.push(chunk)) if (isResponseTo(query, reply)) return reply;
   }
   throw new Error("connection closed without a response");
 }
 
 /** Rotates the nameserver list, using the random query id to choose the first server. */
-function rotated(servers: readonly string[], { query: { head } }: DnsRequest): readonly string[] {
+function rotateServers(servers: readonly string[], { query: { head } }: DnsRequest): readonly string[] {
   const first = (head[1] ?? 0) % Math.max(1, servers.length);
   return [...servers.slice(first), ...servers.slice(0, first)];
 }
 
-function read(path: string): string {
+function readOptionalFile(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch {

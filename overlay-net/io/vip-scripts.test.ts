@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { type VirtualService, vipRules } from "../vip-rules.ts";
+import { buildVipRules, type VirtualService } from "../vip-rules.ts";
 import { supportsVipTable } from "../vip-table.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { Sandboxes } from "./sandboxes.ts";
@@ -21,7 +21,7 @@ beforeEach(async () => {
   execFileSync("ip", ["netns", "add", name]);
   const routes = "ip route add local 10.0.0.0/8 dev lo src 127.0.0.1; ip route add local fd00::/16 dev lo";
   exec("sh", "-ec", `ip link set lo up; ${routes}`);
-  sandboxes = new Sandboxes({ servicesFor: () => services, log: () => undefined });
+  sandboxes = new Sandboxes({ getServices: () => services, log: () => undefined });
   await sandboxes.start();
 });
 afterEach(async () => {
@@ -90,7 +90,7 @@ test("replaces the table of an older version, and keeps sticky clients on their 
     return { ...service(`10.0.0.${at + 1}`, ...backends), isSticky: true };
   });
   const addresses = sticky.map(({ address }) => address);
-  exec("nft", vipRules(sticky));
+  exec("nft", buildVipRules(sticky));
   const before = call(...addresses);
   await apply(...sticky);
   expect(exec("nft", "list", "ruleset")).not.toContain("chain to-");

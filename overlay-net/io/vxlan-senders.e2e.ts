@@ -3,7 +3,7 @@ import { asId } from "../../base/id.ts";
 import { Lab } from "../../deploy/lab/lab.ts";
 import type { PeerItem } from "../../model/task/assignment.ts";
 import { resolverPorts } from "../resolver-rules.ts";
-import { hosts, type Plan, type PlannedTask, World } from "./test/world.ts";
+import { hosts, LabCluster, type Plan, type PlannedTask } from "./test/world.ts";
 
 /*
  * Uses real packets to test which senders a node accepts VXLAN traffic from. The lab's client is on the same network as
@@ -28,13 +28,13 @@ const base: Plan = {
 };
 
 const lab = new Lab("ovlsenders");
-let world: World;
+let cluster: LabCluster;
 
 beforeAll(async () => {
-  world = await World.open(lab.name);
-  await world.apply(base);
+  cluster = await LabCluster.open(lab.name);
+  await cluster.apply(base);
   const serve = "mkdir /w; echo hello >/w/index.html; exec httpd -f -p 80 -h /w";
-  await Promise.all(base.tasks.map((task) => world.startContainer(task.name, serve)));
+  await Promise.all(base.tasks.map((task) => cluster.startContainer(task.name, serve)));
 });
 
 afterAll(async () => {
@@ -43,11 +43,11 @@ afterAll(async () => {
 
 test("drops VXLAN frames from non-nodes even while the agent is down, and accepts a new node's frames immediately", async () => {
   // The client uses the right identifiers, addresses and MACs.
-  const ways = [
+  const routes = [
     { link: "vx1", vni: 4_097, from: "10.0.1.99", to: "10.0.1.10", mac: "02:42:0a:00:01:0a" },
     { link: "vx2", vni: 4_095, from: client, to: "10.200.1.10", mac: "02:ee:00:00:00:01" },
   ];
-  for (const { link, vni, from, to, mac } of ways) {
+  for (const { link, vni, from, to, mac } of routes) {
     await ip("client", [
       `link add ${link} type vxlan id ${vni} dstport 4789 local ${client} remote ${w1}`,
       ...[`address add ${from}/32 dev ${link}`, `link set ${link} up`],
@@ -58,20 +58,20 @@ test("drops VXLAN frames from non-nodes even while the agent is down, and accept
    * Counts the echo requests that the task receives after sending one over each route and then one from a node. Replies
    * have no route back to the client.
    */
-  const arriving = async (): Promise<number> => {
-    const before = await echoesTo("near");
-    for (const { to } of ways) await world.onHost("client", `ping -c 1 -W 1 ${to}`);
-    expect(await world.inTask("web", "ping -c 1 -W 2 10.0.1.10")).toContain("1 packets received");
-    return (await echoesTo("near")) - before;
+  const countArrivals = async (): Promise<number> => {
+    const before = await countEchoes("near");
+    for (const { to } of routes) await cluster.onHost("client", `ping -c 1 -W 1 ${to}`);
+    expect(await cluster.inTask("web", "ping -c 1 -W 2 10.0.1.10")).toContain("1 packets received");
+    return (await countEchoes("near")) - before;
   };
-  expect(await arriving()).toBe(1);
-  await world.agent("w1").kill();
-  expect(await arriving()).toBe(1);
-  await world.startAgent("w1");
-  await world.apply({ ...base, others: [nodeAt(client)] });
-  expect(await arriving()).toBe(3);
-  await world.apply(base);
-  expect(await arriving()).toBe(1);
+  expect(await countArrivals()).toBe(1);
+  await cluster.agent("w1").kill();
+  expect(await countArrivals()).toBe(1);
+  await cluster.startAgent("w1");
+  await cluster.apply({ ...base, others: [makePeer(client)] });
+  expect(await countArrivals()).toBe(3);
+  await cluster.apply(base);
+  expect(await countArrivals()).toBe(1);
 });
 
 test("does not filter another program's VXLAN on the same port", async () => {
@@ -81,7 +81,7 @@ test("does not filter another program's VXLAN on the same port", async () => {
   ];
   await ip("w1", end("172.31.0.1", w1, client));
   await ip("client", end("172.31.0.2", client, w1));
-  expect(await world.onHost("client", "ping -c 2 -W 2 172.31.0.1")).toContain(" 0% packet loss");
+  expect(await cluster.onHost("client", "ping -c 2 -W 2 172.31.0.1")).toContain(" 0% packet loss");
 });
 
 test("serves DNS only to the node's own tasks", async () => {
@@ -98,34 +98,34 @@ test("serves DNS only to the node's own tasks", async () => {
     });
     Promise.all([byUdp, byTcp]).then((said) => { console.log(said.join(" ")); process.exit(); });`;
   for (const host of ["client", "w1", "w2"]) {
-    const query = async (port: number) => (await world.lab.exec(host, ["node", "-e", script(port)])).stdout.trim();
+    const query = async (port: number) => (await cluster.lab.exec(host, ["node", "-e", script(port)])).stdout.trim();
     // Port 53 belongs to the host, which runs no DNS server here.
     expect(await query(53), host).toBe("ECONNREFUSED ECONNREFUSED");
     expect(await query(resolverPorts[0]), host).toBe("ETIMEOUT ETIMEOUT");
   }
-  expect(await world.inTask("near", "nslookup -type=a web")).toContain("10.0.1.100");
+  expect(await cluster.inTask("near", "nslookup -type=a web")).toContain("10.0.1.100");
 });
 
 test("applies all other assignments when one node has an invalid address", async () => {
   const fetch = `curl -s -m 3 http://${w1}:8080/`;
-  await world.apply({ ...base, tasks: [near, { ...web, ready: false }] });
-  expect(await world.onHost("client", fetch)).toBe("");
-  await world.apply({ ...base, others: [nodeAt("10.99.0.9 }\nflush ruleset")] });
-  expect(await world.onHost("client", fetch)).toBe("hello");
-  for (const host of hosts) expect(await world.onHost(host, "nft list tables")).toContain("ip skein");
+  await cluster.apply({ ...base, tasks: [near, { ...web, ready: false }] });
+  expect(await cluster.onHost("client", fetch)).toBe("");
+  await cluster.apply({ ...base, others: [makePeer("10.99.0.9 }\nflush ruleset")] });
+  expect(await cluster.onHost("client", fetch)).toBe("hello");
+  for (const host of hosts) expect(await cluster.onHost(host, "nft list tables")).toContain("ip skein");
 });
 
 async function ip(host: string, lines: readonly string[]): Promise<void> {
-  const { code, stderr } = await world.lab.exec(host, ["ip", "-batch", "-"], `${lines.join("\n")}\n`);
+  const { code, stderr } = await cluster.lab.exec(host, ["ip", "-batch", "-"], `${lines.join("\n")}\n`);
   expect({ host, code, stderr }).toEqual({ host, code: 0, stderr: "" });
 }
 
-function nodeAt(dataPathAddress: string): PeerItem {
+function makePeer(dataPathAddress: string): PeerItem {
   return { kind: "peer", nodeId: asId("other"), slice: 9, dataPathAddress };
 }
 
 /** The number of echo requests that a task has received. */
-async function echoesTo(task: string): Promise<number> {
-  const [names = "", values = ""] = (await world.inTask(task, "grep ^Icmp: /proc/net/snmp")).split("\n");
+async function countEchoes(task: string): Promise<number> {
+  const [names = "", values = ""] = (await cluster.inTask(task, "grep ^Icmp: /proc/net/snmp")).split("\n");
   return Number(values.split(" ")[names.split(" ").indexOf("InEchos")]);
 }

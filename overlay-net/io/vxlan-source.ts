@@ -9,15 +9,15 @@ const localTable = 255;
  */
 export class VxlanSource {
   readonly #host: Pick<NetworkStack, "routes">;
-  #known: { readonly address: string; readonly isBehindNat: boolean } | undefined;
+  #cached: { readonly address: string; readonly isBehindNat: boolean } | undefined;
 
   constructor(host: Pick<NetworkStack, "routes">) {
     this.#host = host;
   }
 
   async isBehindNat(address: string): Promise<boolean> {
-    if (this.#known?.address !== address) this.#known = { address, isBehindNat: !(await this.#hasAddress(address)) };
-    return this.#known.isBehindNat;
+    if (this.#cached?.address !== address) this.#cached = { address, isBehindNat: !(await this.#hasAddress(address)) };
+    return this.#cached.isBehindNat;
   }
 
   /**
@@ -25,9 +25,9 @@ export class VxlanSource {
    * address is ignored, so that a brief interface outage does not recreate every VXLAN twice.
    */
   async hasAppeared(): Promise<boolean> {
-    const known = this.#known;
-    if (known?.isBehindNat !== true || !(await this.#hasAddress(known.address))) return false;
-    this.#known = { ...known, isBehindNat: false };
+    const cached = this.#cached;
+    if (cached?.isBehindNat !== true || !(await this.#hasAddress(cached.address))) return false;
+    this.#cached = { ...cached, isBehindNat: false };
     return true;
   }
 
@@ -37,7 +37,7 @@ export class VxlanSource {
    */
   async #hasAddress(address: string): Promise<boolean> {
     const family = familyOf(address);
-    const alone = `${address}/${family === 4 ? 32 : 128}`;
-    return (await this.#host.routes(family)).some(({ table, to }) => table === localTable && to === alone);
+    const hostRoute = `${address}/${family === 4 ? 32 : 128}`;
+    return (await this.#host.routes(family)).some(({ table, to }) => table === localTable && to === hostRoute);
   }
 }

@@ -1,11 +1,11 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { rmSync, writeFileSync } from "node:fs";
-import { newsGroups } from "../netlink/host-news.ts";
-import { wireguardLink as link, tunnelAddress, tunnelNamespace } from "../wireguard.ts";
-import { configChange, parseDump, type WireguardConfig } from "../wireguard-config.ts";
+import { notificationGroups } from "../netlink/host-news.ts";
+import { getTunnelAddress, getTunnelNamespacePath, wireguardLink as link } from "../wireguard.ts";
+import { diffConfig, parseDump, type WireguardConfig } from "../wireguard-config.ts";
 import { run } from "./command.ts";
-import { closeSocket, inside, netlinkSocket, receive, subscribe } from "./kernel/foreign.ts";
+import { closeSocket, openNetlinkSocket, receive, runInNamespace, subscribe } from "./kernel/foreign.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { ensureNamespace, isNamespace, removeNamespace } from "./namespace.ts";
 import { addWireguardLink } from "./wireguard-programs.ts";
@@ -22,18 +22,18 @@ export interface DeviceOptions {
  * The VXLANs already limit the packet size, so a large MTU lets the device stay unchanged when the path MTU changes.
  */
 const deviceMtu = 65_000;
-const newsBytes = 4_096;
+const notificationBufferBytes = 4_096;
 
 /** Manages the WireGuard device and its network namespace. Calls must not overlap. */
 export class WireguardDevice {
   readonly #options: DeviceOptions;
   readonly #path: string;
-  #open: { readonly stack: NetworkStack; readonly news: number; readonly buffer: Uint8Array } | undefined;
+  #open: { readonly stack: NetworkStack; readonly notifications: number; readonly buffer: Uint8Array } | undefined;
   #configured: WireguardConfig | undefined;
 
   constructor(options: DeviceOptions) {
     this.#options = options;
-    this.#path = tunnelNamespace(options.directory);
+    this.#path = getTunnelNamespacePath(options.directory);
   }
 
   /** Returns the connection to the namespace, creating the namespace if necessary. */
@@ -41,9 +41,13 @@ export class WireguardDevice {
     if (!isNamespace(this.#path)) await this.close();
     if (this.#open === undefined) {
       await ensureNamespace(this.#options.directory, "tunnel");
-      const news = inside(this.#path, () => netlinkSocket(0));
-      subscribe(news, newsGroups);
-      this.#open = { stack: new NetworkStack(this.#path), news, buffer: new Uint8Array(newsBytes) };
+      const notifications = runInNamespace(this.#path, () => openNetlinkSocket(0));
+      subscribe(notifications, notificationGroups);
+      this.#open = {
+        stack: new NetworkStack(this.#path),
+        notifications,
+        buffer: new Uint8Array(notificationBufferBytes),
+      };
     }
     return this.#open.stack;
   }
@@ -51,19 +55,19 @@ export class WireguardDevice {
   /** Returns whether the namespace's links, addresses or routes have changed since the last call. */
   hasChanged(): boolean {
     let found = false;
-    while (this.#open !== undefined && receive(this.#open.news, this.#open.buffer) !== undefined) found = true;
+    while (this.#open !== undefined && receive(this.#open.notifications, this.#open.buffer) !== undefined) found = true;
     return found;
   }
 
   /** Creates or repairs the device and applies the configuration. */
-  async ensure(wanted: WireguardConfig, slice: number): Promise<void> {
+  async ensure(config: WireguardConfig, slice: number): Promise<void> {
     const stack = await this.namespace();
     if (!(await stack.links()).some(({ name }) => name === link)) await this.#create();
-    await this.#configure(wanted);
+    await this.#configure(config);
     // This route exists only while the device is up and has its address.
-    if ((await stack.routes()).some(({ to }) => to === `${tunnelAddress(0)}/16`)) return;
+    if ((await stack.routes()).some(({ to }) => to === `${getTunnelAddress(0)}/16`)) return;
     await stack.change([
-      { do: "addAddress", link, address: `${tunnelAddress(slice)}/16` },
+      { do: "addAddress", link, address: `${getTunnelAddress(slice)}/16` },
       { do: "up", link },
     ]);
   }
@@ -85,7 +89,7 @@ export class WireguardDevice {
     const open = this.#open;
     this.#open = undefined;
     if (open === undefined) return;
-    closeSocket(open.news);
+    closeSocket(open.notifications);
     await open.stack.close();
   }
 
@@ -101,10 +105,10 @@ export class WireguardDevice {
     await run(["ip", "link", "set", link, "netns", this.#path, "mtu", `${deviceMtu}`]);
   }
 
-  async #configure(wanted: WireguardConfig): Promise<void> {
+  async #configure(config: WireguardConfig): Promise<void> {
     const observed = await this.observe();
-    if (observed.port !== wanted.port) await requireFreePort(wanted.port);
-    const { text, gone } = configChange(observed, wanted, this.#configured);
+    if (observed.port !== config.port) await requireFreePort(config.port);
+    const { text, removedKeys: gone } = diffConfig(observed, config, this.#configured);
     if (text !== "") {
       // Uses a file, because command-line arguments are visible to all users.
       const file = `${this.#options.keyDir}/change.conf`;
@@ -112,11 +116,11 @@ export class WireguardDevice {
       await this.#wg(this.#path, "addconf", link, file).finally(() => rmSync(file, { force: true }));
     }
     if (gone.length > 0) await this.#wg(this.#path, "set", link, ...gone.flatMap((key) => ["peer", key, "remove"]));
-    this.#configured = wanted;
+    this.#configured = config;
   }
 
-  #wg(namespace: string | undefined, ...words: readonly string[]): Promise<string> {
-    return inside(namespace, () => run(["timeout", "20", "wg", ...words])); // Without the timeout, wg would wait forever for a hung wireguard-go.
+  #wg(namespace: string | undefined, ...args: readonly string[]): Promise<string> {
+    return runInNamespace(namespace, () => run(["timeout", "20", "wg", ...args])); // Without the timeout, wg would wait forever for a hung wireguard-go.
   }
 }
 
@@ -126,8 +130,8 @@ async function requireFreePort(port: number): Promise<void> {
   try {
     await once(socket, "listening");
   } catch (cause) {
-    const remedy = "free it, or choose another port with skein swarm update --encryption-port";
-    throw new Error(`UDP port ${port} is in use by another process; ${remedy}`, { cause });
+    const hint = "free it, or choose another port with skein swarm update --encryption-port";
+    throw new Error(`UDP port ${port} is in use by another process; ${hint}`, { cause });
   } finally {
     socket.close();
   }

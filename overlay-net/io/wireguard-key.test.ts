@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { afterAll, expect, test } from "vitest";
-import { createKeyPair, presharedKeys, readKeyPair } from "./wireguard-key.ts";
+import { createKeyPair, createPresharedKeyDeriver, readKeyPair } from "./wireguard-key.ts";
 
 const directory = mkdtempSync(`${tmpdir()}/skein-key-`);
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -13,9 +13,9 @@ test("stores the key so that it survives a restart and is unreadable by other us
 
 test("derives the same preshared key at both ends, unique to the node pair and the swarm's secret", () => {
   const [left, right, third] = [createKeyPair(directory, 0), createKeyPair(directory, 0), createKeyPair(directory, 0)];
-  const key = presharedKeys(left, "secret")(right.publicKey);
-  expect(presharedKeys(right, "secret")(left.publicKey)).toBe(key);
-  expect(presharedKeys(third, "secret")(left.publicKey)).not.toBe(key);
-  expect(presharedKeys(right, "another")(left.publicKey)).not.toBe(key);
-  expect(presharedKeys(left, "secret")(Buffer.alloc(32).toString("base64"))).toBeUndefined();
+  const key = createPresharedKeyDeriver(left, "secret")(right.publicKey);
+  expect(createPresharedKeyDeriver(right, "secret")(left.publicKey)).toBe(key);
+  expect(createPresharedKeyDeriver(third, "secret")(left.publicKey)).not.toBe(key);
+  expect(createPresharedKeyDeriver(right, "another")(left.publicKey)).not.toBe(key);
+  expect(createPresharedKeyDeriver(left, "secret")(Buffer.alloc(32).toString("base64"))).toBeUndefined();
 });

@@ -36,9 +36,9 @@ export function readKeyPair(directory: string): KeyPair | undefined {
  * Returns the swarm's secret and stores it next to the key, because the secret is redacted in assignments loaded from
  * disk. Returns undefined after a reboot until a leader is reached.
  */
-export function keepSecret(directory: string, assigned: string): string | undefined {
-  const kept = existsSync(`${directory}/secret`) ? readFileSync(`${directory}/secret`, "utf8") : undefined;
-  if (assigned === "" || assigned === kept) return kept;
+export function persistSecret(directory: string, assigned: string): string | undefined {
+  const stored = existsSync(`${directory}/secret`) ? readFileSync(`${directory}/secret`, "utf8") : undefined;
+  if (assigned === "" || assigned === stored) return stored;
   store(directory, "secret", assigned);
   return assigned;
 }
@@ -54,11 +54,11 @@ function store(directory: string, name: string, content: string): void {
  * nodes derive the same key. Managers and other nodes lack the private keys, and an outsider who could break X25519
  * lacks the swarm's secret.
  */
-export function presharedKeys(own: KeyPair, secret: string): (publicKey: string) => string | undefined {
-  const privateKey = createPrivateKey(der("pkcs8", own.privateKey));
-  return (other) => {
+export function createPresharedKeyDeriver(keyPair: KeyPair, secret: string): (publicKey: string) => string | undefined {
+  const privateKey = createPrivateKey(der("pkcs8", keyPair.privateKey));
+  return (peerKey) => {
     try {
-      const shared = diffieHellman({ privateKey, publicKey: createPublicKey(der("spki", other)) });
+      const shared = diffieHellman({ privateKey, publicKey: createPublicKey(der("spki", peerKey)) });
       return Buffer.from(hkdfSync("sha256", shared, secret, "skein preshared key", 32)).toString("base64");
     } catch {
       return undefined; // The key is a low-order point, which no legitimate node uses.

@@ -8,7 +8,7 @@ import { run } from "./command.ts";
  * Returns the missing WireGuard prerequisite and how to install it, if any. Spawns no process, because this runs for
  * every node description.
  */
-export function missingForWireguard(): string | undefined {
+export function findMissingPrerequisite(): string | undefined {
   if (!isInstalled("wg")) return "the wg command is missing; install wireguard-tools";
   const modules = ["/sys/module/wireguard", `/lib/modules/${release()}/kernel/drivers/net/wireguard`];
   if (modules.some((path) => existsSync(path)) || isInstalled("wireguard-go")) return undefined;
@@ -27,12 +27,12 @@ export async function addWireguardLink(link: string): Promise<void> {
 
 /** wireguard-go daemonizes once its device exists. It outlives this process and exits when the device is deleted. */
 async function startWireguardGo(link: string): Promise<void> {
-  const nothing = openSync("/dev/null", "r+");
+  const devNull = openSync("/dev/null", "r+");
   try {
     // Overrides every open descriptor, because libnftables descriptors would be inherited and keep namespaces and owned
     // tables alive.
     const length = Math.max(...readdirSync("/proc/self/fd").map(Number)) + 1;
-    const stdio = Array.from({ length }, () => nothing);
+    const stdio = Array.from({ length }, () => devNull);
     const child = spawn("wireguard-go", [link], {
       stdio,
       detached: true,
@@ -43,11 +43,11 @@ async function startWireguardGo(link: string): Promise<void> {
     if (child.exitCode !== 0)
       throw new Error(`failed to start wireguard-go; run "wireguard-go -f ${link}" to see the cause`);
   } finally {
-    closeSync(nothing);
+    closeSync(devNull);
   }
 }
 
-function isInstalled(program: string): boolean {
+function isInstalled(command: string): boolean {
   const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
-  return (process.env["PATH"] ?? "").split(":").some((directory) => isFile(`${directory}/${program}`));
+  return (process.env["PATH"] ?? "").split(":").some((directory) => isFile(`${directory}/${command}`));
 }

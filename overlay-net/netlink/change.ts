@@ -1,16 +1,16 @@
 import { familyOf, type IpFamily } from "../../base/ip/address.ts";
 import { bareAddress } from "../../base/ip/ipv4.ts";
-import { addressBytes, kernelFamily, macBytes, prefixOf } from "./address.ts";
+import { encodeAddress, encodeMac, getPrefixLength, kernelFamily } from "./address.ts";
 import {
   type Attribute,
   bigEndian16,
   byte,
-  concatenated,
+  concatBytes,
+  encodeMessage,
+  encodeString,
+  encodeUint32,
   type Header,
-  messageOf,
-  text,
-  viewOf,
-  word32,
+  toDataView,
 } from "./wire.ts";
 
 /**
@@ -25,7 +25,7 @@ export type KernelChange =
       readonly mac?: string;
       readonly mtu: number;
       readonly group?: number;
-      readonly peer: End;
+      readonly peer: VethEnd;
     }
   | ({ readonly do: "addVxlan"; readonly link: string } & NewVxlan)
   | { readonly do: "up"; readonly link: string; readonly master?: string }
@@ -49,7 +49,7 @@ export type KernelChange =
   | { readonly do: "replaceForwarding" | "deleteForwarding"; readonly link: string; readonly mac: string };
 
 /** One end of a veth pair, which may be created in another namespace. */
-interface End {
+interface VethEnd {
   readonly link: string;
   readonly mac?: string;
   readonly mtu: number;
@@ -94,7 +94,7 @@ export interface MarkRule {
 }
 
 /** Resolves interface names to indexes, and namespace paths to file descriptors. */
-export interface Numbers {
+export interface KernelHandles {
   indexOf(link: string): number;
   descriptorOf(namespace: string): number;
 }
@@ -108,18 +108,18 @@ const addressFamily = { any: 0, bridge: 7 } as const;
 const isUp = 1;
 const permanent = 0x80;
 /** A static entry that never ages: NUD_NOARP and NUD_REACHABLE. */
-const fixed = 0x42;
-const [ofItself, ofMaster] = [2, 4];
+const staticState = 0x42;
+const [selfFlag, masterFlag] = [2, 4];
 
 /** Encodes the change as a netlink message. */
-export function encodeChange(change: KernelChange, sequence: number, numbers: Numbers): Uint8Array {
-  const { type, flags, start, attributes } = parts(change, numbers);
+export function encodeChange(change: KernelChange, sequence: number, handles: KernelHandles): Uint8Array {
+  const { type, flags, start, attributes } = buildParts(change, handles);
   const header: Header = { type, flags: flags | request | acknowledge, sequence };
-  return messageOf(header, start, attributes);
+  return encodeMessage(header, start, attributes);
 }
 
 /** Returns the interfaces whose indexes the change needs. They must already exist. */
-export function linksOf(change: KernelChange): readonly string[] {
+export function getRequiredLinks(change: KernelChange): readonly string[] {
   switch (change.do) {
     case "addBridge":
     case "addVeth":
@@ -137,7 +137,7 @@ export function linksOf(change: KernelChange): readonly string[] {
   }
 }
 
-interface Parts {
+interface MessageParts {
   readonly type: number;
   readonly flags: number;
   readonly start: Uint8Array;
@@ -158,7 +158,7 @@ const types = {
   deleteRule: 33,
 } as const;
 
-function parts(change: KernelChange, numbers: Numbers): Parts {
+function buildParts(change: KernelChange, handles: KernelHandles): MessageParts {
   switch (change.do) {
     case "addBridge":
     case "addVeth":
@@ -166,17 +166,17 @@ function parts(change: KernelChange, numbers: Numbers): Parts {
       return {
         type: types.newLink,
         flags: create | exclusive,
-        start: linkStart(),
-        attributes: newLink(change, numbers),
+        start: encodeLinkHeader(),
+        attributes: buildNewLink(change, handles),
       };
     case "up": {
       const { link, master } = change;
-      const attributes: Attribute[] = [[linkAttribute.name, text(link)]];
-      if (master !== undefined) attributes.push([linkAttribute.master, word32(numbers.indexOf(master))]);
-      return { type: types.newLink, flags: 0, start: linkStart({ up: true }), attributes };
+      const attributes: Attribute[] = [[linkAttribute.name, encodeString(link)]];
+      if (master !== undefined) attributes.push([linkAttribute.master, encodeUint32(handles.indexOf(master))]);
+      return { type: types.newLink, flags: 0, start: encodeLinkHeader({ up: true }), attributes };
     }
     case "suppressPort": {
-      const start = linkStart({ family: addressFamily.bridge, index: numbers.indexOf(change.link) });
+      const start = encodeLinkHeader({ family: addressFamily.bridge, index: handles.indexOf(change.link) });
       const port: Attribute[] = [
         [portAttribute.learning, byte(0)],
         [portAttribute.suppressNeighbours, byte(1)],
@@ -187,26 +187,26 @@ function parts(change: KernelChange, numbers: Numbers): Parts {
       return {
         type: types.deleteLink,
         flags: 0,
-        start: linkStart(),
-        attributes: [[linkAttribute.name, text(change.link)]],
+        start: encodeLinkHeader(),
+        attributes: [[linkAttribute.name, encodeString(change.link)]],
       };
     case "setMtu": {
-      const start = linkStart({ index: numbers.indexOf(change.link) });
-      return { type: types.setLink, flags: 0, start, attributes: [[linkAttribute.mtu, word32(change.mtu)]] };
+      const start = encodeLinkHeader({ index: handles.indexOf(change.link) });
+      return { type: types.setLink, flags: 0, start, attributes: [[linkAttribute.mtu, encodeUint32(change.mtu)]] };
     }
     case "addAddress":
     case "deleteAddress":
-      return linkAddress(change, numbers);
+      return buildAddressParts(change, handles);
     case "replaceRoute":
     case "deleteRoute":
     case "addBlackhole":
     case "deleteBlackhole":
-      return route(change, numbers);
+      return buildRouteParts(change, handles);
     case "addRule":
     case "deleteRule":
-      return rule(change);
+      return buildRuleParts(change);
     default:
-      return neighbour(change, numbers);
+      return buildNeighbourParts(change, handles);
   }
 }
 
@@ -224,9 +224,9 @@ const portAttribute = { learning: 8, suppressNeighbours: 32 } as const;
 const bridgeAttribute = { forwardDelay: 1, ageingTime: 4, multicastSnooping: 23 } as const;
 const vxlanAttribute = { id: 1, local: 4, learning: 7, port: 15, local6: 17 } as const;
 
-function linkStart({ family = addressFamily.any, index = 0, up = false }: LinkStart = {}): Uint8Array {
+function encodeLinkHeader({ family = addressFamily.any, index = 0, up = false }: LinkHeader = {}): Uint8Array {
   const bytes = new Uint8Array(16);
-  const view = viewOf(bytes);
+  const view = toDataView(bytes);
   bytes[0] = family;
   view.setInt32(4, index, true);
   view.setUint32(8, up ? isUp : 0, true);
@@ -234,7 +234,7 @@ function linkStart({ family = addressFamily.any, index = 0, up = false }: LinkSt
   return bytes;
 }
 
-interface LinkStart {
+interface LinkHeader {
   readonly family?: number;
   readonly index?: number;
   readonly up?: boolean;
@@ -242,64 +242,73 @@ interface LinkStart {
 
 type NewLink = Extract<KernelChange, { readonly do: "addBridge" | "addVeth" | "addVxlan" }>;
 
-function newLink(change: NewLink, numbers: Numbers): readonly Attribute[] {
-  const common = endAttributes(change, numbers);
+function buildNewLink(change: NewLink, handles: KernelHandles): readonly Attribute[] {
+  const common = buildLinkAttributes(change, handles);
   if (change.do === "addBridge") {
     // By default, the bridge would drop frames for fifteen seconds, age out static ports and snoop on multicast.
     const data: Attribute[] = [
-      [bridgeAttribute.forwardDelay, word32(0)],
-      [bridgeAttribute.ageingTime, word32(0)],
+      [bridgeAttribute.forwardDelay, encodeUint32(0)],
+      [bridgeAttribute.ageingTime, encodeUint32(0)],
       [bridgeAttribute.multicastSnooping, byte(0)],
     ];
     return [...common, [linkAttribute.info, kind("bridge", data)]];
   }
   if (change.do === "addVeth") {
-    const peer = concatenated([linkStart(), ...endAttributes(change.peer, numbers).map(flat)]);
+    const peer = concatBytes([
+      encodeLinkHeader(),
+      ...buildLinkAttributes(change.peer, handles).map(encodeSingleAttribute),
+    ]);
     return [...common, [linkAttribute.info, kind("veth", [[1, peer]])]];
   }
   const data: Attribute[] = [
-    [vxlanAttribute.id, word32(change.vni)],
-    [familyOf(change.local) === 6 ? vxlanAttribute.local6 : vxlanAttribute.local, addressBytes(change.local)],
+    [vxlanAttribute.id, encodeUint32(change.vni)],
+    [familyOf(change.local) === 6 ? vxlanAttribute.local6 : vxlanAttribute.local, encodeAddress(change.local)],
     [vxlanAttribute.learning, byte(0)],
     [vxlanAttribute.port, bigEndian16(change.port)],
   ];
   return [...common, [linkAttribute.info, kind("vxlan", data)]];
 }
 
-function endAttributes(end: End & { readonly group?: number }, { descriptorOf }: Numbers): readonly Attribute[] {
+function buildLinkAttributes(
+  end: VethEnd & { readonly group?: number },
+  { descriptorOf }: KernelHandles,
+): readonly Attribute[] {
   const { link, mac, mtu, group, namespace } = end;
   return [
-    [linkAttribute.name, text(link)],
-    [linkAttribute.mtu, word32(mtu)],
-    ...(mac === undefined ? [] : [[linkAttribute.mac, macBytes(mac)] as const]),
-    ...(group === undefined ? [] : [[linkAttribute.group, word32(group)] as const]),
-    ...(namespace === undefined ? [] : [[linkAttribute.namespace, word32(descriptorOf(namespace))] as const]),
+    [linkAttribute.name, encodeString(link)],
+    [linkAttribute.mtu, encodeUint32(mtu)],
+    ...(mac === undefined ? [] : [[linkAttribute.mac, encodeMac(mac)] as const]),
+    ...(group === undefined ? [] : [[linkAttribute.group, encodeUint32(group)] as const]),
+    ...(namespace === undefined ? [] : [[linkAttribute.namespace, encodeUint32(descriptorOf(namespace))] as const]),
   ];
 }
 
 function kind(name: string, data: readonly Attribute[]): readonly Attribute[] {
   return [
-    [1, text(name)],
+    [1, encodeString(name)],
     [2, data],
   ];
 }
 
 /** Encodes a single attribute. Needed for veth peers, where attributes follow a struct inside another attribute. */
-function flat(attribute: Attribute): Uint8Array {
-  return messageOf({ type: 0, flags: 0, sequence: 0 }, new Uint8Array(), [attribute]).subarray(16);
+function encodeSingleAttribute(attribute: Attribute): Uint8Array {
+  return encodeMessage({ type: 0, flags: 0, sequence: 0 }, new Uint8Array(), [attribute]).subarray(16);
 }
 
 /** Without duplicate address detection, an IPv6 address can be used at once. */
 const noDad = 2;
 
-function linkAddress(change: Extract<KernelChange, { readonly do: `${string}Address` }>, numbers: Numbers): Parts {
+function buildAddressParts(
+  change: Extract<KernelChange, { readonly do: `${string}Address` }>,
+  handles: KernelHandles,
+): MessageParts {
   const family = familyOf(change.address);
-  const value = addressBytes(bareAddress(change.address));
-  const head = Uint8Array.of(kernelFamily[family], prefixOf(change.address), family === 6 ? noDad : 0, 0);
+  const value = encodeAddress(bareAddress(change.address));
+  const head = Uint8Array.of(kernelFamily[family], getPrefixLength(change.address), family === 6 ? noDad : 0, 0);
   return {
     type: change.do === "addAddress" ? types.newAddress : types.deleteAddress,
     flags: change.do === "addAddress" ? create | replace : 0,
-    start: concatenated([head, word32(numbers.indexOf(change.link))]),
+    start: concatBytes([head, encodeUint32(handles.indexOf(change.link))]),
     attributes: [
       [1, value],
       [2, value],
@@ -309,21 +318,24 @@ function linkAddress(change: Extract<KernelChange, { readonly do: `${string}Addr
 
 const mainTable = 254;
 const routeType = { unicast: 1, blackhole: 6 } as const;
-const byAdministrator = 3;
+const bootProtocol = 3;
 /** Route scopes. `any` is used for deletions. */
 const scope = { anywhere: 0, link: 253, any: 255 } as const;
 const onLink = 4;
 const routeAttribute = { to: 1, link: 4, via: 5, table: 15 } as const;
 
-type OfRoute = Extract<KernelChange, { readonly do: `${"replace" | "delete"}Route` | `${"add" | "delete"}Blackhole` }>;
+type RouteChange = Extract<
+  KernelChange,
+  { readonly do: `${"replace" | "delete"}Route` | `${"add" | "delete"}Blackhole` }
+>;
 
-function route(change: OfRoute, numbers: Numbers): Parts {
-  const prefix = change.to === "default" ? 0 : prefixOf(change.to);
-  const isGone = change.do === "deleteRoute" || change.do === "deleteBlackhole";
-  const way: Partial<Route> = "link" in change ? change : {};
-  const { table = mainTable, via, link } = way;
+function buildRouteParts(change: RouteChange, handles: KernelHandles): MessageParts {
+  const prefix = change.to === "default" ? 0 : getPrefixLength(change.to);
+  const isDelete = change.do === "deleteRoute" || change.do === "deleteBlackhole";
+  const target: Partial<Route> = "link" in change ? change : {};
+  const { table = mainTable, via, link } = target;
   const isBlackhole = link === undefined;
-  const near = via === undefined && !isBlackhole ? scope.link : scope.anywhere;
+  const routeScope = via === undefined && !isBlackhole ? scope.link : scope.anywhere;
   const bytes = new Uint8Array(12);
   const type = isBlackhole ? routeType.blackhole : routeType.unicast;
   bytes.set([
@@ -332,20 +344,20 @@ function route(change: OfRoute, numbers: Numbers): Parts {
     0,
     0,
     table < 256 ? table : 0,
-    isGone ? 0 : byAdministrator,
-    isGone ? scope.any : near,
+    isDelete ? 0 : bootProtocol,
+    isDelete ? scope.any : routeScope,
     type,
   ]);
-  if (via !== undefined) viewOf(bytes).setUint32(8, onLink, true);
+  if (via !== undefined) toDataView(bytes).setUint32(8, onLink, true);
   return {
-    type: isGone ? types.deleteRoute : types.newRoute,
-    flags: isGone ? 0 : create | replace,
+    type: isDelete ? types.deleteRoute : types.newRoute,
+    flags: isDelete ? 0 : create | replace,
     start: bytes,
     attributes: [
-      ...(prefix === 0 ? [] : [[routeAttribute.to, addressBytes(bareAddress(change.to))] as const]),
-      ...(link === undefined ? [] : [[routeAttribute.link, word32(numbers.indexOf(link))] as const]),
-      ...(via === undefined ? [] : [[routeAttribute.via, addressBytes(via)] as const]),
-      [routeAttribute.table, word32(table)],
+      ...(prefix === 0 ? [] : [[routeAttribute.to, encodeAddress(bareAddress(change.to))] as const]),
+      ...(link === undefined ? [] : [[routeAttribute.link, encodeUint32(handles.indexOf(link))] as const]),
+      ...(via === undefined ? [] : [[routeAttribute.via, encodeAddress(via)] as const]),
+      [routeAttribute.table, encodeUint32(table)],
     ],
   };
 }
@@ -354,51 +366,53 @@ const ruleAction = { lookup: 1, goto: 2, blackhole: 6 } as const;
 const invertMatch = 2;
 const ruleAttribute = { from: 3, goto: 4, priority: 6, mark: 10, table: 15, mask: 16, protocol: 21 } as const;
 /** Rules are marked as kernel-owned, because systemd-networkd removes other programs' rules when it starts. */
-const ofKernel = 2;
+const kernelProtocol = 2;
 
-function rule(change: MarkRule & { readonly do: string }): Parts {
+function buildRuleParts(change: MarkRule & { readonly do: string }): MessageParts {
   const { do: action, priority, mark, mask, from, table = 0, isBlackhole, unmarkedGoto, family = 4 } = change;
   const bytes = new Uint8Array(12);
   const verdict = isBlackhole ? ruleAction.blackhole : unmarkedGoto === undefined ? ruleAction.lookup : ruleAction.goto;
   bytes.set([kernelFamily[family], 0, 0, 0, table < 256 ? table : 0, 0, 0, verdict]);
-  if (unmarkedGoto !== undefined) viewOf(bytes).setUint32(8, invertMatch, true);
+  if (unmarkedGoto !== undefined) toDataView(bytes).setUint32(8, invertMatch, true);
   return {
     type: action === "addRule" ? types.newRule : types.deleteRule,
     flags: action === "addRule" ? create | exclusive : 0,
     start: bytes,
     attributes: [
-      [ruleAttribute.priority, word32(priority)],
-      [ruleAttribute.mark, word32(mark)],
-      [ruleAttribute.mask, word32(mask)],
-      unmarkedGoto === undefined ? [ruleAttribute.table, word32(table)] : [ruleAttribute.goto, word32(unmarkedGoto)],
-      ...(from === undefined ? [] : [[ruleAttribute.from, text(from)] as const]),
-      [ruleAttribute.protocol, byte(ofKernel)],
+      [ruleAttribute.priority, encodeUint32(priority)],
+      [ruleAttribute.mark, encodeUint32(mark)],
+      [ruleAttribute.mask, encodeUint32(mask)],
+      unmarkedGoto === undefined
+        ? [ruleAttribute.table, encodeUint32(table)]
+        : [ruleAttribute.goto, encodeUint32(unmarkedGoto)],
+      ...(from === undefined ? [] : [[ruleAttribute.from, encodeString(from)] as const]),
+      [ruleAttribute.protocol, byte(kernelProtocol)],
     ],
   };
 }
 
-type OfNeighbour = Extract<
+type NeighbourChange = Extract<
   KernelChange,
   { readonly do: `${"replace" | "delete"}${"Neighbour" | "Tunnel" | "Forwarding"}` }
 >;
 
-function neighbour(change: OfNeighbour, numbers: Numbers): Parts {
-  const isGone = change.do.startsWith("delete");
-  const isFrame = change.do.endsWith("Tunnel") || change.do.endsWith("Forwarding");
+function buildNeighbourParts(change: NeighbourChange, handles: KernelHandles): MessageParts {
+  const isDelete = change.do.startsWith("delete");
+  const isFdbEntry = change.do.endsWith("Tunnel") || change.do.endsWith("Forwarding");
   const bytes = new Uint8Array(12);
-  const view = viewOf(bytes);
+  const view = toDataView(bytes);
   bytes[0] = "address" in change ? kernelFamily[familyOf(change.address)] : addressFamily.bridge;
-  view.setInt32(4, numbers.indexOf(change.link), true);
-  view.setUint16(8, isFrame ? fixed : permanent, true);
-  bytes[10] = isFrame ? (change.do.endsWith("Tunnel") ? ofItself : ofMaster) : 0;
+  view.setInt32(4, handles.indexOf(change.link), true);
+  view.setUint16(8, isFdbEntry ? staticState : permanent, true);
+  bytes[10] = isFdbEntry ? (change.do.endsWith("Tunnel") ? selfFlag : masterFlag) : 0;
   const address = "to" in change ? change.to : "address" in change ? change.address : undefined;
   return {
-    type: isGone ? types.deleteNeighbour : types.newNeighbour,
-    flags: isGone ? 0 : create | replace,
+    type: isDelete ? types.deleteNeighbour : types.newNeighbour,
+    flags: isDelete ? 0 : create | replace,
     start: bytes,
     attributes: [
-      ...(address === undefined ? [] : [[1, addressBytes(address)] as const]),
-      ...("mac" in change ? [[2, macBytes(change.mac)] as const] : []),
+      ...(address === undefined ? [] : [[1, encodeAddress(address)] as const]),
+      ...("mac" in change ? [[2, encodeMac(change.mac)] as const] : []),
     ],
   };
 }

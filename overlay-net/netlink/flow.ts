@@ -1,7 +1,7 @@
 import { familyOf, type IpFamily } from "../../base/ip/address.ts";
 import type { UdpFlow } from "../udp-flow.ts";
-import { addressIn, kernelFamily } from "./address.ts";
-import { attributesIn, messageOf, viewOf } from "./wire.ts";
+import { decodeAddress, kernelFamily } from "./address.ts";
+import { encodeMessage, parseAttributes, toDataView } from "./wire.ts";
 
 /** A UDP conntrack entry, with the tuple that identifies it to the kernel. */
 export interface TrackedFlow extends UdpFlow {
@@ -11,65 +11,65 @@ export interface TrackedFlow extends UdpFlow {
 const [list, remove, statistics] = [0x101, 0x102, 0x105];
 const nested = 0x8000;
 const udp = 17;
-const startOf = (family: IpFamily): Uint8Array => Uint8Array.of(kernelFamily[family], 0, 0, 0);
-const inet = startOf(4);
+const encodeHeader = (family: IpFamily): Uint8Array => Uint8Array.of(kernelFamily[family], 0, 0, 0);
+const inet = encodeHeader(4);
 const attribute = { original: 1, reply: 2 } as const;
 
 /** Builds the request that dumps all conntrack entries of one family. */
-export function flowsRequest(family: IpFamily, sequence: number): Uint8Array {
-  return messageOf({ type: list, flags: 0x301, sequence }, startOf(family), []);
+export function buildFlowsRequest(family: IpFamily, sequence: number): Uint8Array {
+  return encodeMessage({ type: list, flags: 0x301, sequence }, encodeHeader(family), []);
 }
 
 /**
  * Builds the request for the namespace's conntrack entry count. It requests an acknowledgement, because the response is
  * flagged as multipart.
  */
-export function flowCountRequest(sequence: number): Uint8Array {
-  return messageOf({ type: statistics, flags: 0x5, sequence }, inet, []);
+export function buildFlowCountRequest(sequence: number): Uint8Array {
+  return encodeMessage({ type: statistics, flags: 0x5, sequence }, inet, []);
 }
 
-export function flowCountOf(body: Uint8Array): number {
-  const count = attributesIn(body, inet.length).get(1);
-  return count?.length === 4 ? viewOf(count).getUint32(0) : 0;
+export function parseFlowCount(body: Uint8Array): number {
+  const count = parseAttributes(body, inet.length).get(1);
+  return count?.length === 4 ? toDataView(count).getUint32(0) : 0;
 }
 
 /** Builds the request that deletes the flow's conntrack entry. */
-export function forgetRequest({ identity, address }: TrackedFlow, sequence: number): Uint8Array {
-  return messageOf({ type: remove, flags: 0x5, sequence }, startOf(familyOf(address)), [
+export function buildDeleteFlowRequest({ identity, address }: TrackedFlow, sequence: number): Uint8Array {
+  return encodeMessage({ type: remove, flags: 0x5, sequence }, encodeHeader(familyOf(address)), [
     [attribute.original | nested, identity],
   ]);
 }
 
 /** Returns undefined for a non-UDP entry. */
-export function flowOf(body: Uint8Array): TrackedFlow | undefined {
-  const attributes = attributesIn(body, inet.length);
+export function parseFlow(body: Uint8Array): TrackedFlow | undefined {
+  const attributes = parseAttributes(body, inet.length);
   const identity = attributes.get(attribute.original);
   const reply = attributes.get(attribute.reply);
   if (identity === undefined || reply === undefined) return undefined;
-  const [asked, answering] = [endsOf(identity), endsOf(reply)];
-  if (asked.protocol !== udp) return undefined;
+  const [originalTuple, replyTuple] = [parseTuple(identity), parseTuple(reply)];
+  if (originalTuple.protocol !== udp) return undefined;
   return {
-    address: asked.to,
-    port: asked.toPort,
-    backend: answering.from,
-    backendPort: answering.fromPort,
+    address: originalTuple.to,
+    port: originalTuple.toPort,
+    backend: replyTuple.from,
+    backendPort: replyTuple.fromPort,
     identity: identity.slice(),
   };
 }
 
-function endsOf(tuple: Uint8Array) {
-  const parts = attributesIn(tuple);
-  const addresses = attributesIn(parts.get(1) ?? new Uint8Array());
-  const ports = attributesIn(parts.get(2) ?? new Uint8Array());
+function parseTuple(tuple: Uint8Array) {
+  const parts = parseAttributes(tuple);
+  const addresses = parseAttributes(parts.get(1) ?? new Uint8Array());
+  const ports = parseAttributes(parts.get(2) ?? new Uint8Array());
   return {
-    from: addressIn(addresses.get(1) ?? addresses.get(3)) ?? "",
-    to: addressIn(addresses.get(2) ?? addresses.get(4)) ?? "",
+    from: decodeAddress(addresses.get(1) ?? addresses.get(3)) ?? "",
+    to: decodeAddress(addresses.get(2) ?? addresses.get(4)) ?? "",
     protocol: ports.get(1)?.[0],
-    fromPort: port(ports.get(2)),
-    toPort: port(ports.get(3)),
+    fromPort: decodePort(ports.get(2)),
+    toPort: decodePort(ports.get(3)),
   } as const;
 }
 
-function port(bytes: Uint8Array | undefined): number {
-  return bytes?.length === 2 ? viewOf(bytes).getUint16(0) : 0;
+function decodePort(bytes: Uint8Array | undefined): number {
+  return bytes?.length === 2 ? toDataView(bytes).getUint16(0) : 0;
 }

@@ -1,4 +1,4 @@
-import { viewOf } from "./wire.ts";
+import { toDataView } from "./wire.ts";
 
 /*
  * Reads iptables-legacy tables, using the structs in linux/netfilter_ipv4/ip_tables.h. The kernel sends no change
@@ -12,25 +12,25 @@ const entriesAt = 40;
 const entry = { next: 90, visited: 92, counters: 96, end: 112 } as const;
 
 /** Builds the buffer that the kernel fills with a table's info. */
-export function infoRequest(table: string): Uint8Array {
+export function buildInfoRequest(table: string): Uint8Array {
   const bytes = new Uint8Array(infoSizeAt + 4);
   bytes.set(new TextEncoder().encode(table).subarray(0, nameLength - 1));
   return bytes;
 }
 
 /** Builds the buffer that the kernel fills with a table's entries. `info` is the result of the info request. */
-export function entriesRequest(info: Uint8Array): Uint8Array {
-  const size = viewOf(info).getUint32(infoSizeAt, true);
+export function buildEntriesRequest(info: Uint8Array): Uint8Array {
+  const size = toDataView(info).getUint32(infoSizeAt, true);
   const bytes = new Uint8Array(entriesAt + size);
   bytes.set(info.subarray(0, nameLength));
-  viewOf(bytes).setUint32(nameLength, size, true);
+  toDataView(bytes).setUint32(nameLength, size, true);
   return bytes;
 }
 
 /** Zeroes the packet counters, so that the result changes only when the rules do. */
-export function withoutCounters(answer: Uint8Array): Uint8Array {
-  const bytes = answer.slice();
-  const view = viewOf(bytes);
+export function withoutCounters(response: Uint8Array): Uint8Array {
+  const bytes = response.slice();
+  const view = toDataView(bytes);
   for (let at = entriesAt; at + entry.end <= bytes.length; ) {
     bytes.fill(0, at + entry.visited, at + entry.end);
     const length = view.getUint16(at + entry.next, true);

@@ -1,4 +1,4 @@
-import { attributesIn, messageOf, textIn } from "./wire.ts";
+import { decodeString, encodeMessage, parseAttributes } from "./wire.ts";
 
 const listTables = 0xa01;
 const families: Readonly<Record<number, string>> = {
@@ -11,11 +11,11 @@ const families: Readonly<Record<number, string>> = {
 };
 
 /** Builds the request that lists all nftables tables. */
-export function tablesRequest(sequence: number): Uint8Array {
-  return messageOf({ type: listTables, flags: 0x301, sequence }, new Uint8Array(4), []);
+export function buildTablesRequest(sequence: number): Uint8Array {
+  return encodeMessage({ type: listTables, flags: 0x301, sequence }, new Uint8Array(4), []);
 }
 
 /** Returns a table's family and name, such as "ip skein". */
-export function tableOf(body: Uint8Array): string {
-  return `${families[body[0] ?? 0] ?? "unknown"} ${textIn(attributesIn(body, 4).get(1))}`;
+export function parseTableName(body: Uint8Array): string {
+  return `${families[body[0] ?? 0] ?? "unknown"} ${decodeString(parseAttributes(body, 4).get(1))}`;
 }

@@ -1,6 +1,6 @@
 import type { IpFamily } from "../../base/ip/address.ts";
-import { addressIn, kernelFamily } from "./address.ts";
-import { attributesIn, messageOf, number32In, text, textIn, viewOf } from "./wire.ts";
+import { decodeAddress, kernelFamily } from "./address.ts";
+import { decodeString, decodeUint32, encodeMessage, encodeString, parseAttributes, toDataView } from "./wire.ts";
 
 /** An interface as the kernel lists it. */
 export interface Link {
@@ -54,84 +54,84 @@ const dump = 0x301;
 const [bothFamilies, bridge] = [0, 7];
 
 /** Netlink dump requests. The kernel responds with multiple messages. */
-export const lists = {
-  links: (sequence: number): Uint8Array => messageOf({ type: 18, flags: dump, sequence }, new Uint8Array(16), []),
+export const dumpRequests = {
+  links: (sequence: number): Uint8Array => encodeMessage({ type: 18, flags: dump, sequence }, new Uint8Array(16), []),
   link: (name: string, sequence: number): Uint8Array =>
-    messageOf({ type: 18, flags: 1, sequence }, new Uint8Array(16), [[3, text(name)]]),
-  routes: (family: IpFamily, sequence: number): Uint8Array => listOf(26, kernelFamily[family], sequence),
-  rules: (family: IpFamily, sequence: number): Uint8Array => listOf(34, kernelFamily[family], sequence),
-  neighbours: (sequence: number): Uint8Array => listOf(30, bothFamilies, sequence),
-  forwarding: (sequence: number): Uint8Array => listOf(30, bridge, sequence),
+    encodeMessage({ type: 18, flags: 1, sequence }, new Uint8Array(16), [[3, encodeString(name)]]),
+  routes: (family: IpFamily, sequence: number): Uint8Array => buildDumpRequest(26, kernelFamily[family], sequence),
+  rules: (family: IpFamily, sequence: number): Uint8Array => buildDumpRequest(34, kernelFamily[family], sequence),
+  neighbours: (sequence: number): Uint8Array => buildDumpRequest(30, bothFamilies, sequence),
+  forwarding: (sequence: number): Uint8Array => buildDumpRequest(30, bridge, sequence),
 } as const;
 
-function listOf(type: number, family: number, sequence: number): Uint8Array {
+function buildDumpRequest(type: number, family: number, sequence: number): Uint8Array {
   const start = new Uint8Array(12);
   start[0] = family;
-  return messageOf({ type, flags: dump, sequence }, start, []);
+  return encodeMessage({ type, flags: dump, sequence }, start, []);
 }
 
-export function linkOf(body: Uint8Array): Link {
-  const attributes = attributesIn(body, 16);
-  const view = viewOf(body);
-  const info = attributesIn(attributes.get(18) ?? new Uint8Array());
-  const kind = textIn(info.get(1));
-  const data = attributesIn(kind === "vxlan" ? (info.get(2) ?? new Uint8Array()) : new Uint8Array());
+export function parseLink(body: Uint8Array): Link {
+  const attributes = parseAttributes(body, 16);
+  const view = toDataView(body);
+  const info = parseAttributes(attributes.get(18) ?? new Uint8Array());
+  const kind = decodeString(info.get(1));
+  const data = parseAttributes(kind === "vxlan" ? (info.get(2) ?? new Uint8Array()) : new Uint8Array());
   const port = data.get(15);
   return {
-    name: textIn(attributes.get(3)),
+    name: decodeString(attributes.get(3)),
     index: view.getInt32(4, true),
-    mac: macIn(attributes.get(1)),
-    mtu: number32In(attributes.get(4)) ?? 0,
+    mac: decodeMac(attributes.get(1)),
+    mtu: decodeUint32(attributes.get(4)) ?? 0,
     isUp: (view.getUint32(8, true) & 1) === 1,
     hasCarrier: (view.getUint32(8, true) & 0x10000) !== 0,
-    master: number32In(attributes.get(10)),
+    master: decodeUint32(attributes.get(10)),
     kind,
-    peer: number32In(attributes.get(5)),
+    peer: decodeUint32(attributes.get(5)),
     ...(kind === "vxlan" && {
       vxlan: {
-        vni: number32In(data.get(1)) ?? 0,
-        local: addressIn(data.get(4) ?? data.get(17)) ?? "",
-        port: port === undefined ? 0 : viewOf(port).getUint16(0),
+        vni: decodeUint32(data.get(1)) ?? 0,
+        local: decodeAddress(data.get(4) ?? data.get(17)) ?? "",
+        port: port === undefined ? 0 : toDataView(port).getUint16(0),
       },
     }),
   };
 }
 
-export function routeOf(body: Uint8Array): RouteRow {
-  const attributes = attributesIn(body, 12);
+export function parseRoute(body: Uint8Array): RouteRow {
+  const attributes = parseAttributes(body, 12);
   const prefix = body[1] ?? 0;
   return {
-    to: prefix === 0 ? "default" : `${addressIn(attributes.get(1)) ?? "0.0.0.0"}/${prefix}`,
+    to: prefix === 0 ? "default" : `${decodeAddress(attributes.get(1)) ?? "0.0.0.0"}/${prefix}`,
     isBlackhole: body[7] === 6,
-    table: number32In(attributes.get(15)) ?? body[4] ?? 0,
-    link: number32In(attributes.get(4)),
-    via: addressIn(attributes.get(5)),
+    table: decodeUint32(attributes.get(15)) ?? body[4] ?? 0,
+    link: decodeUint32(attributes.get(4)),
+    via: decodeAddress(attributes.get(5)),
   };
 }
 
-export function ruleOf(body: Uint8Array): RuleRow {
-  const attributes = attributesIn(body, 12);
+export function parseRule(body: Uint8Array): RuleRow {
+  const attributes = parseAttributes(body, 12);
   return {
-    priority: number32In(attributes.get(6)) ?? 0,
-    mask: number32In(attributes.get(16)),
-    table: number32In(attributes.get(15)) ?? 0,
+    priority: decodeUint32(attributes.get(6)) ?? 0,
+    mask: decodeUint32(attributes.get(16)),
+    table: decodeUint32(attributes.get(15)) ?? 0,
   };
 }
 
-export function neighbourOf(body: Uint8Array): NeighbourRow {
-  const attributes = attributesIn(body, 12);
-  const view = viewOf(body);
+export function parseNeighbour(body: Uint8Array): NeighbourRow {
+  const attributes = parseAttributes(body, 12);
+  const view = toDataView(body);
   const state = view.getUint16(8, true);
   return {
     link: view.getInt32(4, true),
-    mac: macIn(attributes.get(2)),
-    address: addressIn(attributes.get(1)),
+    mac: decodeMac(attributes.get(2)),
+    address: decodeAddress(attributes.get(1)),
     isPermanent: (state & 0x80) !== 0,
     isStatic: (state & 0x40) !== 0,
     isOfMaster: attributes.has(9),
   };
 }
 
-function macIn(bytes: Uint8Array = new Uint8Array()): string {
+function decodeMac(bytes: Uint8Array = new Uint8Array()): string {
   return Array.from(bytes, (part) => part.toString(16).padStart(2, "0")).join(":");
 }

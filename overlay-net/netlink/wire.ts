@@ -17,8 +17,8 @@ export interface Header {
 }
 
 /** Encodes a message: the header, the type-specific struct, and the attributes. */
-export function messageOf(header: Header, start: Uint8Array, attributes: readonly Attribute[]): Uint8Array {
-  const body = concatenated([start, ...attributes.map(attributeOf)]);
+export function encodeMessage(header: Header, start: Uint8Array, attributes: readonly Attribute[]): Uint8Array {
+  const body = concatBytes([start, ...attributes.map(encodeAttribute)]);
   const bytes = new Uint8Array(headerLength + body.length);
   const view = new DataView(bytes.buffer);
   view.setUint32(0, bytes.length, true);
@@ -29,10 +29,10 @@ export function messageOf(header: Header, start: Uint8Array, attributes: readonl
   return bytes;
 }
 
-function attributeOf([type, value]: Attribute): Uint8Array {
+function encodeAttribute([type, value]: Attribute): Uint8Array {
   const isNested = !(value instanceof Uint8Array);
-  const content = isNested ? concatenated(value.map(attributeOf)) : value;
-  const bytes = new Uint8Array(aligned(attributeLength + content.length));
+  const content = isNested ? concatBytes(value.map(encodeAttribute)) : value;
+  const bytes = new Uint8Array(align4(attributeLength + content.length));
   const view = new DataView(bytes.buffer);
   view.setUint16(0, attributeLength + content.length, true);
   view.setUint16(2, isNested ? type | nested : type, true);
@@ -47,9 +47,9 @@ export interface Message extends Header {
 }
 
 /** Splits a packet from the kernel into messages. */
-export function messagesIn(packet: Uint8Array): readonly Message[] {
+export function parseMessages(packet: Uint8Array): readonly Message[] {
   const messages: Message[] = [];
-  const view = viewOf(packet);
+  const view = toDataView(packet);
   for (let at = 0; at + headerLength <= packet.length; ) {
     const length = view.getUint32(at, true);
     if (length < headerLength || at + length > packet.length) break;
@@ -60,36 +60,36 @@ export function messagesIn(packet: Uint8Array): readonly Message[] {
       port: view.getUint32(at + 12, true),
       body: packet.subarray(at + headerLength, at + length),
     });
-    at += aligned(length);
+    at += align4(length);
   }
   return messages;
 }
 
 /** Parses the attributes that follow a struct of `start` bytes, keyed by type. */
-export function attributesIn(bytes: Uint8Array, start = 0): ReadonlyMap<number, Uint8Array> {
+export function parseAttributes(bytes: Uint8Array, start = 0): ReadonlyMap<number, Uint8Array> {
   const found = new Map<number, Uint8Array>();
-  const view = viewOf(bytes);
+  const view = toDataView(bytes);
   for (let at = start; at + attributeLength <= bytes.length; ) {
     const length = view.getUint16(at, true);
     if (length < attributeLength || at + length > bytes.length) break;
     found.set(view.getUint16(at + 2, true) & 0x3fff, bytes.subarray(at + attributeLength, at + length));
-    at += aligned(length);
+    at += align4(length);
   }
   return found;
 }
 
 /** Parses an error message: the negative errno (0 for success) and the kernel's explanation, if any. */
-export function errorIn({ flags, body }: Message): { readonly number: number; readonly text: string } {
-  const number = viewOf(body).getInt32(0, true);
-  if ((flags & explained) === 0) return { number, text: "" };
-  const request = viewOf(body).getUint32(4, true);
-  const start = 4 + ((flags & capped) === 0 ? aligned(request) : headerLength);
-  return { number, text: textIn(attributesIn(body, start).get(1)) };
+export function parseError({ flags, body }: Message): { readonly number: number; readonly text: string } {
+  const number = toDataView(body).getInt32(0, true);
+  if ((flags & extendedAckFlag) === 0) return { number, text: "" };
+  const request = toDataView(body).getUint32(4, true);
+  const start = 4 + ((flags & cappedFlag) === 0 ? align4(request) : headerLength);
+  return { number, text: decodeString(parseAttributes(body, start).get(1)) };
 }
 
-const [capped, explained] = [0x100, 0x200];
+const [cappedFlag, extendedAckFlag] = [0x100, 0x200];
 
-export function viewOf(bytes: Uint8Array): DataView {
+export function toDataView(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
@@ -102,26 +102,26 @@ export function bigEndian16(value: number): Uint8Array {
   return Uint8Array.of(value >>> 8, value & 255);
 }
 
-export function word32(value: number): Uint8Array {
+export function encodeUint32(value: number): Uint8Array {
   const bytes = new Uint8Array(4);
-  viewOf(bytes).setUint32(0, value, true);
+  toDataView(bytes).setUint32(0, value, true);
   return bytes;
 }
 
 /** Encodes a NUL-terminated string. */
-export function text(value: string): Uint8Array {
+export function encodeString(value: string): Uint8Array {
   return new TextEncoder().encode(`${value}\0`);
 }
 
-export function textIn(bytes: Uint8Array | undefined): string {
+export function decodeString(bytes: Uint8Array | undefined): string {
   return new TextDecoder().decode(bytes).replace(/\0.*$/s, "");
 }
 
-export function number32In(bytes: Uint8Array | undefined): number | undefined {
-  return bytes === undefined || bytes.length < 4 ? undefined : viewOf(bytes).getUint32(0, true);
+export function decodeUint32(bytes: Uint8Array | undefined): number | undefined {
+  return bytes === undefined || bytes.length < 4 ? undefined : toDataView(bytes).getUint32(0, true);
 }
 
-export function concatenated(parts: readonly Uint8Array[]): Uint8Array {
+export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   const bytes = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
   let at = 0;
   for (const part of parts) {
@@ -131,6 +131,6 @@ export function concatenated(parts: readonly Uint8Array[]): Uint8Array {
   return bytes;
 }
 
-function aligned(length: number): number {
+function align4(length: number): number {
   return (length + 3) & ~3;
 }

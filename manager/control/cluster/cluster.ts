@@ -4,7 +4,7 @@ import type { Command, CommandResult, SeedCommand } from "../../../model/cluster
 import { newMeta } from "../../../model/cluster/meta.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
 import { chooseMeshPool } from "../../../overlay-net/slice.ts";
-import { allocateSubnet, gatewayOf, type SubnetRequest } from "../../../overlay-net/subnet.ts";
+import { allocateSubnet, chooseGateway, type SubnetRequest } from "../../../overlay-net/subnet.ts";
 import { ingressVni } from "../../../overlay-net/vni.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, getCluster, requireInSequence } from "../check.ts";
@@ -75,7 +75,7 @@ function seedIngress(draft: Draft, context: Context, request: SubnetRequest): vo
     kind: "ingress",
     vni: ingressVni,
     subnet,
-    gateway: gatewayOf(subnet),
+    gateway: chooseGateway(subnet),
     nextHost: 2,
   });
 }

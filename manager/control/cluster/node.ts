@@ -9,7 +9,7 @@ import { newMeta } from "../../../model/cluster/meta.ts";
 import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
 import { markOrphaned } from "../../../model/task/orphaned-task.ts";
 import { compareStates } from "../../../model/task/task.ts";
-import { allocateSlice, blockOf, blocksInUse, foreignBlocks } from "../../../overlay-net/slice.ts";
+import { allocateNodeIndex, findConflictingBlocks, getBlocksInUse, getMeshBlock } from "../../../overlay-net/slice.ts";
 import type { Draft } from "../../store/draft.ts";
 import { EntrySize } from "../../store/entry-size.ts";
 import {
@@ -124,7 +124,7 @@ export function setRole(draft: Draft, command: Command & { kind: "setRole" }): C
  * network.
  */
 function rejectMeshOverlap(draft: Draft, networks: readonly string[]): void {
-  const blocks = blocksInUse(getCluster(draft).meshPool, (block) => draft.has("node", "block", `${block}`));
+  const blocks = getBlocksInUse(getCluster(draft).meshPool, (block) => draft.has("node", "block", `${block}`));
   for (const network of networks) {
     const block = blocks.find((one) => overlaps(parseSubnet(one), parseSubnet(network)));
     if (block === undefined) continue;
@@ -154,10 +154,10 @@ function allocateFreeNodeIndex(draft: Draft): number {
   const isForeign = (block: number): boolean => {
     // If nodes already use this block, it was free when they joined, and later networks avoid it.
     if (block === 0 || draft.has("node", "block", `${block}`)) return false;
-    foreign ??= foreignBlocks(getCluster(draft).meshPool, [...listSubnets(draft), ...listHostNetworks(draft)]);
+    foreign ??= findConflictingBlocks(getCluster(draft).meshPool, [...listSubnets(draft), ...listHostNetworks(draft)]);
     return foreign.has(block);
   };
-  return allocateSlice((slice) => draft.has("node", "slice", `${slice}`) || isForeign(blockOf(slice)));
+  return allocateNodeIndex((slice) => draft.has("node", "slice", `${slice}`) || isForeign(getMeshBlock(slice)));
 }
 
 /** Returns the latest time at which any currently issued node certificate can expire. */

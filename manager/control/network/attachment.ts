@@ -5,8 +5,8 @@ import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { containerLabel } from "../../../model/labels/attachment.ts";
 import { findUnmetRequirements, getNetworkRequirements } from "../../../model/network/requirements.ts";
 import type { NetworkAttachmentConfig } from "../../../model/service/spec.ts";
-import { addressForIpv6, poolAt, reservedAddresses } from "../../../overlay-net/network-address.ts";
-import { hostIn } from "../../../overlay-net/subnet.ts";
+import { findPool, getReservedAddresses, resolveRequestedIpv6 } from "../../../overlay-net/network-address.ts";
+import { requireHostAddress } from "../../../overlay-net/subnet.ts";
 import type { Draft } from "../../store/draft.ts";
 import { addressKey } from "../../store/index.ts";
 import { isAddressTaken } from "../../store/reads.ts";
@@ -91,7 +91,7 @@ function toIpv4Request(draft: Draft, { IPv6Address, ...requested }: NetworkAttac
   if (IPv6Address === undefined) return requested;
   return {
     ...requested,
-    Address: addressForIpv6(resolveNetwork(draft, requested.Target), IPv6Address, requested.Address),
+    Address: resolveRequestedIpv6(resolveNetwork(draft, requested.Target), IPv6Address, requested.Address),
   };
 }
 
@@ -109,14 +109,14 @@ function validateAttachment(
   if (!Attachable) throw new SkeinError("FORBIDDEN", { reason: `network ${Name} not manually attachable` });
   if (address === undefined) return requested;
   if (network.subnet === "") throw invalid(`--ip: network ${Name} was not created with --subnet`);
-  const { subnet, gateway } = poolAt(network, address);
-  hostIn(subnet, address, "--ip");
+  const { subnet, gateway } = findPool(network, address);
+  requireHostAddress(subnet, address, "--ip");
   const [holder] = draft.find("task", "address", addressKey(network.id, address));
   // docker compose creates the new container before it stops the old container, so the new container gets the address
   // only when it starts.
   if (holder?.spec.Runtime === "attachment" && phase === "stopped") return withAnyAddress;
   if (holder !== undefined && isReleasable(draft, holder)) releaseContainer(draft, holder);
-  if (![gateway, ...reservedAddresses(network)].includes(address) && !isAddressTaken(draft, network.id, address))
+  if (![gateway, ...getReservedAddresses(network)].includes(address) && !isAddressTaken(draft, network.id, address))
     return requested;
   throw new SkeinError("CONFLICT", { reason: `address ${address} of network ${Name} is already in use` });
 }

@@ -6,7 +6,7 @@ import { getVni, type NodeEncryption } from "../../../model/network/encryption.t
 import type { Network } from "../../../model/network/network.ts";
 import { parseDescription } from "../../../model/parse/node-message.ts";
 import { isDesiredAlive } from "../../../model/task/task.ts";
-import { word } from "../../../overlay-net/script.ts";
+import { token } from "../../../overlay-net/script.ts";
 import { Assigner } from "../../assign/assigner.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
 import { joining, World } from "../../plan/scenario/world.ts";
@@ -72,7 +72,7 @@ test("gives an encrypted network its own VNI, stored in a form that older versio
   const harness = swarm();
   const [secret, plain] = [harness.network("secret"), harness.network("plain", {})];
   expect([getVni(secret), getVni(plain)]).toEqual([4097, 4098]);
-  expect(() => word.vni(secret.vni)).toThrow("is not a VXLAN identifier");
+  expect(() => token.vni(secret.vni)).toThrow("is not a VXLAN identifier");
 });
 
 test("an encrypted ingress network encrypts only the routing mesh", () => {

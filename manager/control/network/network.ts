@@ -12,8 +12,8 @@ import { isSame } from "../../../model/service/spec-equality.ts";
 import { isStoppedContainer } from "../../../model/task/standalone.ts";
 import { compareStates, isDesiredAlive, type Task } from "../../../model/task/task.ts";
 import { mtuOption } from "../../../overlay-net/container-networking.ts";
-import { blocksInUse } from "../../../overlay-net/slice.ts";
-import { allocateSubnet, gatewayOf } from "../../../overlay-net/subnet.ts";
+import { getBlocksInUse } from "../../../overlay-net/slice.ts";
+import { allocateSubnet, chooseGateway } from "../../../overlay-net/subnet.ts";
 import { allocateVni, ingressVni, meshVni } from "../../../overlay-net/vni.ts";
 import type { Draft } from "../../store/draft.ts";
 import { nameKey } from "../../store/index.ts";
@@ -163,7 +163,7 @@ function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): 
     };
   }
   const { meshPool, subnetSize: size } = getCluster(draft);
-  const mesh = blocksInUse(meshPool, (block) => draft.has("node", "block", `${block}`));
+  const mesh = getBlocksInUse(meshPool, (block) => draft.has("node", "block", `${block}`));
   const subnet = allocateSubnet({
     pools: [],
     size,
@@ -172,7 +172,7 @@ function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): 
   });
   if (spec.Driver === "bridge") rejectHostNetworkOverlap(draft, subnet);
   rejectRangeOutsideSubnet(subnet, IPRange);
-  draft.put("network", { ...row, subnet, gateway: gatewayOf(subnet, Gateway) });
+  draft.put("network", { ...row, subnet, gateway: chooseGateway(subnet, Gateway) });
   const warning = `without --ip-range, tasks may get addresses in ${subnet} that other hosts already use`;
   return { id: row.id, warnings: hasParentInterface && IPRange === "" ? [warning] : [] };
 }

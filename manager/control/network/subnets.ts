@@ -12,8 +12,8 @@ import {
 import type { Network, NetworkSpec } from "../../../model/network/network.ts";
 import { getHostname, getHostSubnets } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
-import { blocksInUse } from "../../../overlay-net/slice.ts";
-import { allocateSubnet, gatewayOf } from "../../../overlay-net/subnet.ts";
+import { getBlocksInUse } from "../../../overlay-net/slice.ts";
+import { allocateSubnet, chooseGateway } from "../../../overlay-net/subnet.ts";
 import { allocateIpv6Pool } from "../../../overlay-net/subnet6.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getCluster, getNetworkSubnets, listActiveNetworks, listHostNetworks, precondition } from "../check.ts";
@@ -60,7 +60,7 @@ function allocateIpv4Pool(draft: Draft, config: NetworkSpec["IPAM"]["Config"][nu
     pools: cluster.defaultAddressPool,
     size: cluster.subnetSize,
     taken: [
-      ...blocksInUse(cluster.meshPool, hasNodes),
+      ...getBlocksInUse(cluster.meshPool, hasNodes),
       ...getNetworkSubnets(listCompetingNetworks(draft, config.Subnet)),
       ...before.map((pool) => pool.subnet),
     ],
@@ -68,7 +68,7 @@ function allocateIpv4Pool(draft: Draft, config: NetworkSpec["IPAM"]["Config"][nu
     ...(config.Subnet === undefined || config.Subnet === "" ? {} : { requested: config.Subnet }),
   });
   if (subnet === config.Subnet) rejectHostNetworkOverlap(draft, subnet);
-  const gateway = gatewayOf(subnet, config.Gateway);
+  const gateway = chooseGateway(subnet, config.Gateway);
   rejectRangeOutsideSubnet(subnet, config.IPRange ?? "");
   return { subnet, gateway };
 }

@@ -1,5 +1,5 @@
 import { isTerminal, type Task } from "../../../model/task/task.ts";
-import { freeGatewayHost, sliceGateway } from "../../../overlay-net/slice.ts";
+import { findFreeMeshHost, getNodeGateway } from "../../../overlay-net/slice.ts";
 
 /** Tracks the mesh addresses of one node's tasks by their last byte. */
 export class MeshAddresses {
@@ -36,8 +36,8 @@ export class MeshAddresses {
     // task is deleted.
     const start = 2 + (sumOf(taskId) % 253);
     const host =
-      freeGatewayHost((candidate) => this.#counts[2 * candidate + 1] !== 0, start) ??
-      freeGatewayHost((candidate) => this.#counts[2 * candidate] !== 0, start);
+      findFreeMeshHost((candidate) => this.#counts[2 * candidate + 1] !== 0, start) ??
+      findFreeMeshHost((candidate) => this.#counts[2 * candidate] !== 0, start);
     if (host === undefined) return undefined;
     const address = `${this.#netOf(meshPool, slice)}${host}`;
     this.#found = { address, host };
@@ -46,7 +46,7 @@ export class MeshAddresses {
 
   #netOf(meshPool: string, slice: number): string {
     if (this.#net.meshPool !== meshPool || this.#net.slice !== slice) {
-      this.#net = { meshPool, slice, text: sliceGateway(meshPool, slice).replace(/[^.]*$/, "") };
+      this.#net = { meshPool, slice, text: getNodeGateway(meshPool, slice).replace(/[^.]*$/, "") };
     }
     return this.#net.text;
   }

@@ -6,7 +6,7 @@ import type { Network } from "../../../model/network/network.ts";
 import type { Service, VirtualIp } from "../../../model/service/service.ts";
 import type { PortConfig } from "../../../model/service/spec.ts";
 import { isTerminal, type NetworkAttachment, type Task } from "../../../model/task/task.ts";
-import { ipv6AddressOf, nextAddress, poolAt } from "../../../overlay-net/network-address.ts";
+import { allocateNextAddress, findPool, getIpv6AddressField } from "../../../overlay-net/network-address.ts";
 import { allocatePort } from "../../../overlay-net/published-port.ts";
 import type { Draft } from "../../store/draft.ts";
 import { networksOf, portKey } from "../../store/index.ts";
@@ -61,7 +61,7 @@ function allocateAttachments(
     attachments.push({
       networkId: network.id,
       address,
-      ...ipv6AddressOf(network, address),
+      ...getIpv6AddressField(network, address),
       aliases: Aliases,
       ...driver,
     });
@@ -128,7 +128,7 @@ function allocateVirtualIps(draft: Draft, service: Service): readonly VirtualIp[
     const free = kept === undefined ? freeAddress(draft, network) : undefined;
     if (free !== undefined) take(draft, free);
     const address = kept?.address ?? free?.address;
-    return address === undefined ? [] : [{ networkId: network.id, address, ...ipv6AddressOf(network, address) }];
+    return address === undefined ? [] : [{ networkId: network.id, address, ...getIpv6AddressField(network, address) }];
   });
 }
 
@@ -147,7 +147,7 @@ function freeAddress(draft: Draft, given: Network, wanted?: string, forTask?: Ta
   const network = draft.network(given.id) ?? given;
   if (wanted !== undefined)
     return isAddressTaken(draft, network.id, wanted) ? undefined : { network, ...placed(network, wanted) };
-  const allocated = nextAddress(network, (address) => isAddressTaken(draft, network.id, address));
+  const allocated = allocateNextAddress(network, (address) => isAddressTaken(draft, network.id, address));
   if (allocated !== undefined) return { network, ...allocated };
   return releaseAddress(draft, network.id, forTask) ? freeAddress(draft, network, wanted, forTask) : undefined;
 }
@@ -168,7 +168,7 @@ function lostAddress(draft: Draft, { serviceId, slot }: Task, network: Network):
 }
 
 function placed(network: Network, address: string): Pick<FreeAddress, "address" | "nextHost"> {
-  return { address: `${address}/${parseSubnet(poolAt(network, address).subnet).prefix}`, nextHost: network.nextHost };
+  return { address: `${address}/${parseSubnet(findPool(network, address).subnet).prefix}`, nextHost: network.nextHost };
 }
 
 /** Advances the search position past this address. The task or service row records that the address is taken. */

@@ -2,12 +2,12 @@ import { isIpv4 } from "../../../base/ip/address.ts";
 import type { Destination } from "../../../model/network/doctor.ts";
 import type { PeerItem, SelfItem } from "../../../model/task/assignment.ts";
 import { linkNames } from "../../link-name.ts";
-import { unusedAddress } from "../../reachability.ts";
-import { joined, script, word } from "../../script.ts";
-import { sliceGateway } from "../../slice.ts";
+import { getProbeAddress } from "../../reachability.ts";
+import { joinScripts, script, token } from "../../script.ts";
+import { getNodeGateway } from "../../slice.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
 import { createProcessTable } from "../process-table.ts";
-import { testEndpointOf } from "./test-endpoint.ts";
+import { getTestEndpoint } from "./test-endpoint.ts";
 
 /*
  * A client's request to a published port is DNATed by one node and reaches the task's node with a source address
@@ -17,8 +17,8 @@ import { testEndpointOf } from "./test-endpoint.ts";
  */
 
 /** Returns the destination that is DNATed to the peer's test endpoint. */
-export function publishedEndpointOf(meshPool: string, slice: number): Destination {
-  return { ...testEndpointOf(meshPool, slice), host: unusedAddress(meshPool, slice) };
+export function getPublishedEndpoint(meshPool: string, slice: number): Destination {
+  return { ...getTestEndpoint(meshPool, slice), host: getProbeAddress(meshPool, slice) };
 }
 
 /** Publishes the peers' test endpoints to this node's test endpoint, until `cleanup` is disposed. */
@@ -28,20 +28,20 @@ export async function publishTestEndpoints(
   cleanup: AsyncDisposableStack,
 ): Promise<void> {
   if (peers.length === 0) return;
-  const endpointOf = (index: number) => word.address(testEndpointOf(meshPool, index).host);
-  const [client, mesh] = [endpointOf(slice), script`"${linkNames.mesh}"`];
+  const endpointToken = (index: number) => token.address(getTestEndpoint(meshPool, index).host);
+  const [client, mesh] = [endpointToken(slice), script`"${linkNames.mesh}"`];
   const targets = peers.map(
-    (peer) => script`${word.address(unusedAddress(meshPool, peer.slice))} : ${endpointOf(peer.slice)}`,
+    (peer) => script`${token.address(getProbeAddress(meshPool, peer.slice))} : ${endpointToken(peer.slice)}`,
   );
-  const endpoints = joined(
-    peers.map((peer) => endpointOf(peer.slice)),
+  const endpoints = joinScripts(
+    peers.map((peer) => endpointToken(peer.slice)),
     ", ",
   );
   // When nodes have IPv6 addresses, IPv4 requests come from the relay, which uses the mesh address.
-  const source = word.address(isIpv4(dataPathAddress) ? dataPathAddress : sliceGateway(meshPool, slice));
+  const source = token.address(isIpv4(dataPathAddress) ? dataPathAddress : getNodeGateway(meshPool, slice));
   const stack = cleanup.adopt(new NetworkStack(), (opened) => opened.close());
   const table = await createProcessTable(stack, script`ip skein-doctor-client`, [
-    script`chain publish { type nat hook prerouting priority -110; ip saddr ${client} dnat to ip daddr map { ${joined(targets, ", ")} }; }`,
+    script`chain publish { type nat hook prerouting priority -110; ip saddr ${client} dnat to ip daddr map { ${joinScripts(targets, ", ")} }; }`,
     script`chain disguise { type nat hook postrouting priority 90; ip saddr ${client} oifname ${mesh} ct status dnat snat to ${source}; }`,
     // A reply that bypasses the mesh would not reach a real client.
     script`chain mesh_replies { type filter hook prerouting priority -300; ip saddr { ${endpoints} } iifname != ${mesh} drop; }`,

@@ -1,37 +1,37 @@
 import { randomInt } from "node:crypto";
 import type { ProbeResult } from "../../../model/network/doctor.ts";
-import type { Desired } from "../../desired.ts";
+import type { DesiredDataPlane } from "../../desired.ts";
 import type { AttachmentStore } from "../attachment-store.ts";
-import { attempt, countAddresses, reach } from "./probes.ts";
+import { checkReachable, countAddresses, runProbe } from "./probes.ts";
 
 const containersMax = 20;
-const enginesResolver = "127.0.0.11";
+const engineResolver = "127.0.0.11";
 
 /** Tests DNS resolution and virtual IP connectivity from a random sample of the node's ready tasks. */
 export async function probeContainers(
   store: AttachmentStore,
-  desired: () => Desired | undefined,
+  desired: () => DesiredDataPlane | undefined,
 ): Promise<readonly ProbeResult[]> {
-  const probed = drawn(callersOf(store, desired()), containersMax).flatMap(({ task, sandbox, services }) =>
-    drawn(services, 1).map(async ({ name, virtualIp }) => {
+  const probes = sample(findCallers(store, desired()), containersMax).flatMap(({ task, sandbox, services }) =>
+    sample(services, 1).map(async ({ name, virtualIp }) => {
       const results = await Promise.all([
-        attempt({ kind: "serviceName", subject: `in ${task}, the name ${name}` }, async () => {
-          if ((await countAddresses(name, enginesResolver, sandbox)) === 0) throw new Error("no address");
+        runProbe({ kind: "serviceName", subject: `in ${task}, the name ${name}` }, async () => {
+          if ((await countAddresses(name, engineResolver, sandbox)) === 0) throw new Error("no address");
         }),
         // Tries several connections, because one may be sent to a task that is shutting down.
-        attempt({ kind: "virtualIp", subject: `from ${task}, the virtual IP ${virtualIp} of ${name}` }, () =>
-          Promise.any([1, 2, 3].map(() => reach(virtualIp, sandbox))).catch(({ errors }: AggregateError) =>
+        runProbe({ kind: "virtualIp", subject: `from ${task}, the virtual IP ${virtualIp} of ${name}` }, () =>
+          Promise.any([1, 2, 3].map(() => checkReachable(virtualIp, sandbox))).catch(({ errors }: AggregateError) =>
             Promise.reject(errors[0]),
           ),
         ),
       ]);
-      const remains = callersOf(store, desired()).some(
-        (one) => one.sandbox === sandbox && one.services.some((service) => service.virtualIp === virtualIp),
+      const stillExists = findCallers(store, desired()).some(
+        (caller) => caller.sandbox === sandbox && caller.services.some((service) => service.virtualIp === virtualIp),
       );
-      return remains ? results : [];
+      return stillExists ? results : [];
     }),
   );
-  return (await Promise.all(probed)).flat();
+  return (await Promise.all(probes)).flat();
 }
 
 interface Caller {
@@ -40,7 +40,7 @@ interface Caller {
   readonly services: readonly { readonly name: string; readonly virtualIp: string }[];
 }
 
-function callersOf(store: AttachmentStore, desired: Desired | undefined): readonly Caller[] {
+function findCallers(store: AttachmentStore, desired: DesiredDataPlane | undefined): readonly Caller[] {
   return [...(desired?.networks.values() ?? [])].flatMap((network) => {
     const tasks = new Map(
       network.services.flatMap(({ backends }) => backends.map(({ address, names }) => [address, names[0]])),
@@ -50,13 +50,13 @@ function callersOf(store: AttachmentStore, desired: Desired | undefined): readon
     );
     return [...store.endpoints.values()].flatMap(({ network: id, address, sandbox }) => {
       const [record, task] = [store.network(id), tasks.get(address)];
-      const isHere = record?.kind === "overlay" && record.network === network.id;
-      return isHere && task !== undefined && sandbox !== undefined ? [{ task, sandbox, services }] : [];
+      const isOnNetwork = record?.kind === "overlay" && record.network === network.id;
+      return isOnNetwork && task !== undefined && sandbox !== undefined ? [{ task, sandbox, services }] : [];
     });
   });
 }
 
-function drawn<Item>(items: readonly Item[], count: number): readonly Item[] {
-  const left = [...items];
-  return items.slice(0, count).flatMap(() => left.splice(randomInt(left.length), 1));
+function sample<Item>(items: readonly Item[], count: number): readonly Item[] {
+  const remaining = [...items];
+  return items.slice(0, count).flatMap(() => remaining.splice(randomInt(remaining.length), 1));
 }

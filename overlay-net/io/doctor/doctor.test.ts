@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
-import type { Desired, DesiredNetwork } from "../../desired.ts";
-import { oversizedNetworks } from "./doctor.ts";
+import type { DesiredDataPlane, DesiredNetwork } from "../../desired.ts";
+import { findOversizedNetworks } from "./doctor.ts";
 
 const ipv6 = { addressing: { subnet: "10.0.1.0/24", gateway: "10.0.1.1" }, isRouted: true };
 
@@ -12,6 +12,6 @@ test.each<[Pick<DesiredNetwork, "mtu" | "ipv6">, number]>([
   [{ mtu: 1_300, ipv6 }, 1],
 ])("with a path MTU of 1400, reports an encrypted network with %j as oversized %i times", (own, count) => {
   const network = { id: asId<"network">("n"), name: "n", vni: 1, isEncrypted: true, remotes: [], services: [], ...own };
-  const desired = { self: {}, networks: new Map([[network.id, network]]) } as unknown as Desired; // No other fields are read.
-  expect(oversizedNetworks(desired, 1_350)).toHaveLength(count);
+  const desired = { self: {}, networks: new Map([[network.id, network]]) } as unknown as DesiredDataPlane; // No other fields are read.
+  expect(findOversizedNetworks(desired, 1_350)).toHaveLength(count);
 });

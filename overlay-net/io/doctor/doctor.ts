@@ -3,25 +3,25 @@ import type { DoctorStep, ProbeResult, ProbeStep } from "../../../model/network/
 import { isMeshEncrypted } from "../../../model/network/encryption.ts";
 import { joinHostPort } from "../../../model/network/host-port.ts";
 import type { PeerItem } from "../../../model/task/assignment.ts";
-import type { Desired } from "../../desired.ts";
-import { mtuForIpv6 } from "../../dual-stack.ts";
-import { unusedAddress } from "../../reachability.ts";
-import { sliceGateway } from "../../slice.ts";
-import { vipRules } from "../../vip-rules.ts";
-import { overlayMtu, tunnelNamespace, wireguardOverhead } from "../../wireguard.ts";
+import type { DesiredDataPlane } from "../../desired.ts";
+import { raiseMtuForIpv6 } from "../../dual-stack.ts";
+import { getProbeAddress } from "../../reachability.ts";
+import { getNodeGateway } from "../../slice.ts";
+import { buildVipRules } from "../../vip-rules.ts";
+import { getOverlayMtu, getTunnelNamespacePath, wireguardOverhead } from "../../wireguard.ts";
 import type { AttachmentStore } from "../attachment-store.ts";
 import type { NetworkStack } from "../kernel/network-stack.ts";
 import { isNamespace } from "../namespace.ts";
 import { SerialQueue } from "../serial-queue.ts";
-import { configuredNameservers, type UpstreamOptions } from "../upstream.ts";
+import { readNameservers, type UpstreamOptions } from "../upstream.ts";
 import { publishTestEndpoints } from "./client-path.ts";
 import { probeConntrackTable } from "./conntrack-probe.ts";
 import { probeContainers } from "./container-probes.ts";
 import { probeNeighbourTables } from "./neighbour-probes.ts";
-import { probeOutside } from "./outside-probes.ts";
-import { arrivalsFrom, probeMesh, probeWireguard, sendToPorts } from "./peer-probes.ts";
-import { attempt, connectTo, countAddresses } from "./probes.ts";
-import { openTestEndpoint, type TestEndpoint, testEndpointOf } from "./test-endpoint.ts";
+import { probeEgress } from "./outside-probes.ts";
+import { checkArrivals, probeMesh, probeWireguard, sendToPorts } from "./peer-probes.ts";
+import { connectTo, countAddresses, runProbe } from "./probes.ts";
+import { getTestEndpoint, openTestEndpoint, type TestEndpoint } from "./test-endpoint.ts";
 import { type RequireArrival, watchArrivals } from "./udp-ports.ts";
 
 export interface DoctorOptions extends Pick<UpstreamOptions, "isSkeinResolver"> {
@@ -29,12 +29,12 @@ export interface DoctorOptions extends Pick<UpstreamOptions, "isSkeinResolver"> 
   readonly stateDir: string;
   readonly host: NetworkStack;
   readonly store: AttachmentStore;
-  readonly desired: () => Desired | undefined;
+  readonly desired: () => DesiredDataPlane | undefined;
   readonly log: (message: string, error?: unknown) => void;
 }
 
 /** If a run does not finish within this time, the node assumes that the leader failed and cleans up. */
-const runMs = 90_000;
+const runTimeoutMs = 90_000;
 
 interface Run {
   readonly endpoint: TestEndpoint;
@@ -53,53 +53,55 @@ export class Doctor {
     this.#options = options;
   }
 
-  take(step: DoctorStep): Promise<readonly ProbeResult[]> {
+  runStep(step: DoctorStep): Promise<readonly ProbeResult[]> {
     return this.#steps.run(async () => {
       try {
-        return await this.#take(step);
+        return await this.#runStep(step);
       } catch (error) {
-        await this.#end();
+        await this.#cleanUpRun();
         throw error;
       }
     });
   }
 
   close(): Promise<void> {
-    return this.#steps.run(() => this.#end());
+    return this.#steps.run(() => this.#cleanUpRun());
   }
 
-  async #take(step: DoctorStep): Promise<readonly ProbeResult[]> {
+  async #runStep(step: DoctorStep): Promise<readonly ProbeResult[]> {
     const [desired, run] = [this.#options.desired(), this.#run];
     if (desired === undefined) throw new Error("its data plane is not set up yet");
     if (step.step === "prepare") return await this.#prepare(desired).then(() => []);
     if (run === undefined) throw new Error("its skeind restarted during the check");
     if (step.step === "probe") return await this.#probe(step, desired, run);
     const results = await Promise.all(
-      run.peers.flatMap((peer) => arrivalsFrom(desired.self, peer, run.requireArrival)),
+      run.peers.flatMap((peer) => checkArrivals(desired.self, peer, run.requireArrival)),
     );
-    await this.#end();
+    await this.#cleanUpRun();
     return results;
   }
 
-  async #prepare({ self }: Desired): Promise<void> {
-    await this.#end();
-    this.#cleanup.use(setTimeout(() => void this.close(), runMs));
+  async #prepare({ self }: DesiredDataPlane): Promise<void> {
+    await this.#cleanUpRun();
+    this.#cleanup.use(setTimeout(() => void this.close(), runTimeoutMs));
     const endpoint = await openTestEndpoint(this.#options, self, this.#cleanup);
     this.#run = { endpoint, requireArrival: await watchArrivals(self.dataPathAddress, this.#cleanup), peers: [] };
   }
 
-  async #probe(step: ProbeStep, desired: Desired, run: Run): Promise<readonly ProbeResult[]> {
+  async #probe(step: ProbeStep, desired: DesiredDataPlane, run: Run): Promise<readonly ProbeResult[]> {
     const { nodes, managers, egress, neighbourTables, conntrackTable } = step;
     const { stateDir, store, isSkeinResolver, resolvConf = "/etc/resolv.conf" } = this.#options;
     const [{ self }, { namespace, mtu }] = [desired, run.endpoint];
-    const wireguard = [tunnelNamespace(`${stateDir}/wireguard`)].find(isNamespace);
+    const wireguard = [getTunnelNamespacePath(`${stateDir}/wireguard`)].find(isNamespace);
     run.peers = desired.peers.filter(({ nodeId }) => nodes.includes(nodeId));
     await publishTestEndpoints(self, run.peers, this.#cleanup);
     const results = await Promise.all([
       ...managers
         .filter(({ id }) => id !== self.nodeId)
-        .map((one) =>
-          attempt({ kind: "manager", peer: one.id, subject: joinHostPort(one.host, one.port) }, () => connectTo(one)),
+        .map((manager) =>
+          runProbe({ kind: "manager", peer: manager.id, subject: joinHostPort(manager.host, manager.port) }, () =>
+            connectTo(manager),
+          ),
         ),
       ...run.peers.flatMap((peer) => [
         ...sendToPorts(self, peer),
@@ -109,8 +111,8 @@ export class Doctor {
       ...probeEndpoint(desired, run.endpoint),
       probeContainers(store, this.#options.desired),
       neighbourTables === true ? probeNeighbourTables() : [],
-      probeOutside(
-        configuredNameservers({ resolvConf, isSkeinResolver }).servers,
+      probeEgress(
+        readNameservers({ resolvConf, isSkeinResolver }).servers,
         egress,
         namespace,
         familyOf(self.dataPathAddress),
@@ -119,11 +121,11 @@ export class Doctor {
     return [
       ...results.flat(),
       ...(conntrackTable === true ? [probeConntrackTable()] : []),
-      ...oversizedNetworks(desired, mtu),
+      ...findOversizedNetworks(desired, mtu),
     ];
   }
 
-  async #end(): Promise<void> {
+  async #cleanUpRun(): Promise<void> {
     const cleanup = this.#cleanup;
     [this.#run, this.#cleanup] = [undefined, new AsyncDisposableStack()];
     await cleanup
@@ -134,32 +136,32 @@ export class Doctor {
 
 /** Tests DNS and virtual IPs as far as possible without a running task. */
 function probeEndpoint(
-  { self: { meshPool, slice } }: Desired,
+  { self: { meshPool, slice } }: DesiredDataPlane,
   { namespace, stack }: TestEndpoint,
 ): readonly Promise<ProbeResult>[] {
-  const [resolver, virtualIp] = [sliceGateway(meshPool, slice), unusedAddress(meshPool, slice)];
-  const { host, port } = testEndpointOf(meshPool, slice);
+  const [resolver, virtualIp] = [getNodeGateway(meshPool, slice), getProbeAddress(meshPool, slice)];
+  const { host, port } = getTestEndpoint(meshPool, slice);
   return [
-    attempt({ kind: "resolver", subject: resolver }, () => countAddresses("", resolver, namespace)),
-    attempt({ kind: "translation", subject: virtualIp }, async () => {
-      await stack.nft(vipRules([{ address: virtualIp, backends: [{ address: host }] }], true));
+    runProbe({ kind: "resolver", subject: resolver }, () => countAddresses("", resolver, namespace)),
+    runProbe({ kind: "translation", subject: virtualIp }, async () => {
+      await stack.nft(buildVipRules([{ address: virtualIp, backends: [{ address: host }] }], true));
       await connectTo({ host: virtualIp, port }, namespace);
     }),
   ];
 }
 
-export function oversizedNetworks({ self, networks }: Desired, meshMtu: number): readonly ProbeResult[] {
-  const plainMtu = meshMtu + (isMeshEncrypted(self) ? wireguardOverhead : 0);
+export function findOversizedNetworks({ self, networks }: DesiredDataPlane, meshMtu: number): readonly ProbeResult[] {
+  const unencryptedMtu = meshMtu + (isMeshEncrypted(self) ? wireguardOverhead : 0);
   return [...networks.values()].flatMap((network) => {
     const { name, mtu, isEncrypted } = network;
-    const most = overlayMtu(plainMtu, isEncrypted);
+    const maxMtu = getOverlayMtu(unencryptedMtu, isEncrypted);
     // A dual-stack network always has at least the IPv6 minimum MTU, regardless of the option.
-    return mtu > mtuForIpv6(network, most)
+    return mtu > raiseMtuForIpv6(network, maxMtu)
       ? [
           {
             kind: "networkMtu",
             subject: name,
-            failure: `an MTU of ${mtu}, but the path between nodes allows only ${most}`,
+            failure: `an MTU of ${mtu}, but the path between nodes allows only ${maxMtu}`,
           },
         ]
       : [];

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { kernelHasIpv6 } from "../forward6.ts";
-import { probeOutside } from "./outside-probes.ts";
+import { probeEgress } from "./outside-probes.ts";
 
 vi.mock("node:dns/promises", () => ({
   lookup: async (_: string, family: number) => ({ address: family === 4 ? "127.0.0.1" : "::1" }),
@@ -21,7 +21,7 @@ describe.runIf(kernelHasIpv6())("egress target that is reachable only over IPv6"
     ["127.0.0.1", 6, "hostEgress"],
   ] as const)("probing %s from an IPv%i node yields a result of kind %s", async (host, family, kind) => {
     const { port } = server.address() as AddressInfo; // A TCP server's address is always an AddressInfo.
-    expect(await probeOutside([], { host, port }, "/no/namespace", family)).toEqual([
+    expect(await probeEgress([], { host, port }, "/no/namespace", family)).toEqual([
       { kind, subject: expect.stringContaining(`:${port}`), failure: expect.any(String) },
     ]);
   });

@@ -1,38 +1,38 @@
 import { type Destination, type ProbeResult, probeFailures } from "../../../model/network/doctor.ts";
 import { getEncryption } from "../../../model/network/encryption.ts";
 import type { PeerItem, SelfItem } from "../../../model/task/assignment.ts";
-import { tunnelAddress, type VxlanSender, vxlanSource } from "../../wireguard.ts";
-import { publishedEndpointOf } from "./client-path.ts";
-import { attempt, connectTo, exchange, reach } from "./probes.ts";
-import { type TestEndpoint, testEndpointOf } from "./test-endpoint.ts";
+import { getTunnelAddress, getVxlanSource, type VxlanSender } from "../../wireguard.ts";
+import { getPublishedEndpoint } from "./client-path.ts";
+import { checkReachable, connectTo, exchange, runProbe } from "./probes.ts";
+import { getTestEndpoint, type TestEndpoint } from "./test-endpoint.ts";
 import { type RequireArrival, sendMarked } from "./udp-ports.ts";
 
 /** The combined size of the IPv4 and UDP headers. */
 const headerBytes = 28;
 
 export function sendToPorts(self: VxlanSender, { nodeId, dataPathAddress }: PeerItem): readonly Promise<ProbeResult>[] {
-  return portsOf(self).map(([use, port]) =>
-    attempt({ kind: `send${use}`, peer: nodeId, subject: `${port}` }, () =>
-      sendMarked(vxlanSource(self, false), { host: dataPathAddress, port }),
+  return getProbePorts(self).map(([purpose, port]) =>
+    runProbe({ kind: `send${purpose}`, peer: nodeId, subject: `${port}` }, () =>
+      sendMarked(getVxlanSource(self, false), { host: dataPathAddress, port }),
     ),
   );
 }
 
-export function arrivalsFrom(
+export function checkArrivals(
   self: SelfItem,
   peer: PeerItem,
   requireArrival: RequireArrival,
 ): readonly Promise<ProbeResult>[] {
-  return portsOf(self).map(([use, port]) => {
-    const from = (use === "Encrypted" && peer.wireguard?.translatedTo) || peer.dataPathAddress;
+  return getProbePorts(self).map(([purpose, port]) => {
+    const from = (purpose === "Encrypted" && peer.wireguard?.translatedTo) || peer.dataPathAddress;
     const sources = [from, ...(peer.sourceAddresses ?? [])];
-    return attempt({ kind: `receive${use}`, peer: peer.nodeId, subject: `${port}` }, () =>
+    return runProbe({ kind: `receive${purpose}`, peer: peer.nodeId, subject: `${port}` }, () =>
       requireArrival(sources, port),
     );
   });
 }
 
-function portsOf(self: SelfItem): readonly (readonly ["Data" | "Encrypted", number])[] {
+function getProbePorts(self: SelfItem): readonly (readonly ["Data" | "Encrypted", number])[] {
   const port = getEncryption(self)?.port;
   return [["Data", self.dataPathPort], ...(port === undefined ? [] : [["Encrypted", port] as const])];
 }
@@ -46,8 +46,8 @@ export async function probeWireguard(
   const port = getEncryption(self)?.port;
   if (port === undefined || namespace === undefined || peer.wireguard === undefined) return [];
   return [
-    await attempt({ kind: "wireguard", peer: peer.nodeId, subject: `${port}` }, () =>
-      reach(tunnelAddress(peer.slice), namespace),
+    await runProbe({ kind: "wireguard", peer: peer.nodeId, subject: `${port}` }, () =>
+      checkReachable(getTunnelAddress(peer.slice), namespace),
     ),
   ];
 }
@@ -60,19 +60,19 @@ export async function probeMesh(
   { nodeId: peer, slice }: PeerItem,
   { mtu, namespace }: Pick<TestEndpoint, "mtu" | "namespace">,
 ): Promise<readonly ProbeResult[]> {
-  const endpoint = testEndpointOf(meshPool, slice);
-  const published = publishedEndpointOf(meshPool, slice);
+  const endpoint = getTestEndpoint(meshPool, slice);
+  const published = getPublishedEndpoint(meshPool, slice);
   const connectBoth = (to: Destination, from?: string): Promise<unknown> =>
     Promise.all([connectTo(to, from), exchange(Buffer.alloc(1), { ...to, namespace: from })]);
   const probe = { kind: "mesh", peer, subject: endpoint.host } as const;
   const [direct, forwarded] = await Promise.all([
-    attempt(probe, () => connectBoth(endpoint)),
-    attempt(probe, () => connectBoth(published, namespace)),
+    runProbe(probe, () => connectBoth(endpoint)),
+    runProbe(probe, () => connectBoth(published, namespace)),
   ]);
   const isClientsOnly = direct.failure === undefined && forwarded.failure !== undefined;
   const mesh = isClientsOnly ? { ...probe, failure: probeFailures.clientsOnly } : direct;
   if (mesh.failure !== undefined) return [mesh];
-  return [mesh, await attempt({ kind: "fullPacket", peer, subject: `${mtu}` }, () => requireSize(endpoint, mtu))];
+  return [mesh, await runProbe({ kind: "fullPacket", peer, subject: `${mtu}` }, () => requireSize(endpoint, mtu))];
 }
 
 async function requireSize(endpoint: Destination, mtu: number): Promise<void> {

@@ -4,25 +4,28 @@ import { Socket } from "node:net";
 import { getErrorMessage } from "../../../base/error.ts";
 import { type Destination, type ProbeResult, probeFailures } from "../../../model/network/doctor.ts";
 import { headerBytes, recordTypes } from "../../dns-message.ts";
-import { boundSocket, inside } from "../kernel/foreign.ts";
+import { openBoundSocket, runInNamespace } from "../kernel/foreign.ts";
 
 /* Individual probes that send real packets, either from the host or over IPv4 from a given network namespace. */
 
 /** Long enough for the kernel to send three SYNs. */
-const patienceMs = 3_500;
+const probeTimeoutMs = 3_500;
 const datagramTries = 7;
 
 /** Runs a probe and converts any error into the result's `failure`. */
-export async function attempt(probe: Omit<ProbeResult, "failure">, work: () => Promise<unknown>): Promise<ProbeResult> {
+export async function runProbe(
+  probe: Omit<ProbeResult, "failure">,
+  work: () => Promise<unknown>,
+): Promise<ProbeResult> {
   try {
     await work();
     return probe;
   } catch (error) {
-    return { ...probe, failure: failureOf(error) };
+    return { ...probe, failure: describeFailure(error) };
   }
 }
 
-function failureOf(error: unknown): string {
+function describeFailure(error: unknown): string {
   const code = error instanceof Error && "syscall" in error && "code" in error ? String(error.code) : undefined;
   return code === "ECONNREFUSED" ? probeFailures.refused : (code ?? getErrorMessage(error).slice(0, 300));
 }
@@ -31,11 +34,13 @@ function failureOf(error: unknown): string {
 export async function connectTo({ host, port }: Destination, namespace?: string): Promise<void> {
   // The socket must not be read before it is connected.
   const socket = new Socket(
-    namespace === undefined ? {} : { fd: inside(namespace, () => boundSocket("stream", 0)), readable: false },
+    namespace === undefined
+      ? {}
+      : { fd: runInNamespace(namespace, () => openBoundSocket("stream", 0)), readable: false },
   );
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   // After an event loop stall, timers fire before pending I/O, so give the response a chance to be read.
-  const timer = setTimeout(() => setImmediate(reject, new Error(probeFailures.silent)), patienceMs);
+  const timer = setTimeout(() => setImmediate(reject, new Error(probeFailures.silent)), probeTimeoutMs);
   try {
     socket.on("error", reject).connect({ host, port }, resolve);
     await promise;
@@ -46,14 +51,14 @@ export async function connectTo({ host, port }: Destination, namespace?: string)
 }
 
 /** Resolves if a host responds at the address. Connects to the discard port so that no application is disturbed. */
-export async function reach(host: string, namespace: string): Promise<void> {
+export async function checkReachable(host: string, namespace: string): Promise<void> {
   await connectTo({ host, port: 9 }, namespace).catch((error: unknown) => {
-    if (failureOf(error) !== probeFailures.refused) throw error;
+    if (describeFailure(error) !== probeFailures.refused) throw error;
   });
 }
 
-export function datagramsIn(namespace: string, port: number): Datagrams {
-  const fd = inside(namespace, () => boundSocket("datagram", port));
+export function openUdpSocket(namespace: string, port: number): Datagrams {
+  const fd = runInNamespace(namespace, () => openBoundSocket("datagram", port));
   return createSocket("udp4").bind({ fd });
 }
 
@@ -65,10 +70,10 @@ interface Exchange extends Destination {
 /** Resends the datagram until a response arrives or the probe times out. */
 export async function exchange(
   message: Uint8Array,
-  { host, port, namespace, withinMs = patienceMs }: Exchange,
+  { host, port, namespace, withinMs = probeTimeoutMs }: Exchange,
 ): Promise<Buffer> {
   const socket =
-    namespace === undefined ? createSocket(host.includes(":") ? "udp6" : "udp4") : datagramsIn(namespace, 0);
+    namespace === undefined ? createSocket(host.includes(":") ? "udp6" : "udp4") : openUdpSocket(namespace, 0);
   const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
   let timer: NodeJS.Timeout | undefined;
   const send = (left: number): void => {

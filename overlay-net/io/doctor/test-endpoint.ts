@@ -2,14 +2,14 @@ import { createServer } from "node:net";
 import { bareAddress } from "../../../base/ip/ipv4.ts";
 import type { Destination } from "../../../model/network/doctor.ts";
 import type { SelfItem } from "../../../model/task/assignment.ts";
-import { gatewayEndpointLinks } from "../../endpoint-links.ts";
-import { gatewayMac, linkNames } from "../../link-name.ts";
-import { sliceGateway, sliceSubnet } from "../../slice.ts";
-import { boundSocket, inside, openNamespace } from "../kernel/foreign.ts";
+import { planGatewayEndpoint } from "../../endpoint-links.ts";
+import { getGatewayMac, linkNames } from "../../link-name.ts";
+import { getNodeGateway, getNodeSubnet } from "../../slice.ts";
+import { openBoundSocket, openNamespace, runInNamespace } from "../kernel/foreign.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
 import { ensureNamespace, removeNamespace } from "../namespace.ts";
-import { setSysctls, taskLinkSettings } from "../sysctl.ts";
-import { datagramsIn } from "./probes.ts";
+import { getTaskLinkSysctls, setSysctls } from "../sysctl.ts";
+import { openUdpSocket } from "./probes.ts";
 
 /**
  * A network namespace that is connected like a task's container. It accepts TCP connections and acknowledges UDP
@@ -27,8 +27,8 @@ const endpointId = "doctor";
 /**
  * Returns the address of a node's test endpoint: the lowest address of its mesh subnet, which is never given to a task.
  */
-export function testEndpointOf(meshPool: string, slice: number): Destination {
-  return { host: bareAddress(sliceSubnet(meshPool, slice)), port: 7 };
+export function getTestEndpoint(meshPool: string, slice: number): Destination {
+  return { host: bareAddress(getNodeSubnet(meshPool, slice)), port: 7 };
 }
 
 export async function openTestEndpoint(
@@ -38,26 +38,26 @@ export async function openTestEndpoint(
 ): Promise<TestEndpoint> {
   const mtu = (await host.links()).find(({ name }) => name === linkNames.mesh)?.mtu;
   if (mtu === undefined) throw new Error(`the interface ${linkNames.mesh} is missing`);
-  const namespace = await unnamedNamespace(stateDir, cleanup);
+  const namespace = await createAnonymousNamespace(stateDir, cleanup);
   const stack = cleanup.adopt(new NetworkStack(namespace), (opened) => opened.close());
-  const { host: address, port } = testEndpointOf(meshPool, slice);
+  const { host: address, port } = getTestEndpoint(meshPool, slice);
   const [outer, link, via] = [
     linkNames.gateway(endpointId),
     linkNames.container(endpointId),
-    sliceGateway(meshPool, slice),
+    getNodeGateway(meshPool, slice),
   ];
   cleanup.defer(() => host.applyIgnoringMissing([{ do: "deleteLink", link: outer }]));
   await host.change(
-    gatewayEndpointLinks({ endpointId, address, mtu }, slice).map((change) =>
+    planGatewayEndpoint({ endpointId, address, mtu }, slice).map((change) =>
       change.do === "addVeth" ? { ...change, peer: { ...change.peer, namespace } } : change,
     ),
   );
-  setSysctls(taskLinkSettings(outer));
+  setSysctls(getTaskLinkSysctls(outer));
   await stack.change([
     { do: "up", link: "lo" },
     { do: "up", link },
     { do: "addAddress", link, address: `${address}/32` },
-    { do: "replaceNeighbour", link, address: via, mac: gatewayMac(slice) },
+    { do: "replaceNeighbour", link, address: via, mac: getGatewayMac(slice) },
     { do: "replaceRoute", to: "default", via, link },
   ]);
   // Errors are ignored here, because the probing node reports the missing response.
@@ -65,8 +65,8 @@ export async function openTestEndpoint(
     createServer((socket) => socket.destroy()),
     (opened) => void opened.close(),
   );
-  server.on("error", () => {}).listen({ fd: inside(namespace, () => boundSocket("stream", port)) });
-  const datagrams = cleanup.use(datagramsIn(namespace, port)).on("error", () => {});
+  server.on("error", () => {}).listen({ fd: runInNamespace(namespace, () => openBoundSocket("stream", port)) });
+  const datagrams = cleanup.use(openUdpSocket(namespace, port)).on("error", () => {});
   datagrams.on("message", (_, from) => {
     if (from.port !== 0 && from.port !== port) datagrams.send("ok", from.port, from.address);
   });
@@ -77,7 +77,7 @@ export async function openTestEndpoint(
  * Creates a namespace that only this process holds open, so that the kernel removes it and its interfaces if the
  * process is killed.
  */
-async function unnamedNamespace(directory: string, cleanup: AsyncDisposableStack): Promise<string> {
+async function createAnonymousNamespace(directory: string, cleanup: AsyncDisposableStack): Promise<string> {
   const path = await ensureNamespace(directory, endpointId);
   try {
     return `/proc/self/fd/${cleanup.adopt(openNamespace(path), (file) => file.close()).descriptor}`;

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { isIpv4 } from "../../../base/ip/address.ts";
 import { type Destination, probeFailures } from "../../../model/network/doctor.ts";
-import { type Script, script, word } from "../../script.ts";
+import { type Script, script, token } from "../../script.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
 import { createProcessTable } from "../process-table.ts";
 
@@ -16,7 +16,7 @@ import { createProcessTable } from "../process-table.ts";
 /** The first four bytes of a probe datagram. Both VXLAN and WireGuard discard datagrams that start with them. */
 const marker = 0x73646f63;
 const table = script`inet skein-doctor`;
-const [copies, pauseMs] = [5, 100];
+const [copies, delayMs] = [5, 100];
 
 export async function sendMarked(from: string, { host, port }: Destination): Promise<void> {
   const message = Buffer.alloc(32);
@@ -28,7 +28,7 @@ export async function sendMarked(from: string, { host, port }: Destination): Pro
       await new Promise((resolve, reject) =>
         socket.send(message, port, host, (error, bytes) => (error ? reject(error) : resolve(bytes))),
       );
-      await pause(pauseMs);
+      await pause(delayMs);
     }
   } finally {
     socket.close();
@@ -38,30 +38,31 @@ export async function sendMarked(from: string, { host, port }: Destination): Pro
 /** Rejects unless a marked datagram from one of these addresses has reached the port. */
 export type RequireArrival = (sources: readonly string[], port: number) => Promise<void>;
 
-export async function watchArrivals(own: string, cleanup: AsyncDisposableStack): Promise<RequireArrival> {
+export async function watchArrivals(localAddress: string, cleanup: AsyncDisposableStack): Promise<RequireArrival> {
   const stack = cleanup.adopt(new NetworkStack(), (opened) => opened.close());
-  const [family, type] = isIpv4(own) ? [script`ip`, script`ipv4_addr`] : [script`ip6`, script`ipv6_addr`];
-  const noting = (set: Script, hook: Script): readonly Script[] => [
+  const [family, type] = isIpv4(localAddress) ? [script`ip`, script`ipv4_addr`] : [script`ip6`, script`ipv6_addr`];
+  const recordSenders = (set: Script, hook: Script): readonly Script[] => [
     script`set ${set} { type ${type} . inet_service; flags dynamic; size 4096; }`,
     script`chain ${set} {`,
     script`  type filter hook ${hook};`,
-    script`  meta l4proto udp @th,64,32 ${word.number(marker)} add @${set} { ${family} saddr . udp dport }`,
+    script`  meta l4proto udp @th,64,32 ${token.number(marker)} add @${set} { ${family} saddr . udp dport }`,
     script`}`,
   ];
   const [arrived, admitted] = [script`arrived`, script`admitted`];
   const body = [
-    ...noting(arrived, script`prerouting priority -100000`),
-    ...noting(admitted, script`input priority 100000`),
+    ...recordSenders(arrived, script`prerouting priority -100000`),
+    ...recordSenders(admitted, script`input priority 100000`),
   ];
   cleanup.adopt(await createProcessTable(stack, table, body), (created) => created.release());
   return async (sources, port) => {
-    const isIn = async (set: Script): Promise<boolean> => {
+    const hasSender = async (set: Script): Promise<boolean> => {
       const lookups = sources.map((from) => {
-        const element = script`${isIpv4(from) ? word.address(from) : word.address6(from)} . ${word.port(port)}`;
+        const element = script`${isIpv4(from) ? token.address(from) : token.address6(from)} . ${token.port(port)}`;
         return stack.nft(script`get element ${table} ${set} { ${element} }`); // Fails if the element does not exist.
       });
       return (await Promise.allSettled(lookups)).some(({ status }) => status === "fulfilled");
     };
-    if (!(await isIn(admitted))) throw new Error((await isIn(arrived)) ? probeFailures.filtered : probeFailures.silent);
+    if (!(await hasSender(admitted)))
+      throw new Error((await hasSender(arrived)) ? probeFailures.filtered : probeFailures.silent);
   };
 }

@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from "node:fs";
-import { isDisturbing, isResized, isRpFilterChange, newsGroups } from "../../netlink/host-news.ts";
-import { entriesRequest, infoRequest, withoutCounters } from "../../netlink/legacy-table.ts";
+import { isMtuChange, isRpFilterChange, mayAffectDataPlane, notificationGroups } from "../../netlink/host-news.ts";
+import { buildEntriesRequest, buildInfoRequest, withoutCounters } from "../../netlink/legacy-table.ts";
 import type { Link } from "../../netlink/observed.ts";
-import { type Message, messagesIn } from "../../netlink/wire.ts";
-import { askLegacyTable, closeSocket, inside, netlinkSocket, receive, subscribe } from "./foreign.ts";
+import { type Message, parseMessages } from "../../netlink/wire.ts";
+import { closeSocket, openNetlinkSocket, queryLegacyTable, receive, runInNamespace, subscribe } from "./foreign.ts";
 import type { NetworkStack } from "./network-stack.ts";
 
 export interface HostChanges {
@@ -28,7 +28,7 @@ export class ChangeWatch {
   readonly #host: Pick<NetworkStack, "port" | "ruleChanges">;
   readonly #namespace: string | undefined;
   readonly #buffer = new Uint8Array(packetMax);
-  readonly #news: number;
+  readonly #notifications: number;
   #rules: { readonly all: number; readonly foreign: number } | undefined;
   #legacy: Uint8Array | undefined;
 
@@ -36,22 +36,22 @@ export class ChangeWatch {
   constructor(host: Pick<NetworkStack, "port" | "ruleChanges">, namespace?: string) {
     this.#host = host;
     this.#namespace = namespace;
-    this.#news = inside(namespace, () => netlinkSocket(0));
-    subscribe(this.#news, newsGroups);
+    this.#notifications = runInNamespace(namespace, () => openNetlinkSocket(0));
+    subscribe(this.#notifications, notificationGroups);
   }
 
   /** The first call always reports a rule change. A change to the MTU of `underlay` counts as a network change. */
-  async changes(underlay?: Pick<Link, "name" | "mtu">): Promise<HostChanges> {
+  async pollChanges(underlay?: Pick<Link, "name" | "mtu">): Promise<HostChanges> {
     let [network, sysctls] = [false, false];
-    this.#readNews((message) => {
+    this.#drainNotifications((message) => {
       network ||=
         message === "lost" ||
-        isDisturbing(message, this.#host.port) ||
-        (underlay !== undefined && isResized(message, underlay));
+        mayAffectDataPlane(message, this.#host.port) ||
+        (underlay !== undefined && isMtuChange(message, underlay));
       sysctls ||= message !== "lost" && isRpFilterChange(message);
     });
     const rules = await this.#host.ruleChanges();
-    const legacy = inside(this.#namespace, legacyRules);
+    const legacy = runInNamespace(this.#namespace, readLegacyRules);
     const isSame = isEqual(legacy, this.#legacy);
     const before = this.#rules;
     this.#rules = rules;
@@ -65,15 +65,15 @@ export class ChangeWatch {
   }
 
   close(): void {
-    closeSocket(this.#news);
+    closeSocket(this.#notifications);
   }
 
   /** Drains all pending netlink notifications, so that the next poll sees only newer events. */
-  #readNews(take: (message: Message | "lost") => void): void {
+  #drainNotifications(handle: (message: Message | "lost") => void): void {
     for (;;) {
-      const packet = receive(this.#news, this.#buffer);
+      const packet = receive(this.#notifications, this.#buffer);
       if (packet === undefined) return;
-      for (const message of packet === "lost" ? [packet] : messagesIn(packet)) take(message);
+      for (const message of packet === "lost" ? [packet] : parseMessages(packet)) handle(message);
     }
   }
 }
@@ -82,11 +82,11 @@ export class ChangeWatch {
  * Returns the iptables-legacy filter table, or undefined if it does not exist. Querying a missing table would create
  * it.
  */
-function legacyRules(): Uint8Array | undefined {
+function readLegacyRules(): Uint8Array | undefined {
   const path = "/proc/net/ip_tables_names";
   if (!existsSync(path) || !readFileSync(path, "utf8").split("\n").includes("filter")) return undefined;
-  const info = askLegacyTable("info", infoRequest("filter"));
-  const entries = info === undefined ? undefined : askLegacyTable("entries", entriesRequest(info));
+  const info = queryLegacyTable("info", buildInfoRequest("filter"));
+  const entries = info === undefined ? undefined : queryLegacyTable("entries", buildEntriesRequest(info));
   // The table is being modified concurrently, which counts as a change in this poll and the next.
   return entries === undefined ? new Uint8Array() : withoutCounters(entries);
 }

@@ -7,13 +7,13 @@ import { createRequire } from "node:module";
  */
 
 /** A C function. `async` runs it in a worker thread, for calls that may block. */
-interface Foreign<Arguments extends readonly unknown[], Result> {
-  (...given: Arguments): Result;
-  async(...given: [...Arguments, (error: Error | null, result: Result) => void]): void;
+interface NativeFunction<Arguments extends readonly unknown[], Result> {
+  (...args: Arguments): Result;
+  async(...args: [...Arguments, (error: Error | null, result: Result) => void]): void;
 }
 
 interface Library {
-  func<Arguments extends readonly unknown[], Result>(declaration: string): Foreign<Arguments, Result>;
+  func<Arguments extends readonly unknown[], Result>(declaration: string): NativeFunction<Arguments, Result>;
 }
 
 interface Koffi {
@@ -27,73 +27,73 @@ export type NftContext = { readonly __kind: "nft" };
 
 let koffi: Koffi | undefined;
 
-function library(path: string | null): Library {
+function loadLibrary(path: string | null): Library {
   // The cast covers the subset of koffi's documented API that is used here.
   koffi ??= createRequire(import.meta.url)(`@koromix/koffi-linux-${process.arch}`) as Koffi;
   return koffi.load(path);
 }
 
-function once<Value>(make: () => Value): () => Value {
-  let made: { readonly value: Value } | undefined;
+function lazy<Value>(make: () => Value): () => Value {
+  let cached: { readonly value: Value } | undefined;
   return () => {
-    made ??= { value: make() };
-    return made.value;
+    cached ??= { value: make() };
+    return cached.value;
   };
 }
 
-export const c = once(() => {
-  const own = library(null);
+export const libc = lazy(() => {
+  const lib = loadLibrary(null);
   koffi?.struct("sock_fprog", { length: "uint16_t", code: "const uint8_t *" });
   return {
-    setns: own.func<[number, number], number>("int setns(int file, int type)"),
-    socket: own.func<[number, number, number], number>("int socket(int domain, int type, int protocol)"),
-    bind: own.func<[number, Uint8Array, number], number>("int bind(int socket, const uint8_t *address, uint32_t size)"),
-    setOption: own.func<[number, number, number, Uint8Array, number], number>(
+    setns: lib.func<[number, number], number>("int setns(int file, int type)"),
+    socket: lib.func<[number, number, number], number>("int socket(int domain, int type, int protocol)"),
+    bind: lib.func<[number, Uint8Array, number], number>("int bind(int socket, const uint8_t *address, uint32_t size)"),
+    setOption: lib.func<[number, number, number, Uint8Array, number], number>(
       "int setsockopt(int socket, int level, int name, const uint8_t *value, uint32_t size)",
     ),
-    getOption: own.func<[number, number, number, Uint8Array, Uint8Array], number>(
+    getOption: lib.func<[number, number, number, Uint8Array, Uint8Array], number>(
       "int getsockopt(int socket, int level, int name, _Inout_ uint8_t *value, _Inout_ uint8_t *size)",
     ),
-    send: own.func<[number, Uint8Array, number, number], number>(
+    send: lib.func<[number, Uint8Array, number, number], number>(
       "long send(int socket, const uint8_t *bytes, size_t size, int flags)",
     ),
-    sendTo: own.func<[number, Uint8Array, number, number, Uint8Array, number], number>(
+    sendTo: lib.func<[number, Uint8Array, number, number, Uint8Array, number], number>(
       "long sendto(int socket, const uint8_t *bytes, size_t size, int flags, const uint8_t *address, uint32_t length)",
     ),
-    setFilter: own.func<[number, number, number, { length: number; code: Uint8Array }, number], number>(
+    setFilter: lib.func<[number, number, number, { length: number; code: Uint8Array }, number], number>(
       "int setsockopt(int socket, int level, int name, const sock_fprog *value, uint32_t size)",
     ),
-    recv: own.func<[number, Uint8Array, number, number], number>(
+    recv: lib.func<[number, Uint8Array, number, number], number>(
       "long recv(int socket, _Out_ uint8_t *bytes, size_t size, int flags)",
     ),
-    ioctl: own.func<[number, number, Uint8Array], number>(
+    ioctl: lib.func<[number, number, Uint8Array], number>(
       "int ioctl(int socket, unsigned long request, _Inout_ uint8_t *value)",
     ),
-    close: own.func<[number], number>("int close(int file)"),
-    unshare: own.func<[number], number>("int unshare(int flags)"),
-    mount: own.func<[string, string, null, number, null], number>(
+    close: lib.func<[number], number>("int close(int file)"),
+    unshare: lib.func<[number], number>("int unshare(int flags)"),
+    mount: lib.func<[string, string, null, number, null], number>(
       "int mount(const char *source, const char *target, const char *type, unsigned long flags, const void *data)",
     ),
-    unmount: own.func<[string, number], number>("int umount2(const char *path, int flags)"),
+    unmount: lib.func<[string, number], number>("int umount2(const char *path, int flags)"),
   };
 });
 
-const nftables = once(() => {
-  const own = library("libnftables.so.1");
+const nftables = lazy(() => {
+  const lib = loadLibrary("libnftables.so.1");
   return {
-    create: own.func<[number], NftContext>("void *nft_ctx_new(uint32_t flags)"),
-    free: own.func<[NftContext], void>("void nft_ctx_free(void *context)"),
-    keepErrors: own.func<[NftContext], number>("int nft_ctx_buffer_error(void *context)"),
-    keepOutput: own.func<[NftContext], number>("int nft_ctx_buffer_output(void *context)"),
-    errors: own.func<[NftContext], string>("const char *nft_ctx_get_error_buffer(void *context)"),
-    run: own.func<[NftContext, string], number>("int nft_run_cmd_from_buffer(void *context, const char *commands)"),
-    hasSharedState: !hasFunction(own, "uint32_t nft_ctx_get_optimize(void *context)"), // New in 1.0.2.
+    create: lib.func<[number], NftContext>("void *nft_ctx_new(uint32_t flags)"),
+    free: lib.func<[NftContext], void>("void nft_ctx_free(void *context)"),
+    keepErrors: lib.func<[NftContext], number>("int nft_ctx_buffer_error(void *context)"),
+    keepOutput: lib.func<[NftContext], number>("int nft_ctx_buffer_output(void *context)"),
+    errors: lib.func<[NftContext], string>("const char *nft_ctx_get_error_buffer(void *context)"),
+    run: lib.func<[NftContext, string], number>("int nft_run_cmd_from_buffer(void *context, const char *commands)"),
+    hasSharedState: !hasFunction(lib, "uint32_t nft_ctx_get_optimize(void *context)"), // New in 1.0.2.
   };
 });
 
-function hasFunction(within: Library, declaration: string): boolean {
+function hasFunction(lib: Library, declaration: string): boolean {
   try {
-    within.func(declaration);
+    lib.func(declaration);
     return true;
   } catch {
     return false;
@@ -110,25 +110,25 @@ class SystemError extends Error {
   }
 }
 
-export function checked(call: string, result: number): number {
+export function checkResult(call: string, result: number): number {
   if (result >= 0) return result;
   throw new SystemError(call, koffi?.errno() ?? 0);
 }
 
-const ownNamespace = once(() => openSync("/proc/self/ns/net", "r"));
+const ownNamespace = lazy(() => openSync("/proc/self/ns/net", "r"));
 const networkNamespace = 0x40000000;
 
 /**
  * Runs a synchronous job inside a network namespace. Sockets opened by the job stay in that namespace. Only the main
  * thread switches namespaces, and it switches back before anything else runs.
  */
-export function inside<Result>(namespace: string | undefined, job: () => Result): Result {
+export function runInNamespace<Result>(namespace: string | undefined, job: () => Result): Result {
   if (namespace === undefined) return job();
-  const there = openSync(namespace, "r");
+  const target = openSync(namespace, "r");
   try {
-    return elsewhere(() => checked(`setns ${namespace}`, c().setns(there, networkNamespace)), job);
+    return switchNamespace(() => checkResult(`setns ${namespace}`, libc().setns(target, networkNamespace)), job);
   } finally {
-    closeSync(there);
+    closeSync(target);
   }
 }
 
@@ -138,22 +138,22 @@ const bindMount = 0x1000;
  * Creates a network namespace, runs `prepare` in it, and mounts it on a file. On failure, the namespace is discarded.
  */
 export function createNamespace(path: string, prepare: () => void): void {
-  elsewhere(
-    () => checked("unshare", c().unshare(networkNamespace)),
+  switchNamespace(
+    () => checkResult("unshare", libc().unshare(networkNamespace)),
     () => {
       prepare();
-      checked(`mount ${path}`, c().mount("/proc/thread-self/ns/net", path, null, bindMount, null));
+      checkResult(`mount ${path}`, libc().mount("/proc/thread-self/ns/net", path, null, bindMount, null));
     },
   );
 }
 
-function elsewhere<Result>(enter: () => void, job: () => Result): Result {
-  const home = ownNamespace();
+function switchNamespace<Result>(enter: () => void, job: () => Result): Result {
+  const original = ownNamespace();
   enter();
   try {
     return job();
   } finally {
-    if (c().setns(home, networkNamespace) !== 0) process.abort(); // Continuing would run everything in the wrong namespace.
+    if (libc().setns(original, networkNamespace) !== 0) process.abort(); // Continuing would run everything in the wrong namespace.
   }
 }
 
@@ -163,9 +163,9 @@ export function openNamespace(path: string): { readonly descriptor: number; clos
   return { descriptor, close: () => closeSync(descriptor) };
 }
 
-const mallocTrim = once(() => {
+const mallocTrim = lazy(() => {
   try {
-    return library(null).func<[number], number>("int malloc_trim(size_t pad)");
+    return loadLibrary(null).func<[number], number>("int malloc_trim(size_t pad)");
   } catch {
     return undefined; // malloc_trim exists only in glibc.
   }
@@ -180,7 +180,7 @@ const detach = 2;
 
 /** Lazily unmounts the path, even if it is in use. */
 export function unmount(path: string): void {
-  checked(`umount ${path}`, c().unmount(path, detach));
+  checkResult(`umount ${path}`, libc().unmount(path, detach));
 }
 
 const closeOnExec = 0o2000000;
@@ -191,15 +191,15 @@ const kinds = { stream: 1, datagram: 2, raw: 3 } as const;
 const options = { reuseAddress: [1, 2], explainErrors: [270, 11] } as const;
 
 function setOption(socket: number, [level, name]: readonly [number, number]): void {
-  checked("setsockopt", c().setOption(socket, level, name, Uint8Array.of(1, 0, 0, 0), 4));
+  checkResult("setsockopt", libc().setOption(socket, level, name, Uint8Array.of(1, 0, 0, 0), 4));
 }
 
 /**
  * Opens a netlink socket in the current namespace. Protocol 0 is for links and routes, 4 for socket diagnostics, and 12
  * for netfilter.
  */
-export function netlinkSocket(protocol: 0 | 4 | 12): number {
-  const socket = checked("socket", c().socket(families.netlink, kinds.raw | closeOnExec, protocol));
+export function openNetlinkSocket(protocol: 0 | 4 | 12): number {
+  const socket = checkResult("socket", libc().socket(families.netlink, kinds.raw | closeOnExec, protocol));
   setOption(socket, options.explainErrors);
   return socket;
 }
@@ -210,12 +210,12 @@ export function subscribe(socket: number, groups: number): void {
   const view = new DataView(address.buffer);
   view.setUint16(0, families.netlink, true);
   view.setUint32(8, groups, true);
-  checked("bind", c().bind(socket, address, address.length));
+  checkResult("bind", libc().bind(socket, address, address.length));
 }
 
 /** Opens a bound IPv4 socket in the current namespace for Node.js to use. Binds to all addresses by default. */
-export function boundSocket(kind: "stream" | "datagram", port: number, host: readonly number[] = []): number {
-  const socket = checked("socket", c().socket(families.inet, kinds[kind] | closeOnExec | nonBlocking, 0));
+export function openBoundSocket(kind: "stream" | "datagram", port: number, host: readonly number[] = []): number {
+  const socket = checkResult("socket", libc().socket(families.inet, kinds[kind] | closeOnExec | nonBlocking, 0));
   const address = new Uint8Array(16);
   const view = new DataView(address.buffer);
   view.setUint16(0, families.inet, true);
@@ -223,7 +223,7 @@ export function boundSocket(kind: "stream" | "datagram", port: number, host: rea
   address.set(host, 4);
   try {
     setOption(socket, options.reuseAddress);
-    checked(`bind to port ${port}`, c().bind(socket, address, address.length));
+    checkResult(`bind to port ${port}`, libc().bind(socket, address, address.length));
   } catch (error) {
     closeSocket(socket);
     throw error;
@@ -235,16 +235,16 @@ export function boundSocket(kind: "stream" | "datagram", port: number, host: rea
  * Returns the credentials of a Unix socket's peer at connect time. The pid is 0 if the peer's PID namespace is not
  * visible to this process.
  */
-export function peerOf(socket: number): { readonly pid: number; readonly uid: number } {
-  const [answer, size] = [new Uint8Array(12), Uint8Array.of(12, 0, 0, 0)];
-  checked("getsockopt", c().getOption(socket, 1, 17, answer, size));
-  const view = new DataView(answer.buffer);
+export function getPeerCredentials(socket: number): { readonly pid: number; readonly uid: number } {
+  const [result, size] = [new Uint8Array(12), Uint8Array.of(12, 0, 0, 0)];
+  checkResult("getsockopt", libc().getOption(socket, 1, 17, result, size));
+  const view = new DataView(result.buffer);
   return { pid: view.getInt32(0, true), uid: view.getUint32(4, true) };
 }
 
 /** Sets TCP_MAXSEG. Accepted connections inherit it from the listening socket and advertise it to their peers. */
-export function limitSegments(socket: number, bytes: number): void {
-  checked("setsockopt", c().setOption(socket, 6, 2, Uint8Array.of(bytes & 255, bytes >>> 8, 0, 0), 4));
+export function setMaxSegmentSize(socket: number, bytes: number): void {
+  checkResult("setsockopt", libc().setOption(socket, 6, 2, Uint8Array.of(bytes & 255, bytes >>> 8, 0, 0), 4));
 }
 
 const legacyOptions = { info: 64, entries: 65 } as const;
@@ -253,14 +253,14 @@ const legacyOptions = { info: 64, entries: 65 } as const;
  * Queries an iptables-legacy table and returns the filled-in request buffer. Returns undefined if the table changed
  * after the request was built.
  */
-export function askLegacyTable(what: keyof typeof legacyOptions, question: Uint8Array): Uint8Array | undefined {
-  const socket = checked("socket", c().socket(families.inet, kinds.datagram | closeOnExec, 0));
+export function queryLegacyTable(option: keyof typeof legacyOptions, request: Uint8Array): Uint8Array | undefined {
+  const socket = checkResult("socket", libc().socket(families.inet, kinds.datagram | closeOnExec, 0));
   try {
-    const [answer, size] = [question.slice(), new Uint8Array(4)];
+    const [answer, size] = [request.slice(), new Uint8Array(4)];
     new DataView(size.buffer).setUint32(0, answer.length, true);
-    const result = c().getOption(socket, 0, legacyOptions[what], answer, size);
+    const result = libc().getOption(socket, 0, legacyOptions[option], answer, size);
     if (result < 0 && koffi?.errno() === tryAgain) return undefined;
-    checked("getsockopt", result);
+    checkResult("getsockopt", result);
     return answer;
   } finally {
     closeSocket(socket);
@@ -270,7 +270,7 @@ export function askLegacyTable(what: keyof typeof legacyOptions, question: Uint8
 /** Sends from a worker thread, because the kernel handles netlink requests synchronously and may block on locks. */
 export function send(socket: number, bytes: Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {
-    c().send.async(socket, bytes, bytes.length, 0, (error, sent) => {
+    libc().send.async(socket, bytes, bytes.length, 0, (error, sent) => {
       if (error !== null) reject(error);
       else if (sent === bytes.length) resolve();
       else reject(new Error(`netlink: sent ${sent} of ${bytes.length} bytes`));
@@ -284,7 +284,7 @@ const overrun = 105;
 
 /** Receives a packet without blocking. Returns undefined if there is none, or "lost" if the kernel dropped packets. */
 export function receive(socket: number, buffer: Uint8Array): Uint8Array | "lost" | undefined {
-  const length = c().recv(socket, buffer, buffer.length, dontWait);
+  const length = libc().recv(socket, buffer, buffer.length, dontWait);
   if (length >= 0) return buffer.subarray(0, length);
   const errno = koffi?.errno() ?? 0;
   if (errno === tryAgain) return undefined;
@@ -293,10 +293,10 @@ export function receive(socket: number, buffer: Uint8Array): Uint8Array | "lost"
 }
 
 /** Returns the name of the interface with this index in the socket's namespace, if any. Takes no kernel locks. */
-export function linkNameOf(socket: number, index: number): string | undefined {
+export function queryLinkName(socket: number, index: number): string | undefined {
   const request = new Uint8Array(40);
   new DataView(request.buffer).setUint32(nameMax, index, true);
-  if (c().ioctl(socket, getLinkName, request) !== 0) return undefined;
+  if (libc().ioctl(socket, getLinkName, request) !== 0) return undefined;
   return new TextDecoder().decode(request.subarray(0, request.indexOf(0)));
 }
 
@@ -305,7 +305,7 @@ const [nameMax, getLinkName] = [16, 0x8910];
 /** Receives the next packet in a worker thread, because the kernel generates a long dump as it is read. */
 export function receiveNext(socket: number, buffer: Uint8Array): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
-    c().recv.async(socket, buffer, buffer.length, 0, (error, length) => {
+    libc().recv.async(socket, buffer, buffer.length, 0, (error, length) => {
       if (error !== null) reject(error);
       else if (length > 0) resolve(buffer.subarray(0, length));
       else reject(new Error("netlink: the kernel's response was lost"));
@@ -314,15 +314,15 @@ export function receiveNext(socket: number, buffer: Uint8Array): Promise<Uint8Ar
 }
 
 export function closeSocket(socket: number): void {
-  c().close(socket);
+  libc().close(socket);
 }
 
 /**
  * Closes a netlink socket in a worker thread, because the kernel blocks until deleted nftables rules are no longer in
  * use.
  */
-export function closeLater(socket: number): Promise<void> {
-  return new Promise((resolve) => c().close.async(socket, () => resolve()));
+export function closeAsync(socket: number): Promise<void> {
+  return new Promise((resolve) => libc().close.async(socket, () => resolve()));
 }
 
 /*

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { tcpListeners } from "./listeners.ts";
+import { listTcpListeners } from "./listeners.ts";
 
 async function listen(address: string): Promise<number> {
   const server = createServer().listen(0, address);
@@ -18,7 +18,7 @@ test.each([
   ["::ffff:127.0.0.1", "loopback"],
 ])("reports a socket bound to %s as listening on %s", async (address, on) => {
   const port = await listen(address);
-  expect(tcpListeners()).toContainEqual({ port, on });
+  expect(listTcpListeners()).toContainEqual({ port, on });
 });
 
 test("returns all listeners from a multi-packet dump and excludes established connections", async () => {
@@ -26,11 +26,11 @@ test("returns all listeners from a multi-packet dump and excludes established co
   const client = connect(ports[0], "127.0.0.1");
   onTestFinished(() => void client.destroy());
   await once(client, "connect");
-  const found = tcpListeners()?.map(({ port }) => port);
+  const found = listTcpListeners()?.map(({ port }) => port);
   expect(found).toEqual(expect.arrayContaining(ports));
   expect(found).not.toContain(client.localPort);
 });
 
 test("returns undefined for a namespace that no longer exists", () => {
-  expect(tcpListeners("/proc/0/ns/net")).toBeUndefined();
+  expect(listTcpListeners("/proc/0/ns/net")).toBeUndefined();
 });

@@ -1,9 +1,9 @@
 import { execFileSync } from "node:child_process";
 import { readlinkSync } from "node:fs";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { observedTable } from "../../peer-table.ts";
+import { observePeerTable } from "../../peer-table.ts";
 import { script } from "../../script.ts";
-import { translation, translationChange } from "../../uplink.ts";
+import { buildNatRules, diffNatRules } from "../../uplink.ts";
 import { NetworkStack } from "./network-stack.ts";
 
 /* Uses two network namespaces, and verifies the results with the output of iproute2 and nft. */
@@ -53,7 +53,7 @@ test.runIf(isRoot)("creates a bridge with a port, peers and a VXLAN from another
   expect(within(names[1], "bridge", "fdb", "show", "dev", "vx0")).toContain(`${mac} dst 10.99.0.2`);
   const table = { neighbours: new Map([["10.0.1.11", mac]]), tunnels: new Map([[mac, "10.99.0.2"]]) };
   const links = { vxlan: "vx0", bridge: "br0" };
-  expect(observedTable(await own.peers(), links)).toEqual({ ...table, bridged: new Set([mac]) });
+  expect(observePeerTable(await own.peers(), links)).toEqual({ ...table, bridged: new Set([mac]) });
   expect(await own.links()).toContainEqual(expect.objectContaining({ name: "vx0", mtu: 1_450, isUp: true, vxlan }));
   await own.change([
     { do: "deleteTunnel", link: "vx0", mac, to: "10.99.0.2" },
@@ -61,7 +61,7 @@ test.runIf(isRoot)("creates a bridge with a port, peers and a VXLAN from another
     { do: "deleteNeighbour", link: "br0", address: "10.0.1.11" },
   ]);
   const empty = { neighbours: new Map(), tunnels: new Map(), bridged: new Set() };
-  expect(observedTable(await own.peers(), links)).toEqual(empty);
+  expect(observePeerTable(await own.peers(), links)).toEqual(empty);
 });
 
 test.runIf(isRoot)("adds and removes routes and rules", async () => {
@@ -122,8 +122,8 @@ test.runIf(isRoot)("updates nftables rules in place without leaving the process'
     { mesh: "10.200.1.4", address: "10.0.1.5" },
   ];
   const before = readlinkSync("/proc/self/ns/net");
-  await own.nft(translation([one]));
-  await own.nft(translationChange([one], [other]));
+  await own.nft(buildNatRules([one]));
+  await own.nft(diffNatRules([one], [other]));
   expect(within(names[1], "nft", "list", "map", "ip", "skein", "inward")).toContain("{ 10.200.1.4 : 10.0.1.5 }");
   expect(await own.hasTables(["ip skein"])).toBe(true);
   expect(await own.hasTables(["ip skein", "netdev skein"])).toBe(false);
@@ -139,7 +139,7 @@ test.runIf(isRoot)("drops DNS queries to a closed port silently but rejects othe
   await host.change([{ do: "addAddress", link: "near", address: "10.0.1.10/24" }]);
   await own.change([{ do: "up", link: "far" }]);
   await own.change([{ do: "addAddress", link: "far", address: "10.0.1.1/24" }]);
-  await own.nft(translation([]));
+  await own.nft(buildNatRules([]));
   const refused = `for (const port of [53, 54]) {
     const socket = require("dgram").createSocket("udp4");
     socket.on("error", () => { console.log(port); process.exit(); });
@@ -166,9 +166,9 @@ test.runIf(isRoot)("lists a UDP flow with its reply source and deletes it", asyn
   expect(flow).toMatchObject({ address: "127.0.0.1", port: 53, backend: "127.0.0.9", backendPort: 5_353 });
   expect(others).toEqual([]);
   if (flow === undefined) return;
-  await own.forgetFlow(flow);
+  await own.deleteFlow(flow);
   expect(await own.udpFlows()).toEqual([]);
-  await own.forgetFlow(flow); // The flow was already deleted.
+  await own.deleteFlow(flow); // The flow was already deleted.
 });
 
 test.runIf(isRoot)("adds and removes IPv6 tunnels, addresses, routes, rules and neighbours", async () => {
@@ -192,7 +192,7 @@ test.runIf(isRoot)("adds and removes IPv6 tunnels, addresses, routes, rules and 
   expect(shown()).toContain("fd00:1::1/128 scope global nodad");
   expect(shown()).toContain("fd00:2::/64 via fd00:2::1 dev vx0");
   expect(await host.links()).toContainEqual(expect.objectContaining({ mtu: 8_930, vxlan }));
-  expect(observedTable(await host.peers(), { vxlan: link })).toMatchObject({
+  expect(observePeerTable(await host.peers(), { vxlan: link })).toMatchObject({
     neighbours: new Map([["fd00:2::1", mac]]),
     tunnels: new Map([[mac, "fd99::2"]]),
   });
@@ -222,6 +222,6 @@ test.runIf(isRoot)("lists IPv6 UDP flows separately and deletes them", async () 
   const flows = await own.udpFlows(6);
   expect(flows).toMatchObject([{ address: "::1", port: 53, backend: "::1", backendPort: 5_353 }]);
   expect(await own.udpFlows()).toEqual([]);
-  for (const flow of flows) await own.forgetFlow(flow);
+  for (const flow of flows) await own.deleteFlow(flow);
   expect(await own.udpFlows(6)).toEqual([]);
 });

@@ -1,45 +1,45 @@
 import { getSystemErrorName } from "node:util";
 import type { IpFamily } from "../../../base/ip/address.ts";
 import { kernelFamily } from "../../netlink/address.ts";
-import { encodeChange, type KernelChange, linksOf } from "../../netlink/change.ts";
+import { encodeChange, getRequiredLinks, type KernelChange } from "../../netlink/change.ts";
 import {
-  flowCountOf,
-  flowCountRequest,
-  flowOf,
-  flowsRequest,
-  forgetRequest,
+  buildDeleteFlowRequest,
+  buildFlowCountRequest,
+  buildFlowsRequest,
+  parseFlow,
+  parseFlowCount,
   type TrackedFlow,
 } from "../../netlink/flow.ts";
-import { tableOf, tablesRequest } from "../../netlink/nft-table.ts";
+import { buildTablesRequest, parseTableName } from "../../netlink/nft-table.ts";
 import {
+  dumpRequests,
   type Link,
-  linkOf,
-  lists,
   type NeighbourRow,
-  neighbourOf,
+  parseLink,
+  parseNeighbour,
+  parseRoute,
+  parseRule,
   type RouteRow,
   type RuleRow,
-  routeOf,
-  ruleOf,
 } from "../../netlink/observed.ts";
-import { generationOf, generationRequest } from "../../netlink/rule-generation.ts";
+import { buildGenerationRequest, parseGeneration } from "../../netlink/rule-generation.ts";
 import { SequenceNumbers } from "../../netlink/sequence-numbers.ts";
-import { concatenated, errorIn, type Message, messagesIn } from "../../netlink/wire.ts";
+import { concatBytes, type Message, parseError, parseMessages } from "../../netlink/wire.ts";
 import type { ObservedPeers } from "../../peer-table.ts";
 import type { Script } from "../../script.ts";
 import { SerialQueue } from "../serial-queue.ts";
-import { askAtOnce } from "./ask-at-once.ts";
+import { requestSync } from "./ask-at-once.ts";
 import {
-  closeLater,
+  closeAsync,
   createNft,
   freeNft,
-  inside,
-  linkNameOf,
   type NftContext,
-  netlinkSocket,
   openNamespace,
+  openNetlinkSocket,
+  queryLinkName,
   receive,
   receiveNext,
+  runInNamespace,
   runNft,
   send,
 } from "./foreign.ts";
@@ -62,12 +62,12 @@ const routeQueue = new SerialQueue();
 /** Serializes nftables calls, because libnftables is not documented as thread-safe. */
 const ruleQueue = new SerialQueue();
 /** The error codes that mean that an object does not exist. */
-const absences: ReadonlySet<string> = new Set(["ENODEV", "ENOENT", "ESRCH"]);
+const notFoundCodes: ReadonlySet<string> = new Set(["ENODEV", "ENOENT", "ESRCH"]);
 const packetMax = 1 << 17;
 /** The maximum number of cached interface indexes. Container interfaces are short-lived. */
 const indicesMax = 100;
 /** A shared receive buffer for non-blocking reads. Each packet is copied out immediately. */
-const arrived = new Uint8Array(packetMax);
+const receiveBuffer = new Uint8Array(packetMax);
 /** The maximum number of changes per netlink packet. Each error response needs space in the socket buffer. */
 const changesMax = 100;
 const [errorType, doneType] = [2, 3];
@@ -93,8 +93,8 @@ export class NetworkStack {
   async change(changes: readonly KernelChange[]): Promise<void> {
     if (changes.length === 0) return;
     await routeQueue.run(async () => {
-      for (const group of grouped(changes)) {
-        const [failure] = await this.#changeAtOnce(group);
+      for (const group of batchChanges(changes)) {
+        const [failure] = await this.#applyBatch(group);
         if (failure !== undefined) throw failure;
       }
     });
@@ -103,9 +103,9 @@ export class NetworkStack {
   /** Applies the changes and ignores errors about objects that no longer exist. */
   async applyIgnoringMissing(changes: readonly KernelChange[]): Promise<void> {
     await routeQueue.run(async () => {
-      for (const group of groupedByLinks(changes)) {
-        const failures = await this.#changeAtOnce(group).catch((error: unknown) => [error]);
-        const failure = failures.find((error) => !(error instanceof KernelError && absences.has(error.code)));
+      for (const group of batchByLink(changes)) {
+        const failures = await this.#applyBatch(group).catch((error: unknown) => [error]);
+        const failure = failures.find((error) => !(error instanceof KernelError && notFoundCodes.has(error.code)));
         if (failure !== undefined) throw failure;
       }
     });
@@ -117,26 +117,26 @@ export class NetworkStack {
   }
 
   async links(): Promise<readonly Link[]> {
-    return (await this.#list(lists.links)).map(linkOf);
+    return (await this.#list(dumpRequests.links)).map(parseLink);
   }
 
   async routes(family: IpFamily = 4): Promise<readonly RouteRow[]> {
-    const rows = await this.#list((sequence) => lists.routes(family, sequence));
+    const rows = await this.#list((sequence) => dumpRequests.routes(family, sequence));
     // A kernel without IPv6 responds with the routes of all other families.
-    return rows.filter((body) => body[0] === kernelFamily[family]).map(routeOf);
+    return rows.filter((body) => body[0] === kernelFamily[family]).map(parseRoute);
   }
 
   async rules(family: IpFamily = 4): Promise<readonly RuleRow[]> {
-    return (await this.#list((sequence) => lists.rules(family, sequence))).map(ruleOf);
+    return (await this.#list((sequence) => dumpRequests.rules(family, sequence))).map(parseRule);
   }
 
   async neighbours(): Promise<readonly NeighbourRow[]> {
-    return (await this.#list(lists.neighbours)).map(neighbourOf);
+    return (await this.#list(dumpRequests.neighbours)).map(parseNeighbour);
   }
 
   /** The forwarding tables of bridges and VXLANs. */
   async forwarding(): Promise<readonly NeighbourRow[]> {
-    return (await this.#list(lists.forwarding)).map(neighbourOf);
+    return (await this.#list(dumpRequests.forwarding)).map(parseNeighbour);
   }
 
   /**
@@ -151,8 +151,8 @@ export class NetworkStack {
   async ruleChanges(): Promise<{ readonly all: number; readonly foreign: number }> {
     const socket = this.#rulesSocket();
     return ruleQueue.run(async () => {
-      const [body = new Uint8Array()] = askAtOnce(socket, generationRequest(this.#sequences.take()));
-      const all = generationOf(body);
+      const [body = new Uint8Array()] = requestSync(socket, buildGenerationRequest(this.#sequences.take()));
+      const all = parseGeneration(body);
       return { all, foreign: all - this.#ownRuleChanges };
     });
   }
@@ -162,18 +162,18 @@ export class NetworkStack {
     return ruleQueue.run(async () => {
       // Checks the count first, because a dump scans the connections of all namespaces and most of Skein's namespaces
       // have none.
-      const [count = new Uint8Array()] = await this.#answersTo(socket, flowCountRequest);
-      if (flowCountOf(count) === 0) return [];
-      const rows = await this.#answersTo(socket, (sequence) => flowsRequest(family, sequence), { isList: true });
-      return rows.flatMap((body) => flowOf(body) ?? []);
+      const [count = new Uint8Array()] = await this.#request(socket, buildFlowCountRequest);
+      if (parseFlowCount(count) === 0) return [];
+      const rows = await this.#request(socket, (sequence) => buildFlowsRequest(family, sequence), { isList: true });
+      return rows.flatMap((body) => parseFlow(body) ?? []);
     });
   }
 
   /** Deletes the flow's conntrack entry. Does nothing if the entry is already gone. */
-  async forgetFlow(flow: TrackedFlow): Promise<void> {
+  async deleteFlow(flow: TrackedFlow): Promise<void> {
     const socket = this.#rulesSocket();
-    const forgotten = ruleQueue.run(() => this.#answersTo(socket, (sequence) => forgetRequest(flow, sequence)));
-    await forgotten.catch((error: unknown) => {
+    const deletion = ruleQueue.run(() => this.#request(socket, (sequence) => buildDeleteFlowRequest(flow, sequence)));
+    await deletion.catch((error: unknown) => {
       if (!(error instanceof KernelError && error.code === "ENOENT")) throw error;
     });
   }
@@ -181,7 +181,7 @@ export class NetworkStack {
   /** Runs an nft script as one transaction. */
   async nft(script: Script): Promise<void> {
     await ruleQueue.run(async () => {
-      this.#nft ??= inside(this.#namespace, createNft);
+      this.#nft ??= runInNamespace(this.#namespace, createNft);
       const errors = await runNft(this.#nft, script);
       if (errors !== "") throw new KernelError("nft", "refused", errors.trim().slice(0, 2_000));
       this.#ownRuleChanges += 1;
@@ -191,8 +191,8 @@ export class NetworkStack {
   /** Whether all these nft tables exist, such as "ip skein". */
   async hasTables(names: readonly string[]): Promise<boolean> {
     const socket = this.#rulesSocket();
-    const rows = await ruleQueue.run(() => this.#answersTo(socket, tablesRequest, { isList: true }));
-    const found = new Set(rows.map(tableOf));
+    const rows = await ruleQueue.run(() => this.#request(socket, buildTablesRequest, { isList: true }));
+    const found = new Set(rows.map(parseTableName));
     return names.every((name) => found.has(name));
   }
 
@@ -204,14 +204,14 @@ export class NetworkStack {
     this.#rules = undefined;
     await ruleQueue.run(async () => {
       if (nft !== undefined) await freeNft(nft);
-      for (const socket of sockets) if (socket !== undefined) await closeLater(socket);
+      for (const socket of sockets) if (socket !== undefined) await closeAsync(socket);
     });
   }
 
   /** Returns the errors in the order of the changes. All other changes were applied. */
-  async #changeAtOnce(changes: readonly KernelChange[]): Promise<readonly KernelError[]> {
+  async #applyBatch(changes: readonly KernelChange[]): Promise<readonly KernelError[]> {
     const indices = new Map<string, number>();
-    for (const name of new Set(changes.flatMap(linksOf))) indices.set(name, await this.#indexOf(name));
+    for (const name of new Set(changes.flatMap(getRequiredLinks))) indices.set(name, await this.#getLinkIndex(name));
     const opened: { close(): void }[] = [];
     const numbers = {
       indexOf: (name: string): number => indices.get(name) ?? 0,
@@ -225,17 +225,17 @@ export class NetworkStack {
       const from = this.#sequences.take(changes.length);
       const messages = changes.map((change, at) => encodeChange(change, from + at, numbers));
       const socket = this.#routeSocket();
-      await send(socket, concatenated(messages));
+      await send(socket, concatBytes(messages));
       // Each change is acknowledged.
       const failures: KernelError[] = [];
-      for (let left = changes.length; left > 0; ) {
-        for (const message of messagesIn(await this.#next(socket))) {
+      for (let pending = changes.length; pending > 0; ) {
+        for (const message of parseMessages(await this.#receiveResponse(socket))) {
           const change = changes[message.sequence - from];
           if (message.type !== errorType || change === undefined) continue; // A leftover response to an earlier call that failed halfway.
-          left -= 1;
+          pending -= 1;
           this.#port = message.port;
-          const error = errorIn(message);
-          if (error.number !== 0) failures.push(failed(describe(change), error));
+          const error = parseError(message);
+          if (error.number !== 0) failures.push(toKernelError(describe(change), error));
         }
       }
       return failures;
@@ -245,32 +245,34 @@ export class NetworkStack {
   }
 
   /** Validates the cached index first, because that check takes no kernel locks. */
-  async #indexOf(name: string): Promise<number> {
+  async #getLinkIndex(name: string): Promise<number> {
     const socket = this.#routeSocket();
     const known = this.#indices.get(name);
-    if (known !== undefined && linkNameOf(socket, known) === name) return known;
+    if (known !== undefined && queryLinkName(socket, known) === name) return known;
     if (this.#indices.size >= indicesMax) this.#indices.clear();
     this.#indices.delete(name);
-    const [found] = await this.#answersTo(socket, (sequence) => lists.link(name, sequence), { what: `link ${name}` });
+    const [found] = await this.#request(socket, (sequence) => dumpRequests.link(name, sequence), {
+      what: `link ${name}`,
+    });
     if (found === undefined) return 0;
-    const { index } = linkOf(found);
+    const { index } = parseLink(found);
     this.#indices.set(name, index);
     return index;
   }
 
   /** Reads the response to a request. It is already queued when `send` resolves. */
-  async #next(socket: number): Promise<Uint8Array> {
-    const packet = receive(socket, arrived);
+  async #receiveResponse(socket: number): Promise<Uint8Array> {
+    const packet = receive(socket, receiveBuffer);
     if (packet === "lost") throw new Error("netlink: the kernel's response was lost");
     return packet?.slice() ?? (await receiveNext(socket, new Uint8Array(packetMax)));
   }
 
   #list(request: (sequence: number) => Uint8Array): Promise<readonly Uint8Array[]> {
-    return routeQueue.run(() => this.#answersTo(this.#routeSocket(), request, { isList: true }));
+    return routeQueue.run(() => this.#request(this.#routeSocket(), request, { isList: true }));
   }
 
   /** Sends the request and returns the bodies of all response messages. */
-  async #answersTo(
+  async #request(
     socket: number,
     request: (sequence: number) => Uint8Array,
     { what = "netlink", isList = false }: { readonly what?: string; readonly isList?: boolean } = {},
@@ -280,38 +282,41 @@ export class NetworkStack {
     const bodies: Uint8Array[] = [];
     for (;;) {
       // The kernel generates a dump as it is read.
-      const packet = await (isList ? receiveNext(socket, new Uint8Array(packetMax)) : this.#next(socket));
-      const messages = messagesIn(packet);
-      for (const message of messages.filter((one) => one.sequence === sequence)) {
+      const packet = await (isList ? receiveNext(socket, new Uint8Array(packetMax)) : this.#receiveResponse(socket));
+      const messages = parseMessages(packet);
+      for (const message of messages.filter((candidate) => candidate.sequence === sequence)) {
         if (message.type === doneType) return bodies;
         if (message.type === errorType) {
-          const error = errorIn(message);
-          if (error.number !== 0) throw failed(what, error);
+          const error = parseError(message);
+          if (error.number !== 0) throw toKernelError(what, error);
           return bodies;
         }
         bodies.push(message.body);
-        if (!isPart(message)) return bodies;
+        if (!isMultipart(message)) return bodies;
       }
     }
   }
 
   #routeSocket(): number {
-    this.#route ??= inside(this.#namespace, () => netlinkSocket(0));
+    this.#route ??= runInNamespace(this.#namespace, () => openNetlinkSocket(0));
     return this.#route;
   }
 
   #rulesSocket(): number {
-    this.#rules ??= inside(this.#namespace, () => netlinkSocket(12));
+    this.#rules ??= runInNamespace(this.#namespace, () => openNetlinkSocket(12));
     return this.#rules;
   }
 }
 
 /** Returns whether the message is part of a multipart response. */
-function isPart({ flags }: Message): boolean {
+function isMultipart({ flags }: Message): boolean {
   return (flags & 2) !== 0;
 }
 
-function failed(what: string, { number, text }: { readonly number: number; readonly text: string }): KernelError {
+function toKernelError(
+  what: string,
+  { number, text }: { readonly number: number; readonly text: string },
+): KernelError {
   return new KernelError(what, getSystemErrorName(number), text);
 }
 
@@ -320,22 +325,24 @@ function describe({ do: action, ...values }: KernelChange): string {
 }
 
 /** Batches changes. Link creations and deletions are sent alone, because later changes need the link's index. */
-function grouped(changes: readonly KernelChange[]): readonly (readonly KernelChange[])[] {
+function batchChanges(changes: readonly KernelChange[]): readonly (readonly KernelChange[])[] {
   const groups: KernelChange[][] = [];
   let last: KernelChange[] | undefined;
   for (const change of changes) {
-    const isAlone = /^(add(Bridge|Veth|Vxlan)|deleteLink)$/.test(change.do);
-    if (last === undefined || isAlone || last.length >= changesMax) {
+    const needsOwnBatch = /^(add(Bridge|Veth|Vxlan)|deleteLink)$/.test(change.do);
+    if (last === undefined || needsOwnBatch || last.length >= changesMax) {
       last = [];
       groups.push(last);
     }
     last.push(change);
-    if (isAlone) last = undefined;
+    if (needsOwnBatch) last = undefined;
   }
   return groups;
 }
 
 /** Batches changes per interface, so that a missing interface does not block changes to the others. */
-function groupedByLinks(changes: readonly KernelChange[]): readonly (readonly KernelChange[])[] {
-  return grouped(changes).flatMap((group) => [...Map.groupBy(group, (change) => linksOf(change).join()).values()]);
+function batchByLink(changes: readonly KernelChange[]): readonly (readonly KernelChange[])[] {
+  return batchChanges(changes).flatMap((group) => [
+    ...Map.groupBy(group, (change) => getRequiredLinks(change).join()).values(),
+  ]);
 }

@@ -2,20 +2,20 @@ import { createInterface } from "node:readline";
 import { getErrorMessage } from "../../../base/error.ts";
 import type { DoctorStep, ProbeResult } from "../../../model/network/doctor.ts";
 import { type AssignmentItem, getItemKey } from "../../../model/task/assignment.ts";
-import { createDataplane } from "../dataplane.ts";
+import { createDataPlane } from "../dataplane.ts";
 
 /*
  * Runs only the data plane, as a process on a lab host. It reads JSON commands from stdin, one per line, and writes one
  * response line to stdout for each.
  */
 
-export type Order =
+export type AgentCommand =
   | { readonly kind: "apply"; readonly items: readonly AssignmentItem[] }
   | { readonly kind: "diagnose"; readonly step: DoctorStep }
   | { readonly kind: "stop" }
   | { readonly kind: "teardown" };
 
-export interface Answer {
+export interface AgentResponse {
   readonly error?: string;
   readonly results?: readonly ProbeResult[];
   readonly elapsedMs: number;
@@ -23,33 +23,33 @@ export interface Answer {
 
 const [stateDir = "", engineSocket] = process.argv.slice(2);
 const log = (message: string, error?: unknown): void => console.error(message, error ?? "");
-const dataplane = createDataplane({
+const dataPlane = createDataPlane({
   stateDir,
   ...(engineSocket && { engineSocket }),
   pluginDir: "/run/docker/plugins",
   log,
 });
-await dataplane.start();
-say({ elapsedMs: 0 });
+await dataPlane.start();
+respond({ elapsedMs: 0 });
 for await (const line of createInterface({ input: process.stdin })) {
-  const order = JSON.parse(line) as Order; // Written by agent-process.ts.
+  const command = JSON.parse(line) as AgentCommand; // Written by agent-process.ts.
   const start = performance.now();
-  const outcome = await carryOut(order).then(
+  const outcome = await execute(command).then(
     (results) => results && { results },
     (reason: unknown) => ({ error: getErrorMessage(reason) }),
   );
-  say({ ...outcome, elapsedMs: performance.now() - start });
-  if (order.kind === "stop" || order.kind === "teardown") break;
+  respond({ ...outcome, elapsedMs: performance.now() - start });
+  if (command.kind === "stop" || command.kind === "teardown") break;
 }
 process.exit(0);
 
-async function carryOut(order: Order): Promise<readonly ProbeResult[] | undefined> {
-  if (order.kind === "diagnose") return await dataplane.diagnose(order.step);
-  if (order.kind === "apply") await dataplane.apply(new Map(order.items.map((item) => [getItemKey(item), item])));
-  else await dataplane[order.kind]();
+async function execute(command: AgentCommand): Promise<readonly ProbeResult[] | undefined> {
+  if (command.kind === "diagnose") return await dataPlane.diagnose(command.step);
+  if (command.kind === "apply") await dataPlane.apply(new Map(command.items.map((item) => [getItemKey(item), item])));
+  else await dataPlane[command.kind]();
   return undefined;
 }
 
-function say(answer: Answer): void {
-  console.log(JSON.stringify(answer));
+function respond(response: AgentResponse): void {
+  console.log(JSON.stringify(response));
 }

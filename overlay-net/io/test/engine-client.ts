@@ -14,7 +14,7 @@ export class EngineClient {
   }
 
   /** Awaits `retry` before each retry, and returns the response status and body. */
-  async call(path: string, args?: unknown, retry: () => Promise<unknown> = refuse) {
+  async call(path: string, args?: unknown, retry: () => Promise<unknown> = failOnRetry) {
     let body = args === undefined ? "" : `${JSON.stringify(args)}\n`;
     for (;;) {
       try {
@@ -36,6 +36,6 @@ export class EngineClient {
   }
 }
 
-function refuse(): Promise<never> {
+function failOnRetry(): Promise<never> {
   return Promise.reject(new Error("unexpected retry of a plugin call"));
 }

@@ -66,7 +66,7 @@ export class NamespaceCluster {
     const env = Object.entries(this.#options.env ?? {}).map(([name, value]) => `${name}=${value}`);
     const agent = new Agent(this.at[`node${index}`].inside(["env", ...env, process.execPath, script, "/run/skein"]));
     this.#agents.set(index, agent);
-    await agent.answer();
+    await agent.readResponse();
     await this.#apply(index);
   }
 
@@ -81,9 +81,10 @@ export class NamespaceCluster {
     const results = [];
     for (const step of [{ step: "prepare" }, probe, { step: "finish" }] as const) {
       const replies = indices.map(async (node) => {
-        const { error, results: own = [] } = (await this.#agents.get(node)?.order({ kind: "diagnose", step })) ?? {};
+        const { error, results: nodeResults = [] } =
+          (await this.#agents.get(node)?.send({ kind: "diagnose", step })) ?? {};
         if (error !== undefined) throw new Error(error);
-        return own.map((result) => ({ ...result, node }));
+        return nodeResults.map((result) => ({ ...result, node }));
       });
       results.push(...(await Promise.all(replies)).flat());
     }
@@ -129,7 +130,8 @@ export class NamespaceCluster {
       const standard = { nodeId: asId<"node">(`n${slice}`), slice, dataPathAddress: `10.99.${slice}.2` };
       return { kind: "peer", ...standard, ...this.#options.peers?.[slice] };
     });
-    const { error } = (await this.#agents.get(index)?.order({ kind: "apply", items: assignments(index, peers) })) ?? {};
+    const { error } =
+      (await this.#agents.get(index)?.send({ kind: "apply", items: buildAssignments(index, peers) })) ?? {};
     if (error !== undefined) throw new Error(`node ${index}: ${error}`);
   }
 
@@ -146,7 +148,7 @@ export class NamespaceCluster {
     };
     const endpoint = {
       Interface: { Address: address, AddressIPv6: address6 },
-      Options: { "skein.mesh-address": meshAddress(index) },
+      Options: { "skein.mesh-address": getMeshAddress(index) },
     };
     await this.#join(index, task, { id: "app", network, endpoint });
     await task.sh(`
@@ -189,22 +191,22 @@ interface Attachment {
   readonly endpoint: object;
 }
 
-function meshAddress(index: number): string {
+function getMeshAddress(index: number): string {
   return `10.200.${index}.10`;
 }
 
-function assignments(index: NodeIndex, peers: readonly PeerItem[]): readonly AssignmentItem[] {
+function buildAssignments(index: NodeIndex, peers: readonly PeerItem[]): readonly AssignmentItem[] {
   const serviceId = asId<"service">("web");
   const task = (id: string, gatewayAddress: string, address: string): AssignmentItem => ({
     ...{ kind: "task", id: asId(id), serviceId, serviceName: "web", slot: 1, serviceLabels: {}, ports: [] },
     spec: { ContainerSpec: { Image: "busybox" }, ForceUpdate: 0, Runtime: "container" },
     ...{ desiredState: "running", attachments: [{ networkId, address, aliases: [] }], gatewayAddress },
   });
-  const ofNodes = peers.flatMap((peer): readonly AssignmentItem[] => {
+  const nodeItems = peers.flatMap((peer): readonly AssignmentItem[] => {
     const { nodeId, slice, dataPathAddress } = peer;
     const taskId = asId<"task">(`t${slice}`);
     const mesh = { meshPool: "10.200.0.0/16", dataPathPort: 4_789 };
-    const backends = [{ taskId, address: meshAddress(slice), port: 80, hasIpv6: true as const }];
+    const backends = [{ taskId, address: getMeshAddress(slice), port: 80, hasIpv6: true as const }];
     return [
       slice === index
         ? { kind: "self", nodeId, hostname: nodeId, wantedRole: "worker", slice, dataPathAddress, ...mesh }
@@ -233,12 +235,12 @@ function assignments(index: NodeIndex, peers: readonly PeerItem[]): readonly Ass
   }));
   const balanced = indices.map((slice) => ({
     taskId: asId<"task">(`t${slice}`),
-    address: meshAddress(slice),
+    address: getMeshAddress(slice),
     port: 80,
     hasIpv6: true as const,
   }));
   return [
-    ...ofNodes,
+    ...nodeItems,
     { kind: "network", id: networkId, name: "app", vni: 4_097, ...subnets, internal: false, labels: {}, options: {} },
     { kind: "service", networkId, serviceId, names: ["web"], virtualIp, backends },
     {
@@ -260,7 +262,7 @@ function assignments(index: NodeIndex, peers: readonly PeerItem[]): readonly Ass
       isSticky: true,
       backends: balanced,
     },
-    task(`t${index}`, meshAddress(index), `10.0.1.1${index}/24`),
+    task(`t${index}`, getMeshAddress(index), `10.0.1.1${index}/24`),
     ...(index === 1 ? [task("t3", gatewayTaskAddress, "10.0.1.13/24")] : []),
   ];
 }

@@ -37,8 +37,8 @@ export class Namespace {
 
   /** Starts a server, and resolves when it prints its first output. */
   async serve(command: readonly string[]): Promise<void> {
-    const [program = "", ...rest] = this.inside(command);
-    const server = spawn(program, rest);
+    const [executable = "", ...rest] = this.inside(command);
+    const server = spawn(executable, rest);
     this.#servers.push(server);
     let errors = "";
     server.stderr.on("data", (text) => (errors += text));

@@ -1,12 +1,12 @@
 import { until } from "../../../deploy/tools/until.ts";
-import type { World } from "./world.ts";
+import type { LabCluster } from "./world.ts";
 
 /** Starts a UDP server on a task's port 53 that responds with the task's name and the sender's address. */
-export async function startUdpEcho(world: World, task: string): Promise<void> {
+export async function startUdpEcho(cluster: LabCluster, task: string): Promise<void> {
   const script = `const socket = require("dgram").createSocket("udp4");
     socket.on("message", (_, from) => socket.send("${task} " + from.address, from.port, from.address));
     socket.bind(53);`;
-  await startNode(world, { task, script });
+  await startNode(cluster, { task, script });
 }
 
 export interface UdpClient {
@@ -24,7 +24,10 @@ export interface UdpClientOptions {
 }
 
 /** Sends packets continuously from one source port, like an application that logs to a server. */
-export async function startUdpClient(world: World, { address, port, task }: UdpClientOptions): Promise<UdpClient> {
+export async function startUdpClient(
+  cluster: LabCluster,
+  { address, port, task }: UdpClientOptions,
+): Promise<UdpClient> {
   const file = `/run/udp-client-${task ?? "outside"}`;
   const script = `const socket = require("dgram").createSocket("udp4");
     let server = "nobody";
@@ -34,30 +37,35 @@ export async function startUdpClient(world: World, { address, port, task }: UdpC
       server = "nobody";
       socket.send("hello", ${port}, "${address}", () => {});
     }, 100);`;
-  const { host, pid } = await startNode(world, { script, ...(task !== undefined && { task }) });
+  const { host, pid } = await startNode(cluster, { script, ...(task !== undefined && { task }) });
   return {
     async answeredBy(name) {
       const what = `${name} to respond to ${task ?? "the external client"}`;
-      await until({ what, timeoutMs: 15_000 }, async () => (await world.onHost(host, `cat ${file}`)) === name);
+      await until({ what, timeoutMs: 15_000 }, async () => (await cluster.onHost(host, `cat ${file}`)) === name);
     },
     async stop() {
-      await world.onHost(host, `kill ${pid}; rm ${file}`);
+      await cluster.onHost(host, `kill ${pid}; rm ${file}`);
     },
   };
 }
 
-interface Program {
+interface ScriptOptions {
   /** The task whose network namespace the script runs in. Defaults to the external client. */
   readonly task?: string;
   readonly script: string;
 }
 
-async function startNode(world: World, { task, script }: Program): Promise<{ readonly host: string; pid: string }> {
-  const host = task === undefined ? "client" : world.task(task).host;
+async function startNode(
+  cluster: LabCluster,
+  { task, script }: ScriptOptions,
+): Promise<{ readonly host: string; pid: string }> {
+  const host = task === undefined ? "client" : cluster.task(task).host;
   // The PIDs that the engine reports are valid in the lab host's PID namespace.
   const target =
-    task === undefined ? "self" : await world.docker(world.task(task).host, "inspect", "-f", "{{.State.Pid}}", task);
+    task === undefined
+      ? "self"
+      : await cluster.docker(cluster.task(task).host, "inspect", "-f", "{{.State.Pid}}", task);
   const line = 'setsid nsenter --net=/proc/$0/ns/net node -e "$1" >/dev/null 2>&1 </dev/null & echo $!';
-  const { stdout } = await world.lab.exec(host, ["sh", "-c", line, target, script]);
+  const { stdout } = await cluster.lab.exec(host, ["sh", "-c", line, target, script]);
   return { host, pid: stdout.trim() };
 }

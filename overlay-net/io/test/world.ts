@@ -14,7 +14,7 @@ import {
   type PeerItem,
   type TaskItem,
 } from "../../../model/task/assignment.ts";
-import { containerNetworking } from "../../container-networking.ts";
+import { getContainerNetworking } from "../../container-networking.ts";
 import { Agent } from "./agent-process.ts";
 
 /*
@@ -65,7 +65,7 @@ const addresses = {
 } as const;
 
 /** The assignments that a leader would send to that node. */
-function assignmentsOf(lab: Lab, plan: Plan, host: HostName): Assignments {
+function buildAssignments(lab: Lab, plan: Plan, host: HostName): Assignments {
   const items = [
     selfItem(lab, host),
     ...hosts.filter((name) => name !== host).map((name) => peerItem(lab, name)),
@@ -91,7 +91,7 @@ function peerItem(lab: Lab, host: HostName): AssignmentItem {
 function taskItem(plan: Plan, task: PlannedTask): TaskItem {
   const number = plan.tasks.indexOf(task);
   const attachments = task.networks.map((name) => {
-    const network = plan.networks.findIndex((one) => one.name === name);
+    const network = plan.networks.findIndex((candidate) => candidate.name === name);
     return { networkId: asId<"network">(`n-${name}`), address: `${addresses.task(network, number)}/24`, aliases: [] };
   });
   return {
@@ -115,24 +115,24 @@ function taskItem(plan: Plan, task: PlannedTask): TaskItem {
   };
 }
 
-interface On {
+interface NetworkOnHost {
   readonly network: PlannedNetwork;
   readonly host: HostName;
 }
 
-function networkItems(lab: Lab, plan: Plan, { network, host }: On): readonly AssignmentItem[] {
+function networkItems(lab: Lab, plan: Plan, { network, host }: NetworkOnHost): readonly AssignmentItem[] {
   const number = plan.networks.indexOf(network);
   const tasks = plan.tasks.filter((task) => task.networks.includes(network.name));
   if (!tasks.some((task) => task.host === host)) return [];
   const networkId = asId<"network">(`n-${network.name}`);
-  const addressOf = (task: PlannedTask): string => addresses.task(number, plan.tasks.indexOf(task));
+  const getAddress = (task: PlannedTask): string => addresses.task(number, plan.tasks.indexOf(task));
   const range = { subnet: addresses.subnet(number), gateway: addresses.gateway(number), internal: network.internal };
   const services = plan.services.filter((service) => tasks.some((task) => task.service === service.name));
   return [
     { kind: "network", id: networkId, name: network.name, vni: 4_097 + number, ...range, labels: {}, options: {} },
     ...tasks.map((task): AssignmentItem => {
       const place = { nodeId: asId<"node">(task.host), dataPathAddress: lab.host(task.host).address };
-      return { kind: "endpoint", networkId, taskId: asId(task.name), address: addressOf(task), ...place };
+      return { kind: "endpoint", networkId, taskId: asId(task.name), address: getAddress(task), ...place };
     }),
     ...services.map((service): AssignmentItem => {
       const ready = tasks.filter((task) => task.service === service.name && task.ready);
@@ -144,7 +144,7 @@ function networkItems(lab: Lab, plan: Plan, { network, host }: On): readonly Ass
         names: [service.name],
         ...(service.virtual ? { virtualIp } : {}),
         ...(service.isSticky && { isSticky: true }),
-        backends: ready.map((task) => ({ taskId: asId(task.name), address: addressOf(task), names: [task.name] })),
+        backends: ready.map((task) => ({ taskId: asId(task.name), address: getAddress(task), names: [task.name] })),
       };
     }),
   ];
@@ -153,9 +153,9 @@ function networkItems(lab: Lab, plan: Plan, { network, host }: On): readonly Ass
 function portItems(plan: Plan, service: PlannedService, host: HostName): readonly AssignmentItem[] {
   const tasks = plan.tasks.filter((task) => task.service === service.name);
   return service.ports.flatMap((port): AssignmentItem[] => {
-    const near = port.PublishMode === "ingress" ? tasks : tasks.filter((task) => task.host === host);
-    if (near.length === 0) return [];
-    const ready = near.filter((task) => task.ready);
+    const eligible = port.PublishMode === "ingress" ? tasks : tasks.filter((task) => task.host === host);
+    if (eligible.length === 0) return [];
+    const ready = eligible.filter((task) => task.ready);
     return [
       {
         kind: "port",
@@ -177,7 +177,7 @@ function portItems(plan: Plan, service: PlannedService, host: HostName): readonl
 /** Environment variables of the data plane's process on each host. */
 type Environments = Partial<Record<HostName, Readonly<Record<string, string>>>>;
 
-export class World {
+export class LabCluster {
   readonly lab: Lab;
   readonly #agents = new Map<HostName, Agent>();
   readonly #networks = new Map<HostName, Promise<void>>();
@@ -190,13 +190,13 @@ export class World {
     this.#environments = environments;
   }
 
-  static async open(name: string, environments: Environments = {}): Promise<World> {
+  static async open(name: string, environments: Environments = {}): Promise<LabCluster> {
     const images = await buildDemoImages(() => {});
     const start = (): Promise<Lab> => startEngines(name, hosts.length, images);
     const lab = await start().catch(start); // Retries once, because the lab may search for a daemon before the process has its final name.
-    const world = new World(lab, environments);
-    for (const host of hosts) await world.startAgent(host);
-    return world;
+    const cluster = new LabCluster(lab, environments);
+    for (const host of hosts) await cluster.startAgent(host);
+    return cluster;
   }
 
   async startAgent(host: HostName): Promise<void> {
@@ -207,7 +207,7 @@ export class World {
     // Runs in a new session with the priority of a lab's skeind, so that another lab does not delay a restart.
     const agent = new Agent(["setsid", ...getPriorityPrefix(), ...this.lab.wrapCommand(host, command)]);
     this.#agents.set(host, agent);
-    await agent.answer();
+    await agent.readResponse();
   }
 
   /** Powers a host on. The engine and the agent start concurrently, as they do at boot. */
@@ -235,8 +235,8 @@ export class World {
     this.plan = plan;
     return Promise.all(
       on.map(async (host) => {
-        const items = [...assignmentsOf(this.lab, plan, host).values()];
-        const { error, elapsedMs } = await this.agent(host).order({ kind: "apply", items });
+        const items = [...buildAssignments(this.lab, plan, host).values()];
+        const { error, elapsedMs } = await this.agent(host).send({ kind: "apply", items });
         if (error !== undefined) throw new Error(`${host}: ${error}`);
         return elapsedMs;
       }),
@@ -260,16 +260,16 @@ export class World {
       attachments,
       dns,
       dnsOptions = [],
-    } = containerNetworking(taskItem(this.plan, task), assignmentsOf(this.lab, this.plan, host));
+    } = getContainerNetworking(taskItem(this.plan, task), buildAssignments(this.lab, this.plan, host));
     for (const { network } of attachments) await this.#ensureNetwork(host, network);
-    const [first, ...others] = attachments;
+    const [first, ...otherAttachments] = attachments;
     if (first === undefined) throw new Error("a container needs at least one network attachment");
     const options = dnsOptions.flatMap((option) => ["--dns-opt", option]);
     const nameservers = [...dns, ...(task.nameservers ?? [])];
     const resolvers = [...nameservers.flatMap((address) => ["--dns", address]), ...options];
     const { driverOptions = {}, address: ip, network } = first;
-    const wishes = Object.entries(driverOptions).map(([key, value]) => `,driver-opt=${key}=${value}`);
-    const leg = ["--network", `name=${network.name}${ip === "" ? "" : `,ip=${ip}`}${wishes.join("")}`];
+    const driverFlags = Object.entries(driverOptions).map(([key, value]) => `,driver-opt=${key}=${value}`);
+    const mesh = ["--network", `name=${network.name}${ip === "" ? "" : `,ip=${ip}`}${driverFlags.join("")}`];
     await this.docker(
       host,
       "create",
@@ -277,14 +277,14 @@ export class World {
       name,
       "--hostname",
       name,
-      ...leg,
+      ...mesh,
       ...resolvers,
       "busybox",
       "sh",
       "-c",
       command,
     );
-    for (const other of others) {
+    for (const other of otherAttachments) {
       const given = Object.entries(other.driverOptions ?? {}).flatMap(([key, value]) => [
         "--driver-opt",
         `${key}=${value}`,
@@ -300,7 +300,7 @@ export class World {
   }
 
   task(name: string): PlannedTask {
-    const task = this.plan.tasks.find((one) => one.name === name);
+    const task = this.plan.tasks.find((candidate) => candidate.name === name);
     if (task === undefined) throw new Error(`no task ${name} in the plan`);
     return task;
   }

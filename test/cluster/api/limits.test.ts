@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { limits } from "../../../base/limit.ts";
 import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
 import { dynamicPorts } from "../../../overlay-net/published-port.ts";
-import { allocateSlice, freeGatewayHost } from "../../../overlay-net/slice.ts";
+import { allocateNodeIndex, findFreeMeshHost } from "../../../overlay-net/slice.ts";
 import { TestCluster, type TestNode } from "../harness/cluster.ts";
 
 /* Sends input beyond each limit of docs/reference/limits.md to a real manager. */
@@ -241,13 +241,13 @@ test.each(tableOf("Hard limits"))(
 test("documents the allocators' actual capacities", () => {
   const [nodes, tasks] = tableOf("Capacity");
   const isTakenUpTo = (last: number) => (number: number) => number <= last;
-  expect(allocateSlice(isTakenUpTo((nodes?.limit ?? 0) - 1))).toBe(nodes?.limit);
-  expect(() => allocateSlice(isTakenUpTo(nodes?.limit ?? 0))).toThrow(nodes?.error);
+  expect(allocateNodeIndex(isTakenUpTo((nodes?.limit ?? 0) - 1))).toBe(nodes?.limit);
+  expect(() => allocateNodeIndex(isTakenUpTo(nodes?.limit ?? 0))).toThrow(nodes?.error);
   const hosts = new Set<number>();
   for (
-    let host = freeGatewayHost(() => false, 2);
+    let host = findFreeMeshHost(() => false, 2);
     host !== undefined;
-    host = freeGatewayHost((one) => hosts.has(one), 2)
+    host = findFreeMeshHost((one) => hosts.has(one), 2)
   )
     hosts.add(host);
   expect(hosts.size).toBe(tasks?.limit);
