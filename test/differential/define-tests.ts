@@ -6,7 +6,10 @@ import { runSequence } from "./run-sequence.ts";
 
 const sequenceTimeoutMs = 900_000;
 
-/** Defines a test for each seed. Sequences mostly wait for Swarm, so vitest runs several at a time in one lab. */
+/**
+ * Defines a test for each seed. Sequences spend most of their time waiting for Swarm, so several run concurrently in
+ * one lab.
+ */
 export function defineDifferentialTests(seeds: readonly number[]): void {
   const lab = new Lab(`${labName}twin`);
   beforeAll(() => startTwinLab(lab));

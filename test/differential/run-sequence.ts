@@ -10,8 +10,8 @@ const dumpDirectory = `${root}dist/differential`;
 const timeouts = { convergenceMs: 120_000, agreementMs: 60_000 };
 
 /**
- * Runs the commands of a seed on both sides, and writes the raw observations to `dist/differential/SEED.jsonl`. Throws at
- * the first difference that is not deliberate, because the states of the sides have diverged from there on.
+ * Runs a seed's commands on both clusters, and writes the raw observations to `dist/differential/SEED.jsonl`. Throws at
+ * the first unintentional difference, because the clusters have diverged from then on.
  */
 export async function runSequence(twins: Twins, seed: number): Promise<void> {
   const { prefix, steps } = generateSequence(seed);

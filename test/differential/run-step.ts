@@ -11,20 +11,23 @@ import { pendingChanges, pendingStarts } from "./observe/convergence.ts";
 import { readObjects } from "./observe/objects.ts";
 import { runProbes } from "./observe/probes.ts";
 
-/** Only a failing step waits for a timeout. */
+/** These timeouts only elapse in a failing step. */
 export interface StepOptions {
   readonly prefix: string;
-  /** How long a side may take to converge. */
+  /** How long a cluster may take to converge. */
   readonly convergenceMs: number;
-  /** How long a difference may last after both sides have converged. Swarm's gossip, for example, has no status. */
+  /**
+   * How long a difference may persist after both clusters have converged. Swarm's gossip, for example, exposes no
+   * status.
+   */
   readonly agreementMs: number;
-  /** Whether an earlier step has reported the difference, so that this step does not wait for its end. */
+  /** Whether an earlier step already reported the difference, so that this step does not wait for it to disappear. */
   readonly isReported: (difference: Difference) => boolean;
 }
 
 const pollMs = 400;
 
-/** Runs a command on both sides, and returns their observations as soon as they agree, or after a timeout. */
+/** Runs a command on both clusters, and returns their observations as soon as they agree, or after a timeout. */
 export async function runStep({ skein, swarm }: Twins, step: ProbedStep, options: StepOptions): Promise<StepRecord> {
   const outputs = {
     skein: skein.run(step.node, step.line),
@@ -39,7 +42,7 @@ export async function runStep({ skein, swarm }: Twins, step: ProbedStep, options
   const deadline = realClock.monotonic() + options.agreementMs;
   for (let isLate = false; ; record = await observeBoth()) {
     const differences = unexpectedDifferences(record).filter((difference) => !options.isReported(difference));
-    // The result of the command cannot change, and a side that has not converged has had its timeout.
+    // A command's result cannot change, and a cluster that has not converged has already timed out.
     const isFinal = differences.some(({ path }) => /^(command|convergence):/.test(path));
     if (differences.length === 0 || isFinal || isLate) return record;
     await wait(pollMs, new AbortController().signal);
@@ -47,7 +50,7 @@ export async function runStep({ skein, swarm }: Twins, step: ProbedStep, options
   }
 }
 
-/** Waits until the side has converged. After the timeout, the observation lists the work that is still pending. */
+/** Waits until the cluster has converged. After a timeout, the observation lists the pending work. */
 async function observe(side: Side, step: ProbedStep, output: Output, options: StepOptions): Promise<Observation> {
   const deadline = realClock.monotonic() + options.convergenceMs;
   for (;;) {

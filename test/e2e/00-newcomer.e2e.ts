@@ -3,13 +3,13 @@ import { afterAll, describe, expect, test } from "vitest";
 import { attempt } from "../../deploy/tools/command.ts";
 import { converged, docker, eventually, healthy, lab, linesOf, nodeNames, root, runningContainers } from "./world.ts";
 
-/** The commands in a document's ```sh blocks, in order. */
+/** Returns the commands in a document's ```sh blocks, in order. */
 function commandsIn(path: string): string[] {
   const text = readFileSync(`${root}/${path}`, "utf8");
   return [...text.matchAll(/^```sh\n([\s\S]*?)^```/gm)].flatMap((match) => linesOf((match[1] ?? "").trim()));
 }
 
-/** Runs a command line in the project's folder, as a person would. */
+/** Runs a command line in the project directory, as a user would. */
 function typed(line: string): Promise<{ code: number; stdout: string; stderr: string }> {
   return attempt(["sh", "-c", line], { directory: root });
 }
@@ -19,8 +19,8 @@ afterAll(async () => {
   await eventually("the stack to be gone", async () => (await runningContainers()).length === 0);
 });
 
-describe("what a newcomer does", () => {
-  test("npm start has left a whole cluster with the stack on it, and a second npm start changes nothing", async () => {
+describe("the quick start", () => {
+  test("npm start creates a cluster with the demo stack, and a second npm start changes nothing", async () => {
     await healthy();
     const before = (await runningContainers()).map(({ id }) => id).sort();
     expect(before).toHaveLength(9);
@@ -29,12 +29,12 @@ describe("what a newcomer does", () => {
     for (const host of nodeNames) expect(again.stdout).toContain(`http://${lab.host(host).address}:8080`);
     expect(again.stdout).toContain(`export DOCKER_HOST=unix://${lab.host("m1").skeinSocket}`);
     expect((await runningContainers()).map(({ id }) => id).sort()).toEqual(before);
-    // Temporary files are in the lab's folder, so that those of killed engines are removed with the lab.
+    // Temporary files are in the lab's directory, so that files left by killed engines are removed with the lab.
     const temporary = await lab.exec("m1", ["mktemp", "--dry-run"]);
     expect(temporary.stdout).toContain(lab.host("m1").stateDirectory);
   });
 
-  test("every command of the README runs and shows what the README says", async () => {
+  test("runs every command in the README with the documented output", async () => {
     const [list, page, kill, tasks, start, ...more] = commandsIn("README.md");
     expect(more).toEqual([]);
     const nodes = await typed(list ?? "");
@@ -56,7 +56,7 @@ describe("what a newcomer does", () => {
     await converged("counter_web", 3);
   });
 
-  test("kill -9 of everything, then npm start: the same cluster", async () => {
+  test("restores the same cluster with npm start after all processes are killed", async () => {
     const before = linesOf(await docker("m1", "node", "ls", "-q")).sort();
     await Promise.all(nodeNames.map((host) => lab.kill(host)));
     expect((await typed("npm start --silent")).code).toBe(0);

@@ -16,12 +16,12 @@ import {
 
 beforeAll(async () => {
   await healthy();
-  await docker("m1", "stack", "rm", "counter"); // The stack is there if this file runs alone.
+  await docker("m1", "stack", "rm", "counter"); // The demo stack exists if this file runs alone.
 });
 afterAll(emptied);
 
-describe("a cluster as the stock docker command sees it", () => {
-  test.each(managerNames)("node ls on %s lists five nodes and one leader", async (host) => {
+describe("the stock docker CLI", () => {
+  test.each(managerNames)("lists five nodes and one leader with node ls on %s", async (host) => {
     const rows = linesOf(await docker(host, "node", "ls", "--format", "{{.Hostname}} {{.Status}} {{.ManagerStatus}}"));
     expect(rows.map((row) => row.split(" ")[0]).sort()).toEqual(["m1", "m2", "m3", "w1", "w2"]);
     expect(rows.filter((row) => row.endsWith("Leader"))).toHaveLength(1);
@@ -29,7 +29,7 @@ describe("a cluster as the stock docker command sees it", () => {
     expect(rows.every((row) => row.includes("Ready"))).toBe(true);
   });
 
-  test("info and version answer as an engine in a swarm", async () => {
+  test("reports a swarm node in info and version", async () => {
     expect(await docker("m2", "info", "--format", "{{.Swarm.LocalNodeState}} {{.Swarm.ControlAvailable}}")).toBe(
       "active true",
     );
@@ -39,7 +39,7 @@ describe("a cluster as the stock docker command sees it", () => {
     expect(await docker("m1", "version", "--format", "{{.Server.Version}}")).not.toBe("");
   });
 
-  test("Prometheus gets the cluster's numbers from its leader, and from nobody else", async () => {
+  test("exports cluster metrics to Prometheus only from the leader", async () => {
     const pages = managerNames.map((host) => fetchFromClient(`http://${lab.host(host).address}:9324/metrics`));
     const lines = (await Promise.all(pages)).flatMap((page) => linesOf(page ?? ""));
     expect(lines.filter((line) => line === "swarm_manager_leader 1")).toHaveLength(1);
@@ -47,7 +47,7 @@ describe("a cluster as the stock docker command sees it", () => {
     expect(nodes).toEqual(['swarm_manager_nodes{state="ready"} 5']);
   });
 
-  test("create spreads, scale adds and takes away, rm leaves nothing", async () => {
+  test("spreads tasks on create, adds and removes tasks on scale, and cleans up on rm", async () => {
     await docker("m1", "service", "create", "--quiet", "--name", "s", "--replicas", "6", ...sleeper);
     const six = await converged("s", 6);
     const nodes = linesOf(
@@ -71,7 +71,7 @@ describe("a cluster as the stock docker command sees it", () => {
     expect(linesOf(await docker("m3", "service", "ls", "-q"))).toEqual([]);
   });
 
-  test("a global service has one task on every node, and drain moves tasks away", async () => {
+  test("runs a global service on every node, and moves tasks off a drained node", async () => {
     await docker("m1", "service", "create", "--quiet", "--name", "everywhere", "--mode", "global", ...sleeper);
     await docker("m1", "service", "create", "--quiet", "--name", "spread", "--replicas", "5", ...sleeper);
     expect(new Set((await converged("everywhere", 5)).map(({ host }) => host)).size).toBe(5);
@@ -89,7 +89,7 @@ describe("a cluster as the stock docker command sees it", () => {
     await eventually("nothing left", async () => (await runningContainers()).length === 0);
   });
 
-  test("a global service comes to a machine that joins, and touches no other", async () => {
+  test("starts a global task on a new node without affecting other nodes", async () => {
     await docker("m1", "service", "create", "--quiet", "--name", "g", "--mode", "global", ...sleeper);
     const before = await converged("g", 5);
     const former = await docker("m1", "node", "ls", "--quiet", "--filter", "name=w1");
@@ -107,7 +107,7 @@ describe("a cluster as the stock docker command sees it", () => {
     await eventually("no container of g", async () => (await runningContainers("g")).length === 0);
   });
 
-  test("a rolling update replaces every task, one at a time, and rollback brings the old spec back", async () => {
+  test("replaces tasks one at a time in a rolling update, and restores the old spec on rollback", async () => {
     await docker(
       "m1",
       "service",
@@ -138,7 +138,7 @@ describe("a cluster as the stock docker command sees it", () => {
     await eventually("nothing left", async () => (await runningContainers()).length === 0);
   });
 
-  test("a container with Docker's socket mounted sees the cluster's services", async () => {
+  test("lists the cluster's services from a container that mounts the Docker socket", async () => {
     const mount = ["--mount", "type=bind,source=/var/run/docker.sock,target=/docker.sock"];
     const place = ["--constraint", "node.hostname==m2"];
     await docker("m1", "service", "create", "--quiet", "--name", "tool", ...place, ...mount, ...sleeper);
@@ -150,7 +150,7 @@ describe("a cluster as the stock docker command sees it", () => {
     await docker("m1", "service", "rm", "tool");
   });
 
-  test("a task that cannot be placed says why", async () => {
+  test("reports why a task cannot be placed", async () => {
     await docker(
       "m1",
       "service",
@@ -172,7 +172,7 @@ describe("a cluster as the stock docker command sees it", () => {
     await docker("m1", "service", "rm", "nowhere");
   });
 
-  test("a task that ends is restarted, and its history is kept to the limit", async () => {
+  test("restarts a task that exits, and limits its history", async () => {
     await docker(
       "m1",
       "service",
@@ -191,12 +191,12 @@ describe("a cluster as the stock docker command sees it", () => {
       return rows.length >= 6;
     });
     const total = linesOf(await docker("m1", "service", "ps", "restless", "-q")).length;
-    expect(total).toBeLessThanOrEqual(8); // Five dead tasks, the live one, and those that are just being removed.
+    expect(total).toBeLessThanOrEqual(8); // Five terminated tasks, the live task, and any tasks that are being removed.
     await docker("m1", "service", "rm", "restless");
     await eventually("nothing left", async () => (await runningContainers()).length === 0);
   });
 
-  test("a healthcheck gates running", async () => {
+  test("reports a task as running only after its health check passes", async () => {
     const health = ["--health-cmd", "test -e /tmp/ready", "--health-interval", "500ms", "--health-retries", "100"];
     const script = "until [ -e /tmp/go ]; do sleep 0.1; done; touch /tmp/ready; sleep 100000";
     await docker(
@@ -216,7 +216,7 @@ describe("a cluster as the stock docker command sees it", () => {
     );
     const container = await converged("gated", 1);
     const state = async (): Promise<string> => docker("m1", "service", "ps", "gated", "--format", "{{.CurrentState}}");
-    // The managers hear of the container a moment after the engine has started it.
+    // The managers learn about the container shortly after the engine starts it.
     await eventually("starting while unhealthy", async () => (await state()).startsWith("Starting"));
     await engine("w1", "exec", container[0]?.id ?? "", "touch", "/tmp/go");
     await eventually("running after healthy", async () => (await state()).startsWith("Running"));

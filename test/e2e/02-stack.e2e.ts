@@ -29,7 +29,7 @@ afterAll(async () => {
 const clientAddress = (): string => lab.host("client").address;
 
 describe("the counter stack", () => {
-  test("the stock docker command and skein make the same services of one file", async () => {
+  test("creates the same services from a compose file with the docker CLI and with skein", async () => {
     await docker("m1", "stack", "deploy", "-c", composeFile, "counter");
     const byDocker = await specsOf("counter");
     await docker("m1", "stack", "rm", "counter");
@@ -52,7 +52,7 @@ describe("the counter stack", () => {
     await converged("counter_agent", 5);
   });
 
-  test("deploying the same file again restarts nothing", async () => {
+  test("restarts nothing when the same file is deployed again", async () => {
     const before = await runningContainers();
     await docker("m2", "stack", "deploy", "-c", composeFile, "counter");
     await skein("m3", "stack", "deploy", "-c", composeFile, "counter");
@@ -66,7 +66,7 @@ describe("the counter stack", () => {
   });
 
   test.each(nodeNames)(
-    "100 requests to port 8080 of %s reach every replica and show the client's own address",
+    "balances 100 requests to port 8080 on %s across all replicas, and preserves the client address",
     async (host) => {
       await eventually("the page", () => fetchFromClient(`http://${lab.host(host).address}:8080/`));
       const script = `for i in $(busybox seq 100); do busybox timeout 5 busybox wget -qO- http://${lab.host(host).address}:8080/ || echo FAILED; done`;
@@ -82,7 +82,7 @@ describe("the counter stack", () => {
     },
   );
 
-  test("a container on one node reaches redis on another by name", async () => {
+  test("lets a container reach redis on another node by name", async () => {
     const [redis] = await runningContainers("counter_redis");
     const others = (await runningContainers("counter_web")).filter(({ host }) => host !== redis?.host);
     expect(others.length).toBeGreaterThan(0);
@@ -95,7 +95,7 @@ describe("the counter stack", () => {
     }
   });
 
-  test("a container reaches the outside through its node", async () => {
+  test("routes a container's outbound traffic through its node", async () => {
     const [web] = await runningContainers("counter_web");
     const listener = lab.exec("client", [
       "busybox",
@@ -126,7 +126,7 @@ describe("the counter stack", () => {
     await listener;
   });
 
-  test("service logs come from every replica, from any manager", async () => {
+  test("returns the logs of every replica from any manager", async () => {
     const logs = await docker("m3", "service", "logs", "--raw", "counter_agent");
     expect(linesOf(logs).length).toBeGreaterThanOrEqual(5);
     const named = await docker("m2", "service", "logs", "counter_agent");
@@ -134,7 +134,7 @@ describe("the counter stack", () => {
     expect(await skein("m1", "service", "logs", "counter_agent")).toContain("counter_agent.");
   });
 
-  test("one socket serves as a whole Docker endpoint", async () => {
+  test("serves the complete Docker API on one socket", async () => {
     const [web] = await runningContainers("counter_web");
     const host = web?.host ?? "";
     const id = web?.id ?? "";
@@ -143,10 +143,10 @@ describe("the counter stack", () => {
     expect(await docker(host, "images", "--format", "{{.Repository}}")).toContain("busybox");
     expect(await docker(host, "run", "--rm", "--network", "none", "busybox", "echo", "plain")).toBe("plain");
     await docker(host, "volume", "create", "precious");
-    // The lab's engine is older than the docker command: by itself it would prune named volumes as well.
+    // The lab's engine is older than the docker CLI, and would also prune named volumes by default.
     expect(await docker(host, "volume", "prune", "--force")).not.toContain("precious");
     expect(await docker(host, "volume", "rm", "precious")).toBe("precious");
-    // The cast holds because this is Docker's own format.
+    // The cast follows Docker's output format.
     const inspected = JSON.parse(await docker(host, "inspect", id)) as { Config: { Labels: Record<string, string> } }[];
     expect(inspected[0]?.Config.Labels["com.docker.swarm.service.name"]).toBe("counter_web");
     const interactive = await lab.exec(host, [
@@ -157,7 +157,7 @@ describe("the counter stack", () => {
     expect(interactive.stdout).toContain("on-a-terminal");
   });
 
-  test("a worker shows the swarm's networks as managers do, and its containers name them by the same ids", async () => {
+  test("lists swarm networks on a worker with the same IDs as on managers", async () => {
     const [agent] = (await runningContainers("counter_agent")).filter(({ host }) => host === "w2");
     const format = "{{range .NetworkSettings.Networks}}{{println .NetworkID}}{{end}}";
     const ids = linesOf(await docker("w2", "inspect", "--format", format, agent?.id ?? ""));
@@ -167,13 +167,13 @@ describe("the counter stack", () => {
     expect(linesOf(await docker("w2", "network", "inspect", ...facts, ...ids))).toContain(shown);
   });
 
-  test("events that were missed are told afterwards, by any manager", async () => {
+  test("replays missed events from any manager", async () => {
     const past = ["--since", "1h", "--until", "0s", "--filter", "type=service"];
     const told = await docker("m2", "events", ...past, "--format", "{{.Action}} {{.Actor.Attributes.name}}");
     expect(linesOf(told)).toContain("create counter_web");
   });
 
-  test("managers reach the containers of every task, whichever node runs them", async () => {
+  test("lets managers reach task containers on every node", async () => {
     const [far] = (await runningContainers("counter_agent")).filter(({ host }) => host === "w2");
     const tasks = await docker("m1", "service", "ps", "counter_agent", "--no-trunc", "--format", "{{.Name}} {{.Node}}");
     const name = linesOf(tasks)
@@ -203,7 +203,7 @@ describe("the counter stack", () => {
     expect((await dockerTry("w1", "exec", name ?? "", "hostname")).stderr).toContain("No such container");
   });
 
-  test("an overlay network of one's own connects services across nodes", async () => {
+  test("connects services across nodes with a user-defined overlay network", async () => {
     await docker("m1", "network", "create", "-d", "overlay", "private");
     expect(await docker("m2", "network", "ls", "--filter", "name=private", "--format", "{{.Driver}} {{.Scope}}")).toBe(
       "overlay swarm",
@@ -252,7 +252,7 @@ describe("the counter stack", () => {
   });
 });
 
-test("docker run puts a container on a swarm's network: on a worker, too; it finds services, and they find it", async () => {
+test("attaches a standalone container on a worker to an overlay network, with service discovery in both directions", async () => {
   await docker("m1", "network", "create", "-d", "overlay", "--attachable", "--subnet", "10.77.0.0/24", "lent");
   const page = "mkdir -p /www; hostname > /www/index.html; httpd -f -p 80 -h /www";
   const serve = ["busybox", "sh", "-c", page];
@@ -300,7 +300,7 @@ test("docker run puts a container on a swarm's network: on a worker, too; it fin
   await docker("m1", "network", "rm", "services-only");
 });
 
-test("a stack starts in the order of depends_on, and what depends on a failed migration stays as it was", async () => {
+test("starts a stack in depends_on order, and does not update the dependents of a failed migration", async () => {
   const folder = mkdtempSync(join(tmpdir(), "skein-order-"));
   const deploy = (code: number) => {
     const text = `services:
@@ -338,14 +338,14 @@ test("a stack starts in the order of depends_on, and what depends on a failed mi
   }
 });
 
-/** The specs of the stack's services by name, without the ids of networks, which differ between two deployments. */
+/** Returns the stack's service specs by name, without network IDs, which differ between deployments. */
 async function specsOf(stack: string): Promise<Record<string, unknown>> {
   const names = linesOf(await docker("m1", "stack", "services", stack, "--format", "{{.Name}}")).sort();
   const entries = await Promise.all(
     names.map(async (name) => {
       const inspected = JSON.parse(await docker("m1", "service", "inspect", name)) as {
         Spec: Record<string, unknown>;
-      }[]; // The cast: this is Docker's own format.
+      }[]; // The cast follows Docker's output format.
       const text = JSON.stringify(inspected[0]?.Spec).replace(/"Target":"[0-9a-z]{25}"/g, '"Target":"(network)"');
       return [name, JSON.parse(text)] as const;
     }),

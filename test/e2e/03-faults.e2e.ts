@@ -26,7 +26,7 @@ beforeAll(async () => {
   await settled();
 });
 beforeEach(async () => {
-  for (const host of nodeNames) await lab.start(host); // A failed test may have left a host off.
+  for (const host of nodeNames) await lab.start(host); // A failed test may have left a host powered off.
   await settled();
 });
 afterAll(async () => {
@@ -36,7 +36,7 @@ afterAll(async () => {
 
 const pageOf = (host: string): string => `http://${lab.host(host).address}:8080/`;
 
-/** Waits until the stack is complete, every node is up, and the page answers on all of them. */
+/** Waits until the stack has converged, every node is up, and the page responds on all nodes. */
 async function settled(): Promise<void> {
   await healthy();
   await converged("counter_web", 3);
@@ -50,7 +50,7 @@ async function containerIds(): Promise<string[]> {
 }
 
 describe("faults", () => {
-  test("a worker loses power: its tasks run elsewhere, the page keeps answering, its return runs nothing twice", async () => {
+  test("reschedules tasks and keeps serving when a worker loses power, with no duplicates after it returns", async () => {
     const urls = nodeNames.filter((host) => host !== "w1").map(pageOf);
     await docker("m1", "service", "create", "--quiet", "--name", "witness", "--replicas", "5", ...sleeper);
     expect((await converged("witness", 5)).filter(({ host }) => host === "w1")).toHaveLength(1);
@@ -86,7 +86,7 @@ describe("faults", () => {
     expect(await orphanContainers()).toEqual([]);
   });
 
-  test("the leader loses power: 100 acknowledged creates are all there, writes go on, no container restarts elsewhere", async () => {
+  test("keeps 100 acknowledged creates, accepts writes and restarts no other containers when the leader loses power", async () => {
     const old = await leader();
     const others = managerNames.filter((host) => host !== old);
     const asked = others[0] ?? "";
@@ -127,7 +127,7 @@ describe("faults", () => {
     await docker("m1", "service", "rm", "after-the-loss", ...names);
   });
 
-  test("skeind is killed and started on every node in turn: no container restarts and no request fails", async () => {
+  test("restarts no containers and fails no requests when skeind is killed on each node in turn", async () => {
     const before = await containerIds();
     const load = startLoad(nodeNames.map(pageOf));
     for (const host of nodeNames) {
@@ -144,12 +144,12 @@ describe("faults", () => {
     expect(await containerIds()).toEqual(before);
   });
 
-  test("all five hosts lose power: same cluster, same services, same data", async () => {
+  test("keeps the cluster, services and data when all five hosts lose power", async () => {
     const nodesBefore = linesOf(await docker("m1", "node", "ls", "-q")).sort();
     const servicesBefore = linesOf(await docker("m1", "service", "ls", "--format", "{{.ID}} {{.Name}}")).sort();
     const counted = await countShown(pageOf("m1"));
     const [redis] = await runningContainers("counter_redis");
-    // The demo's redis flushes its append-only file only once a second. It saves here, so that the count is on disk.
+    // The demo's redis flushes its append-only file only once a second, so save explicitly to get the count onto disk.
     await engine(redis?.host ?? "", "exec", redis?.id ?? "", "redis-cli", "SAVE");
     await Promise.all(nodeNames.map((host) => lab.kill(host)));
     expect(await runningContainers()).toEqual([]);
@@ -171,7 +171,7 @@ async function countShown(url: string): Promise<number> {
   });
 }
 
-/** Waits until no task container runs that the cluster does not want, and returns the empty list. */
+/** Waits until no orphaned task container is running, and returns the empty list. */
 async function orphanContainers(): Promise<string[]> {
   const wanted = new Set(
     linesOf(

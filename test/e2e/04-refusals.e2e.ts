@@ -3,14 +3,14 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { call } from "../../deploy/tools/unix-http.ts";
 import { docker, dockerTry, emptied, engine, eventually, healthy, lab, linesOf, skeinTry, sleeper } from "./world.ts";
 
-test("nobody publishes the port that managers listen on", async () => {
+test("rejects publishing the port that managers listen on", async () => {
   await healthy();
   const refused = await dockerTry("m1", "service", "create", "--detach", "--publish", "2377:80", "busybox");
   expect(refused.code).toBe(1);
   expect(refused.stderr).toContain("port '2377' is reserved for cluster communication");
 });
 
-describe("a node that joins with something wrong is refused, with the reason, and keeps nothing", () => {
+describe("an invalid join is rejected with the reason, and leaves no state", () => {
   const leaderAddress = (): string => `${lab.host("m1").address}:2377`;
   let good = "";
   let before: string[] = [];
@@ -41,7 +41,7 @@ describe("a node that joins with something wrong is refused, with the reason, an
     await healthy();
   });
 
-  test("and it has left nothing running, no network and no secret", () => {
+  test("leaves no container, network or secret on the node", () => {
     expect(Object.values(atWork)).not.toContainEqual([]);
     expect(afterwards).toEqual({ containers: [], networks: [], links: [], secrets: [] });
   });
@@ -64,7 +64,7 @@ describe("a node that joins with something wrong is refused, with the reason, an
     expect(linesOf(await docker("m1", "node", "ls", "-q"))).toHaveLength(4);
   });
 
-  test("a rotated token refuses what the old one allowed", async () => {
+  test("rejects the old join token after a rotation", async () => {
     const rotated = (await docker("m1", "swarm", "join-token", "-q", "--rotate", "worker")).trim();
     expect(rotated).not.toBe(good);
     const refused = await dockerTry("w2", "swarm", "join", "--token", good, leaderAddress());
@@ -72,14 +72,14 @@ describe("a node that joins with something wrong is refused, with the reason, an
     good = rotated;
   });
 
-  test("cluster calls on a node outside any swarm say how to get in", async () => {
+  test("explains how to join when a node outside a swarm receives a cluster request", async () => {
     const refused = await dockerTry("w2", "node", "ls");
     expect(refused.stderr).toContain("This node is not a swarm manager");
     expect((await skeinTry("w2", "node", "ls")).code).toBe(1);
   });
 });
 
-describe("bad specs: Docker's status, a message that names the field, and nothing changed", () => {
+describe("an invalid spec is rejected with Docker's status and the field name, and changes nothing", () => {
   const good = { Name: "bad", TaskTemplate: { ContainerSpec: { Image: "busybox" } } };
   const template = (change: object): object => ({ ...good, TaskTemplate: { ...good.TaskTemplate, ...change } });
   const container = (change: object): object => template({ ContainerSpec: { Image: "busybox", ...change } });
@@ -162,9 +162,9 @@ describe("bad specs: Docker's status, a message that names the field, and nothin
     expect(await docker("m1", "service", "ls", "--format", "{{.ID}} {{.Name}} {{.Replicas}}")).toBe(before);
   });
 
-  test("a stale version is refused", async () => {
+  test("rejects an update with a stale version", async () => {
     const socket = lab.host("m1").skeinSocket;
-    // The cast holds because this is Docker's own format.
+    // The cast follows Docker's output format.
     const inspected = JSON.parse(await docker("m1", "service", "inspect", "taken")) as { ID: string; Spec: object }[];
     const path = `/services/${inspected[0]?.ID}/update?version=1`;
     const reply = await call({ socket, method: "POST", path, json: inspected[0]?.Spec, timeoutMs: 10_000 });
@@ -173,7 +173,7 @@ describe("bad specs: Docker's status, a message that names the field, and nothin
   });
 });
 
-/** Starts a task on w2 that has everything that the swarm brings to a node. */
+/** Starts a task on w2 that uses every kind of resource that the swarm creates on a node. */
 async function runEverything(): Promise<void> {
   const socket = lab.host("m1").skeinSocket;
   const secret = { Name: "left", Data: Buffer.from("opensesame").toString("base64") };
@@ -185,7 +185,7 @@ async function runEverything(): Promise<void> {
 
 type Traces = Readonly<Record<"containers" | "networks" | "links" | "secrets", readonly string[]>>;
 
-/** What the swarm has on a host, apart from the swarm's own files. */
+/** Returns the resources that the swarm has created on a host, excluding its state files. */
 async function tracesOn(host: string): Promise<Traces> {
   const inside = async (...words: readonly string[]): Promise<string[]> =>
     linesOf((await lab.exec(host, words)).stdout.trim());
@@ -198,7 +198,7 @@ async function tracesOn(host: string): Promise<Traces> {
   };
 }
 
-/** The paths of all files that identity or consensus could leave behind. */
+/** Returns the paths of all identity and Raft files that could be left behind. */
 function filesOf(directory: string): string[] {
   const all = readdirSync(directory, { recursive: true }).map(String);
   return all

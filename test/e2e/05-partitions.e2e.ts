@@ -25,7 +25,7 @@ afterAll(async () => {
   await emptied();
 });
 
-/** The hosts where the managers want a witness running, and have heard that it does. */
+/** Returns the hosts where a witness task is both desired and reported as running. */
 async function witnesses(asked: string): Promise<string[]> {
   const words = ["--filter", "desired-state=running", "--format", "{{.Node}} {{.CurrentState}}"];
   const rows = linesOf(await docker(asked, "service", "ps", "witness", ...words));
@@ -33,8 +33,8 @@ async function witnesses(asked: string): Promise<string[]> {
 }
 
 /**
- * Waits until everything is as wanted again: five witnesses are wanted, and containers run on exactly their hosts, so
- * that none is left of those that were replaced.
+ * Waits until the service has converged: five witness tasks are desired, and containers run on exactly their hosts,
+ * with no replaced containers left.
  */
 async function whole(): Promise<void> {
   await healthy();
@@ -45,8 +45,8 @@ async function whole(): Promise<void> {
   });
 }
 
-describe("hosts that are cut off or hang", () => {
-  test("the leader's cable is pulled: the others go on, its containers go on, and its return heals everything", async () => {
+describe("partitioned and frozen hosts", () => {
+  test("keeps the cluster and the leader's containers running when the leader is partitioned, and recovers when it returns", async () => {
     await converged("witness", 5);
     const old = await leader();
     const asked = managerNames.find((host) => host !== old) ?? "";
@@ -81,7 +81,7 @@ describe("hosts that are cut off or hang", () => {
     await docker("m1", "service", "rm", "behind-the-cut");
   });
 
-  test("a worker hangs: its tasks run elsewhere, and when it wakes nothing runs twice", async () => {
+  test("reschedules the tasks of a frozen worker, with no duplicates after it resumes", async () => {
     await docker("m1", "service", "update", "--quiet", "--force", "witness");
     await whole();
     expect(await witnesses("m1")).toContain("w1");

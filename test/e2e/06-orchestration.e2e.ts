@@ -19,7 +19,7 @@ import {
   sleeper,
 } from "./world.ts";
 
-/* What a service can do, tried with the stock docker command and checked on the engines. */
+/* Tests service features with the stock docker CLI, and verifies the results on the engines. */
 
 let directory = "";
 
@@ -33,7 +33,7 @@ afterAll(async () => {
   await emptied();
 });
 
-/** A task's container as its engine shows it, running or not. */
+/** A task's container as its engine reports it, running or not. */
 interface Inspected {
   readonly host: string;
   readonly Id: string;
@@ -58,7 +58,7 @@ async function inspected(service: string): Promise<Inspected[]> {
     nodeNames.map(async (host) => {
       const ids = await containerIds(host, service);
       if (ids.length === 0) return [];
-      // The cast holds because this is the engine's own format.
+      // The cast follows Docker Engine's output format.
       const found = JSON.parse(await engine(host, "inspect", ...ids)) as readonly Omit<Inspected, "host">[];
       return found.map((container) => ({ ...container, host }));
     }),
@@ -91,7 +91,7 @@ function taskRows(service: string, format: string, ...more: readonly string[]): 
   return docker("m1", "service", "ps", service, "--no-trunc", "--format", format, ...more).then(linesOf);
 }
 
-/** A task as the API shows it. */
+/** A task as the API returns it. */
 interface InspectedTask {
   readonly Slot: number;
   readonly DesiredState: string;
@@ -102,10 +102,10 @@ interface InspectedTask {
   };
 }
 
-/** For each slot that has had two tasks: the one that was stopped, and the one that is wanted. */
+/** Returns the stopped task and the desired task of each slot that has had two tasks. */
 async function movesOf(service: string): Promise<{ readonly old: InspectedTask; readonly successor: InspectedTask }[]> {
   const ids = await taskRows(service, "{{.ID}}");
-  // The cast holds because our own API answers so.
+  // The cast follows the API's response type.
   const tasks = JSON.parse(await docker("m1", "inspect", "--type", "task", ...ids)) as readonly InspectedTask[];
   return [...Map.groupBy(tasks, ({ Slot }) => Slot).values()].flatMap((slot) => {
     const old = slot.find(({ DesiredState }) => DesiredState === "shutdown");
@@ -114,7 +114,7 @@ async function movesOf(service: string): Promise<{ readonly old: InspectedTask; 
   });
 }
 
-/** Waits for the one pending task of a service that gives an explanation, and returns the explanation. */
+/** Waits until a service's single pending task has an explanation, and returns it. */
 function explanation(service: string): Promise<string> {
   return eventually(`an explanation for ${service}`, async () => {
     const rows = await taskRows(service, "{{.CurrentState}}|{{.Error}}", "--filter", "desired-state=running");
@@ -125,7 +125,7 @@ function explanation(service: string): Promise<string> {
 
 const onWorkers = ["--constraint", "node.role==worker"] as const;
 
-test("an update that fails is rolled back, and the tasks that it had not reached keep running", async () => {
+test("rolls back a failed update, and keeps the tasks that it had not reached", async () => {
   const update = ["--update-failure-action", "rollback", "--update-monitor", "2s", "--update-delay", "1s"];
   await create("back", "--replicas", "3", "--restart-delay", "1s", ...update, ...sleeper);
   const before = await converged("back", 3);
@@ -141,10 +141,10 @@ test("an update that fails is rolled back, and the tasks that it had not reached
   await removed("back");
 });
 
-test("an update to an image that does not exist leaves every old task running, and says why", async () => {
+test("keeps all old tasks running and reports the error when the new image does not exist", async () => {
   await create("absent", "--replicas", "3", ...sleeper);
   const before = await converged("absent", 3);
-  const image = ["--no-resolve-image", "--image", "127.0.0.1:1/absent:1"]; // No registry listens there.
+  const image = ["--no-resolve-image", "--image", "127.0.0.1:1/absent:1"]; // No registry listens on this address.
   await docker("m1", "service", "update", "--detach", ...image, "absent");
   await eventually("the update to pause", async () => (await updateState("absent")) === "paused");
   const [rejected, ...others] = (await taskRows("absent", "{{.CurrentState}}|{{.Error}}")).filter((row) =>
@@ -163,7 +163,7 @@ test("an update to an image that does not exist leaves every old task running, a
   await removed("absent");
 });
 
-test("start-first: the new task is healthy before the old one stops", async () => {
+test("stops the old task only after the new task is healthy with start-first", async () => {
   const health = ["--health-cmd", "test -e /tmp/well", "--health-interval", "200ms", "--health-retries", "1000"];
   const script = "until [ -e /tmp/go ]; do sleep 0.1; done; touch /tmp/well; exec sleep 100000";
   const words = ["--update-order", "start-first", "--update-monitor", "500ms", "--stop-grace-period", "100ms"];
@@ -173,7 +173,7 @@ test("start-first: the new task is healthy before the old one stops", async () =
   const go = (container: { readonly host: string; readonly id: string } | undefined): Promise<string> =>
     engine(container?.host ?? "", "exec", container?.id ?? "", "touch", "/tmp/go");
   const states = (): Promise<string[]> => taskRows("first", "{{.DesiredState}} {{.CurrentState}}");
-  // The task stays in this state until `go`. But its container runs a moment before the managers hear of it.
+  // The task stays in this state until `go`, but its container starts shortly before the managers learn about it.
   await eventually("the first task to start", async () => (await states())[0]?.startsWith("Running Starting"));
   await go(old);
   await eventually("the first task to run", async () => (await states())[0]?.startsWith("Running Running"));
@@ -194,7 +194,7 @@ test("start-first: the new task is healthy before the old one stops", async () =
   await removed("first");
 });
 
-test("a job makes twenty completions, never more than five at once", async () => {
+test("runs a job to twenty completions with at most five concurrent tasks", async () => {
   const mode = ["--mode", "replicated-job", "--replicas", "20", "--max-concurrent", "5"];
   await create("job", ...mode, "busybox", "sleep", "0.3");
   await eventually("twenty completions", async () => {
@@ -210,7 +210,7 @@ test("a job makes twenty completions, never more than five at once", async () =>
   await removed("job");
 });
 
-test("a global service leaves a drained node and comes back to it, and nowhere else does anything restart", async () => {
+test("stops and restarts a global task on a drained node without restarting other tasks", async () => {
   await create("global", "--mode", "global", ...sleeper);
   const before = await converged("global", 5);
   await docker("m1", "node", "update", "--availability", "drain", "w1");
@@ -223,7 +223,7 @@ test("a global service leaves a drained node and comes back to it, and nowhere e
   await removed("global");
 });
 
-test("a drain moves first: at every moment as many run as the service asks for", async () => {
+test("keeps the desired number of replicas running throughout a start-first drain", async () => {
   await create("moved", "--replicas", "4", "--update-order", "start-first", ...onWorkers, ...sleeper);
   await create("waves", "--replicas", "4", "--label", "skein.min-available=3", ...onWorkers, ...sleeper);
   const before = [...(await converged("moved", 4)), ...(await converged("waves", 4))];
@@ -265,7 +265,7 @@ test("a drain moves first: at every moment as many run as the service asks for",
   await removed("moved", "waves");
 });
 
-test("secrets and configs are files with owner and mode, templates are filled in, and no disk holds a secret", async () => {
+test("mounts secrets and configs with owner, mode and expanded templates, and never writes secrets to disk", async () => {
   const word = `opensesame-${process.pid}-orchestration`;
   const plain = `plain-${process.pid}-orchestration {{.Task.ID}}`;
   const stored = async (kind: string, name: string, text: string, ...more: readonly string[]): Promise<void> => {
@@ -307,7 +307,7 @@ test("secrets and configs are files with owner and mode, templates are filled in
   await docker("m1", "config", "rm", "filled", "plain");
 });
 
-test("max replicas and host-mode ports: what finds no place says why, and a second claim is refused", async () => {
+test("explains tasks blocked by max replicas or host-mode ports, and rejects a conflicting port", async () => {
   await create("most", "--replicas", "3", "--replicas-max-per-node", "1", ...onWorkers, ...sleeper);
   const port = ["--publish", "mode=host,target=80,published=18080"];
   await create("port", "--replicas", "3", ...port, ...onWorkers, ...sleeper);
@@ -321,7 +321,7 @@ test("max replicas and host-mode ports: what finds no place says why, and a seco
   await removed("most", "port");
 });
 
-test("a service that has a port of every node is updated start-first all the same", async () => {
+test("updates a start-first service that uses a host port on every node", async () => {
   const order = ["--update-order", "start-first", "--update-parallelism", "0", "--update-monitor", "1s"];
   await create("proxy", "--mode", "global", "--publish", "mode=host,target=80,published=18081", ...order, ...sleeper);
   const before = await converged("proxy", nodeNames.length);
@@ -333,7 +333,7 @@ test("a service that has a port of every node is updated start-first all the sam
   await removed("proxy");
 });
 
-test("a port is published, kept to the nodes themselves, and opened again, without a restart", async () => {
+test("publishes a port, restricts it to the nodes, and opens it again without a restart", async () => {
   const server = ["busybox", "httpd", "-f", "-p", "80", "-h", "/etc"];
   await create("site", "--stop-grace-period", "1s", ...server);
   const before = await converged("site", 1);
@@ -352,7 +352,7 @@ test("a port is published, kept to the nodes themselves, and opened again, witho
   await removed("site");
 });
 
-test("templates are filled in for each task; one that no task can fill is refused at create", async () => {
+test("expands templates for each task, and rejects an invalid template on create", async () => {
   const words = [
     ...["--replicas", "2", "--hostname", "{{.Service.Name}}-{{.Task.Slot}}", "--label", "tier=front"],
     ...["--env", 'AT={{.Node.Hostname}}/{{index .Service.Labels "tier"}}'],
@@ -375,7 +375,7 @@ test("templates are filled in for each task; one that no task can fill is refuse
   expect(refused.stderr).toContain("expanding Env A failed: template: can't evaluate field Nothing");
 });
 
-test("restart attempts are counted within their window only", async () => {
+test("counts restart attempts only within their window", async () => {
   const policy = ["--restart-delay", "100ms", "--restart-max-attempts", "1", "--restart-window"];
   await create("given-up", ...policy, "1h", "busybox", "sh", "-c", "exit 4");
   await create("forgiven", ...policy, "1s", "busybox", "sh", "-c", "sleep 1.5; exit 4");
@@ -383,7 +383,7 @@ test("restart attempts are counted within their window only", async () => {
     taskRows(service, "{{.CurrentState}}").then((rows) => rows.filter((row) => !/^Failed/.test(row)));
   await eventually("the second failure", async () => (await taskRows("given-up", "{{.ID}}")).length === 2);
   await eventually("both to have failed", async () => (await living("given-up")).length === 0);
-  const seen = new Set<string>(); // Collected, since such a service keeps a shorter history than four tasks.
+  const seen = new Set<string>(); // Collect the tasks over time, because this service keeps fewer than four tasks in its history.
   await eventually("a fourth try of the other", async () => {
     for (const id of await taskRows("forgiven", "{{.ID}}")) seen.add(id);
     return seen.size >= 4;

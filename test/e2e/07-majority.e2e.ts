@@ -23,7 +23,7 @@ afterAll(async () => {
 const lost = ["m2", "m3"] as const;
 const page = ["busybox", "sh", "-c", "mkdir -p /www; hostname > /www/index.html; httpd -f -p 80 -h /www"] as const;
 
-test("two of three managers are lost for good: one command and the third goes on, and all are managers again", async () => {
+test("recovers from the loss of two of three managers with one command, and promotes them again", async () => {
   const onWorkers = ["--constraint", "node.hostname!=m2", "--constraint", "node.hostname!=m3"];
   const words = [
     "--name",
@@ -51,7 +51,7 @@ test("two of three managers are lost for good: one command and the third goes on
   expect(await docker("m1", "service", "ls", "--format", "{{.Name}}")).toBe("shop");
   await docker("m1", "service", "create", "--detach", "--name", "later", "--replicas", "0", "busybox");
 
-  // The two managers were repaired after all: they return as workers, and are then promoted to managers again.
+  // The two failed managers come back. They rejoin as workers, and are then promoted again.
   await Promise.all(lost.map((host) => lab.start(host)));
   await eventually("both to be workers", async () => {
     const rows = linesOf(await docker("m1", "node", "ls", "--format", "{{.Hostname}} {{.Status}}/{{.ManagerStatus}}"));

@@ -35,7 +35,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-/** Starts a registry on the client host. Returns the address where engines find it. */
+/** Starts a registry on the client host. Returns its address as seen by the engines. */
 async function registry(port: number, ...credentials: readonly string[]): Promise<string> {
   const words = [process.execPath, `${root}/test/e2e/registry.ts`, String(port), ...credentials];
   const [program = "", ...rest] = lab.wrapCommand("client", words);
@@ -61,7 +61,7 @@ async function forget(host: string): Promise<void> {
   if (ids.length > 0) await engine(host, "rmi", "--force", ...ids);
 }
 
-/** The versions that the tasks' containers really run. */
+/** Returns the image versions that the tasks' containers are actually running. */
 async function versions(service: string, count = 5): Promise<readonly string[]> {
   const containers = await converged(service, count);
   return await Promise.all(
@@ -75,7 +75,7 @@ async function versions(service: string, count = 5): Promise<readonly string[]> 
 const asleep = ["--stop-grace-period", "1s"] as const;
 const five = (value: string): readonly string[] => Array.from({ length: 5 }, () => value);
 
-test("what a registry has under the same tag now reaches every node with an update, and nothing happens without news", async () => {
+test("rolls out a moved tag to every node on update, and changes nothing if the tag has not moved", async () => {
   const image = `${await registry(5000)}/team/app:1`;
   await push(image, 1);
   const words = ["--quiet", "--name", "app", "--mode", "global", ...asleep];
@@ -99,7 +99,7 @@ test("what a registry has under the same tag now reaches every node with an upda
   await docker("m1", ...update, "--image", image, "app");
   expect((await converged("app", 5)).map(({ id }) => id).sort()).toEqual(before);
 
-  // With a limit of 1 % the disk counts as full on this node, so that unused images are removed.
+  // With a limit of 1%, this node's disk counts as full, so unused images are removed.
   await docker("m1", "service", "rm", "app");
   await docker("m1", "node", "update", "--label-add", "skein.image-limit=1%", "w1");
   const images = async (host: string): Promise<string> => await engine(host, "images", "--format", "{{.Repository}}");
@@ -108,7 +108,7 @@ test("what a registry has under the same tag now reaches every node with an upda
   await docker("m1", "node", "update", "--label-rm", "skein.image-limit", "w1");
 });
 
-test("a tag that has moved is noticed also where clients name the tag alone, as docker 29 and Dokploy do", async () => {
+test("detects a moved tag when the client sends no digest, as Docker 29 and Dokploy do", async () => {
   const image = `${await registry(5002)}/team/web:1`;
   const words = ["--quiet", "--mode", "global", "--update-parallelism", "5", "--update-monitor", "1s", ...asleep];
   const update = ["service", "update", "--quiet"] as const;
@@ -129,7 +129,7 @@ test("a tag that has moved is noticed also where clients name the tag alone, as 
   expect(await docker("m1", "service", "inspect", "bare", ...imageOf)).toBe(image);
   expect(await docker("m1", "service", "inspect", "pinned", ...imageOf)).toContain(`${image}@sha256:`);
 
-  // Without the registry the nodes use the image that they have.
+  // Without the registry, the nodes use their local image.
   registries.at(-1)?.stdin?.end();
   await docker("m1", ...update, "--force", "bare");
   expect(await versions("bare")).toEqual(five("VERSION=3"));
@@ -145,7 +145,7 @@ test("a tag that has moved is noticed also where clients name the tag alone, as 
   }
 });
 
-test("nodes pull with the credentials that the service came with, and say how to give them", async () => {
+test("pulls with the service's registry credentials, and explains how to supply them", async () => {
   const address = await registry(5001, "joe:secret");
   const config = join(folder, "docker");
   mkdirSync(config);
@@ -173,7 +173,7 @@ test.each([
   [5004, "secret1"],
   [5005, "secret12"],
 ])(
-  "a moved private tag is followed with sent and with stored credentials (port %d, password %s)",
+  "follows a moved private tag with supplied and stored credentials (port %d, password %s)",
   async (port, password) => {
     const address = await registry(port, `joe:${password}`);
     const [image, name, config] = [`${address}/moved:1`, `moved-${port}`, join(folder, `docker-${port}`)];
@@ -201,7 +201,7 @@ test.each([
   },
 );
 
-test("a pull waits out a rate limit, shows its progress, and waits for a slow registry", async () => {
+test("retries a rate-limited pull, reports its progress, and waits for a slow registry", async () => {
   const address = await registry(5006);
   const image = `${address}/slow:1`;
   const setFaults = (query: string) => fetchFromClient(`http://${address}/faults?${query}`);

@@ -19,7 +19,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-test("the Debian package has all that a node needs: it takes over a host, whose containers go on", async () => {
+test("takes over a host from the Debian package alone, and keeps its containers running", async () => {
   await docker("m1", "service", "create", "--quiet", "--name", "steady", "--mode", "global", ...sleeper);
   const before = await converged("steady", 5);
   await run(["dpkg-deb", "--extract", `${root}/${await debianPackage()}`, folder]);
@@ -30,7 +30,7 @@ test("the Debian package has all that a node needs: it takes over a host, whose 
   await lab.killAgent("w2");
   await eventually("w2 to be missed", async () => (await stateOfW2()) === "Down");
   const daemon = [`${folder}/usr/bin/skeind`, ...flags, ...more];
-  // The daemon is started by a shell that ends, so that it belongs to the host, which ends it with its other processes.
+  // Start the daemon from a shell that exits, so that the host owns the daemon and stops it with its other processes.
   await lab.exec("w2", ["sh", "-c", 'setsid "$@" </dev/null >/dev/null 2>&1 &', "sh", ...daemon]);
   await eventually("w2 to be back", async () => (await stateOfW2()) === "Ready");
   expect(await converged("steady", 5)).toEqual(before);

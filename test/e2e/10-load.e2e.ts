@@ -7,7 +7,7 @@ beforeAll(async () => {
 });
 afterAll(emptied);
 
-test("a service has as many tasks as its load needs, and an update keeps their number", async () => {
+test("autoscales a service with its load, and keeps the replica count across an update", async () => {
   const scaled = ["skein.autoscale=1..3", "skein.autoscale.cpu=20%", "skein.autoscale.settle=10s"];
   const labels = scaled.flatMap((label) => ["--label", label]);
   const work = "trap 'exit 0' TERM; until test -f /calm; do :; done; while :; do sleep 1; done";

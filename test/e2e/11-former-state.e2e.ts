@@ -22,9 +22,9 @@ import {
 } from "./world.ts";
 
 /*
- * The state of a five-node lab in the first version of its format, as it was when all agents were killed: Raft log and
- * snapshot, identities, and what workers keep. `answers/` has what the API answered before that. The engines are
- * others: they have none of the containers of that time.
+ * The state of a five-node lab in the first storage format, captured after all agents were killed: the Raft log and
+ * snapshot, identities, and worker state. `answers/` holds the API responses from just before. The engines are new, so
+ * they have none of the original containers.
  */
 
 const archive = `${root}/test/data/state-format-1.tgz`;
@@ -65,13 +65,13 @@ interface Row {
   readonly Spec?: unknown;
 }
 
-/** What users have specified. The answer also has networks of the engine that was asked; they are left out. */
+/** Returns the user-specified fields. Omits the engine's local networks, which the response also contains. */
 function specsOf(rows: readonly Row[]): readonly Row[] {
   const ours = rows.filter(({ Scope = "swarm" }) => Scope === "swarm");
   return ours.map(({ ID = "", Id = ID, Spec, Name = "" }) => ({ Id, Spec, Name }));
 }
 
-test.each(["services", "networks", "secrets", "configs", "nodes"])("%s are as they were left", async (route) => {
+test.each(["services", "networks", "secrets", "configs", "nodes"])("preserves the %s", async (route) => {
   const before = specsOf(JSON.parse(readFileSync(join(kept, "answers", `${route}.json`), "utf8")));
   expect(before.length).toBeGreaterThan(0);
   const now = specsOf((await tryGetJson(lab.host("m1").skeinSocket, `/${route}`)) as Row[]);
@@ -79,23 +79,23 @@ test.each(["services", "networks", "secrets", "configs", "nodes"])("%s are as th
   expect(now).toEqual(expect.arrayContaining([...before]));
 });
 
-test("join tokens stay", async () => {
+test("preserves the join tokens", async () => {
   const before = JSON.parse(readFileSync(join(kept, "answers", "swarm.json"), "utf8"));
   expect(await docker("m2", "swarm", "join-token", "-q", "worker")).toBe(before.JoinTokens.Worker);
 });
 
-test("its services run again, with their secrets and configs", async () => {
+test("runs the services again with their secrets and configs", async () => {
   await converged("shop_web", 2);
   await converged("shop_redis", 1);
   await converged("shop_agent", 4);
   const [sealed] = await converged("sealed", 1);
   const files = await engine(sealed?.host ?? "", "exec", sealed?.id ?? "", "cat", "/run/secrets/password", "/greeting");
   expect(files).toBe(`s3cret\nuser ann on ${sealed?.host}`);
-  // Tasks that had completed before do not run again.
+  // Tasks that had already completed do not run again.
   expect(await docker("m1", "service", "ps", "--format", "{{.CurrentState}}", "once")).toMatch(/^(Complete.*\n?)+$/);
 });
 
-test("it goes on: changes are taken, and survive the leader", async () => {
+test("accepts new changes, and keeps them across a leader change", async () => {
   await docker("m1", "service", "scale", "--detach", "shop_web=3");
   await converged("shop_web", 3);
   const first = await leader();
@@ -108,7 +108,7 @@ test("it goes on: changes are taken, and survive the leader", async () => {
   await healthy();
 });
 
-test("a worker that was a manager then is none now, whatever its certificate says", async () => {
+test("treats a former manager as a worker, regardless of its certificate", async () => {
   const identity = join(kept, "w1-as-manager.json");
   const said = (file: string) => {
     const words = [process.execPath, `${root}/test/e2e/call-as.ts`, file, `${lab.host("m1").address}:2377`];
@@ -118,7 +118,7 @@ test("a worker that was a manager then is none now, whatever its certificate say
   expect((await said(`${stateOf("m2")}/identity.json`)).stdout).toContain("admitted");
 });
 
-test("nodes of that time move to a new root certificate", async () => {
+test("rotates the root CA on the upgraded nodes", async () => {
   const printed = await docker("m1", "swarm", "ca", "--rotate");
   expect(printed).toContain(await docker("m2", "swarm", "ca"));
   const format = "{{.Status}} {{.TLSStatus}}";
@@ -126,7 +126,7 @@ test("nodes of that time move to a new root certificate", async () => {
   await healthy();
 });
 
-test("they let in whoever is granted access", async () => {
+test("accepts a new access grant on the upgraded nodes", async () => {
   const files = join(kept, "alice");
   await skein("m1", "access", "grant", "alice", "--role", "view", "--output", files);
   const variables = [
@@ -138,7 +138,7 @@ test("they let in whoever is granted access", async () => {
   expect(listed).toMatchObject({ code: 0, stdout: expect.stringContaining("shop_web") });
 });
 
-test("they can be locked, and are unlocked with the key", async () => {
+test("supports autolock and unlock on the upgraded nodes", async () => {
   await docker("m1", "swarm", "update", "--autolock");
   const key = await docker("m1", "swarm", "unlock-key", "-q");
   await eventually("a locked disk", async () => isLocked("m3"));

@@ -10,8 +10,7 @@ import { debianPackage } from "./debian-package.ts";
 import { eventually, labName, linesOf, root } from "./world.ts";
 
 /*
- * The package as its users meet it: apt, dpkg and systemctl on a machine with systemd. Each test goes on where the one
- * before it ended.
+ * Tests the package with apt, dpkg and systemctl on a systemd host. Each test continues from the previous test's state.
  */
 
 const machine = new DebianMachine(labName);
@@ -28,10 +27,10 @@ beforeAll(async () => {
 });
 afterAll(() => machine.stop());
 
-test("lintian finds nothing", async () => {
+test("passes lintian", async () => {
   const folder = mkdtempSync(join(tmpdir(), "skein-lintian-"));
   try {
-    // lintian leaves a file in the folder for temporary files.
+    // lintian leaves a file in the temporary directory.
     const found = await run(["lintian", `${root}/${await debianPackage()}`], { env: { TMPDIR: folder } });
     expect(found.stdout).toBe("");
   } finally {
@@ -39,19 +38,19 @@ test("lintian finds nothing", async () => {
   }
 });
 
-test("a machine whose image has the package is a node from its first start on", async () => {
+test("starts the node on first boot when the package is part of the host image", async () => {
   expect(await unitStates()).toEqual(["enabled", "enabled", "active", "active"]);
   await machine.sh("skein swarm init && skein network create inner");
   const service = "--name web --network inner --publish 8080:80 --stop-grace-period 1s";
   await machine.sh(`skein service create ${service} busybox httpd -f`);
 });
 
-test("commands wait while the only manager restarts", async () => {
+test("makes commands wait while the only manager restarts", async () => {
   expect(await machine.sh("systemctl restart skeind && skein service ls --format '{{.Name}}'")).toBe("web");
   expect(await machine.sh("systemctl restart skeind && skein info")).toContain("debian");
 });
 
-test("with a wrong setting clients and systemctl say which", async () => {
+test("names an invalid setting in client errors and in systemctl status", async () => {
   await machine.sh("echo SKEIND_LOG_LEVEL=loud >/etc/default/skeind && systemctl restart skeind");
   const { code, stderr } = await machine.try("skein node ls");
   const reason = 'SKEIND_LOG_LEVEL: "loud" must be one of';
@@ -60,7 +59,7 @@ test("with a wrong setting clients and systemctl say which", async () => {
   await machine.sh("rm /etc/default/skeind && systemctl restart skeind && skein node ls");
 });
 
-test("an upgrade restarts no container, and leaves units as the administrator wants them", async () => {
+test("restarts no containers on upgrade, and preserves the administrator's unit settings", async () => {
   const before = await machine.sh("docker ps --quiet --no-trunc");
   const pid = await machine.sh("systemctl show --property MainPID skeind");
   await install();
@@ -76,7 +75,7 @@ test("an upgrade restarts no container, and leaves units as the administrator wa
   expect(await machine.sh("docker ps --quiet --no-trunc")).toBe(before);
 });
 
-test("while skeind is stopped, the engine restarts without waiting for it", async () => {
+test("lets Docker Engine restart without delay while skeind is stopped", async () => {
   const before = await driverSearches();
   await machine.sh("systemctl stop skeind.socket skeind.service && systemctl restart docker");
   expect(await driverSearches()).toEqual(before);
@@ -85,8 +84,8 @@ test("while skeind is stopped, the engine restarts without waiting for it", asyn
   await eventually("the service to run", async () => (await machine.sh("docker ps --quiet")) !== "");
 });
 
-test("a manager without which the others are too few is not removed", async () => {
-  // The second manager has a network namespace of its own, and no engine.
+test("refuses to remove the package from a manager that is needed for quorum", async () => {
+  // The second manager has its own network namespace and no engine.
   await machine.sh("ip netns add second && ip link set cable netns second");
   await machine.sh("ip -n second address add 10.98.0.12/24 dev cable && ip -n second link set cable up");
   const paths = "--state-dir /var/second --socket /run/second.sock --engine-socket /none --plugin-dir /run/second";
@@ -104,7 +103,7 @@ test("a manager without which the others are too few is not removed", async () =
   await machine.sh("rm -r /run/second /var/second");
 });
 
-test("the package removed, the engine is as before; installed again, the machine is the same node", async () => {
+test("restores the engine when the package is removed, and keeps the node identity on reinstall", async () => {
   const node = await machine.sh("skein info --format '{{.Swarm.NodeID}}'");
   expect(await engineState()).not.toBe(fresh);
   await machine.sh("apt-get remove --yes skein");
@@ -115,7 +114,7 @@ test("the package removed, the engine is as before; installed again, the machine
   await eventually("the service to run", async () => (await machine.sh("docker ps --quiet")) !== "");
 });
 
-test("removed while the engine cannot run, it does not delay the engine later", async () => {
+test("does not delay a later engine start when the package is removed while the engine is down", async () => {
   const before = await driverSearches();
   await machine.sh("systemctl stop docker.socket docker.service && systemctl mask --runtime docker.service");
   await machine.sh("apt-get remove --yes skein && systemctl unmask --runtime docker.service");
@@ -126,7 +125,7 @@ test("removed while the engine cannot run, it does not delay the engine later", 
   await eventually("the service to run", async () => (await machine.sh("docker ps --quiet")) !== "");
 });
 
-test("purged, it leaves nothing behind, whatever is set or mounted", async () => {
+test("leaves nothing behind on purge, regardless of settings and mounts", async () => {
   await machine.sh("echo SKEIND_LOG_LEVEL=loud >/etc/default/skeind && systemctl restart skeind");
   await machine.sh("apt-get remove --yes skein");
   expect(await engineState()).toBe(fresh);
@@ -142,7 +141,7 @@ async function install(): Promise<void> {
   await machine.sh(`apt-get install --yes --reinstall ${file}`);
 }
 
-/** The engine's log lines that say that it waits for a plugin, which it does up to 15 seconds for each call. */
+/** Returns the engine's log lines about waiting for a plugin, which takes up to 15 seconds per call. */
 async function driverSearches(): Promise<string[]> {
   return linesOf((await machine.try("journalctl --unit docker --output cat --grep 'retrying in'")).stdout.trim());
 }
@@ -153,7 +152,7 @@ async function unitStates(): Promise<string[]> {
   return linesOf((await machine.try(`systemctl is-enabled ${units}; systemctl is-active ${units}`)).stdout.trim());
 }
 
-/** The containers and networks that the engine and the kernel show. */
+/** Returns the containers and networks in the engine and the kernel. */
 function engineState(): Promise<string> {
   const engine = "docker ps --all --quiet; docker network ls --format '{{.Name}} {{.Driver}}'";
   const kernel = "ls /sys/class/net; ip rule; ip route; nft list tables; iptables --list-rules";

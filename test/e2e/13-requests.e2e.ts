@@ -11,7 +11,7 @@ import {
   startLoad,
 } from "./world.ts";
 
-/* No request is sent to a task that cannot answer it. */
+/* No request may be routed to a task that cannot respond. */
 
 beforeAll(async () => {
   await healthy();
@@ -25,7 +25,7 @@ afterAll(async () => {
 
 const port = 8_092;
 const urlOf = (host: string): string => `http://${lab.host(host).address}:${port}/healthz`;
-/** A program that opens its port a second after it has started. */
+/** A server that opens its port one second after it starts. */
 const slow = ["--entrypoint", "sh", "skein/counter", "-c", "sleep 1; exec counter"] as const;
 const check = ["--health-cmd", "wget -q -O /dev/null http://127.0.0.1/healthz", "--health-interval", "500ms"] as const;
 
@@ -38,7 +38,7 @@ test.each([
   ["the only task, started before the old one stops", 1, ["--update-order", "start-first"]],
   ["one of two tasks after the other", 2, []],
   ["one of two tasks after the other, with a health check", 2, check],
-])("an update replaces %s: every request is answered, on every node", async (_, replicas, words) => {
+])("drops no requests on any node while an update replaces %s", async (_, replicas, words) => {
   await create(replicas, "--update-monitor", "500ms", ...words);
   const loads = nodeNames.map((host) => startLoad([urlOf(host)]));
   await Promise.all(loads.map((load) => load.answers(10)));
@@ -52,7 +52,7 @@ test.each([
   await emptied();
 });
 
-test("while most managers are away, requests go to tasks that can be reached", async () => {
+test("routes requests to reachable tasks during a loss of quorum", async () => {
   await create(5);
   const hosts = (await converged("web", 5)).map(({ host }) => host);
   expect(hosts.sort()).toEqual([...nodeNames]);

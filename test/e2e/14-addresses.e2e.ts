@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { converged, docker, emptied, engine, eventually, healthy } from "./world.ts";
 
-/* What a container sees of its own addresses, and programs that announce themselves by them. */
+/* Tests the addresses that a container sees for itself, and applications that advertise them. */
 
 beforeAll(async () => {
   await healthy();
@@ -19,7 +19,7 @@ test.each([
   ["two networks", ["second", "first"]],
   ["an internal network", ["inner"]],
   ["an internal network and another", ["inner", "second"]],
-])("eth0 and hostname -i are the address on the first network: %s", async (name, networks, more = []) => {
+])("uses the first network's address for eth0 and hostname -i: %s", async (name, networks, more = []) => {
   const service = name.replaceAll(" ", "-");
   const on = networks.flatMap((network) => ["--network", network]);
   await docker(
@@ -38,7 +38,7 @@ test.each([
     "9999",
   );
   const containers = await converged(service, 5);
-  // The engines know of a container before the managers do.
+  // The engines report a container before the managers do.
   await eventually("five running tasks", async () => {
     return (await docker("m1", "service", "ls", "--filter", `name=${service}`, "--format", "{{.Replicas}}")).startsWith(
       "5/5",
@@ -63,7 +63,7 @@ test.each([
   await docker("m1", "service", "rm", service);
 });
 
-test("members of a Redis cluster find each other by the addresses that they announce", async () => {
+test("lets Redis cluster members reach each other at their advertised addresses", async () => {
   const command = [
     "redis-server",
     "--port",

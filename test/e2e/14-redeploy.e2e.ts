@@ -13,7 +13,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-test("a stack with a fixed subnet and VXLAN ID is deployed again while its old tasks stop", async () => {
+test("redeploys a stack with a fixed subnet and VXLAN ID while its old tasks are stopping", async () => {
   const deploy = { update_config: { monitor: "100ms" }, placement: { constraints: ["node.role==worker"] } };
   const services = {
     web: { image: "busybox:latest", command: ["httpd", "-f", "-h", "/etc"], stop_grace_period: "3s", deploy },

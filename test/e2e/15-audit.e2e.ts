@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { docker, dockerTry, emptied, healthy, linesOf, skein, sleeper } from "./world.ts";
 
-/* Who changed what, as events, in a service's history, and in the list of all changes. */
+/* Tests the author of a change in events, in a service's history, and in the audit log. */
 
 beforeAll(async () => {
   await healthy();
@@ -9,7 +9,7 @@ beforeAll(async () => {
 });
 afterAll(() => emptied());
 
-test("a change by docker's command carries the Unix user's name, on every manager", async () => {
+test("attributes a docker CLI change to the Unix user on every manager", async () => {
   const since = String(Date.now() / 1_000);
   await docker("m1", "service", "create", "--detach", "--name", "web", ...sleeper);
   await docker("m2", "service", "update", "--detach", "--label-add", "a=b", "web");

@@ -20,7 +20,7 @@ import {
   unlock,
 } from "./world.ts";
 
-/* Autolock, with the stock docker command and a busy service. */
+/* Tests autolock with the stock docker CLI and a service under load. */
 
 beforeAll(async () => {
   await healthy();
@@ -47,7 +47,7 @@ async function restarted(host: string, meanwhile: () => Promise<void> = () => Pr
   expect(await stateOf(host)).toBe("locked");
 }
 
-test("what tasks use leaves a manager's disk when it is locked, and they keep it", async () => {
+test("removes task data from a manager's disk when autolock is enabled, without affecting the tasks", async () => {
   const [host] = managerNames;
   const texts = ["the greeting of the day", "the launch codes"];
   const onDisk = async (): Promise<readonly string[]> => {
@@ -77,8 +77,8 @@ test("what tasks use leaves a manager's disk when it is locked, and they keep it
   await docker(host, "secret", "rm", "codes");
 });
 
-test("managers are killed, come back locked and are unlocked, and no request fails", async () => {
-  const [first, second] = managerNames; // Redis is on a worker: it would move, which takes longer than a request may.
+test("fails no requests while managers are killed, restart locked and are unlocked", async () => {
+  const [first, second] = managerNames; // Redis runs on a worker. Otherwise it would be rescheduled, which takes longer than the request timeout.
   const agent = (await runningContainers("counter_agent")).find(({ host }) => host === first)?.id ?? "";
   const key = await docker(first, "swarm", "unlock-key", "-q");
   const load = startLoad(nodeNames.map((host) => `http://${lab.host(host).address}:8080/`));
@@ -89,7 +89,7 @@ test("managers are killed, come back locked and are unlocked, and no request fai
   await eventually("the locked manager's session", () => isDisconnected(first, second));
   const said = await docker(second, "node", "inspect", "--format", "{{.Status.Message}}", first);
   expect(said).toContain("run `docker swarm unlock` on it");
-  // Its containers find others by name, and reach them.
+  // The locked manager's containers can still resolve and reach other services.
   const ping = "echo PING | nc -w 5 redis 6379";
   expect(await engine(first, "exec", agent, "sh", "-c", ping)).toContain("PONG");
   await load.answers(50);
@@ -110,7 +110,7 @@ test("managers are killed, come back locked and are unlocked, and no request fai
   expect((await load.stop()).failures).toEqual([]);
 });
 
-test("a task on a locked manager serves its published port and tasks that start later on other nodes", async () => {
+test("keeps a locked manager's task reachable on its published port and from tasks started later", async () => {
   const [first, , third] = managerNames;
   const create = ["service", "create", "--detach", "--no-resolve-image", "--stop-grace-period", "0s"];
   const on = (host: string): string[] => ["--network", "locked", "--constraint", `node.hostname==${host}`];

@@ -5,7 +5,10 @@ import { Lab } from "../../deploy/lab/lab.ts";
 import { restartWithClock, startSmallLab } from "./small-lab.ts";
 import { eventually, labName, sleeper } from "./world.ts";
 
-/* Real daemons whose clocks libfaketime shifts. The lab is one of its own, because its certificates end up in the future. */
+/*
+ * Runs real daemons with clocks shifted by libfaketime. It uses a separate lab, because its certificates end up dated
+ * in the future.
+ */
 
 const lab = new Lab(`${labName}clock`);
 const dayMs = 86_400_000;
@@ -18,7 +21,7 @@ async function docker(host: string, ...words: readonly string[]): Promise<string
 const restart = (host: string, daysAhead: number) => restartWithClock(lab, host, (daysAhead * dayMs) / 1_000);
 const stateOf = (host: string) => docker(host, "info", "--format", "{{.Swarm.LocalNodeState}}: {{.Swarm.Error}}");
 
-/** Shows that the worker has a session. */
+/** Verifies that the worker has a session. */
 async function workerStarts(name: string): Promise<void> {
   await eventually("a leader", async () => (await docker("m1", "node", "ls")).includes("Leader"));
   await docker("m1", "service", "create", "-d", "--name", name, "--constraint", "node.role==worker", ...sleeper);
@@ -29,7 +32,7 @@ beforeAll(() => startSmallLab(lab, 1));
 afterAll(() => lab.down());
 
 test.each([-1_500, 1_500])(
-  "a worker whose clock is off by %i days names it, and works once it is set",
+  "reports a worker clock that is off by %i days, and recovers once it is corrected",
   async (days) => {
     await restart("w1", days);
     await eventually("the cause", async () => (await stateOf("w1")).includes("correct the wrong clock"));
@@ -39,7 +42,7 @@ test.each([-1_500, 1_500])(
   },
 );
 
-test("nodes that were off for longer than their certificates live get new ones by themselves", async () => {
+test("renews certificates automatically on nodes that were offline past their expiry", async () => {
   await lab.killAgent("w1");
   for (const host of ["m1", "w1"]) await restart(host, 200);
   await workerStarts("later");

@@ -18,13 +18,13 @@ import {
   runningContainers,
 } from "./world.ts";
 
-/* The dashboard as its users see it: the real command, a real browser, the real cluster. */
+/* Tests the dashboard with the real CLI, a real browser and a real cluster. */
 
 let served: ChildProcess;
 let browser: Browser;
 let page: Page;
 let user: User;
-/** Leads at first, and is killed later. */
+/** The initial leader, which is killed later. */
 let lost: string;
 const problems: string[] = [];
 
@@ -50,7 +50,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await browser?.close();
   served?.kill("SIGINT");
-  await lab.start(lost); // A failed test may have left it off.
+  await lab.start(lost); // A failed test may have left the host powered off.
   await healthy();
   await docker("m1", "stack", "rm", "pasted");
   await docker("m1", "node", "update", "--availability", "active", "w1");
@@ -58,10 +58,10 @@ afterAll(async () => {
   await emptied();
 });
 
-/** Output that would be a script if any page took it for more than text. */
+/** Output that would run as a script if a page failed to escape it. */
 const script = `while sleep 1; do echo "<img src=x onerror=document.title='taken'> tick"; done`;
 
-test("the overview has nodes and services, and follows them", async () => {
+test("shows nodes and services in the overview, and updates them live", async () => {
   await page.getByText("No problems detected.").waitFor();
   await page.getByRole("link", { name: "w2" }).waitFor();
   await docker("m1", "service", "create", "-d", "--name", "late", "--constraint", "node.labels.none==1", "busybox");
@@ -71,7 +71,7 @@ test("the overview has nodes and services, and follows them", async () => {
   await page.getByText("No problems detected.").waitFor();
 });
 
-test("a service that fails is a problem, also if it is global and nothing starts it again", async () => {
+test("shows a failing service as a problem, including a global service that is not restarted", async () => {
   const flags = ["--name", "broken", "--mode", "global", "--restart-condition", "none"];
   await docker("m1", "service", "create", "-d", ...flags, "busybox", "false");
   await user.sees("broken is not running");
@@ -80,7 +80,7 @@ test("a service that fails is a problem, also if it is global and nothing starts
   await user.sees("No problems detected.");
 });
 
-test("a service is scaled, and the page shows the command that does the same", async () => {
+test("scales a service, and shows the equivalent command", async () => {
   await user.open("Services", "web");
   await page.getByRole("button", { name: "Scale" }).click();
   await page.getByRole("spinbutton", { name: "Replicas" }).fill("3");
@@ -90,13 +90,13 @@ test("a service is scaled, and the page shows the command that does the same", a
   expect(await docker("m1", "service", "inspect", "-f", "{{.Spec.Mode.Replicated.Replicas}}", "web")).toBe("3");
 });
 
-test("logs of all tasks come as text", async () => {
+test("shows the logs of all tasks as plain text", async () => {
   await user.open("Logs");
   await page.getByRole("log").getByText("<img src=x").first().waitFor();
   expect(await page.title()).toBe("web · Skein");
 });
 
-test("a terminal runs in the container, on whichever node it is", async () => {
+test("opens a terminal in a container on any node", async () => {
   await user.open("Tasks", "web.1");
   await user.open("Terminal");
   await page.getByText("#").first().waitFor();
@@ -104,7 +104,7 @@ test("a terminal runs in the container, on whichever node it is", async () => {
   await page.getByText("42").first().waitFor();
 });
 
-test("a node's page says what its outage would mean, without any", async () => {
+test("shows the simulated impact of an outage on a node's page", async () => {
   const [task] = await converged("web", 3);
   await user.open("Nodes", task?.host ?? "");
   await page.getByText(`What if ${task?.host} fails?`).click();
@@ -112,7 +112,7 @@ test("a node's page says what its outage would mean, without any", async () => {
   expect((await converged("web", 3)).map(({ id }) => id)).toContain(task?.id);
 });
 
-/** `page` is made only once `store` runs, and that waits for a label on a node. */
+/** `page` is created only once `store` is running, and `store` waits for a node label. */
 const stackFile = (version: number) => `name: pasted
 x-sleeper: &sleeper {image: busybox, command: sleep 9999, stop_grace_period: 0s}
 services:
@@ -136,7 +136,7 @@ configs:
   site: {content: hello}
 `;
 
-/** The variable of each container of the service `page`, from the engines. */
+/** Returns the environment variable of each `page` container, read from the engines. */
 async function versions() {
   const containers = await converged("pasted_page", 2);
   return (
@@ -144,7 +144,7 @@ async function versions() {
   ).sort();
 }
 
-test("a pasted file is planned and deployed, while the leader dies", async () => {
+test("plans and deploys a pasted compose file while the leader fails", async () => {
   await user.open("Deploy");
   await user.paste(stackFile(1));
   await page.getByLabel("Environment variables").fill("KEY=sesame");
@@ -166,7 +166,7 @@ test("a pasted file is planned and deployed, while the leader dies", async () =>
   await user.sees("No problems detected.");
 });
 
-test("an update is watched step by step, and rolled back", async () => {
+test("shows the progress of an update, and rolls it back", async () => {
   await user.open("Deploy");
   await user.paste(stackFile(2));
   expect((await user.plan()).filter((line) => !line.startsWith("keep"))).toEqual(["restart service pasted_page"]);
@@ -185,7 +185,7 @@ test("an update is watched step by step, and rolled back", async () => {
   await user.sees("No changes");
 });
 
-test("a node is drained, with what finds no place, and taken back", async () => {
+test("drains a node, shows the unschedulable tasks, and reactivates the node", async () => {
   await user.open("Nodes", "w1");
   await user.act("Drain", "pasted_store: 1 task could not be scheduled");
   await user.sees("cannot be scheduled");
@@ -196,7 +196,7 @@ test("a node is drained, with what finds no place, and taken back", async () => 
   await page.getByRole("button", { name: "Drain" }).waitFor();
 });
 
-test("a job is run, access is granted and revoked, and the activity has it", async () => {
+test("runs a job, grants and revokes access, and shows these actions in the activity log", async () => {
   await user.open("Jobs");
   await user.act("Run now", "skein service restart pasted_report");
   await user.sees(/complete, .* ago/);
@@ -210,7 +210,7 @@ test("a job is run, access is granted and revoked, and the activity has it", asy
   await user.sees("grant remove guest");
 });
 
-test("networks, secrets, configs and the map name their users, and axe finds nothing serious", async () => {
+test("shows the users of networks, secrets and configs, and has no serious axe violations", async () => {
   for (const links of [
     ["Networks", "pasted_default"],
     ["Secrets", "pasted_key"],
@@ -224,7 +224,7 @@ test("networks, secrets, configs and the map name their users, and axe finds not
   }
 });
 
-test("a service is restarted, taken back, stopped, started and removed, and so is the stack", async () => {
+test("restarts, rolls back, stops, starts and removes a service, and removes the stack", async () => {
   await user.open("Services", "web", "History");
   await user.act("Restart", "skein service restart web");
   await user.act("Roll back to this revision", "skein service rollback --to");

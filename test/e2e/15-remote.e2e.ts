@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Output } from "../../deploy/tools/command.ts";
 import { converged, emptied, healthy, lab, secondsOf, skein } from "./world.ts";
 
-/* The stock docker command on a machine without Skein, over TLS, with the files of a grant. */
+/* Tests the stock docker CLI on a host without Skein, over TLS with the files of an access grant. */
 
 let folder: string;
 beforeAll(async () => {
@@ -20,7 +20,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-/** The words that run docker on the client host, against a manager. */
+/** Returns the command that runs docker on the client host against a manager. */
 function words(manager: string, ...args: readonly string[]): string[] {
   const to = `tcp://${lab.host(manager).address}:2376`;
   const files = ["--tlscacert", "ca.pem", "--tlscert", "cert.pem", "--tlskey", "key.pem"];
@@ -32,7 +32,7 @@ function remotely(manager: string, args: readonly string[], input = ""): Promise
   return lab.exec("client", words(manager, ...args), input);
 }
 
-test("every manager serves it, with containers on other nodes and input to its end", async () => {
+test("serves remote clients on every manager, including containers on other nodes and stdin until EOF", async () => {
   const service = [
     "service",
     "create",
@@ -54,7 +54,7 @@ test("every manager serves it, with containers on other nodes and input to its e
   }
 });
 
-test("a revoked grant ends its open streams on every manager", async () => {
+test("closes open streams on every manager when a grant is revoked", async () => {
   const streams = ["m1", "m2", "m3"].map((manager) => {
     const [program = "", ...rest] = lab.wrapCommand("client", words(manager, "service", "logs", "--follow", "ticking"));
     return spawn(program, rest, { stdio: ["ignore", "pipe", "ignore"] });
@@ -75,7 +75,7 @@ test("a revoked grant ends its open streams on every manager", async () => {
   });
 });
 
-/** Resolves when the program has printed something, and lets it print on. */
+/** Resolves on the process's first output, and keeps draining its stdout. */
 async function line({ stdout }: ChildProcess): Promise<void> {
   await new Promise((resolve) => stdout?.once("data", resolve).resume());
 }

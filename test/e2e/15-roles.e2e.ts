@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Output } from "../../deploy/tools/command.ts";
 import { converged, docker, emptied, healthy, lab, linesOf, root, skein } from "./world.ts";
 
-/* Each role from another machine, through each way in: docker's variables, a docker context, and docker-py. */
+/* Tests each role from another host with each client: docker environment variables, a docker context, and docker-py. */
 
 let folder: string;
 const address = `tcp://${lab.host("m2").address}:2376`;
@@ -43,7 +43,7 @@ const roles = [
 
 const onClient = (words: readonly string[]): Promise<Output> => lab.exec("client", ["env", `HOME=${folder}`, ...words]);
 
-/** What the stock docker command, called with these words first, may do. */
+/** Returns the operations that the stock docker CLI is allowed to perform with this command prefix. */
 async function tried(words: readonly string[]): Promise<object> {
   const listed = await onClient([...words, "service", "ls", "--format", "{{.Name}}"]);
   const scaled = await onClient([...words, "service", "scale", "--detach", "shop_web=2"]);
@@ -57,7 +57,7 @@ describe.each(roles)("$role", ({ role, rights, services, scaled, labelled }) => 
   const grant = (...more: readonly string[]) =>
     skein("m1", "access", "grant", role, "--role", role, ...rights, ...more);
 
-  test("through docker with DOCKER_TLS_VERIFY, and through docker-py", async () => {
+  test("enforces the role for docker with DOCKER_TLS_VERIFY and for docker-py", async () => {
     const files = `${folder}/${role}`;
     await grant("--output", files);
     const variables = [`DOCKER_HOST=${address}`, "DOCKER_TLS_VERIFY=1", `DOCKER_CERT_PATH=${files}`];
@@ -67,7 +67,7 @@ describe.each(roles)("$role", ({ role, rights, services, scaled, labelled }) => 
     expect(JSON.parse(python.stdout)).toEqual(may);
   });
 
-  test("through an imported context", async () => {
+  test("enforces the role for an imported docker context", async () => {
     const archive = `${folder}/${role}.tar`;
     await grant("--context", archive);
     expect(await onClient(["docker", "context", "import", role, archive])).toMatchObject({ code: 0 });

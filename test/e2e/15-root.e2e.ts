@@ -15,7 +15,7 @@ import {
   startLoad,
 } from "./world.ts";
 
-/* The root certificate changes while requests arrive, and one node is without power. */
+/* Tests a CA rotation under load while one node is powered off. */
 
 let away = "w2";
 let others: readonly string[] = [];
@@ -25,7 +25,7 @@ beforeAll(async () => {
   await healthy();
   await skein("m1", "stack", "deploy", "-c", composeFile, "counter");
   const [redis] = await converged("counter_redis", 1);
-  away = redis?.host === "w2" ? "w1" : "w2"; // The page needs redis, which stays where its data is.
+  away = redis?.host === "w2" ? "w1" : "w2"; // The page needs redis, which is pinned to the node with its data.
   others = nodeNames.filter((host) => host !== away);
   await docker("m1", "node", "update", "--availability", "drain", away);
   await converged("counter_agent", others.length);
@@ -34,7 +34,7 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  await lab.start(away); // A failed test may have left it off.
+  await lab.start(away); // A failed test may have left the host powered off.
   await docker("m1", "node", "update", "--availability", "active", away);
   await docker("m1", "stack", "rm", "counter");
   await emptied();
@@ -45,7 +45,7 @@ async function nodes(): Promise<readonly string[]> {
   return linesOf(await docker("m2", "node", "ls", "--format", "{{.Hostname}} {{.Status}} {{.TLSStatus}}")).sort();
 }
 
-test("docker swarm ca --rotate costs no request, no container and no node", async () => {
+test("rotates the root CA without losing a request, a container or a node", async () => {
   const root = await docker("m1", "swarm", "ca");
   const before = await runningContainers();
   await lab.kill(away);

@@ -2,12 +2,12 @@ import type { Facts } from "./facts.ts";
 
 export interface Difference {
   readonly path: string;
-  /** Undefined if the side has no such fact. */
+  /** Undefined if that cluster has no value at this path. */
   readonly skein: string | undefined;
   readonly swarm: string | undefined;
 }
 
-/** An object that only one side has is one difference, not one for each of its fields. */
+/** An object that exists in only one cluster counts as one difference, not one per field. */
 export function differencesOf(skein: Facts, swarm: Facts): readonly Difference[] {
   const paths = [...new Set([...skein.keys(), ...swarm.keys()])].sort();
   return [...Map.groupBy(paths, (path) => path.slice(0, path.indexOf(": ")))].flatMap(([object, fields]) => {

@@ -3,13 +3,13 @@ import type { Step } from "../generator/scenario.ts";
 import { type Container, isRunning, type Snapshot, type Task, taskIdOf } from "../observe/snapshot.ts";
 import { createNormalizer } from "./normalize.ts";
 
-/** The comparable form of a side's observations: values by path, such as `service web: Spec.Name`. */
+/** A cluster's observations in comparable form: values keyed by path, such as `service web: Spec.Name`. */
 export type Facts = ReadonlyMap<string, string>;
 
-/** A list is a set of values, whose order has no meaning. */
+/** A list value is treated as an unordered set. */
 type RawFact = readonly [path: string, value: string | readonly string[]];
 
-/** Fields whose values are chosen freely, so only their presence is compared. */
+/** Fields with arbitrary values, for which only presence is compared. */
 const arbitraryFields = /(Version\.Index|\.PID|\.Pid|MacAddress|vxlanid_list)$/;
 /** Docker 28 returns this field in every API version, and older engines do not have it. */
 const ignoredFields = /^EnableIPv4$/;
@@ -52,7 +52,7 @@ export function factsOf(step: Step, output: Output, snapshot: Snapshot): Facts {
   );
 }
 
-/** The docker CLI sorts the networks of a service by id, which is random. This function sorts them by name. */
+/** Sorts a service's networks by name, because the docker CLI sorts them by their random IDs. */
 function withSortedNetworks(snapshot: Snapshot, normalize: (text: string) => string): Snapshot {
   const nameOf = (item: { Target?: string; Network?: { ID: string } }): string =>
     normalize(item.Target ?? item.Network?.ID ?? "");
@@ -63,7 +63,10 @@ function withSortedNetworks(snapshot: Snapshot, normalize: (text: string) => str
   );
 }
 
-/** The engine adds a stopped container's id and hostname to its aliases only if the network happens to exist on its node. */
+/**
+ * The engine adds a stopped container's ID and hostname to its aliases only if the network happens to exist on its
+ * node.
+ */
 function withoutIdleAliases(container: Container): Container {
   if (container.State.Running) return container;
   const automatic = [container.Id.slice(0, 12), container.Config.Hostname];
@@ -72,7 +75,10 @@ function withoutIdleAliases(container: Container): Container {
   );
 }
 
-/** Flattens the result of `inspect`. Zero values are left out, because Go clients cannot tell them from absent fields. */
+/**
+ * Flattens the result of `inspect`. Zero values are omitted, because Go clients cannot distinguish them from absent
+ * fields.
+ */
 function fieldsOf(object: string, value: unknown, field = ""): readonly RawFact[] {
   const path = `${object}: ${field}`;
   if (!value || ignoredFields.test(field)) return [];

@@ -2,12 +2,12 @@ import { isFixedAddress } from "../generator/scenario.ts";
 import { type NodeContainer, type Snapshot, taskIdOf } from "../observe/snapshot.ts";
 
 const time = /\b(19|2\d)\d\d-\d\d-\d\dT[\d:.]+Z/g;
-/** An IPv4 address, the id of a swarm object, a long or short id of the engine, or the name of a lab host. */
+/** Matches an IPv4 address, a swarm object ID, a long or short engine ID, or a lab hostname. */
 const token = /\b(\d+\.\d+\.\d+\.\d+|[a-z\d]{25}|[a-f\d]{64}|[a-f\d]{12}|[mw][12])\b/g;
-/** An address from the default pools of overlays, of Skein's mesh, or of the engine. */
+/** Matches an address from the default pools of overlay networks, the routing mesh or Docker Engine. */
 const allocatedAddress = /^(10\.0|10\.200|172\.\d+)\..*/;
 
-/** Returns a function that replaces ids, addresses and times by labels that are equal on both sides. */
+/** Returns a function that replaces IDs, addresses and times with labels that are the same in both clusters. */
 export function createNormalizer(snapshot: Snapshot): (text: string) => string {
   const labels = labelsOf(snapshot);
   const labelOf = (found: string): string =>
@@ -15,7 +15,7 @@ export function createNormalizer(snapshot: Snapshot): (text: string) => string {
   return (text) => text.replace(time, "<time>").replace(token, labelOf);
 }
 
-/** Labels each id and address with the name of its owner. A task has the name of its slot, such as `web.1`. */
+/** Labels each ID and address with its owner's name. A task is named after its slot, such as `web.1`. */
 function labelsOf({ nodes, services, networks, tasks, containers }: Snapshot): ReadonlyMap<string, string> {
   const labels = new Map<string, string>();
   for (const { id, role, hostname } of nodes) labels.set(id, role).set(hostname, role);
@@ -37,7 +37,7 @@ function labelsOf({ nodes, services, networks, tasks, containers }: Snapshot): R
     const name = nameOf(container);
     labels.set(Id, `id(${name})`).set(Id.slice(0, 12), `short-id(${name})`);
     for (const [network, { IPAddress }] of Object.entries(NetworkSettings.Networks)) {
-      // Addresses of an engine's own networks are not unique in the cluster.
+      // Addresses on an engine's local networks are not unique in the cluster.
       if (IPAddress === "" || !networks.some(({ Name }) => Name === network)) continue;
       labels.set(IPAddress, `address(${name}${isFixedAddress(IPAddress) ? `=${IPAddress}` : ""} on ${network})`);
     }

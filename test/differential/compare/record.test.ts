@@ -4,7 +4,10 @@ import type { Snapshot } from "../observe/snapshot.ts";
 import { type Observation, type StepRecord, unexpectedDifferences } from "./record.ts";
 import { failureReport } from "./report.ts";
 
-/** A running service with one task. The letter and the number make the ids and addresses of each side different. */
+/**
+ * Builds a snapshot of a running service with one task. The letter and number give each cluster different IDs and
+ * addresses.
+ */
 function snapshotOf(letter: string, number: number): Snapshot {
   const [node = "", service = "", task = "", network = ""] = [..."nstw"].map((kind) => kind + letter.repeat(24));
   const container = letter.repeat(64);
@@ -58,7 +61,7 @@ const record: StepRecord = {
   swarm,
 };
 
-/** Returns the value with one text replaced in its JSON. */
+/** Returns the value with one substring replaced in its JSON. */
 function edited<Value>(value: Value, from: string, to: string): Value {
   const json = JSON.stringify(value);
   expect(json).toContain(from);
@@ -66,7 +69,7 @@ function edited<Value>(value: Value, from: string, to: string): Value {
 }
 
 describe("the comparison", () => {
-  test("ignores ids, addresses, hostnames and times", () => {
+  test("ignores IDs, addresses, hostnames and times", () => {
     expect(unexpectedDifferences(record)).toEqual([]);
   });
 
@@ -109,7 +112,7 @@ describe("the comparison", () => {
   });
 });
 
-describe("a side", () => {
+describe("a cluster", () => {
   const pendingOf = (snapshot: Snapshot) => [...pendingChanges(snapshot), ...pendingStarts(snapshot)];
 
   test("has converged when its tasks run the current spec", () => {

@@ -13,12 +13,12 @@ export interface Observation {
   readonly pending: readonly string[];
 }
 
-/** The raw observations of both sides after one command. */
+/** The raw observations of both clusters after one command. */
 export interface StepRecord extends Readonly<Record<SideName, Observation>> {
   readonly step: ProbedStep;
 }
 
-/** Returns the differences that are not deliberate. A side that has not converged counts as a difference. */
+/** Returns the unintentional differences. A cluster that has not converged counts as a difference. */
 export function unexpectedDifferences({ step, skein, swarm }: StepRecord): readonly Difference[] {
   const differences = differencesOf(
     factsOf(step, skein.output, skein.snapshot),

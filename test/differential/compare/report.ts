@@ -11,7 +11,7 @@ export function failureReport(seed: number, records: readonly StepRecord[]): str
     .map((side) => `Error output of ${side}: ${last[side].output.stderr.trim()}`);
   return [
     `seed ${seed} differs from Docker Swarm after command ${records.length}: ${last.step.line}`,
-    `To repeat it: sudo SEEDS=${seed} npm run test:long -- differential`,
+    `To reproduce: sudo SEEDS=${seed} npm run test:long -- differential`,
     ...unexpectedDifferences(last).map(describeDifference),
     ...errors,
     "Commands:",

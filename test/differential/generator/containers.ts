@@ -30,7 +30,9 @@ export function createContainer(scenario: Scenario, node: Role, isRunning: boole
   return { node, line };
 }
 
-/** An operation on a container. Mostly picks a container in the given state, and sometimes any container. */
+/**
+ * Creates an operation on a container. It usually picks a container in the given state, and sometimes any container.
+ */
 function onContainer(
   state: "running" | "stopped" | "any",
   lineOf: (container: ContainerModel, scenario: Scenario) => string | undefined,
@@ -94,7 +96,7 @@ const update = onContainer(
   ({ name }, scenario) => `docker update --cpu-shares ${500 + scenario.unique()} ${name}`,
 );
 
-/** Without --force, both sides must reject the removal of a running container. */
+/** Without --force, both clusters must reject the removal of a running container. */
 const remove = onContainer("any", (container, scenario) => {
   if (scenario.chance(0.5)) return removeContainer(scenario, container).line;
   if (!container.isRunning) forget(scenario, container);
@@ -118,7 +120,7 @@ const disconnect = onContainer("any", (container, scenario) => {
   return `docker network disconnect ${network} ${container.name}`;
 });
 
-/** Commands that run to their end, or that both sides must reject. */
+/** Commands that run to completion, or that both clusters must reject. */
 const runOnce: Operation = (scenario) => {
   const network = scenario.pick(scenario.networks)?.name;
   if (network === undefined) return undefined;

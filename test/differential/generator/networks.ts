@@ -15,7 +15,7 @@ export function createNetwork(scenario: Scenario, isAttachable = scenario.chance
   return { node: "manager", line };
 }
 
-/** Also tries networks that are in use, which both sides must reject. */
+/** Also tries networks that are in use, which both clusters must reject. */
 const removeNetwork: Operation = (scenario) => {
   const network = scenario.pick(scenario.networks);
   if (network === undefined) return undefined;

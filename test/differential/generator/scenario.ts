@@ -8,7 +8,7 @@ export interface Step {
   readonly line: string;
   /** A command with the same result, if a bug in Docker Swarm breaks `line`. */
   readonly swarmLine?: string;
-  /** The command only reads, so its standard output is compared as well. */
+  /** True if the command is read-only, so its standard output is also compared. */
   readonly isQuery?: boolean;
 }
 
@@ -29,7 +29,7 @@ export interface ServiceModel {
   replicas: number;
   networks: readonly string[];
   port: number | undefined;
-  /** Such a service gets no host port, because Swarm's update would wait for the port for ever. */
+  /** A start-first service gets no host port, because Swarm's update would wait for the port forever. */
   isStartFirst?: boolean;
   /** The state before the latest update, if a rollback to it is a valid next command. */
   previous?: Pick<ServiceModel, "node" | "replicas" | "networks" | "port"> | undefined;
@@ -74,7 +74,7 @@ export class Scenario {
   /** Every DNS name that the sequence has used, including the names of removed objects. */
   readonly dnsNames = new Set<string>();
   readonly ports: number[] = [];
-  /** The names of the services whose number of replicas has changed. */
+  /** The names of the services whose replica count has changed. */
   readonly scaledServices = new Set<string>();
   readonly #seed: number;
   readonly #random: Random;
@@ -107,7 +107,7 @@ export class Scenario {
     return this.oneOf<Role>("manager", "worker");
   }
 
-  /** A number that this sequence has not used yet. */
+  /** Returns a number that this sequence has not used yet. */
   unique(): number {
     this.#counter += 1;
     return this.#counter;
@@ -142,12 +142,12 @@ export class Scenario {
   }
 }
 
-/** Whether the address is from `newAddress`, so that it must be the same on both sides. */
+/** Whether the address came from `newAddress`, and so must be the same in both clusters. */
 export function isFixedAddress(address: string): boolean {
   return /^10\.1\d\d\./.test(address) && Number(address.split(".")[3]) > firstFixedHost;
 }
 
-/** Joins the arguments of a command, and leaves out the arguments that are false or undefined. */
+/** Joins a command's arguments, omitting those that are false or undefined. */
 export function command(...parts: readonly (string | false | undefined)[]): string {
   return parts.filter((part) => typeof part === "string").join(" ");
 }

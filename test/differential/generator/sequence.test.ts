@@ -13,18 +13,18 @@ const commonCommands = [
 const commonFlags = ["-job ", "--publish mode=host", "--hostname", "--alias"];
 
 describe("generated sequences", () => {
-  test("are equal for one seed, and differ between seeds", () => {
+  test("are the same for the same seed, and differ between seeds", () => {
     expect(generateSequence(7)).toEqual(generateSequence(7));
     const withoutNames = parseSeeds("1-50").map((seed) => linesOf([seed]).replace(/\d+/g, ""));
     expect(new Set(withoutNames).size).toBe(50);
   });
 
-  test("of npm test contain every common command", () => {
+  test("cover every common command with the seeds of npm test", () => {
     const lines = linesOf(quickSeeds);
     expect([...commonCommands, ...commonFlags].filter((text) => !lines.includes(text))).toEqual([]);
   });
 
-  test("of test:long also contain the rare commands", () => {
+  test("also cover the rare commands with the seeds of test:long", () => {
     const lines = linesOf(parseSeeds(longSeeds));
     const rare = [
       "--network-alias",
@@ -45,7 +45,7 @@ describe("generated sequences", () => {
 });
 
 describe("SEEDS", () => {
-  test("takes numbers and ranges", () => {
+  test("accepts numbers and ranges", () => {
     expect(parseSeeds("7,20-22")).toEqual([7, 20, 21, 22]);
   });
 

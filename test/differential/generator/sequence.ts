@@ -4,7 +4,7 @@ import { type Operation, Scenario, type Step } from "./scenario.ts";
 import { removeService, serviceOperations } from "./services.ts";
 import { removeStack, stackOperations } from "./stacks.ts";
 
-/** A command with the DNS names and ports to probe after it: all that the sequence has used so far. */
+/** A command, with all DNS names and ports used so far, which are probed after it runs. */
 export interface ProbedStep extends Step {
   readonly dnsNames: readonly string[];
   readonly ports: readonly number[];
@@ -14,14 +14,14 @@ export interface ProbedStep extends Step {
 
 export interface Sequence {
   readonly seed: number;
-  /** The name of every object of the sequence starts with this prefix. */
+  /** Every object name in the sequence starts with this prefix. */
   readonly prefix: string;
   readonly steps: readonly ProbedStep[];
 }
 
 const stepsBeforeRemoval = 16;
 const groups = [serviceOperations, containerOperations, stackOperations];
-/** Each seed favours one group of operations, so that its objects live through several commands. */
+/** Each seed favors one group of operations, so that its objects survive several commands. */
 const favour = 5;
 
 /** Generates a sequence that starts with a network and a container on it, and ends with the removal of all objects. */

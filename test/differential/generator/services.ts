@@ -91,7 +91,7 @@ const createJob: Operation = (scenario) => {
   );
 };
 
-/** A service whose tasks exit until the restart policy gives up. */
+/** Creates a service whose tasks exit until the restart attempts are exhausted. */
 const createFailing: Operation = (scenario) => {
   if (scenario.services.length >= servicesMax) return undefined;
   const service = addService(scenario, "failing");
@@ -192,7 +192,7 @@ const rerunJob: Operation = (scenario) => {
 const scaleService: Operation = (scenario) => {
   const service = pickService(scenario, "replicated", "global");
   if (service === undefined) return undefined;
-  // Both sides must reject this command for a global service.
+  // Both clusters must reject this command for a global service.
   if (service.kind === "global") return onManager(`docker service scale --detach ${service.name}=2`);
   remember(service);
   scenario.scaledServices.add(service.name);

@@ -11,12 +11,12 @@ interface Response {
   readonly body: Buffer;
 }
 
-/** The newest version that both sides serve with every supported engine. */
+/** The newest API version that both clusters support with every supported engine. */
 const apiVersion = "v1.41";
 const commandTimeoutSeconds = 120;
 const requestTimeoutMs = 60_000;
 
-/** One of the two clusters, as a user reaches it: with the docker CLI and the Engine API. */
+/** One of the two clusters, accessed as a user would: through the docker CLI and the Engine API. */
 export class Side {
   readonly name: SideName;
   readonly hosts: Readonly<Record<Role | "client", HostPlan>>;

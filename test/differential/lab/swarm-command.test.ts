@@ -18,11 +18,11 @@ test.each([
   ["docker start box", "docker start box"],
   ["docker stop a && docker rename a b && docker start b", "docker start b"],
   ["docker run --detach --name box busybox", "docker rm --force box; docker run --detach --name box busybox"],
-])("repeats the failed part of %j after an attachment timeout", async (line, repeated) => {
+])("retries the failed part of %j after an attachment timeout", async (line, repeated) => {
   expect(await commandsOf(line, [timeout])).toEqual([0, line, repeated]);
 });
 
-test("does not repeat a command after another error", async () => {
+test("does not retry a command after any other error", async () => {
   expect(await commandsOf("docker start box", ["network net not found"])).toEqual([125, "docker start box"]);
 });
 

@@ -2,8 +2,8 @@ import { isDeepStrictEqual } from "node:util";
 import { isRunning, type Objects, type Port, type Service, type Snapshot, type Task, taskIdOf } from "./snapshot.ts";
 
 /*
- * Decides from the observations of one side whether that side has finished its reaction to a command. Each function
- * returns the work that is still in progress, so an empty list means that the side has converged.
+ * Determines from a cluster's observations whether it has converged after a command. Each function returns the work
+ * still in progress, so an empty list means convergence.
  */
 
 const terminalStates = new Set(["complete", "failed", "shutdown", "rejected"]);
@@ -68,7 +68,7 @@ function pendingOfService(service: Service, { tasks, nodes }: Objects): readonly
   return pending;
 }
 
-/** Whether the task fills a slot. A task that exited without being stopped does so too, if no restart follows. */
+/** Whether the task fills a slot. A task that exited on its own also does, if it will not be restarted. */
 function isCurrent({ JobIteration, DesiredState, Status }: Task, { JobStatus, Spec }: Service): boolean {
   if (JobStatus !== undefined) {
     return Status.State === "complete" && (JobIteration?.Index ?? 0) === (JobStatus.JobIteration.Index ?? 0);

@@ -80,5 +80,5 @@ async function read<Body>(side: Side, node: Role, path: string): Promise<Body | 
   const { status, body } = await side.request(node, path);
   if (status === 404) return undefined;
   if (status !== 200) throw new Error(`GET ${path} on the ${node} of ${side.name}: ${status} ${body.toString()}`);
-  return JSON.parse(body.toString()) as Body; // The types of Docker's API.
+  return JSON.parse(body.toString()) as Body; // The cast follows the Docker API's response types.
 }

@@ -74,7 +74,7 @@ async function exec(side: Side, { node, inspect }: NodeContainer, script: string
   const options = { AttachStdout: true, AttachStderr: true, Tty: true, Cmd: ["sh", "-c", script] };
   const created = await side.request(node, `/containers/${inspect.Id}/exec`, options);
   if (created.status !== 201) return "";
-  const { Id } = JSON.parse(created.body.toString()) as { Id: string }; // The type of Docker's API.
+  const { Id } = JSON.parse(created.body.toString()) as { Id: string }; // The cast follows the Docker API's response type.
   return (await side.request(node, `/exec/${Id}/start`, { Tty: true })).body.toString();
 }
 

@@ -1,6 +1,8 @@
 import type { Role } from "../generator/scenario.ts";
 
-/* The raw observations of one side. The types name only the fields that the test reads; all fields are compared. */
+/*
+ * The raw observations of one cluster. The types list only the fields that the test reads, but all fields are compared.
+ */
 
 export interface Port {
   readonly PublishedPort?: number;
@@ -86,9 +88,9 @@ export interface Objects {
 
 /** The results of probes, which are slower to collect than objects. */
 export interface Probes {
-  /** By the id of a service or a standalone container. */
+  /** Keyed by service ID or standalone container ID. */
   readonly logs: Readonly<Record<string, readonly LogLine[]>>;
-  /** By the id of the container that sent the query, then by the queried name or address. */
+  /** Keyed by the querying container's ID, then by the queried name or address. */
   readonly dns: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>>;
   /** The response body of every reachable port, by a label such as `20000 of worker over IPv6`. */
   readonly ports: Readonly<Record<string, string>>;
