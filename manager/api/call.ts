@@ -1,7 +1,5 @@
 import type { Caller } from "../../model/cluster/access.ts";
 import type { ManagerBackend, NodeBackend, ReadBackend } from "./backend.ts";
-import type { Engine } from "./engine/engine.ts";
-import type { EngineRouter } from "./engine/router.ts";
 
 /** A fully received and parsed HTTP request for one of Skein's routes. */
 export interface Call {
@@ -52,21 +50,9 @@ export function readRoute(path: string, read: ReadHandler): ClusterRoute {
   return { method: "GET", path, handle: read, read };
 }
 
-/** A route that the receiving node serves itself. The response may include data from the cluster. */
-export interface LocalRoute {
-  readonly method: string;
-  readonly path: string;
-  handle(context: LocalContext, call: Call): Promise<ApiResponse>;
-}
-
-/** The dependencies of local routes. */
-export interface LocalContext {
+/** Access to the local node and, through it, to the cluster. */
+export interface ClusterClient {
   readonly node: NodeBackend;
-  /** This node's engine. */
-  readonly engine: Engine;
-  readonly engines: EngineRouter;
-  /** Skein's own version. */
-  readonly version: string;
   /** Runs the cluster route for this call, on this node or on the leader. */
   cluster(call: Call): Promise<ApiResponse>;
 }

@@ -3,7 +3,7 @@ import type { NodeId } from "../../base/id.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { TaskReport } from "../../model/task/assignment.ts";
-import { compareStates, compareStates, isTerminal, isTerminal, type Task, type TaskStatus, type TaskStatus, type TaskStatus } from "../../model/task/task.ts";
+import { compareStates, isTerminal, type Task, type TaskStatus } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import type { Context } from "./context.ts";
 import { observeStandalone } from "./network/standalone.ts";

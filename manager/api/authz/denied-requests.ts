@@ -4,7 +4,7 @@ import type { Caller } from "../../../model/cluster/access.ts";
 import type { DeniedRequest } from "../../../model/cluster/audit.ts";
 import { PermissionDeniedError } from "../../authz/rbac/routes.ts";
 import type { ApiLog } from "../call.ts";
-import { type ApiResponse, bufferResponse, type ClusterRoute, empty, type LocalContext } from "../call.ts";
+import { type ApiResponse, bufferResponse, type ClusterClient, type ClusterRoute, empty } from "../call.ts";
 import { decodeForwardedCall } from "../forwarding/forwarded-call.ts";
 import { splitUrl, splitVersion } from "../http/api-version.ts";
 import { readJson } from "../http/body.ts";
@@ -55,13 +55,13 @@ interface Request {
  * flood Raft.
  */
 export class DeniedRequestRecorder {
-  readonly #cluster: LocalContext["cluster"];
+  readonly #cluster: ClusterClient["cluster"];
   readonly #log: ApiLog;
   readonly #closed = new AbortController();
   readonly #pending = new Map<string, Map<string, DeniedRequest>>();
   #isThrottled = false;
 
-  constructor(cluster: LocalContext["cluster"], log: ApiLog) {
+  constructor(cluster: ClusterClient["cluster"], log: ApiLog) {
     this.#cluster = cluster;
     this.#log = log;
   }

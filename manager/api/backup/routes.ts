@@ -6,17 +6,10 @@ import { version } from "../../../base/version.ts";
 import { parseAvailability } from "../../../model/parse/node-spec.ts";
 import { objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
 import type { ManagerBackend } from "../backend.ts";
-import {
-  type ApiResponse,
-  type Call,
-  type ClusterRoute,
-  empty,
-  json,
-  type LocalContext,
-  type LocalRoute,
-} from "../call.ts";
+import { type ApiResponse, type Call, type ClusterRoute, empty, json } from "../call.ts";
 import { readJson } from "../http/body.ts";
 import { backupContentType } from "../http/upload.ts";
+import type { LocalContext, LocalRoute } from "../local-route.ts";
 
 export function clusterBackupRoutes(): readonly ClusterRoute[] {
   return [

@@ -1,6 +1,6 @@
 import type { NodeId } from "../../../base/id.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
-import type { Call, LocalContext } from "../call.ts";
+import type { Call, ClusterClient } from "../call.ts";
 import { tryCluster } from "../forwarding/try-cluster.ts";
 import { asString, getField } from "../json.ts";
 import { createEngine, type Engine } from "./engine.ts";
@@ -15,17 +15,22 @@ import { VisibleObjects } from "./visible-objects.ts";
  */
 const sessionsMax = 1_000;
 
+interface RouterContext extends ClusterClient {
+  /** This node's engine. */
+  readonly engine: Engine;
+}
+
 /**
  * Finds the engine that has a container: the local engine or, on a manager, the engine of the node that runs the task.
  * This makes `docker exec`, `logs`, `cp` and similar commands work for every task from any manager.
  */
 export class EngineRouter {
-  readonly #context: Omit<LocalContext, "engines">;
+  readonly #context: RouterContext;
   readonly #remoteEngines = new Map<NodeId, Engine>();
   /** Maps exec sessions created through this node to their nodes, in least recently used order. */
   readonly #sessions = new Map<string, NodeId>();
 
-  constructor(context: Omit<LocalContext, "engines">) {
+  constructor(context: RouterContext) {
     this.#context = context;
   }
 

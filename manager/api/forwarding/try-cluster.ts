@@ -1,6 +1,6 @@
 import { SkeinError } from "../../../base/error.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
-import { type BufferedResponse, bufferResponse, type Call, json, type LocalContext } from "../call.ts";
+import { type BufferedResponse, bufferResponse, type Call, type ClusterClient, json } from "../call.ts";
 
 /** The result of a cluster call, including a failure to reach the cluster. */
 export interface ClusterResult {
@@ -20,14 +20,14 @@ const clusterTimeoutMs = 3_000;
  * Runs a cluster route whose result is only one part of a local route's response. Errors are therefore returned rather
  * than thrown.
  */
-export async function tryCluster(context: Pick<LocalContext, "cluster" | "node">, call: Call): Promise<ClusterResult> {
+export async function tryCluster(context: ClusterClient, call: Call): Promise<ClusterResult> {
   const { status, body, refusal } = await tryClusterUnparsed(context, call);
   return { status, value: JSON.parse(body.toString("utf8")), ...(refusal !== undefined && { refusal }) };
 }
 
 /** Like `tryCluster`, for a response that can be too large to parse in one event loop iteration. */
 export async function tryClusterUnparsed(
-  context: Pick<LocalContext, "cluster" | "node">,
+  context: ClusterClient,
   call: Call,
 ): Promise<BufferedResponse & Pick<ClusterResult, "refusal">> {
   try {
@@ -47,7 +47,7 @@ function isTimeout(error: unknown): boolean {
   return error instanceof Error && error.name === "TimeoutError";
 }
 
-function createTimeoutError({ node }: Pick<LocalContext, "node">): SkeinError {
+function createTimeoutError({ node }: ClusterClient): SkeinError {
   const reason = `the swarm's leader did not respond within ${clusterTimeoutMs / 1_000} seconds`;
   return node.state().hasLeader ? new SkeinError("UNAVAILABLE", { reason }) : new SkeinError("NO_LEADER", {});
 }

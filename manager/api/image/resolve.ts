@@ -3,8 +3,9 @@ import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { getAuthForImage, getRepository, withBoundAuth } from "../../../model/service/registry-auth.ts";
 import type { Placement } from "../../../model/service/spec.ts";
 import { isVisible } from "../../authz/rbac/visible-view.ts";
-import { type BufferedResponse, bufferResponse, type Call, json, type LocalContext } from "../call.ts";
+import { type BufferedResponse, bufferResponse, type Call, json } from "../call.ts";
 import { asArray, asString, getField } from "../json.ts";
+import type { LocalContext } from "../local-route.ts";
 import { listVisibleServices } from "../rows.ts";
 
 const registryTimeoutMs = 30_000;

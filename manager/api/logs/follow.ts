@@ -4,11 +4,12 @@ import { asId, type TaskId } from "../../../base/id.ts";
 import { wait } from "../../../base/io/wait.ts";
 import { advancePosition, type LogPosition } from "../../../base/log-position.ts";
 import type { LogOrigin, LogRecord } from "../backend.ts";
-import { type ApiResponse, type Call, type LocalContext, type LocalRoute, readBody } from "../call.ts";
+import { type ApiResponse, type Call, readBody } from "../call.ts";
 import { convertLog, getLogFormat, getLogHeaders, type LogFormat } from "../convert/log.ts";
 import { parseLenientBoolean } from "../http/query.ts";
 import { chunkByLines } from "../http/streams.ts";
 import { getField } from "../json.ts";
+import type { LocalContext, LocalRoute } from "../local-route.ts";
 import { decodeRecords, type RecordStreamInfo, recordsHeader, toRecordRequest } from "./record-stream.ts";
 
 /** The leader sends a heartbeat every second. A partition closes no connection, so only silence reveals it. */

@@ -1,11 +1,12 @@
 import { SkeinError } from "../../../base/error.ts";
 import { attachmentLabel } from "../../../model/labels/attachment.ts";
 import { localDrivers } from "../../../model/network/local.ts";
-import type { Call, LocalContext } from "../call.ts";
+import type { Call } from "../call.ts";
 import type { Engine } from "../engine/engine.ts";
 import { type ClusterResult, tryCluster } from "../forwarding/try-cluster.ts";
 import { parseStrictBoolean } from "../http/query.ts";
 import { asArray, asObject, asString, getField } from "../json.ts";
+import type { LocalContext } from "../local-route.ts";
 
 /**
  * The label on engine networks that a node creates for swarm networks (see overlay-net). Its value is the swarm

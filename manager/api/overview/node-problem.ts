@@ -1,7 +1,7 @@
 import type { Problem } from "../../../model/api/live.ts";
 import { getHostname } from "../../../model/node/description.ts";
+import { formatFullDiskMessage } from "../../../model/node/full-disk.ts";
 import type { Node } from "../../../model/node/node.ts";
-import { formatFullDiskMessage } from "../../../model/node/node-problem.ts";
 import { getDisabledControllers } from "../../../model/service/unsupported-limits.ts";
 
 /** Reports a full or nearly full disk. These are separate problems, so that each sends its own alert. */

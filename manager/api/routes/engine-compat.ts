@@ -1,9 +1,10 @@
-import { type ApiResponse, bufferResponse, type Call, json, type LocalContext, type LocalRoute } from "../call.ts";
+import { type ApiResponse, bufferResponse, type Call, json } from "../call.ts";
 import { convertDiskUsage } from "../engine/disk-usage.ts";
 import { parseExact } from "../engine/exact-json.ts";
 import { rejectUnsupportedUpdateFields } from "../engine/older-engine.ts";
 import { readJson } from "../http/body.ts";
 import { asArray, asObject, getField } from "../json.ts";
+import type { LocalContext, LocalRoute } from "../local-route.ts";
 
 /** Engine routes whose bodies changed after API 1.50. Clients negotiate with Skein, so older engines need a translation. */
 export function engineCompatRoutes(): readonly LocalRoute[] {

@@ -6,12 +6,13 @@ import { isImageReference } from "../../../model/parse/image-reference.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
 import { isSameSpec, isTagOf } from "../../../model/service/canonical-spec.ts";
 import { getCredentialsHint } from "../../../model/service/registry-auth.ts";
-import { type ApiResponse, bufferResponse, type Call, json, type LocalContext, type LocalRoute } from "../call.ts";
+import { type ApiResponse, bufferResponse, type Call, json } from "../call.ts";
 import { adjustSpec } from "../convert/adjust-spec.ts";
 import { readJson } from "../http/body.ts";
 import { FailedLookups } from "../image/failed-lookups.ts";
 import { errorMessageOf, inspectDistribution, resolveTag } from "../image/resolve.ts";
 import { asObject, asString } from "../json.ts";
+import type { LocalContext, LocalRoute } from "../local-route.ts";
 
 /** Routes that need the current digest of a tag, which this node's engine gets from the registry. */
 export function digestRoutes(): readonly LocalRoute[] {

@@ -8,17 +8,7 @@ import { flag, objectSchema, readDocument, text } from "../../../model/parse/sch
 import { isStoppedContainer } from "../../../model/task/standalone.ts";
 import { isLive } from "../../../model/task/task.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
-import {
-  type ApiResponse,
-  type Call,
-  type ClusterRoute,
-  empty,
-  json,
-  type LocalContext,
-  type LocalRoute,
-  readBody,
-  readRoute,
-} from "../call.ts";
+import { type ApiResponse, type Call, type ClusterRoute, empty, json, readBody, readRoute } from "../call.ts";
 import { requireCreatedId } from "../convert/meta.ts";
 import { convertNetwork } from "../convert/network.ts";
 import {
@@ -35,6 +25,7 @@ import { readJson } from "../http/body.ts";
 import { jsonList, prependToList } from "../http/json-list.ts";
 import { parseStrictBoolean } from "../http/query.ts";
 import { asArray, asObject, asString, getField } from "../json.ts";
+import type { LocalContext, LocalRoute } from "../local-route.ts";
 import {
   getSwarmId,
   isPrivateGateway,

@@ -4,19 +4,11 @@ import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { parseSwarmSpec, validateSwarmSpec } from "../../../model/parse/swarm-spec.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
-import {
-  type ApiResponse,
-  type Call,
-  type ClusterRoute,
-  empty,
-  json,
-  type LocalContext,
-  type LocalRoute,
-  readRoute,
-} from "../call.ts";
+import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "../call.ts";
 import { convertSwarm } from "../convert/swarm.ts";
 import { readJson } from "../http/body.ts";
 import { parseLenientBoolean, parseObjectVersion, parseStrictBoolean } from "../http/query.ts";
+import type { LocalContext, LocalRoute } from "../local-route.ts";
 import { parseInitRequest, parseJoinRequest } from "./swarm-request.ts";
 
 /** Routes that make this node create, join or leave a swarm. */

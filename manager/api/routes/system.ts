@@ -4,12 +4,13 @@ import { SkeinError } from "../../../base/error.ts";
 import type * as answer from "../../../model/api/responses.ts";
 import type { SwarmState } from "../backend.ts";
 import type { ApiLog } from "../call.ts";
-import { type ApiResponse, type Call, json, type LocalContext, type LocalRoute } from "../call.ts";
+import { type ApiResponse, type Call, json } from "../call.ts";
 import { formatRfc3339 } from "../convert/meta.ts";
 import { tryCluster } from "../forwarding/try-cluster.ts";
 import { apiVersion, apiVersionMin, minorMin } from "../http/api-version.ts";
 import { withNegotiatedFormat } from "../http/event-format.ts";
 import { asArray, asObject, asString, getField } from "../json.ts";
+import type { LocalContext, LocalRoute } from "../local-route.ts";
 import { getControllerWarnings } from "./limit-warnings.ts";
 import { watchAllEvents } from "./merged-events.ts";
 

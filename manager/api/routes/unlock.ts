@@ -5,18 +5,10 @@ import type * as answer from "../../../model/api/responses.ts";
 import { getNewestUnlockKey } from "../../../model/cluster/unlock-keys.ts";
 import { objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
-import {
-  type ApiResponse,
-  bufferResponse,
-  type Call,
-  type ClusterRoute,
-  empty,
-  json,
-  type LocalContext,
-  type LocalRoute,
-} from "../call.ts";
+import { type ApiResponse, bufferResponse, type Call, type ClusterRoute, empty, json } from "../call.ts";
 import { readJson } from "../http/body.ts";
 import { getField } from "../json.ts";
+import type { LocalContext, LocalRoute } from "../local-route.ts";
 
 /** Routes that unlock this manager after a restart and return the unlock key. */
 export function localUnlockRoutes(): readonly LocalRoute[] {

@@ -1,8 +1,9 @@
 import { SkeinError } from "../../../base/error.ts";
-import { type ApiResponse, type Call, json, type LocalContext, type LocalRoute, readBody } from "../call.ts";
+import { type ApiResponse, type Call, json, readBody } from "../call.ts";
 import { type Filters, hasAnyLabel, hasExactLabels, parseBooleanFilter, parseFilters } from "../filters.ts";
 import { readJson } from "../http/body.ts";
 import { asArray, asObject, asString, getField } from "../json.ts";
+import type { LocalContext, LocalRoute } from "../local-route.ts";
 
 /** Volume routes that the engine alone would not handle as clients expect. */
 export function volumeRoutes(): readonly LocalRoute[] {

@@ -1,4 +1,4 @@
-import type { Grant, Permissions, Permissions } from "../../../model/cluster/access.ts";
+import type { Grant, Permissions } from "../../../model/cluster/access.ts";
 import type { Alert } from "../../../model/cluster/alert.ts";
 import type { AuditBatch } from "../../../model/cluster/audit.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";

@@ -6,7 +6,7 @@ import type { ContainerNetworking } from "../../../../model/network/container-ne
 import type { NetworkAttachmentConfig } from "../../../../model/service/spec.ts";
 import type { AttachedTask } from "../../../../model/task/attached-task.ts";
 import type { Attachment, AttachmentRequest } from "../../backend.ts";
-import { type ApiResponse, bufferResponse, type Call, empty, type LocalContext, type LocalRoute } from "../../call.ts";
+import { type ApiResponse, bufferResponse, type Call, empty } from "../../call.ts";
 import {
   type Document,
   type Endpoint,
@@ -16,6 +16,7 @@ import {
 import { rejectUnsupportedConnectFields } from "../../engine/older-engine.ts";
 import { readJson } from "../../http/body.ts";
 import { asArray, asObject, asString, getField } from "../../json.ts";
+import type { LocalContext, LocalRoute } from "../../local-route.ts";
 import { getSwarmId, listSwarmNetworksOnEngine } from "../../network/lookup.ts";
 import { type Container, diffConnections, parseContainer } from "../../standalone/connections.ts";
 import { parsePortsLabel } from "../../standalone/port-bindings.ts";

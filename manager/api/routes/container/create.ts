@@ -4,15 +4,7 @@ import { times } from "../../../../base/limit.ts";
 import { attachmentLabel, managedLabel } from "../../../../model/labels/attachment.ts";
 import { PermissionDeniedError } from "../../../authz/rbac/routes.ts";
 import type { Attachment, AttachmentRequest } from "../../backend.ts";
-import {
-  type ApiResponse,
-  type BufferedResponse,
-  bufferResponse,
-  type Call,
-  json,
-  type LocalContext,
-  type LocalRoute,
-} from "../../call.ts";
+import { type ApiResponse, type BufferedResponse, bufferResponse, type Call, json } from "../../call.ts";
 import {
   buildEndpoints,
   type Document,
@@ -25,6 +17,7 @@ import {
 import { rejectUnsupportedFields, supportsMultipleNetworks, withLegacyMacAddress } from "../../engine/older-engine.ts";
 import { readJson } from "../../http/body.ts";
 import { asArray, asObject, asString, getField } from "../../json.ts";
+import type { LocalContext, LocalRoute } from "../../local-route.ts";
 import { getSwarmId, isSwarmNetwork } from "../../network/lookup.ts";
 import { formatPortsLabel, parseBindings, portsLabel } from "../../standalone/port-bindings.ts";
 

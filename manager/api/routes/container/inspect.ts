@@ -1,7 +1,8 @@
-import { type ApiResponse, bufferResponse, type Call, type LocalContext, type LocalRoute } from "../../call.ts";
+import { type ApiResponse, bufferResponse, type Call } from "../../call.ts";
 import { parseExact } from "../../engine/exact-json.ts";
 import { parseBooleanFilter, parseFilters } from "../../filters.ts";
 import { asArray, asObject, asString, getField } from "../../json.ts";
+import type { LocalContext, LocalRoute } from "../../local-route.ts";
 import { getSwarmId, listSwarmNetworksOnEngine } from "../../network/lookup.ts";
 import { withRequestedEndpoints } from "../../standalone/endpoint-view.ts";
 import { parsePortFilter } from "../../standalone/port-filter.ts";

@@ -6,9 +6,10 @@ import type { NetworkAttachmentConfig } from "../../../../model/service/spec.ts"
 import type { AttachedTask, StandaloneContainer } from "../../../../model/task/attached-task.ts";
 import type { PortBinding } from "../../../../model/task/standalone.ts";
 import type { Attachment, AttachmentRequest } from "../../backend.ts";
-import { type ApiResponse, bufferResponse, type Call, type LocalContext, type LocalRoute } from "../../call.ts";
+import { type ApiResponse, bufferResponse, type Call } from "../../call.ts";
 import { toOriginalRequest } from "../../engine/container-endpoints.ts";
 import { asString } from "../../json.ts";
+import type { LocalContext, LocalRoute } from "../../local-route.ts";
 import type { Container } from "../../standalone/connections.ts";
 import { checkHostPorts } from "../../standalone/host-port-check.ts";
 import { parseBindings, parsePortsLabel } from "../../standalone/port-bindings.ts";

@@ -4,9 +4,10 @@ import type { Caller } from "../../../../model/cluster/access.ts";
 import { formatTaskName } from "../../../../model/service/service.ts";
 import type { Task } from "../../../../model/task/task.ts";
 import { isVisible } from "../../../authz/rbac/visible-view.ts";
-import { type ApiResponse, bufferResponse, type Call, json, type LocalContext, type LocalRoute } from "../../call.ts";
+import { type ApiResponse, bufferResponse, type Call, json } from "../../call.ts";
 import { mergeStreams } from "../../http/streams.ts";
 import { asArray } from "../../json.ts";
+import type { LocalContext, LocalRoute } from "../../local-route.ts";
 
 /**
  * The longest time that `docker stats` may take between subscribing to events and listing containers. In practice it

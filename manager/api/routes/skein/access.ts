@@ -4,16 +4,7 @@ import type * as answer from "../../../../model/api/responses.ts";
 import type { Grant } from "../../../../model/cluster/access.ts";
 import { parseGrantRequest } from "../../../../model/parse/grant-request.ts";
 import type { ManagerBackend, ReadBackend } from "../../backend.ts";
-import {
-  type ApiResponse,
-  type Call,
-  type ClusterRoute,
-  empty,
-  json,
-  type LocalContext,
-  type LocalRoute,
-  readRoute,
-} from "../../call.ts";
+import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "../../call.ts";
 import {
   buildResponse,
   convertWarnings,
@@ -22,6 +13,7 @@ import {
   requireCreatedId,
 } from "../../convert/meta.ts";
 import { readJson } from "../../http/body.ts";
+import type { LocalContext, LocalRoute } from "../../local-route.ts";
 
 /** Routes that manage grants for remote API access. */
 export function accessRoutes(): readonly ClusterRoute[] {

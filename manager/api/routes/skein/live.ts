@@ -7,10 +7,11 @@ import type { Caller } from "../../../../model/cluster/access.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { isVisible, VisibleView } from "../../../authz/rbac/visible-view.ts";
 import type { CommittedChange } from "../../backend.ts";
-import type { ApiResponse, Call, LocalContext, LocalRoute } from "../../call.ts";
+import type { ApiResponse, Call } from "../../call.ts";
 import { tryCluster } from "../../forwarding/try-cluster.ts";
 import { serializeInBatches } from "../../http/json-list.ts";
 import { getField } from "../../json.ts";
+import type { LocalContext, LocalRoute } from "../../local-route.ts";
 import { ProblemTracker } from "../../overview/problem-tracker.ts";
 import { type SummaryTable, summaries } from "../../overview/summary.ts";
 

@@ -1,5 +1,6 @@
 import { PermissionDeniedError } from "../../../authz/rbac/routes.ts";
-import type { ApiResponse, Call, LocalContext, LocalRoute } from "../../call.ts";
+import type { ApiResponse, Call } from "../../call.ts";
+import type { LocalContext, LocalRoute } from "../../local-route.ts";
 import type { Metrics } from "../../metrics/registry.ts";
 
 /** `GET /skein/v1/metrics`: serves the same metrics as `--metrics-addr`, for clients that can reach only the API. */

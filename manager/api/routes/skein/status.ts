@@ -1,6 +1,7 @@
-import { type ApiResponse, type Call, json, type LocalContext, type LocalRoute } from "../../call.ts";
+import { type ApiResponse, type Call, json } from "../../call.ts";
 import { tryCluster } from "../../forwarding/try-cluster.ts";
 import { asObject } from "../../json.ts";
+import type { LocalContext, LocalRoute } from "../../local-route.ts";
 
 /** `GET /skein/v1/status`: returns this node's status and, if the leader is reachable, the status of the managers. */
 export function statusRoutes(): readonly LocalRoute[] {

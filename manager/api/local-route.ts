@@ -1,0 +1,19 @@
+import type { ApiResponse, Call, ClusterClient } from "./call.ts";
+import type { Engine } from "./engine/engine.ts";
+import type { EngineRouter } from "./engine/router.ts";
+
+/** A route that the receiving node serves itself. The response may include data from the cluster. */
+export interface LocalRoute {
+  readonly method: string;
+  readonly path: string;
+  handle(context: LocalContext, call: Call): Promise<ApiResponse>;
+}
+
+/** The dependencies of local routes. */
+export interface LocalContext extends ClusterClient {
+  /** This node's engine. */
+  readonly engine: Engine;
+  readonly engines: EngineRouter;
+  /** Skein's own version. */
+  readonly version: string;
+}
