@@ -1,6 +1,6 @@
 import type { MonotonicTime } from "./clock.ts";
 
-export interface PauseLimits {
+export interface DebounceLimits {
   /** The delay after a quiet period. */
   readonly firstMs: number;
   readonly mostMs: number;
@@ -11,11 +11,11 @@ export interface PauseLimits {
  * events keep arriving.
  */
 export class AdaptiveDebounce {
-  readonly #limits: PauseLimits;
+  readonly #limits: DebounceLimits;
   #lastMs = 0;
   #endsAt: MonotonicTime = Number.NEGATIVE_INFINITY;
 
-  constructor(limits: PauseLimits) {
+  constructor(limits: DebounceLimits) {
     this.#limits = limits;
   }
 

@@ -1,12 +1,12 @@
 import type { NodeId } from "../../base/id.ts";
 import { times } from "../../base/limit.ts";
-import { Delays } from "../../raft/core/delays.ts";
+import { DelayTracker } from "../../raft/core/delays.ts";
 
 interface Lease {
   readonly until: number;
   /** When the node's next heartbeat is due. Undefined before the first heartbeat. */
   readonly dueAt: number | undefined;
-  readonly delays: Delays;
+  readonly delays: DelayTracker;
 }
 
 /** A heartbeat may be late by this multiple of the node's longest recent delay. */
@@ -22,7 +22,7 @@ export class Leases {
 
   /** Gives the node a lease before its first heartbeat. */
   renew(node: NodeId, until: number): void {
-    this.#set(node, { until, dueAt: undefined, delays: new Delays() });
+    this.#set(node, { until, dueAt: undefined, delays: new DelayTracker() });
   }
 
   /**
@@ -30,10 +30,10 @@ export class Leases {
    * still alive, so a node that was late before gets a longer timeout.
    */
   heard(node: NodeId, now: number, periodMs: number): void {
-    const { dueAt, delays } = this.#leases.get(node) ?? { dueAt: undefined, delays: new Delays() };
+    const { dueAt, delays } = this.#leases.get(node) ?? { dueAt: undefined, delays: new DelayTracker() };
     if (dueAt !== undefined && now > dueAt) delays.add(now - dueAt, now);
     const usualMs = periodMs * times.heartbeatGrace;
-    const neededMs = Math.min(periodMs + margin * delays.lately(now), usualMs * factorMax);
+    const neededMs = Math.min(periodMs + margin * delays.getRecentDelay(now), usualMs * factorMax);
     this.#set(node, { until: now + Math.max(usualMs, neededMs), dueAt: now + periodMs, delays });
   }
 

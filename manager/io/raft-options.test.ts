@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { Net } from "../../raft/test/net.ts";
+import { CoreNetwork } from "../../raft/test/net.ts";
 import { heartbeatTicks } from "./raft-options.ts";
 
 test("sends three heartbeats per second when idle, without delaying the detection of a failed leader", () => {
-  const net = new Net([1, 2, 3], { voters: [1, 2, 3] }, { heartbeatTicks, slownessMax: 10 });
+  const net = new CoreNetwork([1, 2, 3], { voters: [1, 2, 3] }, { heartbeatTicks, slownessMax: 10 });
   net.elect(1);
   const before = net.seen.length;
   for (let tick = 0; tick < 30; tick += 1) for (const id of [1, 2, 3]) net.tick(id, 1);

@@ -1,12 +1,12 @@
 import { join } from "node:path";
-import type { Workshop } from "../test/workshop.ts";
-import { type Certificate, makeCertificate } from "./certificate.ts";
+import type { RunScope } from "../test/workshop.ts";
+import { type Certificate, createCertificate } from "./certificate.ts";
 import type { ClientCalls } from "./client.ts";
 import { Worker } from "./ipc.ts";
 
 /** Shared context for all benchmarks. */
-export interface Bench {
-  readonly workshop: Workshop;
+export interface BenchContext {
+  readonly workshop: RunScope;
   readonly certificate: Certificate;
   readonly client: Worker<ClientCalls>;
   /** Runs fewer, shorter rounds as a smoke test. The results are not fit for publishing. */
@@ -16,13 +16,13 @@ export interface Bench {
 }
 
 /** The results of one benchmark: its tables, and summary lines for the end of the report. */
-export interface Findings {
+export interface BenchResults {
   readonly tables: readonly string[];
   readonly conclusions: readonly string[];
 }
 
-export function prepareBench(workshop: Workshop, quick: boolean): Bench {
-  const certificate = makeCertificate(workshop.folder);
+export function prepareBench(workshop: RunScope, quick: boolean): BenchContext {
+  const certificate = createCertificate(workshop.directory);
   const client = new Worker<ClientCalls>(workshop, join(import.meta.dirname, "client.ts"), certificate);
   const progress = (text: string): void => void process.stderr.write(`${text}\n`);
   return { workshop, certificate, client, quick, progress };

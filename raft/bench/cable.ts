@@ -1,7 +1,7 @@
 import { connect, createServer, type Socket } from "node:net";
-import { nameOf } from "./certificate.ts";
+import { getServerName } from "./certificate.ts";
 
-interface Strand {
+interface ProxiedConnection {
   readonly near: Socket;
   readonly far: Socket;
   /** The name of the connecting member, parsed from the first bytes of the connection. */
@@ -12,17 +12,17 @@ interface Strand {
  * TCP proxies that simulate the network links of a cluster. Cutting a link keeps its connections open but stops all
  * traffic, like unplugging a cable, so both ends must detect the failure themselves.
  */
-export class Cables {
-  readonly #strands = new Map<string, Set<Strand>>();
+export class LinkProxies {
+  readonly #connections = new Map<string, Set<ProxiedConnection>>();
   readonly #cut = new Set<string>();
 
   /** Starts a proxy for the member `name`, which listens on `target`. Returns the proxy's address. */
-  async lead(name: string, target: string): Promise<string> {
+  async listen(name: string, target: string): Promise<string> {
     const [host, port] = target.split(":");
     const server = createServer((near) => {
       const far = connect({ host: host ?? "127.0.0.1", port: Number(port), noDelay: true });
       near.setNoDelay(true);
-      this.#join(name, { near, far, from: "" });
+      this.#track(name, { near, far, from: "" });
     });
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
     server.unref();
@@ -33,43 +33,44 @@ export class Cables {
   /** Cuts all connections to and from a member. */
   cut(name: string): void {
     this.#cut.add(name);
-    for (const [strand] of this.#touching(name)) hold(strand);
+    for (const [connection] of this.#connectionsOf(name)) pauseConnection(connection);
   }
 
   heal(name: string): void {
     this.#cut.delete(name);
-    for (const [strand, to] of this.#touching(name)) if (!this.#severed(strand, to)) release(strand);
+    for (const [connection, to] of this.#connectionsOf(name))
+      if (!this.#isCut(connection, to)) resumeConnection(connection);
   }
 
-  #join(to: string, strand: Strand): void {
-    const strands = this.#strands.get(to) ?? new Set<Strand>();
-    this.#strands.set(to, strands.add(strand));
-    const { near, far } = strand;
+  #track(to: string, connection: ProxiedConnection): void {
+    const connections = this.#connections.get(to) ?? new Set<ProxiedConnection>();
+    this.#connections.set(to, connections.add(connection));
+    const { near, far } = connection;
     near.once("data", (hello: Buffer) => {
-      strand.from = dialler(hello);
-      if (this.#severed(strand, to)) hold(strand);
+      connection.from = parseCallerName(hello);
+      if (this.#isCut(connection, to)) pauseConnection(connection);
     });
-    for (const [one, other] of [
+    for (const [source, destination] of [
       [near, far],
       [far, near],
     ] as const) {
-      one.on("data", (bytes) => other.write(bytes));
-      one.on("close", () => {
-        strands.delete(strand);
-        other.destroy();
+      source.on("data", (bytes) => destination.write(bytes));
+      source.on("close", () => {
+        connections.delete(connection);
+        destination.destroy();
       });
       // The "close" handler above closes the other side, so the error can be ignored.
-      one.on("error", () => undefined);
+      source.on("error", () => undefined);
     }
   }
 
-  #severed(strand: Strand, to: string): boolean {
-    return this.#cut.has(strand.from) || this.#cut.has(to);
+  #isCut(connection: ProxiedConnection, to: string): boolean {
+    return this.#cut.has(connection.from) || this.#cut.has(to);
   }
 
-  *#touching(name: string): Generator<readonly [Strand, string]> {
-    for (const [to, strands] of this.#strands) {
-      for (const strand of strands) if (to === name || strand.from === name) yield [strand, to];
+  *#connectionsOf(name: string): Generator<readonly [ProxiedConnection, string]> {
+    for (const [to, connections] of this.#connections) {
+      for (const connection of connections) if (to === name || connection.from === name) yield [connection, to];
     }
   }
 }
@@ -79,18 +80,18 @@ export function memberName(id: number): string {
 }
 
 /** Extracts the connecting member's name from the SNI in the TLS ClientHello (see `peerName` in member.ts). */
-function dialler(hello: Buffer): string {
-  const suffix = nameOf("");
+function parseCallerName(hello: Buffer): string {
+  const suffix = getServerName("");
   const end = hello.indexOf(suffix);
   return end < 0 ? "" : (/[a-z0-9-]+$/.exec(hello.toString("latin1", 0, end))?.[0] ?? "");
 }
 
-function hold({ near, far }: Strand): void {
+function pauseConnection({ near, far }: ProxiedConnection): void {
   near.pause();
   far.pause();
 }
 
-function release({ near, far }: Strand): void {
+function resumeConnection({ near, far }: ProxiedConnection): void {
   near.resume();
   far.resume();
 }

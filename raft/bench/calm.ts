@@ -1,27 +1,27 @@
 import { spawn } from "node:child_process";
 import { availableParallelism } from "node:os";
-import type { Bench, Findings } from "./bench.ts";
+import type { BenchContext, BenchResults } from "./bench.ts";
 import { RaftSystem } from "./raft-system.ts";
-import { pause } from "./system.ts";
-import { type Cell, table } from "./table.ts";
+import { sleep } from "./system.ts";
+import { type Cell, formatTable } from "./table.ts";
 
 interface Disturbance {
   readonly what: string;
   readonly seconds: number;
   /** Starts the disturbance for a run of `seconds`. Returns a function that stops it. */
-  readonly begin: (bench: Bench, system: RaftSystem, seconds: number) => Promise<() => void>;
+  readonly begin: (bench: BenchContext, system: RaftSystem, seconds: number) => Promise<() => void>;
 }
 
 const stoppedShare = 0.8;
 
 /** Measures leader changes and write throughput while a loaded cluster is disturbed. */
-export async function measureCalm(bench: Bench): Promise<Findings> {
+export async function measureStability(bench: BenchContext): Promise<BenchResults> {
   const rows: Cell[][] = [];
-  for (const { what, seconds, begin } of disturbances(bench.quick)) {
+  for (const { what, seconds, begin } of listDisturbances(bench.quick)) {
     bench.progress(`calm: ${what}, ${seconds} s`);
     const { workshop, certificate, client } = bench;
     const system = await RaftSystem.start({ name: what, encrypted: true, workshop, certificate });
-    const { setup, worker } = await system.leadingMember();
+    const { setup, worker } = await system.waitForLeader();
     const { path, addresses } = system;
     const targets = [setup.address, ...addresses.filter((address) => address !== setup.address)];
     const before = await worker.call("status", {});
@@ -30,23 +30,23 @@ export async function measureCalm(bench: Bench): Promise<Findings> {
     const outcome = await client.call("load", load);
     end();
     // A member that resumed late may still cause an election.
-    await pause(3_000);
-    const after = await (await system.leadingMember()).worker.call("status", {});
+    await sleep(3_000);
+    const after = await (await system.waitForLeader()).worker.call("status", {});
     rows.push([what, String(seconds), String(after.term - before.term), outcome.writesPerSecond, outcome.maxMs]);
     await system.close();
   }
   const columns = ["disturbance", "seconds", "leader changes", "writes/s", "max write ms"];
   return {
-    tables: [table("leader changes under disturbance, 32 clients writing 256 bytes", columns, rows)],
+    tables: [formatTable("leader changes under disturbance, 32 clients writing 256 bytes", columns, rows)],
     conclusions: [],
   };
 }
 
-function disturbances(quick: boolean): readonly Disturbance[] {
+function listDisturbances(quick: boolean): readonly Disturbance[] {
   return [
     { what: "none", seconds: quick ? 3 : 20, begin: () => Promise.resolve(() => undefined) },
     { what: "all cores busy", seconds: quick ? 5 : 60, begin: keepCoresBusy },
-    { what: "fdatasync delayed by 50 to 500 ms on the leader", seconds: quick ? 5 : 60, begin: slowLeader },
+    { what: "fdatasync delayed by 50 to 500 ms on the leader", seconds: quick ? 5 : 60, begin: slowDownLeader },
     {
       what: `follower resumes after a ${quick ? 6 : 60} s pause`,
       seconds: (quick ? 6 : 60) / stoppedShare,
@@ -56,7 +56,7 @@ function disturbances(quick: boolean): readonly Disturbance[] {
 }
 
 /** Runs one endless loop per core, at the same priority as the members and the clients. */
-function keepCoresBusy({ workshop }: Bench): Promise<() => void> {
+function keepCoresBusy({ workshop }: BenchContext): Promise<() => void> {
   const loops = Array.from({ length: availableParallelism() }, () => {
     const loop = spawn(process.execPath, ["--eval", "for (;;) {}"], { stdio: "ignore" });
     workshop.adopt(loop);
@@ -67,17 +67,17 @@ function keepCoresBusy({ workshop }: Bench): Promise<() => void> {
   });
 }
 
-async function slowLeader(_: Bench, system: RaftSystem): Promise<() => void> {
-  const { worker } = await system.leadingMember();
+async function slowDownLeader(_: BenchContext, system: RaftSystem): Promise<() => void> {
+  const { worker } = await system.waitForLeader();
   await worker.call("slowSyncs", { fromMs: 50, toMs: 500 });
   return () => void worker.call("slowSyncs", { fromMs: 0, toMs: 0 });
 }
 
-async function stopFollower(_: Bench, system: RaftSystem, seconds: number): Promise<() => void> {
-  const leader = await system.leadingMember();
+async function stopFollower(_: BenchContext, system: RaftSystem, seconds: number): Promise<() => void> {
+  const leader = await system.waitForLeader();
   const follower = system.members.find((member) => member !== leader);
   follower?.worker.process.kill("SIGSTOP");
   // Resume the follower while the clients are still writing.
-  const back = setTimeout(() => follower?.worker.process.kill("SIGCONT"), stoppedShare * seconds * 1_000);
-  return () => clearTimeout(back);
+  const resumeTimer = setTimeout(() => follower?.worker.process.kill("SIGCONT"), stoppedShare * seconds * 1_000);
+  return () => clearTimeout(resumeTimer);
 }

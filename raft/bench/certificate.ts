@@ -11,14 +11,14 @@ export interface Certificate {
  * Returns the TLS server name that `dialer` requests. SNI is unencrypted, so the link proxy can identify the caller.
  * The certificate is valid for all such names.
  */
-export function nameOf(dialer: string): string {
+export function getServerName(dialer: string): string {
   return `${dialer}.raft.bench`;
 }
 
 /** Creates one self-signed certificate that all peers and clients use as both identity and CA. */
-export function makeCertificate(folder: string): Certificate {
-  const keyFile = join(folder, "key.pem");
-  const certificateFile = join(folder, "certificate.pem");
+export function createCertificate(directory: string): Certificate {
+  const keyFile = join(directory, "key.pem");
+  const certificateFile = join(directory, "certificate.pem");
   const names = "subjectAltName=DNS:*.raft.bench,IP:127.0.0.1";
   const name = ["-subj", "/CN=raft.bench", "-addext", names];
   const curve = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"];
@@ -27,6 +27,6 @@ export function makeCertificate(folder: string): Certificate {
   return { keyFile, certificateFile };
 }
 
-export function readCertificate(made: Certificate): { readonly key: Buffer; readonly certificate: Buffer } {
-  return { key: readFileSync(made.keyFile), certificate: readFileSync(made.certificateFile) };
+export function readCertificate(paths: Certificate): { readonly key: Buffer; readonly certificate: Buffer } {
+  return { key: readFileSync(paths.keyFile), certificate: readFileSync(paths.certificateFile) };
 }

@@ -4,15 +4,15 @@ import { join } from "node:path";
 import * as grpc from "@grpc/grpc-js";
 import protobuf from "protobufjs/minimal.js";
 import { freePort } from "../test/free-port.ts";
-import type { Workshop } from "../test/workshop.ts";
-import { type Certificate, nameOf, readCertificate } from "./certificate.ts";
+import type { RunScope } from "../test/workshop.ts";
+import { type Certificate, getServerName, readCertificate } from "./certificate.ts";
 import { putPath } from "./put.ts";
 import { poll, type System } from "./system.ts";
 
 const binary = "/usr/bin/etcd";
 
 /** Returns the installed etcd version, or the reason why etcd is unavailable. Installs the Debian package if needed. */
-export function provideEtcd(): { readonly version: string } | { readonly missing: string } {
+export function ensureEtcd(): { readonly version: string } | { readonly missing: string } {
   if (!existsSync(binary)) {
     if (process.getuid?.() !== 0) return { missing: "etcd-server is not installed, and only root can install it" };
     try {
@@ -43,11 +43,11 @@ export class EtcdSystem implements System {
     this.#clients = ports.map(({ client: port }) => {
       const address = `127.0.0.1:${port}`;
       const credentials = grpc.credentials.createSsl(pem, key, pem);
-      return { address, client: new grpc.Client(address, credentials, overridden) };
+      return { address, client: new grpc.Client(address, credentials, channelOptions) };
     });
   }
 
-  static async start(options: { workshop: Workshop; certificate: Certificate }): Promise<EtcdSystem> {
+  static async start(options: { workshop: RunScope; certificate: Certificate }): Promise<EtcdSystem> {
     const ports: Ports[] = [];
     for (let count = 0; count < 3; count += 1) ports.push({ client: await freePort(), peer: await freePort() });
     const children = ports.map((_, at) => startMember(at, ports, options));
@@ -62,14 +62,14 @@ export class EtcdSystem implements System {
 
   leader(): Promise<string> {
     return poll("an etcd leader", async () => {
-      const states = await Promise.all(this.#clients.map(({ client }) => status(client)));
+      const states = await Promise.all(this.#clients.map(({ client }) => fetchStatus(client)));
       const leaders = new Set(states.map((state) => state?.leader ?? "0"));
       const at = states.findIndex((state) => state !== undefined && state.leader === state.self);
       return leaders.size === 1 && at >= 0 ? this.#clients[at]?.address : undefined;
     });
   }
 
-  pause(): void {
+  sleep(): void {
     for (const child of this.#children) child.kill("SIGSTOP");
   }
 
@@ -79,25 +79,25 @@ export class EtcdSystem implements System {
 
   async close(): Promise<void> {
     for (const { client } of this.#clients) client.close();
-    const gone = this.#children.map((child) => new Promise((resolve) => child.once("exit", resolve)));
+    const exits = this.#children.map((child) => new Promise((resolve) => child.once("exit", resolve)));
     for (const child of this.#children) child.kill("SIGKILL");
-    await Promise.all(gone);
+    await Promise.all(exits);
   }
 }
 
 function startMember(
   at: number,
   ports: readonly Ports[],
-  { workshop, certificate }: { readonly workshop: Workshop; readonly certificate: Certificate },
+  { workshop, certificate }: { readonly workshop: RunScope; readonly certificate: Certificate },
 ): ChildProcess {
-  const own = ports[at];
-  if (own === undefined) throw new Error("no ports are allocated for this member");
-  const clientUrl = `https://127.0.0.1:${own.client}`;
-  const peerUrl = `https://127.0.0.1:${own.peer}`;
+  const memberPorts = ports[at];
+  if (memberPorts === undefined) throw new Error("no ports are allocated for this member");
+  const clientUrl = `https://127.0.0.1:${memberPorts.client}`;
+  const peerUrl = `https://127.0.0.1:${memberPorts.peer}`;
   const { certificateFile, keyFile } = certificate;
   const settings = {
     name: `member-${at}`,
-    "data-dir": join(workshop.folder, `etcd-${at}`),
+    "data-dir": join(workshop.directory, `etcd-${at}`),
     "listen-client-urls": clientUrl,
     "advertise-client-urls": clientUrl,
     "listen-peer-urls": peerUrl,
@@ -114,9 +114,9 @@ function startMember(
     "peer-client-cert-auth": "true",
     "log-level": "error",
   };
-  const words = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
-  const log = openSync(join(workshop.folder, `etcd-${at}.log`), "w");
-  const child = spawn(binary, words, { stdio: ["ignore", log, log] });
+  const args = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
+  const log = openSync(join(workshop.directory, `etcd-${at}.log`), "w");
+  const child = spawn(binary, args, { stdio: ["ignore", log, log] });
   workshop.adopt(child);
   return child;
 }
@@ -127,10 +127,13 @@ interface Status {
   readonly leader: string;
 }
 
-const overridden = { "grpc.ssl_target_name_override": nameOf("client"), "grpc.use_local_subchannel_pool": 1 };
+const channelOptions = {
+  "grpc.ssl_target_name_override": getServerName("client"),
+  "grpc.use_local_subchannel_pool": 1,
+};
 
 /** Calls `Maintenance.Status` and decodes only `header.member_id` (field 1.2) and `leader` (field 4). */
-function status(client: grpc.Client): Promise<Status | undefined> {
+function fetchStatus(client: grpc.Client): Promise<Status | undefined> {
   return new Promise((resolve) => {
     const none = (): Buffer => Buffer.alloc(0);
     const options = { deadline: Date.now() + 1_000 };
@@ -142,8 +145,8 @@ function status(client: grpc.Client): Promise<Status | undefined> {
 }
 
 function decodeStatus(bytes: Buffer): Status {
-  const fields = fieldsOf(bytes);
-  const header = fieldsOf(fields.nested.get(1) ?? Buffer.alloc(0));
+  const fields = decodeFields(bytes);
+  const header = decodeFields(fields.nested.get(1) ?? Buffer.alloc(0));
   return { self: String(header.numbers.get(2) ?? 0), leader: String(fields.numbers.get(4) ?? 0) };
 }
 
@@ -152,7 +155,7 @@ interface Fields {
   readonly nested: Map<number, Buffer>;
 }
 
-function fieldsOf(bytes: Buffer): Fields {
+function decodeFields(bytes: Buffer): Fields {
   const reader = protobuf.Reader.create(bytes);
   const fields: Fields = { numbers: new Map(), nested: new Map() };
   while (reader.pos < reader.len) {

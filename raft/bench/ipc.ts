@@ -1,5 +1,5 @@
 import { type ChildProcess, fork } from "node:child_process";
-import type { Workshop } from "../test/workshop.ts";
+import type { RunScope } from "../test/workshop.ts";
 
 /** The functions that a child process exposes to its parent. Each is called by name with one argument. */
 export type Calls = Readonly<Record<string, (argument: never) => unknown>>;
@@ -10,26 +10,26 @@ interface Request {
   readonly argument: unknown;
 }
 
-interface Answer {
+interface Response {
   readonly id: number;
   readonly value?: unknown;
   readonly error?: string;
 }
 
 /** A child process and its pending calls. */
-export class Worker<Served extends Calls> {
+export class Worker<Exposed extends Calls> {
   readonly process: ChildProcess;
-  readonly #open = new Map<number, PromiseWithResolvers<unknown>>();
+  readonly #pending = new Map<number, PromiseWithResolvers<unknown>>();
   #lastId = 0;
 
-  constructor(workshop: Workshop, file: string, setup: unknown) {
+  constructor(workshop: RunScope, file: string, setup: unknown) {
     this.process = fork(file, [JSON.stringify(setup)]);
     workshop.adopt(this.process);
     // The cast is safe because `serve` only sends responses.
-    this.process.on("message", (message) => this.#settle(message as Answer));
+    this.process.on("message", (message) => this.#settle(message as Response));
     this.process.once("exit", () => {
-      for (const open of this.#open.values()) open.reject(new Error(`child process exited: ${file}`));
-      this.#open.clear();
+      for (const pending of this.#pending.values()) pending.reject(new Error(`child process exited: ${file}`));
+      this.#pending.clear();
     });
   }
 
@@ -37,42 +37,42 @@ export class Worker<Served extends Calls> {
     return this.process.pid ?? 0;
   }
 
-  call<Name extends keyof Served & string>(
+  call<Name extends keyof Exposed & string>(
     name: Name,
-    argument: Parameters<Served[Name]>[0],
-  ): Promise<Awaited<ReturnType<Served[Name]>>> {
+    argument: Parameters<Exposed[Name]>[0],
+  ): Promise<Awaited<ReturnType<Exposed[Name]>>> {
     this.#lastId += 1;
-    const open = Promise.withResolvers<unknown>();
-    this.#open.set(this.#lastId, open);
+    const pending = Promise.withResolvers<unknown>();
+    this.#pending.set(this.#lastId, pending);
     this.process.send({ id: this.#lastId, name, argument } satisfies Request);
     // The cast is safe because the response comes from the function with this name.
-    return open.promise as Promise<Awaited<ReturnType<Served[Name]>>>;
+    return pending.promise as Promise<Awaited<ReturnType<Exposed[Name]>>>;
   }
 
   /** Lets the process exit normally, so that Node writes its profiles. */
   async quit(): Promise<void> {
-    const gone = new Promise((resolve) => this.process.once("exit", resolve));
+    const exited = new Promise((resolve) => this.process.once("exit", resolve));
     this.process.kill("SIGCONT");
     this.process.disconnect();
-    await gone;
+    await exited;
   }
 
   async kill(): Promise<void> {
-    const gone = new Promise((resolve) => this.process.once("exit", resolve));
+    const exited = new Promise((resolve) => this.process.once("exit", resolve));
     this.process.kill("SIGKILL");
-    await gone;
+    await exited;
   }
 
-  #settle({ id, value, error }: Answer): void {
-    const open = this.#open.get(id);
-    this.#open.delete(id);
-    if (error === undefined) open?.resolve(value);
-    else open?.reject(new Error(error));
+  #settle({ id, value, error }: Response): void {
+    const pending = this.#pending.get(id);
+    this.#pending.delete(id);
+    if (error === undefined) pending?.resolve(value);
+    else pending?.reject(new Error(error));
   }
 }
 
 /** Returns the setup that `Worker` passed to this process. The caller vouches for its type. */
-export function setupOf<Setup>(): Setup {
+export function readSetup<Setup>(): Setup {
   return JSON.parse(process.argv[2] ?? "") as Setup;
 }
 
@@ -83,8 +83,8 @@ export function serve(calls: Calls): void {
     const { id, name, argument } = message as Request;
     const run = async (): Promise<unknown> => calls[name]?.(argument as never);
     run().then(
-      (value) => process.send?.({ id, value } satisfies Answer),
-      (error: unknown) => process.send?.({ id, error: String(error) } satisfies Answer),
+      (value) => process.send?.({ id, value } satisfies Response),
+      (error: unknown) => process.send?.({ id, error: String(error) } satisfies Response),
     );
   });
   process.on("disconnect", () => process.exit());

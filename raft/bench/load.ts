@@ -40,7 +40,7 @@ export async function runLoad(
   };
   await Promise.all(Array.from({ length: load.clients }, (_, number) => client(number)));
   const seconds = (Math.min(performance.now(), end) - from) / 1_000;
-  return { ...summary(latenciesMs), writesPerSecond: latenciesMs.length / seconds, failures };
+  return { ...summarize(latenciesMs), writesPerSecond: latenciesMs.length / seconds, failures };
 }
 
 export interface Summary {
@@ -50,7 +50,7 @@ export interface Summary {
   readonly maxMs: number;
 }
 
-export function summary(timesMs: readonly number[]): Summary {
+export function summarize(timesMs: readonly number[]): Summary {
   const sorted = [...timesMs].sort((left, right) => left - right);
   const at = (share: number): number => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0;
   return { p50Ms: at(0.5), p95Ms: at(0.95), p99Ms: at(0.99), maxMs: sorted.at(-1) ?? 0 };

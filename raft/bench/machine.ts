@@ -1,14 +1,14 @@
 import { closeSync, fdatasyncSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { availableParallelism, release } from "node:os";
 import { join } from "node:path";
-import type { Workshop } from "../test/workshop.ts";
-import { summary } from "./load.ts";
+import type { RunScope } from "../test/workshop.ts";
+import { summarize } from "./load.ts";
 
 /** Describes the host, which is needed to interpret the results. */
-export function describeMachine(workshop: Workshop): string {
+export function describeMachine(workshop: RunScope): string {
   const model = /^model name\s*: (.*)$/m.exec(readFileSync("/proc/cpuinfo", "latin1"))?.[1] ?? process.arch;
   const [load = ""] = readFileSync("/proc/loadavg", "latin1").split(" ");
-  const { p50Ms, p99Ms } = syncTimes(workshop.folder);
+  const { p50Ms, p99Ms } = measureSyncTimes(workshop.directory);
   return [
     `host: ${availableParallelism()} cores (${model}), Linux ${release()}, Node ${process.version}`,
     `load average before the run: ${load}`,
@@ -16,8 +16,8 @@ export function describeMachine(workshop: Workshop): string {
   ].join("\n");
 }
 
-function syncTimes(folder: string): { readonly p50Ms: number; readonly p99Ms: number } {
-  const path = join(folder, "sync-probe");
+function measureSyncTimes(directory: string): { readonly p50Ms: number; readonly p99Ms: number } {
+  const path = join(directory, "sync-probe");
   const file = openSync(path, "w");
   writeSync(file, Buffer.alloc(512 * 1024));
   fdatasyncSync(file);
@@ -29,5 +29,5 @@ function syncTimes(folder: string): { readonly p50Ms: number; readonly p99Ms: nu
   });
   closeSync(file);
   rmSync(path);
-  return summary(times);
+  return summarize(times);
 }

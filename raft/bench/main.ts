@@ -1,54 +1,56 @@
-import { exitOnSignals, Workshop } from "../test/workshop.ts";
-import { type Bench, type Findings, prepareBench } from "./bench.ts";
-import { measureCalm } from "./calm.ts";
+import { exitOnSignals, RunScope } from "../test/workshop.ts";
+import { type BenchContext, type BenchResults, prepareBench } from "./bench.ts";
+import { measureStability } from "./calm.ts";
 import { measureFailover } from "./failover.ts";
 import { describeMachine } from "./machine.ts";
 import { measureRecovery } from "./recovery-time.ts";
 import { measureSnapshot } from "./snapshot.ts";
 import { measureSteps } from "./steps.ts";
-import { measureInside, measureWrites } from "./writes.ts";
+import { measureInProcess, measureWrites } from "./writes.ts";
 
 /*
  * Usage: npm run bench:raft [-- only=writes,failover] [-- quick]. Benchmarks raft-ts on loopback with real processes,
  * disks and TLS. Compare ratios within one run, because absolute results depend on the host.
  */
 
-const topics: Readonly<Record<string, (bench: Bench) => Promise<Findings>>> = {
+const benchmarks: Readonly<Record<string, (bench: BenchContext) => Promise<BenchResults>>> = {
   writes: measureWrites,
-  inside: measureInside,
+  inside: measureInProcess,
   steps: measureSteps,
   snapshot: measureSnapshot,
   recovery: measureRecovery,
   failover: measureFailover,
-  calm: measureCalm,
+  calm: measureStability,
 };
 
-const words = process.argv.slice(2);
-const only = words
-  .find((word) => word.startsWith("only="))
+const args = process.argv.slice(2);
+const only = args
+  .find((arg) => arg.startsWith("only="))
   ?.slice("only=".length)
   .split(",");
 const unknown = [
-  ...(only ?? []).filter((name) => topics[name] === undefined),
-  ...words.filter((word) => word !== "quick" && !word.startsWith("only=")),
+  ...(only ?? []).filter((name) => benchmarks[name] === undefined),
+  ...args.filter((arg) => arg !== "quick" && !arg.startsWith("only=")),
 ];
 if (unknown.length > 0) {
-  process.stderr.write(`unknown arguments: ${unknown.join(" ")}; use only=${Object.keys(topics).join(",")} or quick\n`);
+  process.stderr.write(
+    `unknown arguments: ${unknown.join(" ")}; use only=${Object.keys(benchmarks).join(",")} or quick\n`,
+  );
   process.exit(2);
 }
 
 exitOnSignals();
-const workshop = new Workshop("raft-bench-");
-const bench = prepareBench(workshop, words.includes("quick"));
+const workshop = new RunScope("raft-bench-");
+const bench = prepareBench(workshop, args.includes("quick"));
 process.stdout.write(`${describeMachine(workshop)}\n\n`);
 const conclusions: string[] = [];
 let failed = false;
-for (const [name, measure] of Object.entries(topics)) {
+for (const [name, measure] of Object.entries(benchmarks)) {
   if (only !== undefined && !only.includes(name)) continue;
   try {
-    const found = await measure(bench);
-    for (const text of found.tables) process.stdout.write(`${text}\n`);
-    conclusions.push(...found.conclusions);
+    const results = await measure(bench);
+    for (const text of results.tables) process.stdout.write(`${text}\n`);
+    conclusions.push(...results.conclusions);
   } catch (error) {
     // Report the failure and continue with the remaining benchmarks.
     failed = true;

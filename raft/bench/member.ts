@@ -5,12 +5,12 @@ import { type FileLayer, realFiles } from "../io/files.ts";
 import { addRaftService, startRaft } from "../io/raft-node.ts";
 import type { RaftNode, RaftStatus } from "../io/types.ts";
 import { memberName } from "./cable.ts";
-import { type Certificate, nameOf, readCertificate } from "./certificate.ts";
-import { serve, setupOf } from "./ipc.ts";
+import { type Certificate, getServerName, readCertificate } from "./certificate.ts";
+import { readSetup, serve } from "./ipc.ts";
 import { type Load, type Outcome, runLoad } from "./load.ts";
-import { putRequests, putService } from "./put.ts";
+import { createPutRequests, putService } from "./put.ts";
 import { Store } from "./store.ts";
-import { pause } from "./system.ts";
+import { sleep } from "./system.ts";
 
 /* Runs one raft-ts member in a separate process, with a gRPC service that accepts writes. */
 
@@ -30,7 +30,7 @@ export interface MemberSetup {
   readonly front?: string;
 }
 
-export interface Front {
+export interface Frontend {
   open(node: RaftNode, directory: string): Promise<void>;
 }
 
@@ -42,17 +42,17 @@ export interface Lag {
 
 type Empty = Readonly<Record<string, never>>;
 
-const setup = setupOf<MemberSetup>();
+const setup = readSetup<MemberSetup>();
 const { key, certificate } = readCertificate(setup.certificate);
 const { id, address } = setup;
 const store = new Store(setup.ballastBytes ?? 0);
 /** The range of the random delay that is added to each fdatasync. */
-let slowness = { fromMs: 0, toMs: 0 };
+let syncDelay = { fromMs: 0, toMs: 0 };
 const files: FileLayer = {
   ...realFiles,
   fdatasync: async (file) => {
-    const { fromMs, toMs } = slowness;
-    if (toMs > 0) await pause(fromMs + Math.random() * (toMs - fromMs));
+    const { fromMs, toMs } = syncDelay;
+    if (toMs > 0) await sleep(fromMs + Math.random() * (toMs - fromMs));
     await realFiles.fdatasync(file);
   },
 };
@@ -70,7 +70,7 @@ const node = await startRaft({
   stateMachine: store,
   channelCredentials: () => grpc.credentials.createSsl(certificate, key, certificate),
   // Identifies the calling member, so that the link proxy can distinguish connections.
-  peerName: () => nameOf(memberName(id)),
+  peerName: () => getServerName(memberName(id)),
   log: (_level, message) => {
     if (message === "took a snapshot") snapshotsTaken += 1;
   },
@@ -96,7 +96,7 @@ await new Promise<void>((resolve, reject) => {
 });
 
 if (setup.front !== undefined) {
-  const front = (await import(setup.front)) as Front; // The cast assumes that `front` names a module of this type.
+  const front = (await import(setup.front)) as Frontend; // The cast assumes that `front` names a module of this type.
   await front.open(node, setup.directory);
 }
 
@@ -114,12 +114,12 @@ const calls = {
   counts: (_: Empty) => ({ snapshotsTaken, restores: store.restores, termChanges }),
   add: (member: { id: number; address: string }): Promise<void> => node.addMember(member),
   remove: (member: { id: number }): Promise<void> => node.removeMember(member.id),
-  slowSyncs: (range: typeof slowness): void => {
-    slowness = range;
+  slowSyncs: (range: typeof syncDelay): void => {
+    syncDelay = range;
   },
   /** Runs clients inside this process. */
   load: (load: Load & { readonly valueBytes: number }): Promise<Outcome> => {
-    const [request = randomBytes(load.valueBytes)] = putRequests(load.valueBytes);
+    const [request = randomBytes(load.valueBytes)] = createPutRequests(load.valueBytes);
     return runLoad(load, () => node.propose(request));
   },
   watchLag: (_: Empty): void => {

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 const ticksPerSecond = 100;
 
 /** Returns the total user and system CPU time of the given processes, in seconds. */
-export function processorSeconds(pids: readonly number[]): number {
+export function getCpuSeconds(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => {
     // The process name may contain spaces, so count fields from its closing parenthesis. utime and stime are the 12th
     // and 13th.

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import type { RaftStatus } from "../io/types.ts";
 import { freePort } from "../test/free-port.ts";
-import type { Workshop } from "../test/workshop.ts";
+import type { RunScope } from "../test/workshop.ts";
 import type { Certificate } from "./certificate.ts";
 import { Worker } from "./ipc.ts";
 import type { MemberCalls, MemberSetup } from "./member.ts";
@@ -12,7 +12,7 @@ import { poll, type System } from "./system.ts";
 export interface RaftSystemOptions {
   readonly name: string;
   readonly encrypted: boolean;
-  readonly workshop: Workshop;
+  readonly workshop: RunScope;
   readonly certificate: Certificate;
   readonly ballastBytes?: number;
   readonly snapshotEntries?: number;
@@ -24,11 +24,11 @@ export interface RaftSystemOptions {
 /** A member and its process. The setup is reused when the process restarts. */
 export class Member {
   readonly setup: MemberSetup;
-  readonly #workshop: Workshop;
+  readonly #scope: RunScope;
   worker: Worker<MemberCalls>;
 
-  constructor(workshop: Workshop, setup: MemberSetup) {
-    this.#workshop = workshop;
+  constructor(workshop: RunScope, setup: MemberSetup) {
+    this.#scope = workshop;
     this.setup = setup;
     this.worker = this.#start();
   }
@@ -38,7 +38,7 @@ export class Member {
   }
 
   #start(): Worker<MemberCalls> {
-    return new Worker<MemberCalls>(this.#workshop, join(import.meta.dirname, "member.ts"), this.setup);
+    return new Worker<MemberCalls>(this.#scope, join(import.meta.dirname, "member.ts"), this.setup);
   }
 }
 
@@ -55,14 +55,14 @@ export class RaftSystem implements System {
 
   static async start(options: RaftSystemOptions): Promise<RaftSystem> {
     const system = new RaftSystem(options);
-    const founder = await system.prepare();
+    const firstMember = await system.prepare();
     for (let count = 1; count < 3; count += 1) {
       const { id, address } = (await system.prepare()).setup;
       await poll(
         "the first member to become leader",
-        async () => (await founder.worker.call("status", {})).role === "leader" || undefined,
+        async () => (await firstMember.worker.call("status", {})).role === "leader" || undefined,
       );
-      await founder.worker.call("add", { id, address });
+      await firstMember.worker.call("add", { id, address });
     }
     return system;
   }
@@ -77,7 +77,7 @@ export class RaftSystem implements System {
       id,
       port,
       address: between === undefined ? direct : await between(id, direct),
-      directory: join(workshop.folder, `${name.replaceAll(/\W+/g, "-")}-${id}`),
+      directory: join(workshop.directory, `${name.replaceAll(/\W+/g, "-")}-${id}`),
       certificate,
       found: id === 1,
       ...(encrypted ? { encryptionKey: this.#key } : {}),
@@ -103,20 +103,20 @@ export class RaftSystem implements System {
   }
 
   async leader(): Promise<string> {
-    return (await this.leadingMember()).setup.address;
+    return (await this.waitForLeader()).setup.address;
   }
 
   /** Waits until all members follow the same leader, and returns it. */
-  leadingMember(): Promise<Member> {
+  waitForLeader(): Promise<Member> {
     return poll("a leader", async () => {
       const states = await Promise.all(this.members.map(({ worker }) => worker.call("status", {})));
       const [first] = states;
-      if (first === undefined || states.some((state) => !agrees(state, first))) return undefined;
+      if (first === undefined || states.some((state) => !haveSameLeader(state, first))) return undefined;
       return this.members.find(({ setup }) => setup.id === first.leaderId);
     });
   }
 
-  pause(): void {
+  sleep(): void {
     for (const { worker } of this.members) worker.process.kill("SIGSTOP");
   }
 
@@ -129,6 +129,6 @@ export class RaftSystem implements System {
   }
 }
 
-function agrees(one: RaftStatus, other: RaftStatus): boolean {
-  return one.leaderId > 0 && one.leaderId === other.leaderId && one.term === other.term;
+function haveSameLeader(status: RaftStatus, other: RaftStatus): boolean {
+  return status.leaderId > 0 && status.leaderId === other.leaderId && status.term === other.term;
 }

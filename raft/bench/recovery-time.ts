@@ -1,13 +1,13 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import type { Bench, Findings } from "./bench.ts";
+import type { BenchContext, BenchResults } from "./bench.ts";
 
 const script = join(import.meta.dirname, "recovery.ts");
 
 /** Measures how long a member takes to replay a log of a million entries. */
-export async function measureRecovery(bench: Bench): Promise<Findings> {
+export async function measureRecovery(bench: BenchContext): Promise<BenchResults> {
   bench.progress("recovery: writing and reading a log");
-  const environment = { ...process.env, TMPDIR: bench.workshop.folder };
+  const environment = { ...process.env, TMPDIR: bench.workshop.directory };
   const { status, stdout, stderr } = spawnSync(process.execPath, [script, bench.quick ? "100000" : "1000000"], {
     env: environment,
   });

@@ -23,7 +23,7 @@ const batchEntries = 512;
 const mebibyte = 1024 * 1024;
 const key = new Uint8Array(32).fill(3);
 
-interface Reading {
+interface ReplayResult {
   readonly entries: number;
   readonly seconds: number;
   /** CPU time. The rest of `seconds` was spent waiting for I/O or for the scheduler. */
@@ -32,7 +32,7 @@ interface Reading {
   readonly keptBytes: number;
 }
 
-function optionsFor(directory: string, current: Key, keepFrom: number): DiskLogOptions {
+function createOptions(directory: string, current: Key, keepFrom: number): DiskLogOptions {
   return {
     directory,
     files: realFiles,
@@ -49,12 +49,12 @@ function optionsFor(directory: string, current: Key, keepFrom: number): DiskLogO
 }
 
 async function write(directory: string, current: Key): Promise<number> {
-  const { log } = await DiskLog.open(optionsFor(directory, current, 0));
+  const { log } = await DiskLog.open(createOptions(directory, current, 0));
   const data = randomBytes(entryBytes);
   const start = performance.now();
   for (let first = 1; first <= entryCount; first += batchEntries) {
     const length = Math.min(batchEntries, entryCount - first + 1);
-    const entries = Array.from({ length }, (_, at) => entryAt(first + at, data));
+    const entries = Array.from({ length }, (_, at) => createEntry(first + at, data));
     // As after a bootstrap, the entry that adds the first member is marked as committed.
     const hard = first === 1 ? { term: 1, vote: 0, commit: 1 } : undefined;
     await new Promise<void>((done) => log.append({ hard, mark: undefined, entries, mustSync: true, done }));
@@ -65,7 +65,7 @@ async function write(directory: string, current: Key): Promise<number> {
 }
 
 /** The first entry bootstraps a single-member cluster. All other entries carry data. */
-function entryAt(index: number, data: Uint8Array): Entry {
+function createEntry(index: number, data: Uint8Array): Entry {
   if (index > 1) return { kind: "normal", index, term: 1, data };
   const changes = [{ kind: "add-voter", id: 1, address: "127.0.0.1:1" }] as const;
   return { kind: "change", index, term: 1, change: { transition: "auto", changes } };
@@ -103,10 +103,10 @@ async function start(directory: string, current: Key): Promise<number> {
 }
 
 /** Replays the log and measures it. Runs in the child process that `readInChildProcess` starts. */
-async function read(directory: string, current: Key, keepFrom: number): Promise<Reading> {
+async function read(directory: string, current: Key, keepFrom: number): Promise<ReplayResult> {
   const start = performance.now();
   const busy = process.cpuUsage();
-  const recovered = await recoverLog(optionsFor(directory, current, keepFrom));
+  const recovered = await recoverLog(createOptions(directory, current, keepFrom));
   const seconds = (performance.now() - start) / 1_000;
   const { user, system } = process.cpuUsage(busy);
   const busySeconds = (user + system) / 1_000_000;
@@ -116,7 +116,7 @@ async function read(directory: string, current: Key, keepFrom: number): Promise<
   return { entries: recovered.entries.length, seconds, busySeconds, peakBytes, keptBytes: heapUsed + arrayBuffers };
 }
 
-function readElsewhere(directory: string, current: Key, keepFrom: number): Reading {
+function readInChildProcess(directory: string, current: Key, keepFrom: number): ReplayResult {
   const script = fileURLToPath(import.meta.url);
   const environment = {
     ...process.env,
@@ -127,7 +127,7 @@ function readElsewhere(directory: string, current: Key, keepFrom: number): Readi
   const { stdout, stderr } = spawnSync(process.execPath, ["--expose-gc", script], { env: environment });
   if (stdout.length === 0) throw new Error(stderr.toString());
   // The cast is safe because this script printed the JSON (see its last lines).
-  return JSON.parse(stdout.toString()) as Reading;
+  return JSON.parse(stdout.toString()) as ReplayResult;
 }
 
 async function measure(current: Key): Promise<void> {
@@ -137,11 +137,11 @@ async function measure(current: Key): Promise<void> {
     const seconds = await write(directory, current);
     console.log(`${name}: written in ${seconds.toFixed(2)} s, ${Math.round(entryCount / seconds)} entries per second`);
     for (const keepFrom of [0, Math.max(1, entryCount - 500)]) {
-      const reading = readElsewhere(directory, current, keepFrom);
+      const result = readInChildProcess(directory, current, keepFrom);
       console.log(
-        `${name}: read in ${reading.seconds.toFixed(2)} s (${reading.busySeconds.toFixed(2)} s of CPU time), ${Math.round(entryCount / reading.seconds)} entries per ` +
-          `second; kept ${reading.entries} entries in ${Math.round(reading.keptBytes / mebibyte)} MiB, ` +
-          `peak ${Math.round(reading.peakBytes / mebibyte)} MiB`,
+        `${name}: read in ${result.seconds.toFixed(2)} s (${result.busySeconds.toFixed(2)} s of CPU time), ${Math.round(entryCount / result.seconds)} entries per ` +
+          `second; kept ${result.entries} entries in ${Math.round(result.keptBytes / mebibyte)} MiB, ` +
+          `peak ${Math.round(result.peakBytes / mebibyte)} MiB`,
       );
     }
     const started = await start(directory, current);

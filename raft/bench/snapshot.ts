@@ -1,16 +1,16 @@
-import type { Bench, Findings } from "./bench.ts";
+import type { BenchContext, BenchResults } from "./bench.ts";
 import type { Outcome } from "./load.ts";
 import type { Lag } from "./member.ts";
 import { type Member, RaftSystem } from "./raft-system.ts";
-import { pause, poll } from "./system.ts";
-import { table } from "./table.ts";
+import { poll, sleep } from "./system.ts";
+import { formatTable } from "./table.ts";
 
 const snapshotEntries = 60_000;
 const clients = 32;
 const valueBytes = 256;
 
 /** Measures a snapshot transfer to a new member while clients keep writing. */
-export async function measureSnapshot(bench: Bench): Promise<Findings> {
+export async function measureSnapshot(bench: BenchContext): Promise<BenchResults> {
   const { workshop, certificate, quick } = bench;
   const megabytes = quick ? 50 : 500;
   const ballastBytes = megabytes * 1e6;
@@ -23,20 +23,20 @@ export async function measureSnapshot(bench: Bench): Promise<Findings> {
     ballastBytes,
     snapshotEntries,
   });
-  const leader = await system.leadingMember();
+  const leader = await system.waitForLeader();
   bench.progress("snapshot: writing until every member has taken a snapshot");
-  await fill(system, leader);
+  await writeUntilSnapshot(system, leader);
   await leader.worker.call("load", { clients, valueBytes, seconds: 2, warmUpSeconds: 0 });
   const before = await write(bench, system, leader, 3);
   bench.progress(`snapshot: sending ${megabytes} MB to a new member`);
-  const newcomer = await system.prepare();
-  for (const { worker } of [leader, newcomer]) await worker.call("watchLag", {});
+  const newMember = await system.prepare();
+  for (const { worker } of [leader, newMember]) await worker.call("watchLag", {});
   const loading = write(bench, system, leader, 300);
   const start = performance.now();
-  await leader.worker.call("add", newcomer.setup);
+  await leader.worker.call("add", newMember.setup);
   const seconds = (performance.now() - start) / 1_000;
-  const lags = [await leader.worker.call("lag", {}), await newcomer.worker.call("lag", {})] as const;
-  const { restores } = await newcomer.worker.call("counts", {});
+  const lags = [await leader.worker.call("lag", {}), await newMember.worker.call("lag", {})] as const;
+  const { restores } = await newMember.worker.call("counts", {});
   if (restores === 0) throw new Error("no snapshot to measure: the new member caught up from the log");
   await bench.client.call("endLoad", {});
   const during = await loading;
@@ -44,7 +44,7 @@ export async function measureSnapshot(bench: Bench): Promise<Findings> {
   return { tables: [report({ megabytes, seconds, lags, before, during })], conclusions: [] };
 }
 
-interface Measured {
+interface Measurement {
   readonly megabytes: number;
   readonly seconds: number;
   readonly lags: readonly [Lag, Lag];
@@ -52,9 +52,9 @@ interface Measured {
   readonly during: Outcome;
 }
 
-function report({ megabytes, seconds, lags: [leader, newcomer], before, during }: Measured): string {
+function report({ megabytes, seconds, lags: [leader, newMember], before, during }: Measurement): string {
   const title = `sending a ${megabytes} MB snapshot to a new member while ${clients} clients write`;
-  return table(
+  return formatTable(
     title,
     ["what", "value"],
     [
@@ -62,8 +62,8 @@ function report({ megabytes, seconds, lags: [leader, newcomer], before, during }
       ["MB/s", megabytes / seconds],
       ["leader event loop lag, p99 ms", leader.p99Ms],
       ["leader event loop lag, max ms", leader.maxMs],
-      ["receiver event loop lag, p99 ms", newcomer.p99Ms],
-      ["receiver event loop lag, max ms", newcomer.maxMs],
+      ["receiver event loop lag, p99 ms", newMember.p99Ms],
+      ["receiver event loop lag, max ms", newMember.maxMs],
       ["writes/s before", before.writesPerSecond],
       ["writes/s during the transfer", during.writesPerSecond],
       ["write p99 before, ms", before.p99Ms],
@@ -73,14 +73,14 @@ function report({ megabytes, seconds, lags: [leader, newcomer], before, during }
 }
 
 /** Writes until every member has finished taking a snapshot. */
-async function fill(system: RaftSystem, leader: Member): Promise<void> {
+async function writeUntilSnapshot(system: RaftSystem, leader: Member): Promise<void> {
   await poll(
     "a snapshot on every member",
     async () => {
       const counts = await Promise.all(system.members.map(({ worker }) => worker.call("counts", {})));
       if (counts.every(({ snapshotsTaken }) => snapshotsTaken > 0)) return true;
       const { appliedIndex } = await leader.worker.call("status", {});
-      if (appliedIndex > snapshotEntries) await pause(200);
+      if (appliedIndex > snapshotEntries) await sleep(200);
       else await leader.worker.call("load", { clients: 256, valueBytes, seconds: 1, warmUpSeconds: 0 });
       return undefined;
     },
@@ -88,7 +88,7 @@ async function fill(system: RaftSystem, leader: Member): Promise<void> {
   );
 }
 
-function write(bench: Bench, { path }: RaftSystem, leader: Member, seconds: number): Promise<Outcome> {
+function write(bench: BenchContext, { path }: RaftSystem, leader: Member, seconds: number): Promise<Outcome> {
   const targets = [leader.setup.address];
   return bench.client.call("load", { clients, valueBytes, seconds, warmUpSeconds: 0, path, targets, connections: 8 });
 }

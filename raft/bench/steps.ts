@@ -1,9 +1,9 @@
 import { RaftCore } from "../core/raft-core.ts";
 import type { ConfigState, Message, Proposal } from "../core/types.ts";
 import { coreOptions, withDefaults } from "../io/settings.ts";
-import type { Bench, Findings } from "./bench.ts";
+import type { BenchContext, BenchResults } from "./bench.ts";
 import { Store } from "./store.ts";
-import { type Cell, table } from "./table.ts";
+import { type Cell, formatTable } from "./table.ts";
 
 const config: ConfigState = { voters: [1, 2, 3], outgoing: [], learners: [], learnersNext: [], autoLeave: false };
 /** Compact a core's log once it holds this many applied entries, as a snapshot would. */
@@ -13,7 +13,7 @@ const compactEvery = 10_000;
  * Benchmarks the core without I/O: three in-memory cores propose, replicate, commit and apply, and saves complete
  * instantly.
  */
-export async function measureSteps(bench: Bench): Promise<Findings> {
+export async function measureSteps(bench: BenchContext): Promise<BenchResults> {
   const rows: Cell[][] = [];
   for (const batch of [1, 32, 256]) {
     // The first run warms up the JIT and is not measured.
@@ -22,7 +22,10 @@ export async function measureSteps(bench: Bench): Promise<Findings> {
     rows.push([batch, entries / seconds, messages / seconds]);
   }
   const columns = ["entries a proposal", "entries committed/s", "messages stepped/s"];
-  return { tables: [table("the core without any I/O, three members in one thread", columns, rows)], conclusions: [] };
+  return {
+    tables: [formatTable("the core without any I/O, three members in one thread", columns, rows)],
+    conclusions: [],
+  };
 }
 
 function run(batch: number, durationMs: number): { entries: number; messages: number; seconds: number } {

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import type { AppliedEntry, StateMachine } from "../io/types.ts";
-import { keyOf } from "./put.ts";
+import { getKey } from "./put.ts";
 
 const chunkBytes = 256 * 1024;
 
@@ -17,7 +17,7 @@ export class Store implements StateMachine {
   }
 
   apply(entries: readonly AppliedEntry[]): void {
-    for (const { data } of entries) this.#values.set(keyOf(data), data);
+    for (const { data } of entries) this.#values.set(getKey(data), data);
   }
 
   async *snapshot(): AsyncGenerator<Uint8Array> {
@@ -43,18 +43,18 @@ export class Store implements StateMachine {
       if (bytes < 8 * chunkBytes) parts.push(chunk);
       bytes += chunk.byteLength;
     }
-    this.#values = valuesIn(Buffer.concat(parts));
+    this.#values = decodeValues(Buffer.concat(parts));
     this.restores += 1;
   }
 }
 
-function valuesIn(bytes: Buffer): Map<string, Uint8Array> {
+function decodeValues(bytes: Buffer): Map<string, Uint8Array> {
   const values = new Map<string, Uint8Array>();
   let at = 4;
   for (let left = bytes.readUInt32LE(0); left > 0; left -= 1) {
     const length = bytes.readUInt32LE(at);
     const value = bytes.subarray(at + 4, at + 4 + length);
-    values.set(keyOf(value), value);
+    values.set(getKey(value), value);
     at += 4 + length;
   }
   return values;

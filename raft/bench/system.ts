@@ -7,25 +7,25 @@ export interface System {
   /** Waits until the members agree on a leader, and returns the leader's client address. */
   leader(): Promise<string>;
   /** Suspends all processes (SIGSTOP), so that they do not disturb the measurement of another system. */
-  pause(): void;
+  sleep(): void;
   resume(): void;
   close(): Promise<void>;
 }
 
 /** Polls `check` until it returns a value. */
 export async function poll<Value>(
-  what: string,
-  look: () => Promise<Value | undefined>,
+  description: string,
+  check: () => Promise<Value | undefined>,
   deadlineMs = 30_000,
 ): Promise<Value> {
   for (const end = performance.now() + deadlineMs; performance.now() < end; ) {
-    const found = await look();
+    const found = await check();
     if (found !== undefined) return found;
-    await pause(20);
+    await sleep(20);
   }
-  throw new Error(`timed out after ${deadlineMs} ms waiting for ${what}`);
+  throw new Error(`timed out after ${deadlineMs} ms waiting for ${description}`);
 }
 
-export function pause(durationMs: number): Promise<void> {
+export function sleep(durationMs: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, durationMs));
 }

@@ -1,16 +1,16 @@
-import type { Bench, Findings } from "./bench.ts";
-import { EtcdSystem, provideEtcd } from "./etcd-system.ts";
+import type { BenchContext, BenchResults } from "./bench.ts";
+import { EtcdSystem, ensureEtcd } from "./etcd-system.ts";
 import type { Outcome } from "./load.ts";
-import { processorSeconds } from "./processor.ts";
+import { getCpuSeconds } from "./processor.ts";
 import { RaftSystem } from "./raft-system.ts";
-import { pause, type System } from "./system.ts";
-import { type Cell, table } from "./table.ts";
+import { type System, sleep } from "./system.ts";
+import { type Cell, formatTable } from "./table.ts";
 
-interface Measured extends Outcome {
-  readonly processorSecondsPerThousand: number;
+interface Measurement extends Outcome {
+  readonly cpuSecondsPerThousand: number;
 }
 
-interface Shape {
+interface Workload {
   readonly clients: number;
   readonly valueBytes: number;
 }
@@ -20,33 +20,34 @@ interface Shape {
  * varies from minute to minute, so each workload runs in short rounds that alternate between the systems, and medians
  * are reported.
  */
-export async function measureWrites(bench: Bench): Promise<Findings> {
+export async function measureWrites(bench: BenchContext): Promise<BenchResults> {
   const { workshop, certificate, quick } = bench;
-  const etcd = provideEtcd();
+  const etcd = ensureEtcd();
   const raft = await RaftSystem.start({ name: "raft-ts", encrypted: true, workshop, certificate });
   const plain = await RaftSystem.start({ name: "raft-ts, unencrypted log", encrypted: false, workshop, certificate });
   const systems: System[] = [raft, plain];
   if ("version" in etcd) systems.push(await EtcdSystem.start({ workshop, certificate }));
-  for (const system of systems) system.pause();
+  for (const system of systems) system.sleep();
   const [rounds, seconds] = quick ? [3, 1] : [9, 2];
   const rows: Cell[][] = [];
   const conclusions: string[] = "missing" in etcd ? [etcd.missing] : [];
   let warmFor = 0;
-  for (const shape of shapes(quick)) {
+  for (const shape of listWorkloads(quick)) {
     if (shape.clients !== warmFor) await warmUp(bench, systems, shape.clients);
     warmFor = shape.clients;
     // etcd's log is not encrypted. Encryption affects single writes most, so one row is enough to show its cost under
     // load.
     const isPlainShown = shape.clients === 1 || (shape.clients === 32 && shape.valueBytes === 256);
     const compared = systems.filter((system) => system !== plain || isPlainShown);
-    const found = new Map<string, Measured[]>(compared.map(({ name }) => [name, []]));
+    const found = new Map<string, Measurement[]>(compared.map(({ name }) => [name, []]));
     for (let round = 0; round < rounds; round += 1) {
       bench.progress(`writes: ${shape.clients} clients, ${shape.valueBytes} bytes, round ${round + 1} of ${rounds}`);
       // Alternate the order, so that no system always runs after the same other system.
       const order = round % 2 === 0 ? compared : compared.toReversed();
       for (const system of order) found.get(system.name)?.push(await measure(bench, system, shape, seconds));
     }
-    for (const [name, measured] of found) rows.push([shape.valueBytes, shape.clients, name, ...medianCells(measured)]);
+    for (const [name, measurement] of found)
+      rows.push([shape.valueBytes, shape.clients, name, ...medianCells(measurement)]);
     const theirs = found.get("etcd");
     for (const { name } of [raft, plain]) {
       const ours = found.get(name);
@@ -57,41 +58,41 @@ export async function measureWrites(bench: Bench): Promise<Findings> {
     system.resume();
     await system.close();
   }
-  const beside = "version" in etcd ? `raft-ts compared with ${etcd.version}` : "raft-ts";
-  const title = `writes over gRPC with TLS, ${beside}, medians of ${rounds} alternating rounds of ${seconds} s`;
-  return { tables: [table(title, ["bytes", "clients", "system", ...columns], rows)], conclusions };
+  const systemsLabel = "version" in etcd ? `raft-ts compared with ${etcd.version}` : "raft-ts";
+  const title = `writes over gRPC with TLS, ${systemsLabel}, medians of ${rounds} alternating rounds of ${seconds} s`;
+  return { tables: [formatTable(title, ["bytes", "clients", "system", ...columns], rows)], conclusions };
 }
 
 /** Runs the clients in the leader's process, to measure the library without a service in front of it. */
-export async function measureInside(bench: Bench): Promise<Findings> {
+export async function measureInProcess(bench: BenchContext): Promise<BenchResults> {
   const { workshop, certificate, quick } = bench;
   const system = await RaftSystem.start({ name: "inside", encrypted: true, workshop, certificate });
-  const leader = await system.leadingMember();
+  const leader = await system.waitForLeader();
   const seconds = quick ? 2 : 5;
   const rows: Cell[][] = [];
   await leader.worker.call("load", { clients: 32, valueBytes: 256, seconds, warmUpSeconds: 0 });
-  for (const shape of shapes(quick)) {
+  for (const shape of listWorkloads(quick)) {
     bench.progress(`inside: ${shape.clients} clients, ${shape.valueBytes} bytes`);
-    const before = processorSeconds(system.pids);
+    const before = getCpuSeconds(system.pids);
     const outcome = await leader.worker.call("load", { ...shape, seconds, warmUpSeconds: 0 });
     rows.push([
       shape.valueBytes,
       shape.clients,
-      ...medianCells([costed(outcome, seconds, processorSeconds(system.pids) - before)]),
+      ...medianCells([addCpuCost(outcome, seconds, getCpuSeconds(system.pids) - before)]),
     ]);
   }
   await system.close();
   const title = `in-process writes on the leader, raft-ts, ${seconds} s per row`;
-  const known =
+  const reference =
     "for reference (not measured here): HashiCorp raft 1.1.2 on BoltDB reaches 900, 5000 and 15000 writes/s with these workloads";
-  return { tables: [table(title, ["bytes", "clients", ...columns], rows)], conclusions: [known] };
+  return { tables: [formatTable(title, ["bytes", "clients", ...columns], rows)], conclusions: [reference] };
 }
 
 /**
  * Warms up each system. Node optimizes a function only after tens of thousands of calls, whereas etcd is compiled ahead
  * of time. A single client uses different code paths than many clients, and needs longer to make that many calls.
  */
-async function warmUp(bench: Bench, systems: readonly System[], clients: number): Promise<void> {
+async function warmUp(bench: BenchContext, systems: readonly System[], clients: number): Promise<void> {
   const seconds = clients === 1 ? 45 : 10;
   for (const system of systems) {
     bench.progress(`writes: warming up ${system.name} for ${clients} clients`);
@@ -103,12 +104,12 @@ const columns = ["writes/s", "p50 ms", "p99 ms", "cpu s per 1000"];
 const connectionsMax = 8;
 
 /** The single-client workload runs last, because it is the most sensitive to JIT warm-up. */
-function shapes(quick: boolean): readonly Shape[] {
+function listWorkloads(quick: boolean): readonly Workload[] {
   const sizes = quick ? [256] : [256, 4096];
   return [256, 32, 1].flatMap((clients) => sizes.map((valueBytes) => ({ clients, valueBytes })));
 }
 
-async function measure(bench: Bench, system: System, shape: Shape, seconds: number): Promise<Measured> {
+async function measure(bench: BenchContext, system: System, shape: Workload, seconds: number): Promise<Measurement> {
   system.resume();
   const leader = await system.leader();
   const warmUpSeconds = 1;
@@ -120,48 +121,48 @@ async function measure(bench: Bench, system: System, shape: Shape, seconds: numb
     targets: [leader],
     connections: Math.min(shape.clients, connectionsMax),
   });
-  await pause(warmUpSeconds * 1_000);
-  const before = processorSeconds(system.pids);
+  await sleep(warmUpSeconds * 1_000);
+  const before = getCpuSeconds(system.pids);
   const outcome = await running;
-  const used = processorSeconds(system.pids) - before;
-  system.pause();
+  const used = getCpuSeconds(system.pids) - before;
+  system.sleep();
   if (outcome.failures > 0)
     throw new Error(`${outcome.failures} writes to ${system.name} failed, so the results are not comparable`);
-  return costed(outcome, seconds, used);
+  return addCpuCost(outcome, seconds, used);
 }
 
-function costed(outcome: Outcome, seconds: number, used: number): Measured {
-  return { ...outcome, processorSecondsPerThousand: (used * 1_000) / (outcome.writesPerSecond * seconds) };
+function addCpuCost(outcome: Outcome, seconds: number, used: number): Measurement {
+  return { ...outcome, cpuSecondsPerThousand: (used * 1_000) / (outcome.writesPerSecond * seconds) };
 }
 
-const figures = [
-  (measured: Measured) => measured.writesPerSecond,
-  (measured: Measured) => measured.p50Ms,
-  (measured: Measured) => measured.p99Ms,
-  (measured: Measured) => measured.processorSecondsPerThousand,
+const metrics = [
+  (measurement: Measurement) => measurement.writesPerSecond,
+  (measurement: Measurement) => measurement.p50Ms,
+  (measurement: Measurement) => measurement.p99Ms,
+  (measurement: Measurement) => measurement.cpuSecondsPerThousand,
 ] as const;
 
-function medianCells(measured: readonly Measured[]): readonly Cell[] {
-  return figures.map((figure) => median(measured.map(figure)));
+function medianCells(measurement: readonly Measurement[]): readonly Cell[] {
+  return metrics.map((metric) => median(measurement.map(metric)));
 }
 
 interface Pair {
   readonly name: string;
-  readonly shape: Shape;
-  readonly ours: readonly Measured[];
-  readonly theirs: readonly Measured[];
+  readonly shape: Workload;
+  readonly ours: readonly Measurement[];
+  readonly theirs: readonly Measurement[];
 }
 
 /**
  * Computes ratios per round and then their medians, because conditions are only equal for both systems within a round.
  */
 function compare({ name, shape, ours, theirs }: Pair): string {
-  const [rate, p50, p99, cost] = figures.map((figure) => {
-    const ratios = ours.map((own, round) => figure(own) / figure(theirs[round] ?? own));
+  const [rate, p50, p99, cost] = metrics.map((metric) => {
+    const ratios = ours.map((own, round) => metric(own) / metric(theirs[round] ?? own));
     return `${median(ratios).toFixed(2)} x`;
   });
-  const what = `${name} relative to etcd, ${shape.valueBytes} bytes, ${shape.clients} clients:`;
-  return `${what} writes/s ${rate}, p50 ${p50}, p99 ${p99}, cpu per write ${cost}`;
+  const label = `${name} relative to etcd, ${shape.valueBytes} bytes, ${shape.clients} clients:`;
+  return `${label} writes/s ${rate}, p50 ${p50}, p99 ${p99}, cpu per write ${cost}`;
 }
 
 function median(values: readonly number[]): number {

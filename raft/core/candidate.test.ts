@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { coreOf, Net } from "../test/net.ts";
+import { CoreNetwork, createCore } from "../test/net.ts";
 
 test("requests votes only after the candidate's own vote is saved", () => {
-  const core = coreOf(1, { voters: [1, 2, 3] }, { preVote: false });
+  const core = createCore(1, { voters: [1, 2, 3] }, { preVote: false });
   core.campaign();
   const ready = core.ready();
   expect(ready.hard).toMatchObject({ vote: 1 });
@@ -12,7 +12,7 @@ test("requests votes only after the candidate's own vote is saved", () => {
 });
 
 test("abandons the campaign when the candidate learns of its removal, even if more votes arrive", () => {
-  const net = new Net([1, 2, 3, 4], { voters: [1, 2, 3, 4] }, { preVote: false, checkQuorum: false });
+  const net = new CoreNetwork([1, 2, 3, 4], { voters: [1, 2, 3, 4] }, { preVote: false, checkQuorum: false });
   net.elect(1);
   // Member 3 receives the change, but not the commit index that covers it.
   net.passes = ({ kind, to }) => to !== 3 || kind !== "append" || net.core(3).lastIndex < 3;

@@ -1,26 +1,26 @@
 import { expect, test } from "vitest";
-import { changeConfig, configFrom, configState, emptyConfigState } from "./config.ts";
+import { changeConfig, emptyConfigState, fromConfigState, toConfigState } from "./config.ts";
 import type { ConfigState, MemberChange, Transition } from "./types.ts";
 
-function changed(
+function applyChanges(
   before: Partial<ConfigState>,
-  words: string,
+  tokens: string,
   transition: Transition = "auto",
 ): Partial<ConfigState> | string {
   const kinds = { v: "add-voter", l: "add-learner", r: "remove" } as const;
-  const changes = words
+  const changes = tokens
     .split(" ")
-    .filter((word) => word !== "")
+    .filter((token) => token !== "")
     .map(
-      (word): MemberChange => ({
-        kind: kinds[word[0] as keyof typeof kinds], // The tables below use these letters only.
-        id: Number(word.slice(1)),
+      (token): MemberChange => ({
+        kind: kinds[token[0] as keyof typeof kinds], // The tables below use these letters only.
+        id: Number(token.slice(1)),
         address: "",
       }),
     );
-  const result = changeConfig(configFrom({ ...emptyConfigState, ...before }), { transition, changes });
+  const result = changeConfig(fromConfigState({ ...emptyConfigState, ...before }), { transition, changes });
   if (result.kind === "invalid") return result.detail;
-  const state = configState(result.config);
+  const state = toConfigState(result.config);
   return Object.fromEntries(
     Object.entries(state).filter(([, value]) => (Array.isArray(value) ? value.length > 0 : value)),
   );
@@ -40,16 +40,16 @@ test.each([
   [{ voters: [1, 2], outgoing: [1] }, "v3 v4", "the configuration is already joint"],
   [{ voters: [3], outgoing: [1, 2], learnersNext: [2] }, "", { voters: [3], learners: [2] }],
   [{ voters: [1] }, "", "the configuration is not joint"],
-])("from %j, applying %s yields %j", (before, words, after) => {
-  expect(changed(before, words)).toEqual(after);
+])("from %j, applying %s yields %j", (before, tokens, after) => {
+  expect(applyChanges(before, tokens)).toEqual(after);
 });
 
 test("supports joint consensus for a single change, with explicit or automatic leave", () => {
-  expect(changed({ voters: [1] }, "v2", "explicit")).toEqual({ voters: [1, 2], outgoing: [1] });
-  expect(changed({ voters: [1] }, "v2", "implicit")).toEqual({ voters: [1, 2], outgoing: [1], autoLeave: true });
+  expect(applyChanges({ voters: [1] }, "v2", "explicit")).toEqual({ voters: [1, 2], outgoing: [1] });
+  expect(applyChanges({ voters: [1] }, "v2", "implicit")).toEqual({ voters: [1, 2], outgoing: [1], autoLeave: true });
 });
 
 test("leaves a joint configuration on an empty change, and rejects an empty change otherwise", () => {
-  expect(changed({ voters: [1, 2], outgoing: [1] }, "", "explicit")).toEqual({ voters: [1, 2] });
-  expect(changed({ voters: [1] }, "", "explicit")).toBe("the configuration is not joint");
+  expect(applyChanges({ voters: [1, 2], outgoing: [1] }, "", "explicit")).toEqual({ voters: [1, 2] });
+  expect(applyChanges({ voters: [1] }, "", "explicit")).toBe("the configuration is not joint");
 });

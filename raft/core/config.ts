@@ -19,10 +19,10 @@ export function changeConfig(config: Config, change: ConfigChange): ConfigResult
   if (change.changes.length === 0) return leaveJoint(config);
   const explicit = change.transition !== "auto";
   if (explicit || change.changes.length > 1) return enterJoint(config, change);
-  return changeSimply(config, change.changes);
+  return applySimpleChange(config, change.changes);
 }
 
-export function configFrom(state: ConfigState): Config {
+export function fromConfigState(state: ConfigState): Config {
   return {
     incoming: new Set(state.voters),
     outgoing: new Set(state.outgoing),
@@ -32,24 +32,24 @@ export function configFrom(state: ConfigState): Config {
   };
 }
 
-export function configState(config: Config): ConfigState {
+export function toConfigState(config: Config): ConfigState {
   return {
-    voters: sorted(config.incoming),
-    outgoing: sorted(config.outgoing),
-    learners: sorted(config.learners),
-    learnersNext: sorted(config.learnersNext),
+    voters: sortIds(config.incoming),
+    outgoing: sortIds(config.outgoing),
+    learners: sortIds(config.learners),
+    learnersNext: sortIds(config.learnersNext),
     autoLeave: config.autoLeave,
   };
 }
 
 /** Returns all voters and learners sorted by ID, so that iteration order is the same on every member. */
-export function participants(config: Config): readonly number[] {
-  return sorted(new Set([...config.incoming, ...config.outgoing, ...config.learners]));
+export function listParticipants(config: Config): readonly number[] {
+  return sortIds(new Set([...config.incoming, ...config.outgoing, ...config.learners]));
 }
 
 /** Returns the incoming and outgoing voters, sorted by ID. */
-export function voters(config: Config): readonly number[] {
-  return sorted(new Set([...config.incoming, ...config.outgoing]));
+export function listVoters(config: Config): readonly number[] {
+  return sortIds(new Set([...config.incoming, ...config.outgoing]));
 }
 
 export function isJoint(config: Config): boolean {
@@ -71,9 +71,9 @@ interface Draft {
   readonly learnersNext: Set<number>;
 }
 
-function changeSimply(config: Config, changes: readonly MemberChange[]): ConfigResult {
+function applySimpleChange(config: Config, changes: readonly MemberChange[]): ConfigResult {
   if (isJoint(config)) return invalid("must leave the joint configuration first");
-  const draft = draftOf(config, config.outgoing);
+  const draft = createDraft(config, config.outgoing);
   for (const change of changes) applyTo(draft, change);
   if (draft.incoming.size === 0) return invalid("the last voter cannot be removed");
   const changed = [...new Set([...config.incoming, ...draft.incoming])].filter(
@@ -86,8 +86,8 @@ function changeSimply(config: Config, changes: readonly MemberChange[]): ConfigR
 function enterJoint(config: Config, change: ConfigChange): ConfigResult {
   if (isJoint(config)) return invalid("the configuration is already joint");
   if (config.incoming.size === 0) return invalid("a configuration without voters cannot become joint");
-  const draft = draftOf(config, new Set(config.incoming));
-  for (const single of change.changes) applyTo(draft, single);
+  const draft = createDraft(config, new Set(config.incoming));
+  for (const memberChange of change.changes) applyTo(draft, memberChange);
   if (draft.incoming.size === 0) return invalid("the last voter cannot be removed");
   return { kind: "config", config: { ...draft, autoLeave: change.transition !== "explicit" } };
 }
@@ -109,30 +109,30 @@ function leaveJoint(config: Config): ConfigResult {
 function applyTo(draft: Draft, change: MemberChange): void {
   switch (change.kind) {
     case "add-voter":
-      forget(draft, change.id);
+      removeFromDraft(draft, change.id);
       draft.incoming.add(change.id);
       break;
     case "add-learner":
       if (draft.learners.has(change.id)) break;
-      forget(draft, change.id);
+      removeFromDraft(draft, change.id);
       // An outgoing voter must keep voting until the cluster leaves the joint configuration.
       (draft.outgoing.has(change.id) ? draft.learnersNext : draft.learners).add(change.id);
       break;
     case "remove":
-      forget(draft, change.id);
+      removeFromDraft(draft, change.id);
       break;
     case "update":
       break;
   }
 }
 
-function forget(draft: Draft, id: number): void {
+function removeFromDraft(draft: Draft, id: number): void {
   draft.incoming.delete(id);
   draft.learners.delete(id);
   draft.learnersNext.delete(id);
 }
 
-function draftOf(config: Config, outgoing: ReadonlySet<number>): Draft {
+function createDraft(config: Config, outgoing: ReadonlySet<number>): Draft {
   return {
     incoming: new Set(config.incoming),
     outgoing,
@@ -145,6 +145,6 @@ function invalid(detail: string): ConfigResult {
   return { kind: "invalid", detail };
 }
 
-function sorted(ids: ReadonlySet<number>): readonly number[] {
+function sortIds(ids: ReadonlySet<number>): readonly number[] {
   return [...ids].sort((left, right) => left - right);
 }

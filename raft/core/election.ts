@@ -1,53 +1,53 @@
 import { assert } from "./assert.ts";
-import { voters } from "./config.ts";
+import { listVoters } from "./config.ts";
 import { noData } from "./entry.ts";
-import { appendOwn, broadcastAppend } from "./replicate.ts";
-import { becomeFollower, promotable, type RaftState, reset, send } from "./state.ts";
+import { appendAsLeader, broadcastAppend } from "./replicate.ts";
+import { becomeFollower, isPromotable, type RaftState, reset, send } from "./state.ts";
 import { type Message, nobody, type VoteReply, type VoteRequest } from "./types.ts";
 
 /** `transfer` skips the pre-vote and overrides the lease, because the old leader requested the election. */
 export type CampaignKind = "pre-election" | "election" | "transfer";
 
 /** Returns true if a message may be sent before the sender's state is saved. Pre-vote responses are non-binding. */
-export function promisesNothing(message: Message): boolean {
+export function isNonBinding(message: Message): boolean {
   return message.kind === "pre-vote-reply";
 }
 
 /** Starts an election if this member is eligible. */
 export function campaign(state: RaftState, kind: CampaignKind): void {
-  if (state.role === "leader" || !promotable(state) || hasUnappliedChange(state)) return;
+  if (state.role === "leader" || !isPromotable(state) || hasUnappliedChange(state)) return;
   startCampaign(state, kind);
 }
 
 /**
  * Handles TimeoutNow from the leader: campaigns immediately, or as soon as committed membership changes are applied.
  */
-export function takeOver(state: RaftState): void {
-  state.calledUpon = hasUnappliedChange(state);
+export function handleTimeoutNow(state: RaftState): void {
+  state.timeoutNowPending = hasUnappliedChange(state);
   campaign(state, "transfer");
 }
 
 export function handleVoteRequest(state: RaftState, request: VoteRequest): void {
-  const free = state.vote === nobody && state.leader === nobody;
-  const future = request.kind === "pre-vote" && request.term > state.term;
-  const mayVote = state.vote === request.from || free || future;
+  const isUndecided = state.vote === nobody && state.leader === nobody;
+  const isFuturePreVote = request.kind === "pre-vote" && request.term > state.term;
+  const mayVote = state.vote === request.from || isUndecided || isFuturePreVote;
   // Learners vote too, because a newly promoted voter may receive a vote request before it learns of its promotion.
   if (mayVote && state.log.isUpToDate(request.lastIndex, request.lastTerm)) {
-    grant(state, request);
+    grantVote(state, request);
     if (request.kind === "vote") {
       state.electionElapsed = 0;
       state.vote = request.from;
     }
   } else {
-    refuse(state, request);
+    rejectVote(state, request);
   }
 }
 
-export function refuse(state: RaftState, request: VoteRequest): void {
+export function rejectVote(state: RaftState, request: VoteRequest): void {
   const kind = request.kind === "vote" ? "vote-reply" : "pre-vote-reply";
   const { committed } = state.log;
-  const known = { commit: committed, commitTerm: state.log.term(committed) ?? 0 };
-  send(state, { kind, from: state.id, to: request.from, term: state.term, reject: true, ...known });
+  const commitInfo = { commit: committed, commitTerm: state.log.term(committed) ?? 0 };
+  send(state, { kind, from: state.id, to: request.from, term: state.term, reject: true, ...commitInfo });
 }
 
 /**
@@ -55,7 +55,7 @@ export function refuse(state: RaftState, request: VoteRequest): void {
  * missed the commit of a change could wait for a vote that it no longer needs. This happens when a removed leader
  * crashes before announcing the commit: its longer log makes it reject all candidates, but it cannot be elected itself.
  */
-export function learnCommit(state: RaftState, { commit, commitTerm }: VoteReply): void {
+export function adoptCommitIndex(state: RaftState, { commit, commitTerm }: VoteReply): void {
   if (state.role !== "leader" && commitTerm > 0 && state.log.term(commit) === commitTerm) state.log.commitTo(commit);
 }
 
@@ -80,12 +80,12 @@ export function handleVoteReply(state: RaftState, reply: VoteReply): void {
   }
 }
 
-const granted = { reject: false, commit: 0, commitTerm: 0 } as const;
+const grantFields = { reject: false, commit: 0, commitTerm: 0 } as const;
 
-function grant(state: RaftState, request: VoteRequest): void {
+function grantVote(state: RaftState, request: VoteRequest): void {
   const kind = request.kind === "vote" ? "vote-reply" : "pre-vote-reply";
   // Respond with the request's term, because the candidate would discard a pre-vote from an older term as stale.
-  send(state, { kind, from: state.id, to: request.from, term: request.term, ...granted });
+  send(state, { kind, from: state.id, to: request.from, term: request.term, ...grantFields });
 }
 
 function startCampaign(state: RaftState, kind: CampaignKind): void {
@@ -102,11 +102,11 @@ function startCampaign(state: RaftState, kind: CampaignKind): void {
   }
   const term = kind === "pre-election" ? state.term + 1 : state.term;
   const request = kind === "pre-election" ? "pre-vote" : "vote";
-  for (const id of voters(state.tracker.config)) {
+  for (const id of listVoters(state.tracker.config)) {
     if (id === state.id) {
       // This member's vote for itself counts once it is saved, like any other vote.
       const reply = kind === "pre-election" ? "pre-vote-reply" : "vote-reply";
-      send(state, { kind: reply, from: state.id, to: state.id, term, ...granted });
+      send(state, { kind: reply, from: state.id, to: state.id, term, ...grantFields });
       continue;
     }
     const { lastIndex, lastTerm } = state.log;
@@ -119,15 +119,15 @@ function becomeLeader(state: RaftState): void {
   reset(state, state.term);
   state.leader = state.id;
   state.role = "leader";
-  const own = state.tracker.progress.get(state.id);
-  assert(own !== undefined, "an elected leader must be a member");
-  own.becomeReplicate();
-  own.recentActive = true;
+  const ownProgress = state.tracker.progress.get(state.id);
+  assert(ownProgress !== undefined, "an elected leader must be a member");
+  ownProgress.becomeReplicate();
+  ownProgress.recentActive = true;
   // The log may contain unapplied configuration changes. Waiting until the whole log is applied is cheaper than
   // scanning it.
   state.pendingChangeIndex = state.log.lastIndex;
   // Append a no-op, because entries from earlier terms can only be committed along with an entry from the current term.
-  appendOwn(state, [{ kind: "normal", data: noData }]);
+  appendAsLeader(state, [{ kind: "normal", data: noData }]);
 }
 
 /**

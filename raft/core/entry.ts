@@ -15,12 +15,12 @@ export function entryBytes(entry: Entry): number {
   return entryOverheadBytes + payloadBytes(entry);
 }
 
-export function entriesBytes(entries: readonly Entry[]): number {
+export function totalEntryBytes(entries: readonly Entry[]): number {
   return entries.reduce((sum, entry) => sum + entryBytes(entry), 0);
 }
 
 /** Returns the total payload size of the entries. */
-export function payloadsBytes(entries: readonly Proposal[]): number {
+export function totalPayloadBytes(entries: readonly Proposal[]): number {
   return entries.reduce((sum, entry) => sum + payloadBytes(entry), 0);
 }
 

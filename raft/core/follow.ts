@@ -1,4 +1,4 @@
-import { configFrom } from "./config.ts";
+import { fromConfigState } from "./config.ts";
 import { becomeFollower, type RaftState, send } from "./state.ts";
 import { type Append, type Heartbeat, type InstallSnapshot, nobody, type SnapshotMark } from "./types.ts";
 
@@ -15,7 +15,7 @@ export function handleAppend(state: RaftState, message: Append): void {
     acknowledge(state, message.from, last);
     return;
   }
-  const hint = log.agreementBefore(Math.min(message.previousIndex, log.lastIndex), message.previousTerm);
+  const hint = log.findConflictByTerm(Math.min(message.previousIndex, log.lastIndex), message.previousTerm);
   send(state, {
     kind: "append-reply",
     from: state.id,
@@ -41,7 +41,7 @@ export function handleSnapshot(state: RaftState, message: InstallSnapshot): void
 }
 
 /** Notifies a stale leader of the newer term. Acknowledging index 0 has no effect on replication. */
-export function answerStaleLeader(state: RaftState, to: number): void {
+export function notifyStaleLeader(state: RaftState, to: number): void {
   acknowledge(state, to, 0);
 }
 
@@ -63,7 +63,7 @@ function restore(state: RaftState, snapshot: SnapshotMark): boolean {
     return false;
   }
   log.restore(snapshot);
-  tracker.switchTo(configFrom(snapshot.config), log.lastIndex);
+  tracker.switchTo(fromConfigState(snapshot.config), log.lastIndex);
   return true;
 }
 

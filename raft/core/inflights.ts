@@ -1,6 +1,6 @@
 import { assert } from "./assert.ts";
 
-interface Flight {
+interface InflightMessage {
   readonly index: number;
   readonly bytes: number;
 }
@@ -9,7 +9,7 @@ interface Flight {
 export class Inflights {
   readonly #maxCount: number;
   readonly #maxBytes: number;
-  #flights: Flight[] = [];
+  #flights: InflightMessage[] = [];
   #head = 0;
   #bytes = 0;
 

@@ -1,6 +1,6 @@
 import type { Progress } from "./progress.ts";
 import { broadcastAppend, broadcastHeartbeat, maybeCommit, sendAppend } from "./replicate.ts";
-import { becomeFollower, callUpon, type RaftState, toleratedTicks } from "./state.ts";
+import { becomeFollower, getElectionTimeout, type RaftState, sendTimeoutNow } from "./state.ts";
 import { type AppendReply, type HeartbeatReply, nobody } from "./types.ts";
 
 /**
@@ -10,9 +10,9 @@ import { type AppendReply, type HeartbeatReply, nobody } from "./types.ts";
 export function tickLeader(state: RaftState): void {
   state.heartbeatElapsed += 1;
   state.electionElapsed += 1;
-  const answeredAt = quorumAnsweredAt(state);
-  if (answeredAt > 0) state.slowness.heard(state.id, state.term, answeredAt);
-  if (state.electionElapsed >= toleratedTicks(state)) {
+  const answeredAt = getQuorumContactTime(state);
+  if (answeredAt > 0) state.adaptiveTimeout.recordContact(state.id, state.term, answeredAt);
+  if (state.electionElapsed >= getElectionTimeout(state)) {
     state.electionElapsed = 0;
     if (state.options.checkQuorum) checkQuorum(state);
     // Abort a leadership transfer that has not completed within an election timeout.
@@ -31,7 +31,7 @@ export function handleAppendReply(state: RaftState, reply: AppendReply): void {
   progress.answeredAt = state.now;
   if (reply.reject) handleRejection(state, progress, reply);
   else handleAcknowledgement(state, progress, reply);
-  if (state.retiring) retire(state);
+  if (state.isLeaving) completeRemoval(state);
 }
 
 export function handleHeartbeatReply(state: RaftState, reply: HeartbeatReply): void {
@@ -43,18 +43,18 @@ export function handleHeartbeatReply(state: RaftState, reply: HeartbeatReply): v
   if (progress.match < state.log.lastIndex || progress.state === "probe") {
     sendAppend(state, { to: reply.from, progress, evenIfEmpty: true });
   }
-  if (reply.promise) state.lease.promised(reply.from, reply.read);
+  if (reply.promise) state.lease.recordPromise(reply.from, reply.read);
   if (reply.read > 0) {
     state.reads.acknowledge(reply.from, reply.read);
     releaseReads(state);
   }
-  if (state.retiring) retire(state);
+  if (state.isLeaving) completeRemoval(state);
 }
 
 /** Requests a read index for a linearizable read. The result appears in the `reads` of a later Ready. */
-export function askRead(state: RaftState, id: number): void {
-  if (!committedInOwnTerm(state)) {
-    state.earlyReads.push(id);
+export function requestReadIndex(state: RaftState, id: number): void {
+  if (!hasCommittedInTerm(state)) {
+    state.deferredReads.push(id);
     return;
   }
   state.reads.add(id, state.log.committed);
@@ -64,9 +64,9 @@ export function askRead(state: RaftState, id: number): void {
 }
 
 /** Like `requestReadIndex`, but completes immediately while the leader holds a valid lease. */
-export function askLeaseRead(state: RaftState, id: number): void {
-  if (committedInOwnTerm(state) && hasLease(state)) state.readPoints.push({ id, index: state.log.committed });
-  else askRead(state, id);
+export function requestLeaseRead(state: RaftState, id: number): void {
+  if (hasCommittedInTerm(state) && hasLease(state)) state.readPoints.push({ id, index: state.log.committed });
+  else requestReadIndex(state, id);
 }
 
 /**
@@ -74,7 +74,7 @@ export function askLeaseRead(state: RaftState, id: number): void {
  * term when it sent the request, so no later leader had been elected and this leader has every committed entry.
  */
 export function readIndexFor(state: RaftState, member: number, term: number): number | undefined {
-  if (term !== state.term || !committedInOwnTerm(state)) return undefined;
+  if (term !== state.term || !hasCommittedInTerm(state)) return undefined;
   const isQuorum = state.tracker.quorumOf((id) => Number(id === state.id || id === member)) === 1;
   return isQuorum ? state.log.committed : undefined;
 }
@@ -92,7 +92,7 @@ export function transferLeadership(state: RaftState, to: number): void {
   state.electionElapsed = 0;
   state.transferee = to;
   if (progress.match === state.log.lastIndex) {
-    callUpon(state, to);
+    sendTimeoutNow(state, to);
   } else {
     sendAppend(state, { to, progress, evenIfEmpty: true });
   }
@@ -118,44 +118,44 @@ export function reportSnapshot(state: RaftState, id: number, delivered: boolean)
  * Makes a leader that is no longer a voter step down, once a successor has all entries and has seen the removal commit.
  * If it stepped down immediately, the remaining members might still need votes from removed members.
  */
-export function retire(state: RaftState): void {
+export function completeRemoval(state: RaftState): void {
   const { incoming } = state.tracker.config;
-  const heirs = [...state.tracker.progress].filter(
+  const successors = [...state.tracker.progress].filter(
     ([id, { match }]) => id !== state.id && incoming.has(id) && match === state.log.lastIndex,
   );
-  if (heirs.length === 0) return;
-  if (state.retirementMark === 0) {
-    state.retirementMark = state.reads.mark();
+  if (successors.length === 0) return;
+  if (state.leaveMark === 0) {
+    state.leaveMark = state.reads.mark();
     broadcastHeartbeat(state);
     return;
   }
-  const heir = heirs.find(([id]) => state.reads.acknowledgedBy(id) >= state.retirementMark);
-  if (heir === undefined) return;
-  callUpon(state, heir[0]);
+  const successor = successors.find(([id]) => state.reads.acknowledgedBy(id) >= state.leaveMark);
+  if (successor === undefined) return;
+  sendTimeoutNow(state, successor[0]);
   becomeFollower(state, { term: state.term, leader: nobody });
 }
 
 /** Steps down and sends TimeoutNow to the most up-to-date voter, which wins immediately if its log is recent enough. */
-export function abdicate(state: RaftState): void {
+export function stepDownAndTransfer(state: RaftState): void {
   const { incoming } = state.tracker.config;
-  const heirs = [...state.tracker.progress]
+  const successors = [...state.tracker.progress]
     .filter(([id, { recentActive }]) => id !== state.id && incoming.has(id) && recentActive)
     .sort(([left, { match: near }], [right, { match: far }]) => far - near || left - right);
-  const [heir] = heirs[0] ?? [];
-  if (heir !== undefined) callUpon(state, heir);
+  const [successor] = successors[0] ?? [];
+  if (successor !== undefined) sendTimeoutNow(state, successor);
   becomeFollower(state, { term: state.term, leader: nobody });
 }
 
 /** Returns the latest time by which this leader had processed responses from a quorum, or 0 if it never has. */
-function quorumAnsweredAt({ id: self, now, tracker }: RaftState): number {
+function getQuorumContactTime({ id: self, now, tracker }: RaftState): number {
   return tracker.quorumOf((id) => (id === self ? now : (tracker.progress.get(id)?.answeredAt ?? 0)));
 }
 
 function checkQuorum(state: RaftState): void {
   // A removed leader stays in charge until a successor takes over, because it may be the only member with the latest
   // entries.
-  const lost = !state.retiring && !state.tracker.quorumActive();
-  if (lost) becomeFollower(state, { term: state.term, leader: nobody });
+  const hasLostQuorum = !state.isLeaving && !state.tracker.quorumActive();
+  if (hasLostQuorum) becomeFollower(state, { term: state.term, leader: nobody });
   for (const [id, progress] of state.tracker.progress) {
     if (id !== state.id) progress.recentActive = false;
   }
@@ -163,15 +163,16 @@ function checkQuorum(state: RaftState): void {
 
 function handleRejection(state: RaftState, progress: Progress, reply: AppendReply): void {
   // Skip indexes where this log has a higher term than the follower's hint, because the logs cannot match there.
-  const hint = reply.hintTerm > 0 ? state.log.agreementBefore(reply.hintIndex, reply.hintTerm).index : reply.hintIndex;
+  const hint =
+    reply.hintTerm > 0 ? state.log.findConflictByTerm(reply.hintIndex, reply.hintTerm).index : reply.hintIndex;
   if (!progress.retreatTo(reply.index, hint)) return;
   if (progress.state === "replicate") progress.becomeProbe();
   sendAppend(state, { to: reply.from, progress, evenIfEmpty: true });
 }
 
 function handleAcknowledgement(state: RaftState, progress: Progress, reply: AppendReply): void {
-  const recovers = progress.state === "probe" && progress.match === reply.index;
-  if (!progress.advanceTo(reply.index) && !recovers) return;
+  const confirmsProbe = progress.state === "probe" && progress.match === reply.index;
+  if (!progress.advanceTo(reply.index) && !confirmsProbe) return;
   if (progress.state === "probe") {
     progress.becomeReplicate();
   } else if (progress.state === "replicate") {
@@ -181,17 +182,17 @@ function handleAcknowledgement(state: RaftState, progress: Progress, reply: Appe
     progress.becomeProbe();
     progress.becomeReplicate();
   }
-  const others = reply.from !== state.id;
+  const isPeer = reply.from !== state.id;
   if (maybeCommit(state)) {
     releaseEarlyReads(state);
     broadcastAppend(state);
-  } else if (others && progress.canBumpCommit(state.log.committed)) {
+  } else if (isPeer && progress.canBumpCommit(state.log.committed)) {
     sendAppend(state, { to: reply.from, progress, evenIfEmpty: true });
   }
   // The acknowledgement may have freed enough of the window for several messages.
-  while (others && sendAppend(state, { to: reply.from, progress, evenIfEmpty: false })) {}
+  while (isPeer && sendAppend(state, { to: reply.from, progress, evenIfEmpty: false })) {}
   if (reply.from === state.transferee && progress.match === state.log.lastIndex) {
-    callUpon(state, reply.from);
+    sendTimeoutNow(state, reply.from);
   }
 }
 
@@ -213,12 +214,12 @@ export function releaseReads(state: RaftState): void {
 }
 
 function releaseEarlyReads(state: RaftState): void {
-  if (state.earlyReads.length === 0 || !committedInOwnTerm(state)) return;
-  const early = state.earlyReads;
-  state.earlyReads = [];
-  for (const id of early) askRead(state, id);
+  if (state.deferredReads.length === 0 || !hasCommittedInTerm(state)) return;
+  const early = state.deferredReads;
+  state.deferredReads = [];
+  for (const id of early) requestReadIndex(state, id);
 }
 
-function committedInOwnTerm(state: RaftState): boolean {
+function hasCommittedInTerm(state: RaftState): boolean {
   return state.log.term(state.log.committed) === state.term;
 }

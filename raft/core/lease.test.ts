@@ -1,25 +1,25 @@
 import { expect, test } from "vitest";
-import { coreOf, Net } from "../test/net.ts";
+import { CoreNetwork, createCore } from "../test/net.ts";
 import type { Message } from "./types.ts";
 
-const three = { voters: [1, 2, 3] };
+const threeVoters = { voters: [1, 2, 3] };
 const leaseTicks = 7;
 
 /** Creates three members with leases and member 1 as leader, past the startup period in which they do not vote. */
-function led(): Net {
-  const net = new Net([1, 2, 3], three, { leaseTicks });
-  for (const core of net.cores.values()) pass(core, 10);
+function createLedCluster(): CoreNetwork {
+  const net = new CoreNetwork([1, 2, 3], threeVoters, { leaseTicks });
+  for (const core of net.cores.values()) advanceTicks(core, 10);
   net.elect(1);
   expect(net.core(1).soft.role).toBe("leader");
   return net;
 }
 
-function pass(core: { tick(patience: number): void }, ticks: number): void {
+function advanceTicks(core: { tick(randomizedTimeout: number): void }, ticks: number): void {
   for (let tick = 0; tick < ticks; tick += 1) core.tick(19);
 }
 
 /** Requests a lease read at `now` on the leader's clock, which includes 10 ticks before the election. */
-function leaseRead(net: Net, now: number): readonly number[] {
+function leaseRead(net: CoreNetwork, now: number): readonly number[] {
   net.reads.length = 0;
   net.seen.length = 0;
   net.core(1).read(1, { lease: true, now });
@@ -27,12 +27,12 @@ function leaseRead(net: Net, now: number): readonly number[] {
   return net.reads.map((read) => read.index);
 }
 
-function heartbeats(net: Net): readonly Message[] {
+function heartbeats(net: CoreNetwork): readonly Message[] {
   return net.seen.filter((message) => message.kind === "heartbeat");
 }
 
 test("serves a read without messages while the lease is valid", () => {
-  const net = led();
+  const net = createLedCluster();
   net.tick(1, 1);
   net.passes = () => false;
   expect(leaseRead(net, 11 + leaseTicks - 0.1)).toEqual([2]);
@@ -40,7 +40,7 @@ test("serves a read without messages while the lease is valid", () => {
 });
 
 test("measures the lease from when the heartbeat was sent, not from the response", () => {
-  const net = led();
+  const net = createLedCluster();
   const leader = net.core(1);
   leader.tick(19);
   const sent = leader.ready();
@@ -55,27 +55,27 @@ test("measures the lease from when the heartbeat was sent, not from the response
 });
 
 test("expires the lease when time passes without ticks", () => {
-  const net = led();
+  const net = createLedCluster();
   net.tick(1, 1);
   net.passes = () => false;
   expect(leaseRead(net, 11 + leaseTicks)).toEqual([]);
 });
 
 test("grants a lease only when a quorum of members has leases enabled", () => {
-  const net = led();
+  const net = createLedCluster();
   net.passes = ({ kind }) => kind !== "heartbeat-reply";
   net.tick(1, 1);
   const read = net.seen.findLast((message) => message.kind === "heartbeat-reply")?.read ?? 0;
-  const answer = { kind: "heartbeat-reply", from: 2, to: 1, term: net.core(1).hard.term, read } as const;
+  const response = { kind: "heartbeat-reply", from: 2, to: 1, term: net.core(1).hard.term, read } as const;
   expect(leaseRead(net, 11)).toEqual([]);
-  net.core(1).step({ ...answer, promise: false });
+  net.core(1).step({ ...response, promise: false });
   expect(leaseRead(net, 11)).toEqual([]);
-  net.core(1).step({ ...answer, promise: true });
+  net.core(1).step({ ...response, promise: true });
   expect(leaseRead(net, 11)).toEqual([2]);
 });
 
 test("revokes the lease for the rest of the term after sending TimeoutNow", () => {
-  const net = led();
+  const net = createLedCluster();
   net.tick(1, 1);
   net.passes = ({ kind }) => kind !== "timeout-now";
   net.core(1).transferLeadership(2);
@@ -88,22 +88,22 @@ test("revokes the lease for the rest of the term after sending TimeoutNow", () =
 });
 
 test("honors a granted lease even after moving to a later term", () => {
-  const net = led();
+  const net = createLedCluster();
   net.tick(1, 1);
   const follower = net.core(2);
   // A late response to an old pre-vote moves the member to a later term.
   follower.step({ kind: "pre-vote-reply", from: 3, to: 2, term: 9, reject: true, commit: 0, commitTerm: 0 });
   follower.step({ kind: "vote", from: 3, to: 2, term: 10, lastIndex: 9, lastTerm: 9, forced: false });
   expect(follower.hard).toMatchObject({ term: 9, vote: 0 });
-  pass(follower, 10);
+  advanceTicks(follower, 10);
   follower.step({ kind: "vote", from: 3, to: 2, term: 10, lastIndex: 9, lastTerm: 9, forced: false });
   expect(follower.hard).toMatchObject({ term: 10, vote: 3 });
 });
 
 test("grants no votes for one election timeout after startup", () => {
-  const core = coreOf(2, three, { leaseTicks });
+  const core = createCore(2, threeVoters, { leaseTicks });
   const request = { from: 3, to: 2, term: 2, lastIndex: 9, lastTerm: 1 } as const;
-  pass(core, 9);
+  advanceTicks(core, 9);
   core.step({ kind: "pre-vote", ...request, forced: false });
   core.campaign();
   expect(core.hasReady()).toBe(false);
@@ -112,5 +112,5 @@ test("grants no votes for one election timeout after startup", () => {
 });
 
 test("rejects a lease that is not shorter than the election timeout", () => {
-  expect(() => coreOf(1, three, { leaseTicks: 10 })).toThrow("leaseTicks must be less than electionTicks");
+  expect(() => createCore(1, threeVoters, { leaseTicks: 10 })).toThrow("leaseTicks must be less than electionTicks");
 });

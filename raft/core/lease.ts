@@ -11,21 +11,21 @@ export class Lease {
   /** When each heartbeat round was sent, oldest first. */
   readonly #sentAt = new Map<number, number>();
   readonly #promisedAt = new Map<number, number>();
-  #handedOver = false;
+  #isRevoked = false;
 
   /**
    * Records that the heartbeat round `mark` was sent at `now`, and drops rounds that were sent before `forgetBefore`.
    */
-  sent(mark: number, now: number, forgetBefore: number): void {
+  recordHeartbeat(mark: number, now: number, dropBefore: number): void {
     for (const [old, at] of this.#sentAt) {
-      if (at >= forgetBefore) break;
+      if (at >= dropBefore) break;
       this.#sentAt.delete(old);
     }
     this.#sentAt.set(mark, now);
   }
 
   /** Records a member's promise in its response to the heartbeat round `mark`. */
-  promised(member: number, mark: number): void {
+  recordPromise(member: number, mark: number): void {
     const at = this.#sentAt.get(mark);
     if (at !== undefined && at > this.promisedAt(member)) this.#promisedAt.set(member, at);
   }
@@ -34,17 +34,17 @@ export class Lease {
    * Revokes the lease after TimeoutNow, because members vote for the transfer target despite their promises, however
    * late it campaigns.
    */
-  handOver(): void {
-    this.#handedOver = true;
+  revoke(): void {
+    this.#isRevoked = true;
   }
 
   /** Returns the start time of the member's promise. */
   promisedAt(member: number): number {
-    return this.#handedOver ? never : (this.#promisedAt.get(member) ?? never);
+    return this.#isRevoked ? never : (this.#promisedAt.get(member) ?? never);
   }
 
   /** The start time of the leader's own promise. A leader always steps down before it votes for another member. */
   get ownPromiseAt(): number {
-    return this.#handedOver ? never : always;
+    return this.#isRevoked ? never : always;
   }
 }

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { Net } from "../test/net.ts";
+import { CoreNetwork } from "../test/net.ts";
 
-const three = { voters: [1, 2, 3] };
+const threeVoters = { voters: [1, 2, 3] };
 
 test("sends TimeoutNow to the most up-to-date voter when stepping down", () => {
-  const net = new Net([1, 2, 3], three);
+  const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.passes = ({ to }) => to !== 2;
   net.propose(1, "a");
@@ -17,7 +17,7 @@ test("sends TimeoutNow to the most up-to-date voter when stepping down", () => {
 });
 
 test("waits a normal election timeout after stepping down with no reachable voter", () => {
-  const net = new Net([1], { voters: [1] });
+  const net = new CoreNetwork([1], { voters: [1] });
   net.elect(1);
   net.core(1).stepDown();
   net.settle();
@@ -27,7 +27,7 @@ test("waits a normal election timeout after stepping down with no reachable vote
 });
 
 test("votes but does not campaign or accept a transfer when not electable", () => {
-  const net = new Net([1, 2, 3], three);
+  const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.core(2).setElectable(false);
   net.core(1).transferLeadership(2);
@@ -46,7 +46,7 @@ test("votes but does not campaign or accept a transfer when not electable", () =
 });
 
 test("replaces a leader whose process has exited without waiting for the election timeout", () => {
-  const net = new Net([1, 2, 3], three);
+  const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.passes = ({ from, to }) => from !== 1 && to !== 1;
   for (const id of [2, 3]) net.core(id).suspectLeader(id - 2);
@@ -55,7 +55,7 @@ test("replaces a leader whose process has exited without waiting for the electio
 });
 
 test("follows a wrongly suspected leader again, with the normal election timeout", () => {
-  const net = new Net([1, 2, 3], three);
+  const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.core(2).suspectLeader(3);
   expect(net.core(2).soft.leader).toBe(0);
@@ -65,7 +65,7 @@ test("follows a wrongly suspected leader again, with the normal election timeout
 });
 
 test("ignores a suspected leader failure when leases are enabled", () => {
-  const net = new Net([1, 2, 3], three, { leaseTicks: 7 });
+  const net = new CoreNetwork([1, 2, 3], threeVoters, { leaseTicks: 7 });
   for (const id of [1, 2, 3]) for (let tick = 0; tick < 10; tick += 1) net.core(id).tick(19);
   net.elect(1);
   net.core(2).suspectLeader(0);

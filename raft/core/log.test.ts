@@ -8,14 +8,14 @@ function entry(index: number, term: number): Entry {
 }
 
 /** A saved log with these terms from index 1 on. */
-function logOf(terms: readonly number[], commit = 0): Log {
+function createLog(terms: readonly number[], commit = 0): Log {
   const hard = { term: terms.at(-1) ?? 0, vote: 0, commit };
   const entries = terms.map((term, at) => entry(at + 1, term));
   return new Log({ base: { index: 0, term: 0 }, entries, applied: 0, snapshot: undefined, hard });
 }
 
 test("rejects a non-matching append, and truncates only conflicting entries on a matching append", () => {
-  const log = logOf([1, 1, 2, 2]);
+  const log = createLog([1, 1, 2, 2]);
   expect(log.appendAfter({ index: 5, term: 2 }, [], 0)).toBeUndefined();
   expect(log.appendAfter({ index: 3, term: 1 }, [], 0)).toBeUndefined();
   expect(log.appendAfter({ index: 1, term: 1 }, [entry(2, 1)], 0)).toBe(2);
@@ -26,18 +26,18 @@ test("rejects a non-matching append, and truncates only conflicting entries on a
 });
 
 test("commits only up to the last index that the append has matched", () => {
-  const log = logOf([1, 1, 2, 2]);
+  const log = createLog([1, 1, 2, 2]);
   log.appendAfter({ index: 1, term: 1 }, [entry(2, 1)], 4);
   expect(log.committed).toBe(2);
 });
 
 test("never overwrites committed entries", () => {
-  const log = logOf([1, 1, 1], 2);
+  const log = createLog([1, 1, 1], 2);
   expect(() => log.appendAfter({ index: 1, term: 1 }, [entry(2, 2)], 0)).toThrow("must be after the commit index");
 });
 
 test("does not commit entries from an older term on their own", () => {
-  const log = logOf([1, 2]);
+  const log = createLog([1, 2]);
   expect(log.maybeCommit(2, 3)).toBe(false);
   log.append([entry(3, 3)]);
   expect(log.maybeCommit(3, 3)).toBe(true);
@@ -49,11 +49,11 @@ test.each([
   { index: 2, term: 5, result: { index: 2, term: 1 } },
   { index: 5, term: 0, result: { index: 0, term: 0 } },
 ])("finds the possible match at $result when the peer has term $term at index $index", ({ index, term, result }) => {
-  expect(logOf([1, 1, 2, 4, 4]).agreementBefore(Math.min(index, 5), term)).toEqual(result);
+  expect(createLog([1, 1, 2, 4, 4]).findConflictByTerm(Math.min(index, 5), term)).toEqual(result);
 });
 
 test("does not mark replacement entries as durable when an earlier save completes", () => {
-  const log = logOf([1]);
+  const log = createLog([1]);
   log.appendAfter({ index: 1, term: 1 }, [entry(2, 1), entry(3, 1)], 0);
   log.takeUnsaved(1);
   log.appendAfter({ index: 1, term: 1 }, [entry(2, 2)], 0);
@@ -71,7 +71,7 @@ test("does not mark replacement entries as durable when an earlier save complete
 });
 
 test("applies nothing while a snapshot is waiting to be installed", () => {
-  const log = logOf([1, 1], 2);
+  const log = createLog([1, 1], 2);
   const config = { voters: [1], outgoing: [], learners: [], learnersNext: [], autoLeave: false };
   log.restore({ index: 10, term: 3, config });
   log.append([entry(11, 3)]);
@@ -86,7 +86,7 @@ test("applies nothing while a snapshot is waiting to be installed", () => {
 });
 
 test("keeps the term at the compaction index and all later entries", () => {
-  const log = logOf([1, 1, 2, 2], 4);
+  const log = createLog([1, 1, 2, 2], 4);
   log.takeApplicable(true, 1_000);
   log.appliedTo(3);
   log.compact(3);

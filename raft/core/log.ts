@@ -1,8 +1,8 @@
 import { assert } from "./assert.ts";
-import { entriesBytes, entryBytes } from "./entry.ts";
+import { entryBytes, totalEntryBytes } from "./entry.ts";
 import type { Entry, SavedState, SnapshotMark } from "./types.ts";
 
-interface Handout {
+interface PendingSave {
   readonly sequence: number;
   /** The last entry this save covers that has not been overwritten since. */
   last: number;
@@ -19,9 +19,9 @@ export class Log {
   #base: { readonly index: number; readonly term: number };
   #savedTo: number;
   #savingTo: number;
-  #handouts: Handout[] = [];
+  #pendingSaves: PendingSave[] = [];
   #restoring: SnapshotMark | undefined;
-  #restoringHandedOut = false;
+  #restoreIssued = false;
   #applyingBytes = 0;
   #maxApplyBytes = Number.POSITIVE_INFINITY;
   /** While true, no more entries are returned for applying until some of the outstanding entries have been applied. */
@@ -115,9 +115,9 @@ export class Log {
     commit: number,
   ): number | undefined {
     if (this.term(previous.index) !== previous.term) return undefined;
-    const fresh = entries.findIndex((entry) => this.term(entry.index) !== entry.term);
-    if (fresh >= 0) {
-      const rest = entries.slice(fresh);
+    const firstConflict = entries.findIndex((entry) => this.term(entry.index) !== entry.term);
+    if (firstConflict >= 0) {
+      const rest = entries.slice(firstConflict);
       this.#truncateFrom(rest[0]?.index ?? 0);
       this.append(rest);
     }
@@ -151,11 +151,11 @@ export class Log {
    * Finds the highest index at or below `index` whose term is at most `term`, which is where the logs may still match.
    * This skips whole terms. A returned term of 0 means that the term is unknown.
    */
-  agreementBefore(index: number, term: number): { readonly index: number; readonly term: number } {
+  findConflictByTerm(index: number, term: number): { readonly index: number; readonly term: number } {
     for (let at = index; at > 0; at -= 1) {
-      const ours = this.term(at);
-      if (ours === undefined) return { index: at, term: 0 };
-      if (ours <= term) return { index: at, term: ours };
+      const localTerm = this.term(at);
+      if (localTerm === undefined) return { index: at, term: 0 };
+      if (localTerm <= term) return { index: at, term: localTerm };
     }
     return { index: 0, term: 0 };
   }
@@ -164,11 +164,11 @@ export class Log {
   restore(snapshot: SnapshotMark): void {
     this.#base = { index: snapshot.index, term: snapshot.term };
     this.#entries = [];
-    for (const handout of this.#handouts) handout.last = Math.min(handout.last, snapshot.index);
+    for (const pendingSave of this.#pendingSaves) pendingSave.last = Math.min(pendingSave.last, snapshot.index);
     this.#savedTo = snapshot.index;
     this.#savingTo = snapshot.index;
     this.#restoring = snapshot;
-    this.#restoringHandedOut = false;
+    this.#restoreIssued = false;
     this.committed = snapshot.index;
   }
 
@@ -184,29 +184,33 @@ export class Log {
   }
 
   hasUnsaved(): boolean {
-    return this.#savingTo < this.lastIndex || (this.#restoring !== undefined && !this.#restoringHandedOut);
+    return this.#savingTo < this.lastIndex || (this.#restoring !== undefined && !this.#restoreIssued);
   }
 
   /** Returns the entries and snapshot that must be saved now. The caller confirms the save with `saved(sequence)`. */
   takeUnsaved(sequence: number): { readonly entries: readonly Entry[]; readonly snapshot: SnapshotMark | undefined } {
     const entries = this.#entries.slice(this.#savingTo - this.#base.index);
-    const snapshot = this.#restoringHandedOut ? undefined : this.#restoring;
-    this.#restoringHandedOut = this.#restoring !== undefined;
+    const snapshot = this.#restoreIssued ? undefined : this.#restoring;
+    this.#restoreIssued = this.#restoring !== undefined;
     this.#savingTo = this.lastIndex;
-    this.#handouts.push({ sequence, last: this.lastIndex, snapshot });
+    this.#pendingSaves.push({ sequence, last: this.lastIndex, snapshot });
     return { entries, snapshot };
   }
 
   /** Marks all saves up to `sequence` as durable. Returns the snapshot that they restored, if any. */
   saved(sequence: number): SnapshotMark | undefined {
     let restored: SnapshotMark | undefined;
-    for (let first = this.#handouts[0]; first !== undefined && first.sequence <= sequence; first = this.#handouts[0]) {
-      this.#handouts.shift();
+    for (
+      let first = this.#pendingSaves[0];
+      first !== undefined && first.sequence <= sequence;
+      first = this.#pendingSaves[0]
+    ) {
+      this.#pendingSaves.shift();
       this.#savedTo = Math.max(this.#savedTo, first.last);
       if (first.snapshot !== undefined && first.snapshot === this.#restoring) {
         restored = first.snapshot;
         this.#restoring = undefined;
-        this.#restoringHandedOut = false;
+        this.#restoreIssued = false;
         this.snapshot = restored;
       }
     }
@@ -224,7 +228,7 @@ export class Log {
     const limit = this.#applicableTo(applyUnsaved);
     const entries = this.slice(this.applying + 1, limit, maxBytes - this.#applyingBytes);
     this.applying = entries.at(-1)?.index ?? this.applying;
-    this.#applyingBytes += entriesBytes(entries);
+    this.#applyingBytes += totalEntryBytes(entries);
     this.#maxApplyBytes = maxBytes;
     this.#applyPaused = this.#applyingBytes >= maxBytes || this.applying < limit;
     return entries;
@@ -240,8 +244,8 @@ export class Log {
   }
 
   /** Releases the apply budget that these entries used, after they have been applied. */
-  roomAfter(entries: readonly Entry[]): void {
-    this.#applyingBytes = Math.max(0, this.#applyingBytes - entriesBytes(entries));
+  releaseApplyBudget(entries: readonly Entry[]): void {
+    this.#applyingBytes = Math.max(0, this.#applyingBytes - totalEntryBytes(entries));
     this.#applyPaused = this.#applyingBytes >= this.#maxApplyBytes;
   }
 
@@ -256,6 +260,6 @@ export class Log {
     this.#savedTo = Math.min(this.#savedTo, index - 1);
     this.#savingTo = Math.min(this.#savingTo, index - 1);
     // An in-progress save still writes the old entries, but the new entries follow them on disk and supersede them.
-    for (const handout of this.#handouts) handout.last = Math.min(handout.last, index - 1);
+    for (const pendingSave of this.#pendingSaves) pendingSave.last = Math.min(pendingSave.last, index - 1);
   }
 }

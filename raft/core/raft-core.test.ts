@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { coreOf, Net } from "../test/net.ts";
+import { CoreNetwork, createCore } from "../test/net.ts";
 import type { MemberChange, Message } from "./types.ts";
 
-const three = { voters: [1, 2, 3] };
+const threeVoters = { voters: [1, 2, 3] };
 
 function between(left: number, right: number): (message: Message) => boolean {
   return ({ from, to }) => !((from === left && to === right) || (from === right && to === left));
@@ -17,7 +17,7 @@ function member(kind: MemberChange["kind"], id: number): MemberChange {
 }
 
 test("grants a vote only after it is saved", () => {
-  const core = coreOf(2, three);
+  const core = createCore(2, threeVoters);
   core.step({ kind: "vote", from: 1, to: 2, term: 2, lastIndex: 1, lastTerm: 1, forced: false });
   const ready = core.ready();
   expect(ready.hard).toEqual({ term: 2, vote: 1, commit: 1 });
@@ -27,7 +27,7 @@ test("grants a vote only after it is saved", () => {
 });
 
 test("acknowledges and applies entries only after they are saved", () => {
-  const core = coreOf(2, three);
+  const core = createCore(2, threeVoters);
   const entry = { kind: "normal", index: 2, term: 2, data: new Uint8Array(1) } as const;
   const place = { previousIndex: 1, previousTerm: 1, commit: 2 };
   core.step({ kind: "append", from: 1, to: 2, term: 2, ...place, entries: [entry] });
@@ -41,7 +41,7 @@ test("acknowledges and applies entries only after they are saved", () => {
 });
 
 test("counts the leader's own entries toward the quorum only after they are saved", () => {
-  const core = coreOf(1, { voters: [1] });
+  const core = createCore(1, { voters: [1] });
   core.campaign();
   for (let round = 0; round < 2; round += 1) core.saved(core.ready().sequence);
   expect(core.soft.role).toBe("leader");
@@ -53,7 +53,7 @@ test("counts the leader's own entries toward the quorum only after they are save
 });
 
 test("denies votes to a candidate with an outdated log", () => {
-  const net = new Net([1, 2, 3], three, { preVote: false, checkQuorum: false });
+  const net = new CoreNetwork([1, 2, 3], threeVoters, { preVote: false, checkQuorum: false });
   net.elect(1);
   net.passes = only(1, 2);
   net.propose(1, "a");
@@ -66,7 +66,7 @@ test("denies votes to a candidate with an outdated log", () => {
 });
 
 test("does not disrupt the cluster when a partitioned member returns", () => {
-  const net = new Net([1, 2, 3], three);
+  const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.passes = only(1, 2);
   net.tick(3, 60);
@@ -78,7 +78,7 @@ test("does not disrupt the cluster when a partitioned member returns", () => {
 });
 
 test("denies votes while the leader is active, except during a leadership transfer", () => {
-  const net = new Net([1, 2, 3], three, { preVote: false });
+  const net = new CoreNetwork([1, 2, 3], threeVoters, { preVote: false });
   net.elect(1);
   net.elect(2);
   expect([1, 3].map((id) => net.core(id).soft.leader)).toEqual([1, 1]);
@@ -90,7 +90,7 @@ test("denies votes while the leader is active, except during a leadership transf
 });
 
 test("grants at most one vote per term", () => {
-  const core = coreOf(3, three);
+  const core = createCore(3, threeVoters);
   const request = { kind: "vote", to: 3, term: 2, lastIndex: 1, lastTerm: 1, forced: false } as const;
   core.step({ ...request, from: 1 });
   core.step({ ...request, from: 2 });
@@ -103,7 +103,7 @@ test("grants at most one vote per term", () => {
 });
 
 test("does not campaign while a committed membership change is unapplied", () => {
-  const core = coreOf(2, three);
+  const core = createCore(2, threeVoters);
   const change = { transition: "auto", changes: [member("remove", 3)] } as const;
   const entry = { kind: "change", index: 2, term: 1, change } as const;
   core.step({
@@ -127,7 +127,7 @@ test("does not campaign while a committed membership change is unapplied", () =>
 });
 
 test("steps down when a quorum stops responding", () => {
-  const net = new Net([1, 2, 3], three);
+  const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.passes = () => false;
   net.tick(1, 20);
@@ -135,7 +135,7 @@ test("steps down when a quorum stops responding", () => {
 });
 
 test("does not commit entries from an older term by counting replicas", () => {
-  const net = new Net([1, 2, 3], three, { preVote: false, checkQuorum: false });
+  const net = new CoreNetwork([1, 2, 3], threeVoters, { preVote: false, checkQuorum: false });
   net.elect(1);
   net.passes = () => false;
   net.propose(1, "old");
@@ -151,7 +151,7 @@ test("does not commit entries from an older term by counting replicas", () => {
 });
 
 test("delays a read until a quorum responds and an entry of the current term is committed", () => {
-  const net = new Net([1, 2, 3], three);
+  const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.passes = (message) => message.kind !== "append-reply";
   net.elect(1);
   net.core(1).read(7);
@@ -171,7 +171,7 @@ test("delays a read until a quorum responds and an entry of the current term is 
 });
 
 test("delays a read on a single member until an entry of the current term is committed", () => {
-  const core = coreOf(1, { voters: [1] });
+  const core = createCore(1, { voters: [1] });
   core.campaign();
   for (let round = 0; round < 2; round += 1) core.saved(core.ready().sequence);
   expect(core.read(1)).toBe(true);
@@ -184,7 +184,7 @@ test("delays a read on a single member until an entry of the current term is com
 });
 
 test("completes a pending read when the members that it waits for are removed", () => {
-  const net = new Net([1, 2], { voters: [1, 2] });
+  const net = new CoreNetwork([1, 2], { voters: [1, 2] });
   net.elect(1);
   net.passes = ({ kind }) => kind !== "heartbeat";
   net.core(1).read(7);
@@ -193,7 +193,7 @@ test("completes a pending read when the members that it waits for are removed", 
 });
 
 test("transfers leadership once the target has caught up, and rejects proposals until then", () => {
-  const net = new Net([1, 2, 3], three);
+  const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.passes = between(1, 3);
   net.propose(1, "a");
@@ -207,7 +207,7 @@ test("transfers leadership once the target has caught up, and rejects proposals 
 });
 
 test("aborts a leadership transfer that times out", () => {
-  const net = new Net([1, 2, 3], three, { checkQuorum: false });
+  const net = new CoreNetwork([1, 2, 3], threeVoters, { checkQuorum: false });
   net.elect(1);
   net.passes = between(1, 3);
   net.core(1).transferLeadership(3);
@@ -217,7 +217,7 @@ test("aborts a leadership transfer that times out", () => {
 });
 
 test("replicates to learners without counting them toward the quorum", () => {
-  const net = new Net([1, 2, 3, 4], { voters: [1, 2], learners: [3, 4] });
+  const net = new CoreNetwork([1, 2, 3, 4], { voters: [1, 2], learners: [3, 4] });
   net.elect(1);
   net.passes = ({ from, to }) => from !== 2 && to !== 2;
   net.propose(1, "a");
@@ -230,7 +230,7 @@ test("replicates to learners without counting them toward the quorum", () => {
 });
 
 test("allows only one pending membership change", () => {
-  const net = new Net([1, 2, 3, 4], three);
+  const net = new CoreNetwork([1, 2, 3, 4], threeVoters);
   net.elect(1);
   net.passes = () => false;
   expect(net.change(1, member("add-voter", 4)).kind).toBe("appended");
@@ -243,20 +243,20 @@ test("allows only one pending membership change", () => {
 });
 
 test("reports the newer term to a stale leader when the member cannot campaign", () => {
-  const rough = { preVote: false, checkQuorum: false };
+  const withoutPreVote = { preVote: false, checkQuorum: false };
   const append = { kind: "heartbeat", from: 1, term: 2, commit: 1, read: 0 } as const;
-  const answers = [2, 4].map((id) => {
-    const core = coreOf(id, { voters: [1, 2, 3], learners: [4] }, rough);
+  const responses = [2, 4].map((id) => {
+    const core = createCore(id, { voters: [1, 2, 3], learners: [4] }, withoutPreVote);
     core.step({ kind: "vote", from: 3, to: id, term: 9, lastIndex: 1, lastTerm: 1, forced: false });
     core.ready();
     core.step({ ...append, to: id });
     return core.ready().messagesAfterSave.map(({ kind, to, term }) => `${kind} to ${to} in term ${term}`);
   });
-  expect(answers).toEqual([[], ["append-reply to 1 in term 9"]]);
+  expect(responses).toEqual([[], ["append-reply to 1 in term 9"]]);
 });
 
 test("rejects two changes in one proposal and leaves no change pending", () => {
-  const net = new Net([1, 2, 3], three);
+  const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   const changes = [4, 5].map(
     (id) => ({ kind: "change", change: { transition: "auto", changes: [member("add-learner", id)] } }) as const,
@@ -267,7 +267,7 @@ test("rejects two changes in one proposal and leaves no change pending", () => {
 
 test("requires both majorities of a joint configuration for commits and elections", () => {
   const config = { voters: [1, 4, 5], outgoing: [1, 2, 3] };
-  const net = new Net([1, 2, 3, 4, 5], config, { checkQuorum: false, preVote: false });
+  const net = new CoreNetwork([1, 2, 3, 4, 5], config, { checkQuorum: false, preVote: false });
   net.passes = only(1, 4, 5);
   net.elect(1);
   expect(net.core(1).soft.role).toBe("candidate");
@@ -283,7 +283,7 @@ test("requires both majorities of a joint configuration for commits and election
 });
 
 test("enters and automatically leaves a joint configuration when replacing two voters", () => {
-  const net = new Net([1, 2, 3, 4], three);
+  const net = new CoreNetwork([1, 2, 3, 4], threeVoters);
   net.elect(1);
   net.change(1, member("remove", 2), member("add-voter", 4));
   expect(net.core(1).config).toMatchObject({ voters: [1, 3, 4], outgoing: [] });
@@ -292,7 +292,7 @@ test("enters and automatically leaves a joint configuration when replacing two v
 });
 
 test("transfers leadership to the most up-to-date voter when the leader is removed", () => {
-  const net = new Net([1, 2, 3], three);
+  const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.change(1, member("remove", 1));
   expect(net.core(1).soft.role).toBe("follower");
@@ -302,7 +302,7 @@ test("transfers leadership to the most up-to-date voter when the leader is remov
 });
 
 test("rejects a proposal that exceeds a limit with the reason, and appends nothing", () => {
-  const net = new Net([1, 2, 3], three, { maxProposalBytes: 10, maxUncommittedBytes: 15 });
+  const net = new CoreNetwork([1, 2, 3], threeVoters, { maxProposalBytes: 10, maxUncommittedBytes: 15 });
   expect(net.propose(2, "x")).toMatchObject({ kind: "refused", refusal: "not-leader" });
   net.elect(1);
   const before = net.core(1).lastIndex;
@@ -317,7 +317,7 @@ test("rejects a proposal that exceeds a limit with the reason, and appends nothi
 });
 
 test("sends a snapshot to a follower that needs compacted entries", () => {
-  const net = new Net([1, 2, 3], three);
+  const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.passes = only(1, 2);
   for (const text of ["a", "b", "c"]) net.propose(1, text);
@@ -333,7 +333,7 @@ test("sends a snapshot to a follower that needs compacted entries", () => {
 });
 
 test("campaigns after the randomized timeout passed to tick", () => {
-  const core = coreOf(1, three);
+  const core = createCore(1, threeVoters);
   for (let tick = 0; tick < 16; tick += 1) core.tick(17);
   expect(core.soft.role).toBe("follower");
   core.tick(17);
@@ -341,7 +341,7 @@ test("campaigns after the randomized timeout passed to tick", () => {
 });
 
 test("steps down immediately on removal when configured to", () => {
-  const net = new Net([1, 2, 3], three, { stepDownOnRemoval: "at-once" });
+  const net = new CoreNetwork([1, 2, 3], threeVoters, { stepDownOnRemoval: "at-once" });
   net.elect(1);
   net.change(1, member("remove", 1));
   expect([1, 2, 3].map((id) => net.core(id).soft.role)).toEqual(["follower", "follower", "follower"]);
@@ -350,7 +350,7 @@ test("steps down immediately on removal when configured to", () => {
 });
 
 test("accepts a second pending change when checkChanges is off", () => {
-  const net = new Net([1, 2, 3], three, { checkChanges: false });
+  const net = new CoreNetwork([1, 2, 3], threeVoters, { checkChanges: false });
   net.elect(1);
   net.passes = () => false;
   net.change(1, member("add-learner", 4));
@@ -361,7 +361,7 @@ test("accepts a second pending change when checkChanges is off", () => {
 });
 
 test("cancels a transfer when the target is the leader itself", () => {
-  const net = new Net([1, 2, 3], three);
+  const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.passes = between(1, 3);
   net.propose(1, "a");
@@ -374,7 +374,7 @@ test("cancels a transfer when the target is the leader itself", () => {
 });
 
 test("limits the size of entries that are returned but not yet applied", () => {
-  const core = coreOf(2, three, { applyUnsaved: true, maxApplyBytes: 100 });
+  const core = createCore(2, threeVoters, { applyUnsaved: true, maxApplyBytes: 100 });
   const entries = [2, 3, 4].map((index) => ({ kind: "normal", index, term: 2, data: new Uint8Array(30) }) as const);
   const place = { previousIndex: 1, previousTerm: 1, commit: 4 };
   core.step({ kind: "append", from: 1, to: 2, term: 2, ...place, entries });
@@ -386,7 +386,7 @@ test("limits the size of entries that are returned but not yet applied", () => {
 });
 
 test("includes self-addressed votes and acknowledgements in Ready.promises", () => {
-  const core = coreOf(1, three, { preVote: false });
+  const core = createCore(1, threeVoters, { preVote: false });
   core.campaign();
   const { messagesAfterSave, promises } = core.ready();
   const own = promises.filter(({ to }) => to === 1);
@@ -395,7 +395,7 @@ test("includes self-addressed votes and acknowledgements in Ready.promises", () 
 });
 
 test("returns a read index to a follower without contacting the third member", () => {
-  const net = new Net([1, 2, 3], three);
+  const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.propose(1, "x");
   const { term, commit } = net.core(1).hard;
@@ -408,7 +408,7 @@ test("returns a read index to a follower without contacting the third member", (
 });
 
 test("returns no read index from a stale leader to a member in a later term", () => {
-  const net = new Net([1, 2, 3], three);
+  const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.passes = only(2, 3);
   net.core(3).forgetLeader();
@@ -418,12 +418,12 @@ test("returns no read index from a stale leader to a member in a later term", ()
 });
 
 test("returns no read index before the first commit of the term, or when two members are not a quorum", () => {
-  const silent = new Net([1, 2, 3], three);
+  const silent = new CoreNetwork([1, 2, 3], threeVoters);
   silent.passes = ({ kind }) => kind !== "append-reply";
   silent.elect(1);
   expect(silent.core(1).soft.role).toBe("leader");
   expect(silent.core(1).readIndexFor(2, silent.core(1).hard.term)).toBeUndefined();
-  const five = new Net([1, 2, 3, 4, 5], { voters: [1, 2, 3, 4, 5] });
-  five.elect(1);
-  expect(five.core(1).readIndexFor(2, five.core(1).hard.term)).toBeUndefined();
+  const fiveVoters = new CoreNetwork([1, 2, 3, 4, 5], { voters: [1, 2, 3, 4, 5] });
+  fiveVoters.elect(1);
+  expect(fiveVoters.core(1).readIndexFor(2, fiveVoters.core(1).hard.term)).toBeUndefined();
 });

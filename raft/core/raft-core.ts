@@ -1,21 +1,29 @@
 import { assert } from "./assert.ts";
-import { configState } from "./config.ts";
+import { toConfigState } from "./config.ts";
 import { campaign } from "./election.ts";
-import { payloadsBytes } from "./entry.ts";
+import { totalPayloadBytes } from "./entry.ts";
 import {
-  abdicate,
-  askLeaseRead,
-  askRead,
   readIndexFor,
   reportSnapshot,
   reportUnreachable,
+  requestLeaseRead,
+  requestReadIndex,
+  stepDownAndTransfer,
   tickLeader,
   transferLeadership,
 } from "./lead.ts";
 import type { Progress } from "./progress.ts";
 import { propose } from "./propose.ts";
 import { appliedTo, applyChange } from "./reconfigure.ts";
-import { hardState, newState, promised, promotable, type RaftState, softState, waitTicks } from "./state.ts";
+import {
+  getCampaignTimeout,
+  getHardState,
+  getSoftState,
+  isBoundByLease,
+  isPromotable,
+  newState,
+  type RaftState,
+} from "./state.ts";
 import { step } from "./step.ts";
 import {
   type ConfigChange,
@@ -43,13 +51,13 @@ export class RaftCore {
   #soft: SoftState;
   #hard: HardState;
   /** This member's self-addressed votes and acknowledgements. They take effect once their Ready is saved. */
-  #promises: { readonly sequence: number; readonly messages: readonly Message[] }[] = [];
+  #selfMessages: { readonly sequence: number; readonly messages: readonly Message[] }[] = [];
 
   constructor(options: CoreOptions, saved: SavedState) {
     assert(options.leaseTicks < options.electionTicks, "leaseTicks must be less than electionTicks");
     this.#state = newState(options, saved);
-    this.#soft = softState(this.#state);
-    this.#hard = hardState(this.#state);
+    this.#soft = getSoftState(this.#state);
+    this.#hard = getHardState(this.#state);
   }
 
   /**
@@ -57,7 +65,7 @@ export class RaftCore {
    * `electionTicks`, which is used when a new wait begins. `now` is monotonic time in ticks, and must keep advancing
    * even if ticks are dropped because the process stalled.
    */
-  tick(patience: number, now = this.#state.now + 1): void {
+  tick(randomizedTimeout: number, now = this.#state.now + 1): void {
     const state = this.#state;
     state.now = Math.max(state.now, now);
     state.promiseElapsed += 1;
@@ -65,12 +73,12 @@ export class RaftCore {
       tickLeader(state);
       return;
     }
-    state.patience ??= patience;
+    state.randomizedTimeout ??= randomizedTimeout;
     state.electionElapsed += 1;
-    if (promotable(state) && state.electionElapsed >= waitTicks(state, state.patience)) {
+    if (isPromotable(state) && state.electionElapsed >= getCampaignTimeout(state, state.randomizedTimeout)) {
       state.electionElapsed = 0;
       // A failed pre-vote does not reset the state, so request a new randomized timeout here.
-      state.patience = undefined;
+      state.randomizedTimeout = undefined;
       this.campaign();
     }
   }
@@ -81,14 +89,14 @@ export class RaftCore {
    */
   step(message: Message, now = this.#state.now): "stepped" | "unknown-peer" {
     this.#state.now = Math.max(this.#state.now, now);
-    if (isAnswer(message) && !this.#state.tracker.progress.has(message.from)) return "unknown-peer";
+    if (isResponse(message) && !this.#state.tracker.progress.has(message.from)) return "unknown-peer";
     step(this.#state, message);
     return "stepped";
   }
 
   /** Starts an election immediately, if this member is eligible and not bound by a leader's lease. */
   campaign(): void {
-    if (promised(this.#state) && !this.#state.tracker.singleton) return;
+    if (isBoundByLease(this.#state) && !this.#state.tracker.singleton) return;
     campaign(this.#state, this.#state.options.preVote ? "pre-election" : "election");
   }
 
@@ -106,10 +114,10 @@ export class RaftCore {
     const state = this.#state;
     if (state.role !== "leader") return false;
     if (lease === undefined) {
-      askRead(state, id);
+      requestReadIndex(state, id);
     } else {
       state.now = Math.max(state.now, lease.now);
-      askLeaseRead(state, id);
+      requestLeaseRead(state, id);
     }
     return true;
   }
@@ -129,7 +137,7 @@ export class RaftCore {
 
   /** Makes a leader step down. It sends TimeoutNow to the most up-to-date voter that has responded recently, if any. */
   stepDown(): void {
-    if (this.#state.role === "leader") abdicate(this.#state);
+    if (this.#state.role === "leader") stepDownAndTransfer(this.#state);
   }
 
   /** Sets whether this member may be elected. A leader that may not be elected steps down. */
@@ -146,8 +154,11 @@ export class RaftCore {
     const state = this.#state;
     if (state.role === "leader" || state.options.leaseTicks > 0) return;
     state.leader = nobody;
-    state.patience ??= state.options.electionTicks;
-    state.electionElapsed = Math.max(state.electionElapsed, Math.ceil(waitTicks(state, state.patience)) - 1 - ticks);
+    state.randomizedTimeout ??= state.options.electionTicks;
+    state.electionElapsed = Math.max(
+      state.electionElapsed,
+      Math.ceil(getCampaignTimeout(state, state.randomizedTimeout)) - 1 - ticks,
+    );
   }
 
   /** Makes a follower forget its leader without changing its term, so that it can grant votes. */
@@ -199,31 +210,35 @@ export class RaftCore {
     const state = this.#state;
     this.#sequence += 1;
     const sequence = this.#sequence;
-    const soft = this.#softChanged() ? softState(state) : undefined;
-    const hard = this.#hardChanged() ? hardState(state) : undefined;
+    const soft = this.#softChanged() ? getSoftState(state) : undefined;
+    const hard = this.#hardChanged() ? getHardState(state) : undefined;
     const committed = state.log.takeApplicable(state.options.applyUnsaved, state.options.maxApplyBytes);
     const { entries, snapshot } = state.log.takeUnsaved(sequence);
-    const promised = hard !== undefined && (hard.term !== this.#hard.term || hard.vote !== this.#hard.vote);
+    const termOrVoteChanged = hard !== undefined && (hard.term !== this.#hard.term || hard.vote !== this.#hard.vote);
     const messages = state.messages;
     const promises = state.messagesAfterSave;
     const messagesAfterSave = promises.filter((message) => message.to !== state.id);
-    const own = promises.filter((message) => message.to === state.id);
-    if (own.length > 0) this.#promises.push({ sequence, messages: own });
+    const selfMessages = promises.filter((message) => message.to === state.id);
+    if (selfMessages.length > 0) this.#selfMessages.push({ sequence, messages: selfMessages });
     const reads = state.readPoints;
     this.#soft = soft ?? this.#soft;
     this.#hard = hard ?? this.#hard;
     state.messages = [];
     state.messagesAfterSave = [];
     state.readPoints = [];
-    const mustSync = entries.length > 0 || promised;
+    const mustSync = entries.length > 0 || termOrVoteChanged;
     const save = { sequence, hard, entries, snapshot, mustSync, messagesAfterSave, promises };
     return { ...save, soft, messages, committed, reads };
   }
 
   /** Reports that all Readys up to `sequence` are durable, and that any snapshot in them has been restored. */
   saved(sequence: number): void {
-    for (let first = this.#promises[0]; first !== undefined && first.sequence <= sequence; first = this.#promises[0]) {
-      this.#promises.shift();
+    for (
+      let first = this.#selfMessages[0];
+      first !== undefined && first.sequence <= sequence;
+      first = this.#selfMessages[0]
+    ) {
+      this.#selfMessages.shift();
       for (const message of first.messages) step(this.#state, message);
     }
     const restored = this.#state.log.saved(sequence);
@@ -233,8 +248,8 @@ export class RaftCore {
   /** Reports that these entries, from the `committed` of a Ready, have been applied to the state machine. */
   applied(entries: readonly Entry[]): void {
     const last = entries.at(-1);
-    this.#state.log.roomAfter(entries);
-    if (last !== undefined) appliedTo(this.#state, last.index, payloadsBytes(entries));
+    this.#state.log.releaseApplyBudget(entries);
+    if (last !== undefined) appliedTo(this.#state, last.index, totalPayloadBytes(entries));
   }
 
   /**
@@ -248,27 +263,27 @@ export class RaftCore {
 
   /** The factor by which this member currently extends its timeouts for heartbeats and responses. */
   get slowness(): number {
-    return this.#state.slowness.factor(this.#state.now);
+    return this.#state.adaptiveTimeout.factor(this.#state.now);
   }
 
   /** Overrides the current randomized election timeout, for scenario tests. */
   setPatience(ticks: number): void {
-    this.#state.patience = ticks;
+    this.#state.randomizedTimeout = ticks;
   }
 
   /** The current leader and role. Like the getters below, this may be newer than the last Ready. */
   get soft(): SoftState {
-    return softState(this.#state);
+    return getSoftState(this.#state);
   }
 
   /** Term, vote and commit index. */
   get hard(): HardState {
-    return hardState(this.#state);
+    return getHardState(this.#state);
   }
 
   /** The configuration in effect. */
   get config(): ConfigState {
-    return configState(this.#state.tracker.config);
+    return toConfigState(this.#state.tracker.config);
   }
 
   /** The last index that the caller has reported as applied. */
@@ -316,7 +331,7 @@ export class RaftCore {
   }
 }
 
-function isAnswer(message: Message): boolean {
+function isResponse(message: Message): boolean {
   switch (message.kind) {
     case "append-reply":
     case "heartbeat-reply":

@@ -1,4 +1,4 @@
-interface WaitingRead {
+interface PendingRead {
   readonly id: number;
   readonly sequence: number;
   readonly index: number;
@@ -8,15 +8,15 @@ interface WaitingRead {
  * Pending ReadIndex requests. The commit index at the time of a request is safe to read once a quorum has responded to
  * a later heartbeat, which confirms that this member was still the leader.
  */
-export class Reads {
+export class ReadIndexTracker {
   #sequence = 0;
-  #marked = 0;
-  #waiting: WaitingRead[] = [];
+  #lastMark = 0;
+  #waiting: PendingRead[] = [];
   readonly #acknowledged = new Map<number, number>();
 
   /** The sequence number of the newest pending read or mark, or 0. Every heartbeat carries this number. */
   get newest(): number {
-    return Math.max(this.#waiting.at(-1)?.sequence ?? 0, this.#marked);
+    return Math.max(this.#waiting.at(-1)?.sequence ?? 0, this.#lastMark);
   }
 
   get waiting(): boolean {
@@ -29,8 +29,8 @@ export class Reads {
    */
   mark(): number {
     this.#sequence += 1;
-    this.#marked = this.#sequence;
-    return this.#marked;
+    this.#lastMark = this.#sequence;
+    return this.#lastMark;
   }
 
   add(id: number, index: number): void {

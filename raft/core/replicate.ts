@@ -1,15 +1,15 @@
 import { assert } from "./assert.ts";
-import { payloadsBytes } from "./entry.ts";
+import { totalPayloadBytes } from "./entry.ts";
 import type { Progress } from "./progress.ts";
 import { type RaftState, send } from "./state.ts";
 import type { Entry, Proposal } from "./types.ts";
 
 /** Appends a leader's entries to its own log. `broadcastAppend` sends them to the other members. */
-export function appendOwn(state: RaftState, proposals: readonly Proposal[]): void {
+export function appendAsLeader(state: RaftState, proposals: readonly Proposal[]): void {
   const first = state.log.lastIndex + 1;
   const entries = proposals.map((proposal, at): Entry => ({ ...proposal, index: first + at, term: state.term }));
   state.log.append(entries);
-  state.uncommittedBytes += payloadsBytes(proposals);
+  state.uncommittedBytes += totalPayloadBytes(proposals);
   // Like a follower, the leader acknowledges its entries only after they are saved.
   send(state, {
     kind: "append-reply",
@@ -25,14 +25,14 @@ export function appendOwn(state: RaftState, proposals: readonly Proposal[]): voi
 
 /** Sends every other member the entries that it lacks, or an empty append that carries the commit index. */
 export function broadcastAppend(state: RaftState): void {
-  forOthers(state, (id, progress) => {
+  forEachPeer(state, (id, progress) => {
     sendAppend(state, { to: id, progress, evenIfEmpty: true });
   });
 }
 
 /** Sends appends only to members that lack entries. */
-export function probeNewcomers(state: RaftState): void {
-  forOthers(state, (id, progress) => {
+export function probeNewMembers(state: RaftState): void {
+  forEachPeer(state, (id, progress) => {
     sendAppend(state, { to: id, progress, evenIfEmpty: false });
   });
 }
@@ -54,15 +54,15 @@ export function sendAppend(
   if (entries.length === 0 && !target.evenIfEmpty) return false;
   const commit = state.log.committed;
   send(state, { kind: "append", from: state.id, to, term: state.term, previousIndex, previousTerm, entries, commit });
-  progress.sentEntries(entries.length, payloadsBytes(entries));
+  progress.sentEntries(entries.length, totalPayloadBytes(entries));
   progress.sentCommit(commit);
   return true;
 }
 
 export function broadcastHeartbeat(state: RaftState): void {
   const { leaseTicks } = state.options;
-  if (leaseTicks > 0) state.lease.sent(state.reads.mark(), state.now, state.now - leaseTicks);
-  forOthers(state, (id, progress) => {
+  if (leaseTicks > 0) state.lease.recordHeartbeat(state.reads.mark(), state.now, state.now - leaseTicks);
+  forEachPeer(state, (id, progress) => {
     // Cap the commit index at the match index, because the follower may have entries from another leader beyond it.
     const commit = Math.min(progress.match, state.log.committed);
     send(state, { kind: "heartbeat", from: state.id, to: id, term: state.term, commit, read: state.reads.newest });
@@ -85,7 +85,7 @@ function sendSnapshot(state: RaftState, to: number, progress: Progress): boolean
   return true;
 }
 
-function forOthers(state: RaftState, visit: (id: number, progress: Progress) => void): void {
+function forEachPeer(state: RaftState, visit: (id: number, progress: Progress) => void): void {
   for (const [id, progress] of state.tracker.progress) {
     if (id !== state.id) visit(id, progress);
   }

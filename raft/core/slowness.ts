@@ -1,9 +1,9 @@
-import { Delays } from "./delays.ts";
+import { DelayTracker } from "./delays.ts";
 
 /** Timeouts allow for this multiple of the recently observed delay. */
 const margin = 5;
 
-export interface SlownessOptions {
+export interface AdaptiveTimeoutOptions {
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
   /** The maximum factor. A value of 1 disables adaptive timeouts. */
@@ -14,31 +14,31 @@ export interface SlownessOptions {
  * Extends timeouts based on observed delays. On CPU-starved hosts, heartbeats and responses arrive late. Treating that
  * as a failure would cause one election after another.
  */
-export class Slowness {
-  readonly #options: SlownessOptions;
-  readonly #delays = new Delays();
+export class AdaptiveTimeout {
+  readonly #options: AdaptiveTimeoutOptions;
+  readonly #delays = new DelayTracker();
   #source = 0;
   #term = 0;
-  #heardAt = 0;
+  #lastContactAt = 0;
 
-  constructor(options: SlownessOptions) {
+  constructor(options: AdaptiveTimeoutOptions) {
     this.#options = options;
   }
 
   /** Records contact with the leader (on a follower) or with a quorum (on the leader). Times are in ticks. */
-  heard(source: number, term: number, at: number): void {
-    const delay = at - this.#heardAt - this.#options.heartbeatTicks;
+  recordContact(source: number, term: number, at: number): void {
+    const delay = at - this.#lastContactAt - this.#options.heartbeatTicks;
     const isFirst = source !== this.#source || term !== this.#term;
     this.#source = source;
     this.#term = term;
-    this.#heardAt = at;
+    this.#lastContactAt = at;
     if (!isFirst && delay > 0) this.#delays.add(delay, at);
   }
 
   /** Returns the factor, at least 1, by which to extend the timeout for a heartbeat or response. */
   factor(now: number): number {
     const { electionTicks, heartbeatTicks, factorMax } = this.#options;
-    const waitTicks = heartbeatTicks + margin * this.#delays.lately(now);
+    const waitTicks = heartbeatTicks + margin * this.#delays.getRecentDelay(now);
     return Math.min(Math.max(waitTicks / electionTicks, 1), factorMax);
   }
 }

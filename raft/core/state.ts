@@ -1,9 +1,9 @@
-import { configFrom } from "./config.ts";
+import { fromConfigState } from "./config.ts";
 import { Lease } from "./lease.ts";
 import { Log } from "./log.ts";
-import { Reads } from "./reads.ts";
-import { Slowness } from "./slowness.ts";
-import { Tracker } from "./tracker.ts";
+import { ReadIndexTracker } from "./reads.ts";
+import { AdaptiveTimeout } from "./slowness.ts";
+import { ProgressTracker } from "./tracker.ts";
 import {
   type CoreOptions,
   type HardState,
@@ -20,7 +20,7 @@ export interface RaftState {
   readonly options: CoreOptions;
   readonly id: number;
   readonly log: Log;
-  readonly tracker: Tracker;
+  readonly tracker: ProgressTracker;
   term: number;
   vote: number;
   leader: number;
@@ -34,26 +34,26 @@ export interface RaftState {
   /** Ticks since the last leader contact, or since startup, because lease promises are not persisted. */
   promiseElapsed: number;
   /** The randomized election timeout in ticks. Undefined until the next tick supplies a fresh value. */
-  patience: number | undefined;
+  randomizedTimeout: number | undefined;
   /** Extends the timeouts for heartbeats and responses. Preserved across term and role changes. */
-  readonly slowness: Slowness;
+  readonly adaptiveTimeout: AdaptiveTimeout;
   transferee: number;
   /** Set on a leader that is no longer a voter. It remains leader only until a successor has caught up. */
-  retiring: boolean;
+  isLeaving: boolean;
   /**
    * A successor that acknowledges this heartbeat round has the latest commit index. 0 until a successor has all
    * entries.
    */
-  retirementMark: number;
+  leaveMark: number;
   /** Set if this member received TimeoutNow but must first apply a committed configuration change. */
-  calledUpon: boolean;
+  timeoutNowPending: boolean;
   /** No further configuration change is accepted until this index is applied. */
   pendingChangeIndex: number;
   uncommittedBytes: number;
-  reads: Reads;
+  reads: ReadIndexTracker;
   lease: Lease;
   /** Reads requested before this leader committed an entry in its term, while its commit index may still be stale. */
-  earlyReads: number[];
+  deferredReads: number[];
   messages: Message[];
   messagesAfterSave: Message[];
   readPoints: ReadPoint[];
@@ -67,7 +67,7 @@ export function newState(options: CoreOptions, saved: SavedState): RaftState {
     options,
     id: options.id,
     log,
-    tracker: new Tracker({ config: configFrom(saved.config), lastIndex: log.lastIndex, limits }),
+    tracker: new ProgressTracker({ config: fromConfigState(saved.config), lastIndex: log.lastIndex, limits }),
     term: saved.hard.term,
     vote: saved.hard.vote,
     leader: nobody,
@@ -77,17 +77,17 @@ export function newState(options: CoreOptions, saved: SavedState): RaftState {
     electionElapsed: 0,
     heartbeatElapsed: 0,
     promiseElapsed: 0,
-    patience: undefined,
-    slowness: new Slowness({ electionTicks, heartbeatTicks, factorMax }),
+    randomizedTimeout: undefined,
+    adaptiveTimeout: new AdaptiveTimeout({ electionTicks, heartbeatTicks, factorMax }),
     transferee: nobody,
-    retiring: false,
-    retirementMark: 0,
-    calledUpon: false,
+    isLeaving: false,
+    leaveMark: 0,
+    timeoutNowPending: false,
     pendingChangeIndex: 0,
     uncommittedBytes: 0,
-    reads: new Reads(),
+    reads: new ReadIndexTracker(),
     lease: new Lease(),
-    earlyReads: [],
+    deferredReads: [],
     messages: [],
     messagesAfterSave: [],
     readPoints: [],
@@ -130,24 +130,24 @@ export function reset(state: RaftState, term: number): void {
   state.leader = nobody;
   state.electionElapsed = 0;
   state.heartbeatElapsed = 0;
-  state.patience = undefined;
+  state.randomizedTimeout = undefined;
   state.transferee = nobody;
-  state.retiring = false;
-  state.retirementMark = 0;
-  state.calledUpon = false;
+  state.isLeaving = false;
+  state.leaveMark = 0;
+  state.timeoutNowPending = false;
   state.tracker.reset(state.id, state.log.lastIndex);
   state.pendingChangeIndex = 0;
   state.uncommittedBytes = 0;
-  state.reads = new Reads();
+  state.reads = new ReadIndexTracker();
   state.lease = new Lease();
-  state.earlyReads = [];
+  state.deferredReads = [];
 }
 
-export function hardState(state: RaftState): HardState {
+export function getHardState(state: RaftState): HardState {
   return { term: state.term, vote: state.vote, commit: state.log.committed };
 }
 
-export function softState(state: RaftState): SoftState {
+export function getSoftState(state: RaftState): SoftState {
   return { leader: state.leader, role: state.role };
 }
 
@@ -155,32 +155,32 @@ export function softState(state: RaftState): SoftState {
  * Sends TimeoutNow to a member. This revokes the lease, because members vote for a transfer target despite their
  * promises.
  */
-export function callUpon(state: RaftState, to: number): void {
-  state.lease.handOver();
+export function sendTimeoutNow(state: RaftState, to: number): void {
+  state.lease.revoke();
   send(state, { kind: "timeout-now", from: state.id, to, term: state.term });
 }
 
 /**
  * Returns true if this member must deny votes because of a lease that it granted, or may have granted before a restart.
  */
-export function promised(state: RaftState): boolean {
+export function isBoundByLease(state: RaftState): boolean {
   const { leaseTicks, electionTicks } = state.options;
   return leaseTicks > 0 && state.promiseElapsed < electionTicks;
 }
 
 /** Returns the effective election timeout in ticks, for both followers and leaders. */
-export function toleratedTicks(state: RaftState): number {
-  return state.options.electionTicks * state.slowness.factor(state.now);
+export function getElectionTimeout(state: RaftState): number {
+  return state.options.electionTicks * state.adaptiveTimeout.factor(state.now);
 }
 
 /** Returns the number of ticks to wait before campaigning, based on the randomized election timeout. */
-export function waitTicks(state: RaftState, patience: number): number {
+export function getCampaignTimeout(state: RaftState, randomizedTimeout: number): number {
   // A candidate has no leader to wait for, so its timeout is not extended.
-  return state.role === "follower" ? patience * state.slowness.factor(state.now) : patience;
+  return state.role === "follower" ? randomizedTimeout * state.adaptiveTimeout.factor(state.now) : randomizedTimeout;
 }
 
 /** Returns true if this member can become leader: it is an electable voter and is not restoring a snapshot. */
-export function promotable(state: RaftState): boolean {
+export function isPromotable(state: RaftState): boolean {
   if (!state.electable) return false;
   const progress = state.tracker.progress.get(state.id);
   return progress !== undefined && !progress.learner && !state.log.restoring;

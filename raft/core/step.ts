@@ -1,20 +1,20 @@
 import { unreachable } from "./assert.ts";
-import { handleVoteReply, handleVoteRequest, learnCommit, refuse, takeOver } from "./election.ts";
-import { answerStaleLeader, handleAppend, handleHeartbeat, handleSnapshot } from "./follow.ts";
+import { adoptCommitIndex, handleTimeoutNow, handleVoteReply, handleVoteRequest, rejectVote } from "./election.ts";
+import { handleAppend, handleHeartbeat, handleSnapshot, notifyStaleLeader } from "./follow.ts";
 import { handleAppendReply, handleHeartbeatReply } from "./lead.ts";
-import { becomeFollower, promised, promotable, type RaftState, toleratedTicks } from "./state.ts";
+import { becomeFollower, getElectionTimeout, isBoundByLease, isPromotable, type RaftState } from "./state.ts";
 import { type Append, type Heartbeat, type InstallSnapshot, type Message, nobody } from "./types.ts";
 
 /** Processes a message from another member, or this member's own vote or acknowledgement once it is durable. */
 export function step(state: RaftState, message: Message): void {
-  const asksVote = message.kind === "vote" || message.kind === "pre-vote";
+  const isVoteRequest = message.kind === "vote" || message.kind === "pre-vote";
   // Ignore the request regardless of term, because the leader may still be serving reads under this member's lease
   // promise.
-  if (asksVote && !message.forced && promised(state)) return;
-  if (message.kind === "vote-reply" || message.kind === "pre-vote-reply") learnCommit(state, message);
+  if (isVoteRequest && !message.forced && isBoundByLease(state)) return;
+  if (message.kind === "vote-reply" || message.kind === "pre-vote-reply") adoptCommitIndex(state, message);
   if (message.term > state.term && !enterTerm(state, message)) return;
   if (message.term < state.term) {
-    answerThePast(state, message);
+    handleStaleMessage(state, message);
     return;
   }
   switch (message.kind) {
@@ -29,7 +29,7 @@ export function step(state: RaftState, message: Message): void {
     case "append":
     case "heartbeat":
     case "snapshot":
-      obey(state, message);
+      handleLeaderMessage(state, message);
       break;
     case "append-reply":
       if (state.role === "leader") handleAppendReply(state, message);
@@ -38,7 +38,7 @@ export function step(state: RaftState, message: Message): void {
       if (state.role === "leader") handleHeartbeatReply(state, message);
       break;
     case "timeout-now":
-      if (state.role === "follower") takeOver(state);
+      if (state.role === "follower") handleTimeoutNow(state);
       break;
     default:
       unreachable(message);
@@ -53,7 +53,7 @@ function enterTerm(state: RaftState, message: Message): boolean {
     case "vote":
     case "pre-vote":
       // Ignore vote requests while the leader is active, so that a member returning from a partition cannot depose it.
-      if (!message.forced && hasLease(state)) return false;
+      if (!message.forced && hasActiveLeader(state)) return false;
       if (message.kind === "vote") becomeFollower(state, { term: message.term, leader: nobody });
       else handleVoteRequest(state, message);
       return message.kind === "vote";
@@ -72,33 +72,33 @@ function enterTerm(state: RaftState, message: Message): boolean {
   }
 }
 
-function hasLease(state: RaftState): boolean {
-  return state.options.checkQuorum && state.leader !== nobody && state.electionElapsed < toleratedTicks(state);
+function hasActiveLeader(state: RaftState): boolean {
+  return state.options.checkQuorum && state.leader !== nobody && state.electionElapsed < getElectionTimeout(state);
 }
 
-function answerThePast(state: RaftState, message: Message): void {
+function handleStaleMessage(state: RaftState, message: Message): void {
   const { checkQuorum, preVote } = state.options;
   // Without these options, an electable member announces its higher term by campaigning.
-  const keepsQuiet = checkQuorum || preVote || !promotable(state);
-  if (keepsQuiet && (message.kind === "append" || message.kind === "heartbeat")) {
+  const mustNotifyLeader = checkQuorum || preVote || !isPromotable(state);
+  if (mustNotifyLeader && (message.kind === "append" || message.kind === "heartbeat")) {
     // The stale leader may be the only member that this member can reach. It must learn the higher term, or this member
     // could never follow it again.
-    answerStaleLeader(state, message.from);
+    notifyStaleLeader(state, message.from);
   } else if (message.kind === "pre-vote") {
     // Send the newer term to a stale candidate, or the cluster could wait for that candidate forever.
-    refuse(state, message);
+    rejectVote(state, message);
   }
 }
 
 /** Handles a message that only the leader of this term sends. */
-function obey(state: RaftState, message: Append | Heartbeat | InstallSnapshot): void {
+function handleLeaderMessage(state: RaftState, message: Append | Heartbeat | InstallSnapshot): void {
   // A term has at most one leader, so a leader ignores a message that claims to come from another leader.
   if (state.role === "leader") return;
   if (state.role !== "follower") becomeFollower(state, { term: message.term, leader: message.from });
   state.electionElapsed = 0;
   state.promiseElapsed = 0;
   state.leader = message.from;
-  state.slowness.heard(message.from, state.term, state.now);
+  state.adaptiveTimeout.recordContact(message.from, state.term, state.now);
   if (message.kind === "append") handleAppend(state, message);
   else if (message.kind === "heartbeat") handleHeartbeat(state, message);
   else handleSnapshot(state, message);

@@ -1,9 +1,9 @@
-import { type Config, isJoint, participants } from "./config.ts";
+import { type Config, isJoint, listParticipants } from "./config.ts";
 import { type FlowLimits, Progress } from "./progress.ts";
 import { jointVote, majorityIndex, majorityVote, type VoteResult } from "./quorum.ts";
 
 /** Tracks the configuration, each member's replication progress, and the votes in the current election. */
-export class Tracker {
+export class ProgressTracker {
   config: Config;
   progress: ReadonlyMap<number, Progress> = new Map();
   votes = new Map<number, boolean>();
@@ -20,8 +20,8 @@ export class Tracker {
    */
   switchTo(config: Config, lastIndex: number): void {
     const progress = new Map<number, Progress>();
-    for (const id of participants(config)) {
-      const member = this.progress.get(id) ?? this.#newcomer(lastIndex);
+    for (const id of listParticipants(config)) {
+      const member = this.progress.get(id) ?? this.#createProgress(lastIndex);
       member.learner = config.learners.has(id);
       progress.set(id, member);
     }
@@ -78,7 +78,7 @@ export class Tracker {
     return jointVote(majorityVote(this.config.incoming, votes), majorityVote(this.config.outgoing, votes));
   }
 
-  #newcomer(lastIndex: number): Progress {
+  #createProgress(lastIndex: number): Progress {
     const progress = new Progress({ next: Math.max(lastIndex, 1), learner: false, limits: this.#limits });
     // Treat a new member as active, or the leader might step down before the member has had a chance to respond.
     progress.recentActive = true;

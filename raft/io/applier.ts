@@ -2,13 +2,13 @@ import type { RaftCore } from "../core/raft-core.ts";
 import type { ConfigChange, Entry } from "../core/types.ts";
 import { OutcomeUnknownError } from "./errors.ts";
 import type { Members } from "./members.ts";
-import type { Proposals } from "./proposals.ts";
+import type { ProposalQueue } from "./proposals.ts";
 import type { AppliedEntry, StateMachine } from "./types.ts";
 
 export interface ApplierOptions {
   readonly core: RaftCore;
   readonly members: Members;
-  readonly proposals: Proposals;
+  readonly proposals: ProposalQueue;
   readonly stateMachine: StateMachine;
   /** Called when a configuration change took effect. `left` lists members that are no longer voters or learners. */
   readonly onChange: (change: ConfigChange, left: readonly number[]) => void;
@@ -33,7 +33,7 @@ export class Applier {
     for (const entry of committed) {
       if (entry.kind === "change") {
         // Preserve log order: apply the preceding entries before the configuration change.
-        this.#hand(batch);
+        this.#applyBatch(batch);
         batch = [];
         this.#applyChange(entry.change);
       } else if (entry.data.byteLength > 0) {
@@ -41,14 +41,14 @@ export class Applier {
         batch.push({ index: entry.index, term: entry.term, data: entry.data });
       }
     }
-    this.#hand(batch);
+    this.#applyBatch(batch);
     core.applied(committed);
     this.bytesSinceSnapshot += bytes;
-    proposals.applied(committed, (why) => new OutcomeUnknownError(why));
+    proposals.markApplied(committed, (reason) => new OutcomeUnknownError(reason));
     return bytes;
   }
 
-  #hand(batch: readonly AppliedEntry[]): void {
+  #applyBatch(batch: readonly AppliedEntry[]): void {
     if (batch.length > 0) this.#options.stateMachine.apply(batch);
   }
 

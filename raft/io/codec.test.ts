@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { raft } from "../proto/gen/raft.js";
-import { decodeChange, encodeChange, fromWire, type Sendable, toWire } from "./codec.ts";
+import { decodeChange, encodeChange, fromWire, type OutgoingMessage, toWire } from "./codec.ts";
 import { raftService } from "./wire.ts";
 
 const at = { from: 3, to: 4, term: 2 ** 40 };
@@ -12,7 +12,7 @@ const change = {
   ],
 } as const;
 
-const messages: readonly Sendable[] = [
+const messages: readonly OutgoingMessage[] = [
   {
     kind: "append",
     ...at,

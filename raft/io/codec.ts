@@ -24,17 +24,17 @@ export interface Route {
 }
 
 /** The messages that are sent on the Deliver stream. Snapshots have their own call, Install. */
-export type Sendable = Exclude<Message, { readonly kind: "snapshot" }> & {
+export type OutgoingMessage = Exclude<Message, { readonly kind: "snapshot" }> & {
   /** The sender's data directory. Set only while its disk is full. */
   readonly fullDirectory?: string;
 };
 
-export function toWire(message: Sendable): raft.Message.$Properties {
+export function toWire(message: OutgoingMessage): raft.Message.$Properties {
   const { fullDirectory } = message;
   return fullDirectory === undefined ? bodyToWire(message) : { ...bodyToWire(message), fullDirectory };
 }
 
-function bodyToWire(message: Sendable): raft.Message.$Properties {
+function bodyToWire(message: OutgoingMessage): raft.Message.$Properties {
   const { term } = message;
   switch (message.kind) {
     case "append": {
@@ -68,29 +68,29 @@ function bodyToWire(message: Sendable): raft.Message.$Properties {
 
 /** Decodes a message. Returns undefined if this version does not support its kind. */
 export function fromWire(wire: raft.Message.$Shape, route: Route): Message | undefined {
-  const at = { ...route, term: numberOf(wire.term) };
+  const at = { ...route, term: toNumber(wire.term) };
   if (wire.append) {
-    const previousIndex = numberOf(wire.append.previousIndex);
+    const previousIndex = toNumber(wire.append.previousIndex);
     return {
       kind: "append",
       ...at,
       previousIndex,
-      previousTerm: numberOf(wire.append.previousTerm),
-      commit: numberOf(wire.append.commit),
+      previousTerm: toNumber(wire.append.previousTerm),
+      commit: toNumber(wire.append.commit),
       entries: (wire.append.entries ?? []).map((entry, offset) => entryFromWire(entry, previousIndex + 1 + offset)),
     };
   }
   if (wire.appendReply) {
     const { index, reject, hintIndex, hintTerm } = wire.appendReply;
-    const hint = { hintIndex: numberOf(hintIndex), hintTerm: numberOf(hintTerm) };
-    return { kind: "append-reply", ...at, index: numberOf(index), reject: reject ?? false, ...hint };
+    const hint = { hintIndex: toNumber(hintIndex), hintTerm: toNumber(hintTerm) };
+    return { kind: "append-reply", ...at, index: toNumber(index), reject: reject ?? false, ...hint };
   }
   if (wire.heartbeat) {
-    return { kind: "heartbeat", ...at, commit: numberOf(wire.heartbeat.commit), read: numberOf(wire.heartbeat.read) };
+    return { kind: "heartbeat", ...at, commit: toNumber(wire.heartbeat.commit), read: toNumber(wire.heartbeat.read) };
   }
   if (wire.heartbeatReply) {
     const { read, promise } = wire.heartbeatReply;
-    return { kind: "heartbeat-reply", ...at, read: numberOf(read), promise: promise ?? false };
+    return { kind: "heartbeat-reply", ...at, read: toNumber(read), promise: promise ?? false };
   }
   if (wire.vote) return { kind: "vote", ...at, ...voteFromWire(wire.vote) };
   if (wire.preVote) return { kind: "pre-vote", ...at, ...voteFromWire(wire.preVote) };
@@ -124,8 +124,8 @@ export function headerFromWire(wire: raft.SnapshotHeader.$Shape): SnapshotHeader
     learnersNext: wire.config?.learnersNext ?? [],
     autoLeave: wire.config?.autoLeave ?? false,
   };
-  const addresses = new Map((wire.addresses ?? []).map(({ id, address }) => [numberOf(id), address ?? ""] as const));
-  return { index: numberOf(wire.index), term: numberOf(wire.term), config, addresses };
+  const addresses = new Map((wire.addresses ?? []).map(({ id, address }) => [toNumber(id), address ?? ""] as const));
+  return { index: toNumber(wire.index), term: toNumber(wire.term), config, addresses };
 }
 
 export function encodeHeader(header: SnapshotHeader): Uint8Array {
@@ -133,7 +133,7 @@ export function encodeHeader(header: SnapshotHeader): Uint8Array {
 }
 
 export function decodeHeader(bytes: Uint8Array): SnapshotHeader {
-  return headerFromWire(raft.SnapshotHeader.decode(new NumberReader(bufferOf(bytes))));
+  return headerFromWire(raft.SnapshotHeader.decode(new NumberReader(toBuffer(bytes))));
 }
 
 export function encodeChange(change: ConfigChange): Uint8Array {
@@ -141,11 +141,11 @@ export function encodeChange(change: ConfigChange): Uint8Array {
 }
 
 export function decodeChange(bytes: Uint8Array): ConfigChange {
-  return changeFromWire(raft.ConfigChange.decode(new NumberReader(bufferOf(bytes))));
+  return changeFromWire(raft.ConfigChange.decode(new NumberReader(toBuffer(bytes))));
 }
 
 /** The returned Buffer shares its memory with `bytes`. */
-export function bufferOf(bytes: Uint8Array): Buffer {
+export function toBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
@@ -153,7 +153,7 @@ export function bufferOf(bytes: Uint8Array): Buffer {
  * If the `long` package is installed, protobufjs decodes absent 64-bit fields as a Long zero, despite the declared
  * types.
  */
-export function numberOf(value: number | null | undefined): number {
+export function toNumber(value: number | null | undefined): number {
   return typeof value === "number" ? value : Number(value ?? 0);
 }
 
@@ -166,7 +166,7 @@ function entryToWire(entry: Entry): raft.Entry.$Properties {
 }
 
 function entryFromWire(wire: raft.Entry.$Shape, index: number): Entry {
-  const term = numberOf(wire.term);
+  const term = toNumber(wire.term);
   if (wire.change) return { kind: "change", index, term, change: changeFromWire(wire.change) };
   return { kind: "normal", index, term, data: wire.data ?? new Uint8Array(0) };
 }
@@ -180,24 +180,24 @@ function changeToWire(change: ConfigChange): raft.ConfigChange.$Properties {
 
 function changeFromWire(wire: raft.ConfigChange.$Shape): ConfigChange {
   return {
-    transition: named(transitions, wire.transition ?? 0),
+    transition: decodeEnum(transitions, wire.transition ?? 0),
     changes: (wire.changes ?? []).map(({ kind, id, address }) => ({
-      kind: named(changeKinds, kind ?? 0),
-      id: numberOf(id),
+      kind: decodeEnum(changeKinds, kind ?? 0),
+      id: toNumber(id),
       address: address ?? "",
     })),
   };
 }
 
 /** An unknown enum value comes from a newer version. Misinterpreting it would split the cluster, so this throws. */
-function named<Name>(names: readonly Name[], number: number): Name {
+function decodeEnum<Name>(names: readonly Name[], number: number): Name {
   const name = names[number];
   if (name === undefined) throw new Error(`enum value ${number} is not supported by this version of raft-ts`);
   return name;
 }
 
 function voteFromWire(wire: raft.VoteRequest.$Shape): { lastIndex: number; lastTerm: number; forced: boolean } {
-  return { lastIndex: numberOf(wire.lastIndex), lastTerm: numberOf(wire.lastTerm), forced: wire.forced ?? false };
+  return { lastIndex: toNumber(wire.lastIndex), lastTerm: toNumber(wire.lastTerm), forced: wire.forced ?? false };
 }
 
 function voteReplyToWire({ reject, commit, commitTerm }: VoteReply): raft.VoteReply.$Properties {
@@ -205,5 +205,5 @@ function voteReplyToWire({ reject, commit, commitTerm }: VoteReply): raft.VoteRe
 }
 
 function voteReplyFromWire(wire: raft.VoteReply.$Shape): Pick<VoteReply, "reject" | "commit" | "commitTerm"> {
-  return { reject: wire.reject ?? false, commit: numberOf(wire.commit), commitTerm: numberOf(wire.commitTerm) };
+  return { reject: wire.reject ?? false, commit: toNumber(wire.commit), commitTerm: toNumber(wire.commitTerm) };
 }

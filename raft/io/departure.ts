@@ -3,33 +3,33 @@ import { Listeners } from "./listeners.ts";
 /**
  * Notifies listeners once when this member is removed. A leader that removes itself is notified after it steps down.
  */
-export class Departure {
+export class RemovalNotifier {
   readonly #self: number;
   readonly #listeners = new Listeners<void>();
-  #left = false;
-  #noticed = false;
+  #isRemoved = false;
+  #isNotified = false;
 
   constructor(self: number) {
     this.#self = self;
   }
 
   /** Called when a configuration change took effect, with the ids of the members that joined and left. */
-  changed(joined: readonly number[], left: readonly number[]): void {
-    this.#left = left.includes(this.#self) || (this.#left && !joined.includes(this.#self));
+  onConfigChange(joined: readonly number[], left: readonly number[]): void {
+    this.#isRemoved = left.includes(this.#self) || (this.#isRemoved && !joined.includes(this.#self));
   }
 
-  get noticed(): boolean {
-    return this.#noticed;
+  get isNotified(): boolean {
+    return this.#isNotified;
   }
 
-  get due(): boolean {
-    return this.#left && !this.#noticed;
+  get isDue(): boolean {
+    return this.#isRemoved && !this.#isNotified;
   }
 
   /** Notifies the listeners. Returns false if they were already notified. */
-  notice(): boolean {
-    if (this.#noticed) return false;
-    this.#noticed = true;
+  notify(): boolean {
+    if (this.#isNotified) return false;
+    this.#isNotified = true;
     this.#listeners.emit();
     return true;
   }
@@ -38,7 +38,7 @@ export class Departure {
    * Late listeners are called too, because a restarted member may learn of its removal before any listener is added.
    */
   listen(listener: () => void): () => void {
-    if (this.#noticed) queueMicrotask(listener);
+    if (this.#isNotified) queueMicrotask(listener);
     return this.#listeners.add(listener);
   }
 }

@@ -18,7 +18,7 @@ export function dial(peer: Peer): grpc.Client {
 }
 
 /** Returns the call metadata: the caller's ID, the target member's ID and the caller's address. */
-export function introduction(peer: Peer): grpc.Metadata {
+export function createCallMetadata(peer: Peer): grpc.Metadata {
   const metadata = new grpc.Metadata();
   metadata.set(metadataKey.from, String(peer.self.id));
   metadata.set(metadataKey.to, String(peer.id));

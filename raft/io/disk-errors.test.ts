@@ -9,7 +9,7 @@ import { DiskLog } from "./disk-log.ts";
 import { DiskError } from "./errors.ts";
 import { type FileLayer, realFiles } from "./files.ts";
 import { KeyRing } from "./keys.ts";
-import type { Replayed } from "./replay.ts";
+import type { ReplayedLog } from "./replay.ts";
 
 let root: string;
 let directory: string;
@@ -23,17 +23,17 @@ afterEach(async () => {
   await rm(root, { recursive: true, force: true });
 });
 
-interface Opened {
+interface OpenedLog {
   readonly log: DiskLog;
-  readonly recovered: Replayed;
+  readonly recovered: ReplayedLog;
   readonly errors: Error[];
   /** "full" for each call of `onFull`, "space" for each call of `onSpace`. */
-  readonly told: string[];
+  readonly events: string[];
 }
 
-async function open(files: FileLayer = realFiles, at = directory): Promise<Opened> {
+async function open(files: FileLayer = realFiles, at = directory): Promise<OpenedLog> {
   const errors: Error[] = [];
-  const told: string[] = [];
+  const events: string[] = [];
   const opened = await DiskLog.open({
     directory: at,
     files,
@@ -42,10 +42,10 @@ async function open(files: FileLayer = realFiles, at = directory): Promise<Opene
     segmentBytes: 4 * 1024,
     log: () => undefined,
     onError: (error) => errors.push(error),
-    onFull: () => told.push("full"),
-    onSpace: () => told.push("space"),
+    onFull: () => events.push("full"),
+    onSpace: () => events.push("space"),
   });
-  return { ...opened, errors, told };
+  return { ...opened, errors, events };
 }
 
 function entry(index: number): Entry {
@@ -53,8 +53,8 @@ function entry(index: number): Entry {
 }
 
 /** Returns the entry indexes of a reopened log, and verifies the content of the entries. */
-function indexesOf({ recovered }: Opened): readonly number[] {
-  for (const each of recovered.entries) expect(each).toEqual({ ...entry(each.index), data: expect.anything() });
+function getIndexes({ recovered }: OpenedLog): readonly number[] {
+  for (const item of recovered.entries) expect(item).toEqual({ ...entry(item.index), data: expect.anything() });
   return recovered.entries.map(({ index }) => index);
 }
 
@@ -92,75 +92,75 @@ test("handles short reads and writes", async () => {
   await new Appender(log).appended(1, 20);
   await log.close();
   const again = await open(files);
-  expect(indexesOf(again)).toEqual(upTo(20));
+  expect(getIndexes(again)).toEqual(upTo(20));
   await again.log.close();
 });
 
 test.each([0, 1, 39, 40, 41, 200, 350])(
   "waits for free space when the disk fills up %i bytes into a write",
   async (part) => {
-    let refusing = false;
-    let room = 0;
+    let isFailing = false;
+    let freeBytes = 0;
     const files = faultyFiles((call) => {
-      if (!refusing || call.name !== "write" || !isLog(call)) return undefined;
-      if (room === 0) throw systemError("ENOSPC");
-      const limit = room;
-      room = 0;
+      if (!isFailing || call.name !== "write" || !isLog(call)) return undefined;
+      if (freeBytes === 0) throw systemError("ENOSPC");
+      const limit = freeBytes;
+      freeBytes = 0;
       return limit;
     });
-    const { log, errors, told } = await open(files);
+    const { log, errors, events } = await open(files);
     const appender = new Appender(log);
     await appender.appended(1, 3);
-    refusing = true;
-    room = part;
+    isFailing = true;
+    freeBytes = part;
     for (const index of [4, 5, 6]) appender.append(index);
     await eventually(() => log.full, "the log to be full");
     // A crash at this point leaves part of a frame.
     const copy = join(root, "crashed");
     await cp(directory, copy, { recursive: true });
     const crashed = await open(realFiles, copy);
-    expect(indexesOf(crashed).slice(0, 3)).toEqual(upTo(3));
+    expect(getIndexes(crashed).slice(0, 3)).toEqual(upTo(3));
     await crashed.log.close();
     expect(appender.saved).toEqual(upTo(3));
-    refusing = false;
+    isFailing = false;
     await eventually(() => appender.saved.length === 6, "the pending saves to complete");
     await appender.appended(7, 9);
-    expect({ told, errors, full: log.full }).toEqual({ told: ["full", "space"], errors: [], full: false });
+    expect({ told: events, errors, full: log.full }).toEqual({ told: ["full", "space"], errors: [], full: false });
     await log.close();
     const again = await open();
-    expect(indexesOf(again)).toEqual(upTo(9));
+    expect(getIndexes(again)).toEqual(upTo(9));
     await again.log.close();
   },
 );
 
 test("keeps writing when there is no space for the next segment, until that segment is needed", async () => {
-  let refusing = false;
-  let made = 0;
+  let isFailing = false;
+  let created = 0;
   let refused = 0;
   const files = faultyFiles(({ name, path }) => {
     if (!path.endsWith("spare.tmp")) return undefined;
-    made += name === "fsync" ? 1 : 0;
-    if (!refusing || name !== "open") return undefined;
+    created += name === "fsync" ? 1 : 0;
+    if (!isFailing || name !== "open") return undefined;
     refused += 1;
     throw systemError("EDQUOT");
   });
-  const { log, told } = await open(files);
+  const { log, events } = await open(files);
   const appender = new Appender(log);
-  await eventually(() => made === 2, "the second segment to be created");
-  refusing = true;
+  await eventually(() => created === 2, "the second segment to be created");
+  isFailing = true;
   // These entries go into the second segment, while the third cannot be created.
   await appender.appended(1, 12);
   await eventually(() => refused > 0, "a refusal");
   await appender.appended(13, 14);
-  expect(told).toEqual([]);
+  expect(events).toEqual([]);
   for (let index = 15; index <= 40; index += 1) appender.append(index);
-  await eventually(() => told.includes("full"), "the log to be full");
-  refusing = false;
+  await eventually(() => events.includes("full"), "the log to be full");
+  isFailing = false;
   await eventually(() => appender.saved.length === 40, "everything to be saved");
-  expect(told).toEqual(["full", "space"]);
+  expect(events).toEqual(["full", "space"]);
   await log.close();
   const again = await open();
-  expect(indexesOf(again)).toEqual(upTo(40));
+  expect(getIndexes(again)).toEqual(upTo(40));
   await again.log.close();
 });
 
@@ -198,7 +198,7 @@ test.each(faults)(
         if (left < 0) throw systemError(fault.code);
         return undefined;
       });
-      const { log, errors, told } = await open(files);
+      const { log, errors, events } = await open(files);
       const appender = new Appender(log);
       armed = true;
       for (let index = 1; index <= 200 && errors.length === 0; index += 1) {
@@ -213,9 +213,9 @@ test.each(faults)(
       appender.append(saved.length + 2);
       await log.close();
       expect(appender.saved).toEqual(saved);
-      expect(told).toEqual([]);
+      expect(events).toEqual([]);
       const again = await open();
-      expect(indexesOf(again).slice(0, saved.length)).toEqual(saved);
+      expect(getIndexes(again).slice(0, saved.length)).toEqual(saved);
       await again.log.close();
     }
   },
@@ -229,14 +229,14 @@ test("fails to start and names the file when reading the log returns EIO", async
     if (name === "read" && path.endsWith("2.seg")) throw systemError("EIO");
     return undefined;
   });
-  const refusal = await open(files).then(
+  const rejection = await open(files).then(
     () => undefined,
     (error: unknown) => error,
   );
-  expect(refusal).toBeInstanceOf(DiskError);
-  expect(String(refusal)).toContain(`reading ${join(directory, "log-0000000002.seg")} failed: EIO`);
+  expect(rejection).toBeInstanceOf(DiskError);
+  expect(String(rejection)).toContain(`reading ${join(directory, "log-0000000002.seg")} failed: EIO`);
   const again = await open();
-  expect(indexesOf(again)).toEqual(upTo(20));
+  expect(getIndexes(again)).toEqual(upTo(20));
   await again.log.close();
 });
 
@@ -248,7 +248,7 @@ test("stops the leader on the first failed fdatasync while the other members con
       if (broken && name === "fdatasync") throw systemError("EIO");
       return undefined;
     });
-    const first = await cluster.found({ files });
+    const first = await cluster.bootstrap({ files });
     await cluster.join();
     await cluster.join();
     await first.running.propose(bytes("before"));

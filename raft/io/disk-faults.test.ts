@@ -2,12 +2,12 @@ import { expect, test } from "vitest";
 import type { Entry } from "../core/types.ts";
 import { Random } from "../test/random.ts";
 import {
-  after,
-  contentOf,
+  applySave,
   continueLog,
   frameOffsets,
   type LogBytes,
   replayBytes,
+  serializeContent,
   writeLog,
 } from "../test/sample-log.ts";
 import { DamagedError } from "./errors.ts";
@@ -68,14 +68,14 @@ const variants: readonly Variant[] = [
 function contentAfter(log: LogBytes, variant: Variant, saves: number): string {
   const inLastFile = variant.groups.at(-1)?.length ?? 0;
   const content = log.contents.at(-1 - inLastFile + Math.min(saves, inLastFile));
-  return content === undefined ? "" : contentOf(content);
+  return content === undefined ? "" : serializeContent(content);
 }
 
 test.each(variants)("reads back the sample log ($name)", (variant) => {
   const log = writeLog(variant.groups, { ...variant, random: new Random(1) });
   const { replayed, cut } = replayBytes(log.segments, new KeyRing(variant.key));
-  expect(contentOf(replayed)).toBe(contentAfter(log, variant, Number.POSITIVE_INFINITY));
-  expect(cut?.why).toBeUndefined();
+  expect(serializeContent(replayed)).toBe(contentAfter(log, variant, Number.POSITIVE_INFINITY));
+  expect(cut?.reason).toBeUndefined();
 });
 
 test.each(variants)("keeps all complete saves when the last segment is truncated at any byte ($name)", (variant) => {
@@ -88,17 +88,17 @@ test.each(variants)("keeps all complete saves when the last segment is truncated
   const end = ends.at(-1) ?? 0;
   for (let size = 0; size <= whole.length; size += 1) {
     const { replayed, cut } = replayBytes([...earlier, whole.subarray(0, size)], keys);
-    const sound = ends.findLast((offset) => offset <= size) ?? 0;
-    expect(cut?.offset, `cut at ${size}`).toBe(sound);
+    const validEnd = ends.findLast((offset) => offset <= size) ?? 0;
+    expect(cut?.offset, `cut at ${size}`).toBe(validEnd);
     // A reason is reported whenever more than preallocated space is truncated.
-    expect(cut?.why === undefined, `cut at ${size}`).toBe(ends.includes(size) || size > end);
+    expect(cut?.reason === undefined, `cut at ${size}`).toBe(ends.includes(size) || size > end);
     // The first frame of a segment repeats the hard state and does not count as a save.
-    const saves = Math.max(0, ends.indexOf(sound));
-    expect(contentOf(replayed), `cut at ${size}`).toBe(contentAfter(log, variant, saves));
+    const saves = Math.max(0, ends.indexOf(validEnd));
+    expect(serializeContent(replayed), `cut at ${size}`).toBe(contentAfter(log, variant, saves));
     const next = save({ hard: hard(9, 1, 0), entries: [entry((replayed.entries.at(-1)?.index ?? 10) + 1, 9)] });
-    const kept = sound === 0 ? earlier : [...earlier, whole.subarray(0, sound)];
+    const kept = validEnd === 0 ? earlier : [...earlier, whole.subarray(0, validEnd)];
     const again = replayBytes([...kept, continueLog(replayed, next, { key: variant.key, random })], keys);
-    expect(contentOf(again.replayed), `cut at ${size}`).toBe(contentOf(after(replayed, next)));
+    expect(serializeContent(again.replayed), `cut at ${size}`).toBe(serializeContent(applySave(replayed, next)));
   }
 });
 
@@ -129,7 +129,7 @@ function* flips(segments: readonly Buffer[]): Generator<Flip> {
 }
 
 /** Returns the log segments with one bit flipped. */
-function flipped(segments: readonly Buffer[], flip: Flip): readonly Buffer[] {
+function flipBit(segments: readonly Buffer[], flip: Flip): readonly Buffer[] {
   const damaged = Buffer.from(segments[flip.segment] ?? []);
   damaged.writeUInt8(damaged.readUInt8(flip.byte) ^ (1 << flip.bit), flip.byte);
   return segments.with(flip.segment, damaged);
@@ -139,17 +139,17 @@ type Outcome =
   | { readonly kind: "refused"; readonly error: unknown }
   | { readonly kind: "read"; readonly content: string; readonly offset: number; readonly why: string | undefined };
 
-function outcomeOf(segments: readonly Buffer[], keys: KeyRing): Outcome {
+function getOutcome(segments: readonly Buffer[], keys: KeyRing): Outcome {
   try {
     const { replayed, cut } = replayBytes(segments, keys);
-    return { kind: "read", content: contentOf(replayed), offset: cut?.offset ?? 0, why: cut?.why };
+    return { kind: "read", content: serializeContent(replayed), offset: cut?.offset ?? 0, why: cut?.reason };
   } catch (error) {
     return { kind: "refused", error };
   }
 }
 
 /** Classifies the outcome of a bit flip, or describes why that outcome is unacceptable. */
-function judge(log: LogBytes, flip: Flip, outcome: Outcome): string {
+function classifyOutcome(log: LogBytes, flip: Flip, outcome: Outcome): string {
   const where = `bit ${flip.bit} of byte ${flip.byte} in file ${flip.segment + 1}`;
   const whole = log.segments.at(-1) ?? Buffer.alloc(0);
   const offsets = frameOffsets(whole);
@@ -177,10 +177,10 @@ test.each(variants)("detects or tolerates every single-bit flip ($name)", (varia
   const losses = new Set<string>();
   const wrong: string[] = [];
   for (const flip of flips(log.segments)) {
-    const outcome = outcomeOf(flipped(log.segments, flip), keys);
-    const verdict = judge(log, flip, outcome);
-    counts.set(verdict, (counts.get(verdict) ?? 0) + 1);
-    if (!["refused", "blank", "unproven"].includes(verdict)) wrong.push(verdict);
+    const outcome = getOutcome(flipBit(log.segments, flip), keys);
+    const classification = classifyOutcome(log, flip, outcome);
+    counts.set(classification, (counts.get(classification) ?? 0) + 1);
+    if (!["refused", "blank", "unproven"].includes(classification)) wrong.push(classification);
     if (outcome.kind === "read" && outcome.content !== full) losses.add(outcome.content);
   }
   console.info(`bit flips, ${variant.name}: ${JSON.stringify(Object.fromEntries(counts))}`);

@@ -25,7 +25,7 @@ afterEach(async () => {
 });
 
 /** Creates a member whose directory is a small, separate file system. */
-async function cramped(kibibytes: number): Promise<TestMember> {
+async function createSmallDiskMember(kibibytes: number): Promise<TestMember> {
   const member = await cluster.prepare();
   await mkdir(member.directory);
   execFileSync("mount", ["-t", "tmpfs", "-o", `size=${kibibytes}k`, "tmpfs", member.directory]);
@@ -37,13 +37,13 @@ function resize(member: TestMember, kibibytes: number): void {
   execFileSync("mount", ["-o", `remount,size=${kibibytes}k`, member.directory]);
 }
 
-async function found(member: TestMember, overrides: Overrides = {}): Promise<void> {
+async function bootstrapMember(member: TestMember, overrides: Overrides = {}): Promise<void> {
   const bootstrap = [{ id: member.id, address: member.address, learner: false }];
   await member.start({ segmentBytes: 64 * 1024, snapshotEntries: 1_000_000, ...overrides, bootstrap });
   await until(member.running, (status) => status.role === "leader");
 }
 
-interface Written {
+interface WriteResults {
   readonly acknowledged: readonly string[];
   /** Values that may or may not be in the log. */
   readonly unknown: readonly string[];
@@ -53,7 +53,7 @@ interface Written {
 }
 
 /** Proposes values sequentially until the member rejects a proposal. */
-async function writeUntilRefused(member: TestMember, name: string): Promise<Written> {
+async function writeUntilRejected(member: TestMember, name: string): Promise<WriteResults> {
   const acknowledged: string[] = [];
   const unknown: string[] = [];
   for (let at = 0; ; at += 1) {
@@ -68,7 +68,7 @@ async function writeUntilRefused(member: TestMember, name: string): Promise<Writ
   }
 }
 
-function expectNothingLost(member: TestMember, { acknowledged, unknown, refused }: Written): void {
+function expectNothingLost(member: TestMember, { acknowledged, unknown, refused }: WriteResults): void {
   const seen = new Set(member.recorder.values);
   expect(acknowledged.filter((value) => !seen.has(value))).toEqual([]);
   expect(refused.filter((value) => seen.has(value))).toEqual([]);
@@ -78,19 +78,19 @@ function expectNothingLost(member: TestMember, { acknowledged, unknown, refused 
 
 describe.runIf(isRoot)("on a tiny file system", () => {
   test("steps down when the leader's disk is full, and catches up once space is freed", async () => {
-    const member = await cramped(512);
-    await found(member);
-    const others = [await cluster.join(), await cluster.join()];
+    const member = await createSmallDiskMember(512);
+    await bootstrapMember(member);
+    const otherMembers = [await cluster.join(), await cluster.join()];
     const statuses: RaftStatus[] = [];
     member.running.on("status", (status) => statuses.push(status));
-    const written = await writeUntilRefused(member, "before");
+    const written = await writeUntilRejected(member, "before");
     expect(written.acknowledged.length).toBeGreaterThan(40);
     expect(written.error).toBeInstanceOf(DiskFullError);
     expect(written.error).toMatchObject({ code: "DISK_FULL", directory: member.directory });
     expect(member.running.status()).toMatchObject({ diskFull: true, role: "follower" });
     expect(statuses.some(({ diskFull }) => diskFull)).toBe(true);
     const next = await cluster.leader();
-    expect(others).toContain(next);
+    expect(otherMembers).toContain(next);
     for (let at = 0; at < 50; at += 1) await next.running.propose(bytes(`during ${at}`));
     await expect(member.running.propose(bytes("no"))).rejects.toMatchObject({ code: "DISK_FULL", leaderId: next.id });
     await expect(member.running.removeMember(next.id)).rejects.toBeInstanceOf(DiskFullError);
@@ -110,10 +110,10 @@ describe.runIf(isRoot)("on a tiny file system", () => {
   test.each([undefined, new Uint8Array(32).fill(7)])(
     "returns DISK_FULL on a single member and recovers automatically",
     async (key) => {
-      const member = await cramped(512);
+      const member = await createSmallDiskMember(512);
       const options = key === undefined ? {} : { encryptionKey: key };
-      await found(member, options);
-      const written = await writeUntilRefused(member, "before");
+      await bootstrapMember(member, options);
+      const written = await writeUntilRejected(member, "before");
       expect(written.error).toBeInstanceOf(DiskFullError);
       expect(member.running.status()).toMatchObject({ diskFull: true, leaderId: 0 });
       resize(member, 4_096);
@@ -122,16 +122,16 @@ describe.runIf(isRoot)("on a tiny file system", () => {
       expectNothingLost(member, written);
       const { values } = member.recorder;
       await member.stop();
-      await found(member, options);
+      await bootstrapMember(member, options);
       expect(member.recorder.values).toEqual(values);
       expect(member.fatal).toEqual([]);
     },
   );
 
   test("loses nothing when stopped and restarted on a full disk", async () => {
-    const member = await cramped(512);
-    await found(member);
-    const written = await writeUntilRefused(member, "before");
+    const member = await createSmallDiskMember(512);
+    await bootstrapMember(member);
+    const written = await writeUntilRejected(member, "before");
     await member.stop();
     const ballast = join(member.directory, "ballast");
     await writeFile(ballast, Buffer.alloc(512 * 1024)).catch(() => undefined);
@@ -148,7 +148,11 @@ describe.runIf(isRoot)("on a tiny file system", () => {
 });
 
 /** Simulates a full disk for this many writes to files with the given suffix. */
-function lacking(ending: string, code: "ENOSPC" | "EDQUOT", times: number): { files: FileLayer; left: () => number } {
+function failWrites(
+  ending: string,
+  code: "ENOSPC" | "EDQUOT",
+  times: number,
+): { files: FileLayer; left: () => number } {
   let left = times;
   const files = faultyFiles(({ name, path }) => {
     if (name !== "write" || !path.endsWith(ending) || left === 0) return undefined;
@@ -159,10 +163,10 @@ function lacking(ending: string, code: "ENOSPC" | "EDQUOT", times: number): { fi
 }
 
 test.each(["ENOSPC", "EDQUOT"] as const)("retries a snapshot that failed with %s", async (code) => {
-  const { files, left } = lacking("taken.tmp", code, 1);
+  const { files, left } = failWrites("taken.tmp", code, 1);
   const messages: string[] = [];
   const log = (_level: string, message: string): void => void messages.push(message);
-  const member = await cluster.found({ files, snapshotEntries: 10, log });
+  const member = await cluster.bootstrap({ files, snapshotEntries: 10, log });
   for (let at = 0; at < 12; at += 1) await member.running.propose(bytes(String(at)));
   await eventually(() => messages.includes("took a snapshot"), "the snapshot");
   expect(messages).toContain("failed to take a snapshot: no space left on device; will retry");
@@ -172,10 +176,10 @@ test.each(["ENOSPC", "EDQUOT"] as const)("retries a snapshot that failed with %s
 });
 
 test("resends a snapshot when the new member's disk was full", async () => {
-  const first = await cluster.found({ snapshotEntries: 10, keepEntries: 1 });
+  const first = await cluster.bootstrap({ snapshotEntries: 10, keepEntries: 1 });
   for (let at = 0; at < 30; at += 1) await first.running.propose(bytes(String(at)));
   await eventually(() => first.lastSnapshot >= 20, "a snapshot");
-  const { files, left } = lacking(".part", "ENOSPC", 2);
+  const { files, left } = failWrites(".part", "ENOSPC", 2);
   const second = await cluster.join({ files });
   expect(left()).toBe(0);
   await eventually(() => second.recorder.values.length === 30, "the new member to catch up");

@@ -10,7 +10,7 @@ import { DiskLog } from "./disk-log.ts";
 import { DamagedError } from "./errors.ts";
 import { type FileLayer, realFiles } from "./files.ts";
 import { KeyRing } from "./keys.ts";
-import type { Replayed } from "./replay.ts";
+import type { ReplayedLog } from "./replay.ts";
 
 let root: string;
 let directory: string;
@@ -27,15 +27,15 @@ afterEach(async () => {
   await rm(root, { recursive: true, force: true });
 });
 
-interface Opened {
+interface OpenedLog {
   readonly log: DiskLog;
-  readonly recovered: Replayed;
+  readonly recovered: ReplayedLog;
   readonly errors: Error[];
 }
 
 async function open(
   options: { key?: Uint8Array; segmentBytes?: number; at?: string; files?: Partial<FileLayer> } = {},
-): Promise<Opened> {
+): Promise<OpenedLog> {
   const errors: Error[] = [];
   const opened = await DiskLog.open({
     directory: options.at ?? directory,
@@ -62,7 +62,7 @@ function append(log: DiskLog, entries: readonly Entry[], hard?: HardState): Prom
 }
 
 /** Simulates a power failure by copying the files while the log is still open. */
-async function crashed(): Promise<string> {
+async function copyAsCrashed(): Promise<string> {
   const copy = join(root, `crash-${randomBytes(4).toString("hex")}`);
   await cp(directory, copy, { recursive: true });
   return copy;
@@ -127,7 +127,7 @@ test("loses only the truncated data and logs a warning when the tail is cut at a
   const after = lastByte(await readFile(join(directory, name)));
   for (let end = before + 8; end < after; end += 7) {
     warnings.length = 0;
-    const copy = await crashed();
+    const copy = await copyAsCrashed();
     await truncate(join(copy, name), end);
     const reopened = await open({ at: copy });
     const indexes = reopened.recovered.entries.map(({ index }) => index);
@@ -152,7 +152,7 @@ test("reports the file and offset of a bit flip in durable data", async () => {
   await append(log, [entry(6)]);
   const random = new Random(7);
   for (let round = 0; round < 60; round += 1) {
-    const copy = await crashed();
+    const copy = await copyAsCrashed();
     const offset = random.below(durable);
     await flip(join(copy, name), offset);
     const error = await open({ at: copy }).then(
@@ -189,7 +189,7 @@ test("writes one durability proof without an fdatasync when the log is idle", as
     expect(offsets).toHaveLength(4);
     return offsets;
   });
-  const copy = await crashed();
+  const copy = await copyAsCrashed();
   await flip(join(copy, name), (frames[2] ?? 0) - 20);
   await expect(open({ at: copy })).rejects.toBeInstanceOf(DamagedError);
   expect(sync).toHaveBeenCalledTimes(2);
@@ -210,7 +210,7 @@ test("rejects a corrupt, truncated or missing earlier segment", async () => {
     (at) => cp(join(at, first), join(at, second)),
   ];
   for (const damage of damages) {
-    const copy = await crashed();
+    const copy = await copyAsCrashed();
     await damage(copy);
     await expect(open({ at: copy })).rejects.toBeInstanceOf(DamagedError);
   }

@@ -6,11 +6,11 @@ import { DiskError, StoppedError } from "./errors.ts";
 import { type FileLayer, isNoSpace, removeTemporaries, writeAll } from "./files.ts";
 import { fileHeaderBytes, frameOverheadBytes, saltBytes } from "./frame.ts";
 import type { KeyRing } from "./keys.ts";
-import { bytesOf, isPromise, LogWriter, type NewSegment, type Save, segmentName } from "./log-writer.ts";
+import { estimateSaveBytes, LogWriter, type NewSegment, requiresSync, type Save, segmentName } from "./log-writer.ts";
 import { recoverLog } from "./recover.ts";
-import type { Replayed } from "./replay.ts";
+import type { ReplayedLog } from "./replay.ts";
 import type { Segments } from "./segments.ts";
-import { Spare } from "./spare.ts";
+import { SpareSegment } from "./spare.ts";
 import type { Log } from "./types.ts";
 
 export interface DiskLogOptions {
@@ -57,7 +57,7 @@ export class DiskLog {
   readonly #options: DiskLogOptions;
   readonly #segments: Segments;
   readonly #writer: LogWriter;
-  readonly #spare: Spare;
+  readonly #spare: SpareSegment;
   readonly #closing = new AbortController();
   #queue: QueuedSave[] = [];
   #rotations: PromiseWithResolvers<void>[] = [];
@@ -70,12 +70,12 @@ export class DiskLog {
   readonly #idle: NodeJS.Timeout;
   #proofDue = false;
 
-  private constructor(options: DiskLogOptions, recovered: Replayed) {
+  private constructor(options: DiskLogOptions, recovered: ReplayedLog) {
     const { directory, files, segmentBytes } = options;
     this.#options = options;
     this.#segments = recovered.segments;
     this.#writer = new LogWriter(recovered);
-    this.#spare = new Spare({ directory, files, bytes: segmentBytes, onError: (error) => this.#fail(error) });
+    this.#spare = new SpareSegment({ directory, files, bytes: segmentBytes, onError: (error) => this.#fail(error) });
     this.#idle = setTimeout(() => this.#onIdle(), idleMs).unref();
   }
 
@@ -83,7 +83,7 @@ export class DiskLog {
    * Replays the existing segments and starts a new segment. On a full disk, the new segment is created once there is
    * space.
    */
-  static async open(options: DiskLogOptions): Promise<{ readonly log: DiskLog; readonly recovered: Replayed }> {
+  static async open(options: DiskLogOptions): Promise<{ readonly log: DiskLog; readonly recovered: ReplayedLog }> {
     const { directory, files } = options;
     await files.makeDirectory(directory);
     // Sync the parent, because this member would forget its vote if the directory vanished in a crash.
@@ -147,11 +147,15 @@ export class DiskLog {
   /** Removes segments whose entries are all at or before `index`. A durable snapshot must cover them. */
   async compact(index: number): Promise<void> {
     const { directory, files } = this.#options;
-    for (let file = this.#segments.removable(index); file !== undefined; file = this.#segments.removable(index)) {
+    for (
+      let file = this.#segments.findRemovable(index);
+      file !== undefined;
+      file = this.#segments.findRemovable(index)
+    ) {
       await files.unlink(join(directory, file.name));
       // Sync after each removal. Otherwise a crash could persist only a later removal and leave a gap in the log.
       await files.syncDirectory(directory);
-      this.#segments.removed();
+      this.#segments.removeOldest();
     }
   }
 
@@ -185,7 +189,7 @@ export class DiskLog {
         const batch = rotations > 0 ? [] : this.#takeBatch();
         if (rotations > 0) await this.#rollOver();
         else if (batch.length > 0) await this.#flush(batch);
-        else if (this.#proofDue) await this.#prove();
+        else if (this.#proofDue) await this.#writeProof();
         else break;
         // The log may have failed in the meantime while preallocating the spare segment.
         if (this.#failed) break;
@@ -207,10 +211,10 @@ export class DiskLog {
     this.#wake();
   }
 
-  async #prove(): Promise<void> {
+  async #writeProof(): Promise<void> {
     this.#proofDue = false;
     this.#writer.addProof(this.#syncedTo);
-    await this.#write(this.#opened());
+    await this.#write(this.#requireFile());
   }
 
   #fail(cause: unknown): void {
@@ -225,35 +229,35 @@ export class DiskLog {
     let count = 0;
     for (const save of this.#queue) {
       if (bytes >= writeBytesMax) break;
-      bytes += bytesOf(save);
+      bytes += estimateSaveBytes(save);
       count += 1;
     }
     return this.#queue.splice(0, count);
   }
 
   async #flush(batch: readonly QueuedSave[]): Promise<void> {
-    const needed = batch.reduce((sum, save) => sum + bytesOf(save), frameOverheadBytes + 64);
+    const needed = batch.reduce((sum, save) => sum + estimateSaveBytes(save), frameOverheadBytes + 64);
     const fits = this.#position + needed <= this.#options.segmentBytes;
     if (!fits && this.#position > fileHeaderBytes + 256) await this.#rollOver();
     this.#writer.add(batch, this.#syncedTo);
     for (const { mark, entries } of batch) {
-      if (mark !== undefined) this.#segments.marked(mark.index);
+      if (mark !== undefined) this.#segments.recordSnapshotMark(mark.index);
       const [first] = entries;
-      if (first !== undefined) this.#segments.wrote(first.index, first.index + entries.length - 1);
+      if (first !== undefined) this.#segments.recordEntries(first.index, first.index + entries.length - 1);
     }
-    await this.#write(this.#opened());
-    if (batch.some(isPromise)) await this.#sync(this.#opened());
+    await this.#write(this.#requireFile());
+    if (batch.some(requiresSync)) await this.#sync(this.#requireFile());
   }
 
   /** Writes the bytes buffered in the LogWriter. The position advances only after a complete write. */
   async #write(file: number): Promise<void> {
     const { files } = this.#options;
     const bytes = this.#writer.take();
-    if (bytes.length > 0) await this.#withSpace(() => writeAll(files, file, bytes, this.#position));
+    if (bytes.length > 0) await this.#retryWhileFull(() => writeAll(files, file, bytes, this.#position));
     this.#position += bytes.length;
   }
 
-  #opened(): number {
+  #requireFile(): number {
     assert(this.#file !== undefined, "an opened log must have a segment file");
     return this.#file;
   }
@@ -274,7 +278,7 @@ export class DiskLog {
   /** Switches to a new segment. The current segment stays open until the new file exists. */
   async #rollOver(): Promise<void> {
     const { directory, files, keys } = this.#options;
-    const file = await this.#withSpace(() => this.#spare.take());
+    const file = await this.#retryWhileFull(() => this.#spare.take());
     const old = this.#file;
     if (old !== undefined) {
       await this.#sync(old);
@@ -285,16 +289,16 @@ export class DiskLog {
     const segment = { name: segmentName(sequence), sequence, keyName: keys.currentName };
     this.#file = file;
     this.#position = bytes.length;
-    await this.#withSpace(() => writeAll(files, file, bytes, 0));
+    await this.#retryWhileFull(() => writeAll(files, file, bytes, 0));
     await this.#sync(file);
-    await this.#withSpace(() => files.rename(this.#spare.path, join(directory, segment.name)));
+    await this.#retryWhileFull(() => files.rename(this.#spare.path, join(directory, segment.name)));
     await files.syncDirectory(directory);
     this.#segments.add(segment);
     this.#spare.prepare();
   }
 
   /** Retries the operation until there is enough disk space or the log is closed. */
-  async #withSpace<Result>(attempt: () => Promise<Result>): Promise<Result> {
+  async #retryWhileFull<Result>(attempt: () => Promise<Result>): Promise<Result> {
     for (let waitMs = firstRetryMs; ; waitMs = Math.min(2 * waitMs, lastRetryMs)) {
       try {
         const result = await attempt();

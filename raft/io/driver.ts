@@ -1,12 +1,12 @@
-import { promisesNothing } from "../core/election.ts";
+import { isNonBinding } from "../core/election.ts";
 import { RaftCore } from "../core/raft-core.ts";
 import type { ConfigChange, Message, Ready } from "../core/types.ts";
 import type { raft } from "../proto/gen/raft.js";
 import { Applier } from "./applier.ts";
 import { fromWire } from "./codec.ts";
-import { Departure } from "./departure.ts";
+import { RemovalNotifier } from "./departure.ts";
 import type { DiskLog } from "./disk-log.ts";
-import { EntryMemory } from "./entry-memory.ts";
+import { EntryArena } from "./entry-memory.ts";
 import {
   ChangeInvalidError,
   ChangePendingError,
@@ -17,9 +17,9 @@ import {
   type RaftError,
   StoppedError,
 } from "./errors.ts";
-import { Exclusive } from "./exclusive.ts";
-import { FullPeers } from "./full-peers.ts";
-import { Heard } from "./heard.ts";
+import { Mutex } from "./exclusive.ts";
+import { DiskFullReports } from "./full-peers.ts";
+import { ContactTracker } from "./heard.ts";
 import { changeMembers } from "./joint-change.ts";
 import { Listeners } from "./listeners.ts";
 import { Members } from "./members.ts";
@@ -31,20 +31,20 @@ import {
   transferLeadership,
   updateMember,
 } from "./membership.ts";
-import { Pace } from "./pace.ts";
+import { IterationScheduler } from "./pace.ts";
 import { Peers } from "./peers.ts";
-import { Proposals } from "./proposals.ts";
+import { ProposalQueue } from "./proposals.ts";
 import { ReadQueue } from "./reads.ts";
-import { refuse } from "./refuse.ts";
+import { rejectLater } from "./refuse.ts";
 import { keysInUse, rotateKey } from "./rotation.ts";
-import { applyBytesPerTurn, coreOptions, drawPatience, type Settings } from "./settings.ts";
-import type { Incoming } from "./snapshot-receiver.ts";
-import { SnapshotWork } from "./snapshot-work.ts";
+import { applyBytesPerIteration, coreOptions, pickElectionTimeout, type Settings } from "./settings.ts";
+import type { IncomingTransfer } from "./snapshot-receiver.ts";
+import { SnapshotManager } from "./snapshot-work.ts";
 import { Snapshots } from "./snapshots.ts";
-import type { Loaded } from "./startup.ts";
-import { Suspicion } from "./suspicion.ts";
+import type { LoadedStorage } from "./startup.ts";
+import { FastElection } from "./suspicion.ts";
 import { Ticker } from "./ticker.ts";
-import { Turns } from "./turns.ts";
+import { IterationWaiters } from "./turns.ts";
 import type { CallOptions, MembershipChange, MembershipOptions, RaftNode, RaftStatus, ReadOptions } from "./types.ts";
 
 /**
@@ -61,36 +61,36 @@ export class Driver implements RaftNode {
   readonly #peers: Peers;
   readonly #ticker: Ticker;
   readonly #applier: Applier;
-  readonly #snapshotWork: SnapshotWork;
-  readonly #proposals = new Proposals();
-  readonly #memory = new EntryMemory();
+  readonly #snapshotManager: SnapshotManager;
+  readonly #proposals = new ProposalQueue();
+  readonly #arena = new EntryArena();
   readonly #reads = new ReadQueue();
   readonly #statusListeners = new Listeners<RaftStatus>();
-  readonly #departure: Departure;
-  readonly #turns = new Turns();
-  readonly #heard: Heard;
-  readonly #fullPeers: FullPeers;
-  readonly #pace = new Pace(
+  readonly #removal: RemovalNotifier;
+  readonly #waiters = new IterationWaiters();
+  readonly #contacts: ContactTracker;
+  readonly #fullPeers: DiskFullReports;
+  readonly #scheduler = new IterationScheduler(
     () => this.#run(),
-    () => this.#proposals.unanswered,
+    () => this.#proposals.pendingCount,
   );
   readonly #membership: MembershipPort;
-  readonly #memberChanges = new Exclusive();
-  readonly #suspicion = new Suspicion();
+  readonly #memberChanges = new Mutex();
+  readonly #fastElection = new FastElection();
   #stopped = false;
   readonly #stopping = new AbortController();
   readonly stopping: AbortSignal = this.#stopping.signal;
 
-  constructor(settings: Settings, loaded: Loaded) {
+  constructor(settings: Settings, storage: LoadedStorage) {
     this.settings = settings;
-    this.#departure = new Departure(settings.id);
-    this.#disk = loaded.log;
-    this.#heard = new Heard(settings.tickMs * settings.electionTicks);
-    this.#fullPeers = new FullPeers(5 * settings.tickMs * settings.electionTicks);
+    this.#removal = new RemovalNotifier(settings.id);
+    this.#disk = storage.log;
+    this.#contacts = new ContactTracker(settings.tickMs * settings.electionTicks);
+    this.#fullPeers = new DiskFullReports(5 * settings.tickMs * settings.electionTicks);
     const keepSnapshots = (): number => settings.logLimits?.()?.keepSnapshots ?? 0;
-    this.#snapshots = new Snapshots(loaded.store, loaded.snapshot, this.#stopping.signal, keepSnapshots);
-    this.#members = new Members(loaded.snapshot?.header.addresses ?? new Map());
-    this.#core = new RaftCore(coreOptions(settings), loaded.saved);
+    this.#snapshots = new Snapshots(storage.store, storage.snapshot, this.#stopping.signal, keepSnapshots);
+    this.#members = new Members(storage.snapshot?.header.addresses ?? new Map());
+    this.#core = new RaftCore(coreOptions(settings), storage.saved);
     this.#peers = new Peers({
       self: { id: settings.id, address: settings.address },
       credentials: settings.channelCredentials,
@@ -98,8 +98,8 @@ export class Driver implements RaftNode {
       slowness: () => this.#core.slowness,
       log: settings.log,
       onLost: (id) => this.#input(() => this.#core.reportUnreachable(id)),
-      onGone: (id) => this.#input(() => this.#suspicion.gone(id, this.#core, settings.log)),
-      onRemoved: () => this.#noticeRemoval(),
+      onGone: (id) => this.#input(() => this.#fastElection.onPeerExit(id, this.#core, settings.log)),
+      onRemoved: () => this.#notifyRemoval(),
     });
     this.#peers.setMembers(this.#members.addresses);
     this.#applier = new Applier({
@@ -109,7 +109,7 @@ export class Driver implements RaftNode {
       stateMachine: settings.stateMachine,
       onChange: (change, left) => this.#onChange(change, left),
     });
-    this.#snapshotWork = new SnapshotWork({
+    this.#snapshotManager = new SnapshotManager({
       settings,
       core: this.#core,
       disk: this.#disk,
@@ -118,10 +118,10 @@ export class Driver implements RaftNode {
       applier: this.#applier,
       peers: this.#peers,
       stopping: this.#stopping.signal,
-      heardFrom: (id) => this.#heard.recently(id),
-      input: (take) => this.#input(take),
+      isReachable: (id) => this.#contacts.hasRecentContact(id),
+      input: (action) => this.#input(action),
       deliver: (message) => {
-        this.#heard.note(message.from);
+        this.#contacts.record(message.from);
         this.#input(() => this.#core.step(message));
         this.#run();
       },
@@ -129,16 +129,16 @@ export class Driver implements RaftNode {
       save: (ready, mark) => this.#save(ready, mark),
       onInstalled: () => this.#statusListeners.emit(this.status()),
     });
-    this.#membership = this.#membershipPort();
-    const tick = (): void => this.#core.tick(drawPatience(settings), this.#now());
+    this.#membership = this.#createMembershipPort();
+    const tick = (): void => this.#core.tick(pickElectionTimeout(settings), this.#now());
     this.#ticker = new Ticker({
       tickMs: settings.tickMs,
       tick: () => this.#input(tick),
-      together: () => this.#core.ticksTogether,
+      getBatchSize: () => this.#core.ticksTogether,
     });
     // Apply the first batch of committed entries before any caller can read the state.
     this.#run();
-    this.reconsiderLeading();
+    this.updateElectability();
   }
 
   status(): RaftStatus {
@@ -158,34 +158,34 @@ export class Driver implements RaftNode {
         const fullDirectory = this.#fullDirectoryOf(listed.id);
         const member = fullDirectory === undefined ? listed : { ...listed, fullDirectory };
         if (role !== "leader") return member;
-        return { ...member, reachable: member.id === id || this.#heard.recently(member.id) };
+        return { ...member, reachable: member.id === id || this.#contacts.hasRecentContact(member.id) };
       }),
       diskFull: this.#disk.full,
     };
   }
 
   propose(data: Uint8Array, options?: CallOptions): Promise<number> {
-    if (this.#stopped) return refuse(new StoppedError());
-    if (this.#disk.full || this.#core.soft.role !== "leader") return refuse(this.#refusal());
+    if (this.#stopped) return rejectLater(new StoppedError());
+    if (this.#disk.full || this.#core.soft.role !== "leader") return rejectLater(this.#createRejection());
     const limit = this.settings.maxProposalBytes;
-    if (data.byteLength > limit) return refuse(new ProposalTooLargeError({ bytes: data.byteLength, limit }));
-    const added = this.#proposals.add(this.#memory.keep(data), options?.signal);
-    this.#pace.soon();
+    if (data.byteLength > limit) return rejectLater(new ProposalTooLargeError({ bytes: data.byteLength, limit }));
+    const added = this.#proposals.add(this.#arena.store(data), options?.signal);
+    this.#scheduler.scheduleSoon();
     return added;
   }
 
   readIndex(options?: ReadOptions): Promise<number> {
-    if (this.#stopped) return refuse(new StoppedError());
-    if (this.#core.soft.role !== "leader") return refuse(this.#notLeader());
+    if (this.#stopped) return rejectLater(new StoppedError());
+    if (this.#core.soft.role !== "leader") return rejectLater(this.#createNotLeaderError());
     const { reader } = options ?? {};
-    const known = reader && this.#core.readIndexFor(reader.id, reader.term);
-    if (known !== undefined) return Promise.resolve(known);
-    this.#pace.next();
+    const index = reader && this.#core.readIndexFor(reader.id, reader.term);
+    if (index !== undefined) return Promise.resolve(index);
+    this.#scheduler.scheduleNext();
     return this.#reads.add(options?.consistency ?? "quorum", options?.signal);
   }
 
   applied(index: number, options?: CallOptions): Promise<void> {
-    return this.#turns.until(() => this.#core.appliedIndex >= index, options?.signal);
+    return this.#waiters.until(() => this.#core.appliedIndex >= index, options?.signal);
   }
 
   addMember(member: MemberAddress, options?: MembershipOptions): Promise<void> {
@@ -211,7 +211,7 @@ export class Driver implements RaftNode {
   async rotateKey(key: Uint8Array, options?: CallOptions): Promise<void> {
     if (this.#stopped) throw new StoppedError();
     await rotateKey({ disk: this.#disk, snapshots: this.#snapshots }, key, options?.signal);
-    this.#pace.next();
+    this.#scheduler.scheduleNext();
   }
 
   keysInUse(): readonly string[] {
@@ -222,13 +222,13 @@ export class Driver implements RaftNode {
   on(event: "removed", listener: () => void): () => void;
   on(event: "status" | "removed", listener: (status: RaftStatus) => void): () => void {
     if (event === "status") return this.#statusListeners.add(listener);
-    return this.#departure.listen(() => listener(this.status()));
+    return this.#removal.listen(() => listener(this.status()));
   }
 
   async stop(): Promise<void> {
     if (this.#stopped) return;
     this.#halt(new StoppedError());
-    await this.#snapshotWork.idle();
+    await this.#snapshotManager.idle();
     await this.#disk.close();
   }
 
@@ -237,28 +237,29 @@ export class Driver implements RaftNode {
    * save would block all commits. A removed member must not lead either, although members that missed the removal would
    * follow it.
    */
-  reconsiderLeading(): void {
+  updateElectability(): void {
     const { full } = this.#disk;
-    const mayLead = !full && !this.#departure.noticed;
+    const mayLead = !full && !this.#removal.isNotified;
     this.#input(() => {
       this.#core.setElectable(mayLead);
       // A sole voter campaigns immediately, because there is no other leader to wait for.
       if (mayLead && this.#core.config.voters.join() === String(this.settings.id)) this.#core.campaign();
     });
-    if (full) this.#proposals.rejectQueued(this.#refusal());
+    if (full) this.#proposals.rejectQueued(this.#createRejection());
     this.#statusListeners.emit(this.status());
   }
 
   /** Processes a batch of messages from a peer's stream. */
   receive(from: number, batch: raft.Batch.$Shape): void {
     if (this.#stopped) return;
-    this.#heard.note(from);
+    this.#contacts.record(from);
     for (const wire of batch.messages ?? []) {
       const message = fromWire(wire, { from, to: this.settings.id });
-      if (message !== undefined) this.#hand(() => this.#core.step(this.#memory.keepAll(message), this.#now()));
-      if (this.#fullPeers.note(from, wire.fullDirectory ?? "")) this.#statusListeners.emit(this.status());
+      if (message !== undefined)
+        this.#runGuarded(() => this.#core.step(this.#arena.storeEntries(message), this.#now()));
+      if (this.#fullPeers.record(from, wire.fullDirectory ?? "")) this.#statusListeners.emit(this.status());
     }
-    this.#pace.soon();
+    this.#scheduler.scheduleSoon();
   }
 
   /** Records the address that a peer advertises. */
@@ -266,30 +267,30 @@ export class Driver implements RaftNode {
     this.#peers.hint(from, address);
   }
 
-  receiveSnapshot(from: number, incoming: Incoming): Promise<void> {
-    return this.#snapshotWork.receive(from, incoming);
+  receiveSnapshot(from: number, incoming: IncomingTransfer): Promise<void> {
+    return this.#snapshotManager.receive(from, incoming);
   }
 
   /**
    * Returns true if a campaigning member was removed while it was offline. Only a leader that a quorum has just
    * confirmed can decide this, because a stale leader might not have seen a member that joined later.
    */
-  async isStranger(id: number): Promise<boolean> {
+  async isRemovedMember(id: number): Promise<boolean> {
     const isUnknownToLeader = (): boolean => this.#core.soft.role === "leader" && !this.#core.progress.has(id);
     if (!isUnknownToLeader()) return false;
     await this.readIndex();
     return isUnknownToLeader();
   }
 
-  #input(take: () => void): void {
-    this.#hand(take);
-    this.#pace.next();
+  #input(action: () => void): void {
+    this.#runGuarded(action);
+    this.#scheduler.scheduleNext();
   }
 
-  #hand(take: () => void): void {
+  #runGuarded(action: () => void): void {
     if (this.#stopped) return;
     try {
-      take();
+      action();
     } catch (error) {
       this.fail(error);
     }
@@ -301,36 +302,36 @@ export class Driver implements RaftNode {
     try {
       this.#submit();
       let appliedBytes = 0;
-      while (this.#core.hasReady() && appliedBytes < applyBytesPerTurn && !this.#stopped) {
-        appliedBytes += this.#carryOut(this.#core.ready());
+      while (this.#core.hasReady() && appliedBytes < applyBytesPerIteration && !this.#stopped) {
+        appliedBytes += this.#processReady(this.#core.ready());
         this.#submit();
       }
       this.#peers.flush();
-      if (this.#core.hasReady()) this.#pace.next();
-      this.#snapshotWork.takeIfDue();
-      if (this.#departure.due && this.#core.soft.role !== "leader") this.#noticeRemoval();
+      if (this.#core.hasReady()) this.#scheduler.scheduleNext();
+      this.#snapshotManager.takeIfDue();
+      if (this.#removal.isDue && this.#core.soft.role !== "leader") this.#notifyRemoval();
     } catch (error) {
       this.fail(error);
     }
-    this.#turns.ended();
+    this.#waiters.notify();
   }
 
   #submit(): void {
-    this.#reads.ask(
+    this.#reads.submit(
       (id, consistency) => this.#core.read(id, consistency === "lease" ? { lease: true, now: this.#now() } : undefined),
-      () => this.#notLeader(),
+      () => this.#createNotLeaderError(),
     );
     this.#submitProposals();
   }
 
   /** Submits queued proposals until the core stops accepting them. */
   #submitProposals(): void {
-    while (this.#proposals.waiting) {
+    while (this.#proposals.hasQueued) {
       const batch = this.#proposals.nextBatch();
       if (batch.length === 0) return;
       const result = this.#core.propose(batch);
       if (result.kind === "appended") {
-        this.#proposals.appended(batch.length, result.firstIndex, this.#core.hard.term);
+        this.#proposals.markAppended(batch.length, result.firstIndex, this.#core.hard.term);
         continue;
       }
       switch (result.refusal) {
@@ -339,13 +340,13 @@ export class Driver implements RaftNode {
           // The batch stays in the bounded queue until the core accepts it or the leader changes.
           return;
         case "change-pending":
-          this.#proposals.refused(batch.length, new ChangePendingError(result.detail));
+          this.#proposals.rejectBatch(batch.length, new ChangePendingError(result.detail));
           break;
         case "invalid":
-          this.#proposals.refused(batch.length, new ChangeInvalidError(result.detail));
+          this.#proposals.rejectBatch(batch.length, new ChangeInvalidError(result.detail));
           break;
         default:
-          this.#proposals.rejectQueued(this.#refusal());
+          this.#proposals.rejectQueued(this.#createRejection());
       }
     }
   }
@@ -353,21 +354,21 @@ export class Driver implements RaftNode {
   /**
    * Sends messages first, so that followers write in parallel with this member. Returns the number of bytes applied.
    */
-  #carryOut(ready: Ready): number {
+  #processReady(ready: Ready): number {
     for (const message of ready.messages) this.#send(message);
     this.#peers.flush();
-    this.#snapshotWork.save(ready);
+    this.#snapshotManager.save(ready);
     const bytes = this.#applier.apply(ready.committed);
-    for (const { id, index } of ready.reads) this.#reads.confirmed(id, index);
-    this.#reads.applied(this.#core.appliedIndex);
+    for (const { id, index } of ready.reads) this.#reads.markConfirmed(id, index);
+    this.#reads.markApplied(this.#core.appliedIndex);
     if (ready.soft !== undefined) {
       this.settings.log("info", "role or leader changed", { ...ready.soft, term: this.#core.hard.term });
       if (ready.soft.role !== "leader") {
         // The next leader may still commit entries that this member appended.
         this.#proposals.rejectAppended(new OutcomeUnknownError("leadership was lost before the entry was committed"));
-        this.#proposals.rejectQueued(this.#refusal());
-        this.#reads.rejectAll(this.#notLeader());
-        this.#snapshotWork.stopSending();
+        this.#proposals.rejectQueued(this.#createRejection());
+        this.#reads.rejectAll(this.#createNotLeaderError());
+        this.#snapshotManager.stopSending();
       }
       this.#statusListeners.emit(this.status());
     }
@@ -377,76 +378,76 @@ export class Driver implements RaftNode {
   #save(ready: Ready, mark?: { readonly index: number; readonly term: number }): void {
     const { hard, entries, mustSync, sequence, messagesAfterSave } = ready;
     // Send pre-vote responses before the save, so that an election does not wait for a large write.
-    for (const message of messagesAfterSave) if (promisesNothing(message)) this.#send(message);
+    for (const message of messagesAfterSave) if (isNonBinding(message)) this.#send(message);
     this.#peers.flush();
     const done = (): void => {
-      for (const message of messagesAfterSave) if (!promisesNothing(message)) this.#send(message);
-      this.#hand(() => this.#core.saved(sequence));
-      this.#pace.soon();
+      for (const message of messagesAfterSave) if (!isNonBinding(message)) this.#send(message);
+      this.#runGuarded(() => this.#core.saved(sequence));
+      this.#scheduler.scheduleSoon();
     };
     const save = { hard, mark, entries, mustSync, done };
     const isAwaited = mustSync || mark !== undefined || ready.promises.length > 0;
-    const sentFirst = ready.messages.length > 0 && this.#pace.quiet;
+    const sentFirst = ready.messages.length > 0 && this.#scheduler.isQuiet;
     this.#disk.append(save, isAwaited ? (sentFirst ? "after-sending" : "now") : "with-next");
   }
 
   #send(message: Message): void {
-    if (message.kind === "snapshot") this.#snapshotWork.send(message.to, message.term);
+    if (message.kind === "snapshot") this.#snapshotManager.send(message.to, message.term);
     else this.#peers.send(this.#disk.full ? { ...message, fullDirectory: this.settings.directory } : message);
   }
 
   #fullDirectoryOf(id: number): string | undefined {
-    if (id !== this.settings.id) return this.#fullPeers.directoryOf(id);
+    if (id !== this.settings.id) return this.#fullPeers.getDirectory(id);
     return this.#disk.full ? this.settings.directory : undefined;
   }
 
   #onChange(change: ConfigChange, left: readonly number[]): void {
     const joined = change.changes.flatMap(({ kind, id }) => (kind === "remove" ? [] : [id]));
-    for (const id of joined) this.#heard.joined(id);
-    for (const id of left) this.#heard.left(id);
+    for (const id of joined) this.#contacts.add(id);
+    for (const id of left) this.#contacts.remove(id);
     this.#peers.setMembers(this.#members.addresses);
     this.#statusListeners.emit(this.status());
-    this.#departure.changed(joined, left);
+    this.#removal.onConfigChange(joined, left);
   }
 
-  #noticeRemoval(): void {
-    if (this.#stopped || !this.#departure.notice()) return;
+  #notifyRemoval(): void {
+    if (this.#stopped || !this.#removal.notify()) return;
     this.settings.log("warn", "this member was removed from the cluster", { id: this.settings.id });
-    this.reconsiderLeading();
+    this.updateElectability();
   }
 
-  #membershipPort(): MembershipPort {
+  #createMembershipPort(): MembershipPort {
     return {
       core: this.#core,
       self: this.settings.id,
       members: () => this.#members.list(this.#core.config),
       propose: (change, signal) => {
-        this.#pace.next();
+        this.#scheduler.scheduleNext();
         return this.#proposals.addChange(change, signal);
       },
       until: (condition, signal) => {
-        this.#pace.next();
-        return this.#turns.until(condition, signal);
+        this.#scheduler.scheduleNext();
+        return this.#waiters.until(condition, signal);
       },
       exclusive: (work) =>
         this.#memberChanges.run(async () => {
           if (this.#stopped) throw new StoppedError();
           await work();
         }),
-      refusal: () => this.#refusal(),
+      createRejection: () => this.#createRejection(),
       // A member with a full disk cannot become leader.
-      heardFrom: (id) => this.#heard.recently(id) && this.#fullDirectoryOf(id) === undefined,
+      isReachable: (id) => this.#contacts.hasRecentContact(id) && this.#fullDirectoryOf(id) === undefined,
     };
   }
 
-  #notLeader(): NotLeaderError {
+  #createNotLeaderError(): NotLeaderError {
     const id = this.#core.soft.leader;
     return new NotLeaderError({ id, address: this.#peers.addressOf(id) });
   }
 
   /** Returns the error for proposals that this member cannot accept. */
-  #refusal(): RaftError {
-    const leader = this.#notLeader();
+  #createRejection(): RaftError {
+    const leader = this.#createNotLeaderError();
     return this.#disk.full ? new DiskFullError(this.settings.directory, leader) : leader;
   }
 
@@ -470,12 +471,12 @@ export class Driver implements RaftNode {
   #halt(error: Error): void {
     this.#stopped = true;
     this.#ticker.stop();
-    this.#pace.stop();
+    this.#scheduler.stop();
     this.#peers.close();
     this.#proposals.rejectAppended(new OutcomeUnknownError("this member stopped"));
     this.#proposals.rejectQueued(error);
     this.#reads.rejectAll(error);
-    this.#turns.close();
+    this.#waiters.close();
     // This closes the peers' streams with the "not running" status, so that they start an election if needed.
     this.#stopping.abort(new StoppedError());
   }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { EntryMemory } from "./entry-memory.ts";
+import { EntryArena } from "./entry-memory.ts";
 
 /** Returns a small slice of a large buffer, like Node's buffer pool does. */
 const sliceOf = (text: string): Uint8Array => {
@@ -9,9 +9,9 @@ const sliceOf = (text: string): Uint8Array => {
 };
 
 test("stores a thousand small payloads with little memory overhead", () => {
-  const memory = new EntryMemory();
+  const memory = new EntryArena();
   const texts = Array.from({ length: 1_000 }, (_, index) => `entry ${index} `.repeat(30));
-  const kept = texts.map((text) => memory.keep(sliceOf(text)));
+  const kept = texts.map((text) => memory.store(sliceOf(text)));
   expect(kept.map((data) => Buffer.from(data).toString())).toEqual(texts);
   const payload = kept.reduce((sum, { byteLength }) => sum + byteLength, 0);
   const held = [...new Set(kept.map(({ buffer }) => buffer))].reduce((sum, { byteLength }) => sum + byteLength, 0);
@@ -19,11 +19,11 @@ test("stores a thousand small payloads with little memory overhead", () => {
 });
 
 test("gives a large payload a dedicated buffer, and does not copy it if it already has one", () => {
-  const memory = new EntryMemory();
+  const memory = new EntryArena();
   const large = sliceOf("x".repeat(30_000));
-  expect(memory.keep(large).buffer.byteLength).toBe(30_000);
+  expect(memory.store(large).buffer.byteLength).toBe(30_000);
   const own = new Uint8Array(10);
-  expect(memory.keep(own)).toBe(own);
+  expect(memory.store(own)).toBe(own);
 });
 
 test("copies the payloads in a message and leaves the other fields unchanged", () => {
@@ -34,8 +34,8 @@ test("copies the payloads in a message and leaves the other fields unchanged", (
     ...at,
     entries: [{ kind: "normal", index: 7, term: 3, data: sliceOf("a") }, change],
   } as const;
-  const kept = new EntryMemory().keepAll(message);
+  const kept = new EntryArena().storeEntries(message);
   expect(kept).toEqual({ ...message, entries: [{ ...message.entries[0], data: Buffer.from("a") }, change] });
   const heartbeat = { kind: "heartbeat", from: 1, to: 2, term: 3, commit: 1, read: 0 } as const;
-  expect(new EntryMemory().keepAll(heartbeat)).toBe(heartbeat);
+  expect(new EntryArena().storeEntries(heartbeat)).toBe(heartbeat);
 });

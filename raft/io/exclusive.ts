@@ -1,5 +1,5 @@
 /** Runs async functions one at a time, in call order. A failure only affects its own caller. */
-export class Exclusive {
+export class Mutex {
   #last: Promise<unknown> = Promise.resolve();
 
   run(work: () => Promise<void>): Promise<void> {

@@ -33,7 +33,7 @@ export interface Frame {
 
 export type FrameResult =
   | { readonly kind: "frame"; readonly frame: Frame }
-  | { readonly kind: "bad"; readonly why: string };
+  | { readonly kind: "bad"; readonly reason: string };
 
 export const fileHeaderBytes = 64;
 /** The maximum size of a frame's header, authentication tag and padding. */
@@ -47,7 +47,7 @@ const encryptedFlag = 1;
 /**
  * Parameters shared by all frames of a file. The salt gives each file distinct checksums and a distinct encryption key.
  */
-export interface Sealing {
+export interface FileContext {
   readonly magic: string;
   readonly salt: Buffer;
   readonly sequence: number;
@@ -67,11 +67,11 @@ export interface NewFile {
 export const saltBytes = 16;
 
 /** The salt must be random and unique to this file. */
-export function newSealing(file: NewFile, salt: Buffer): Sealing {
+export function createFileContext(file: NewFile, salt: Buffer): FileContext {
   return { ...file, salt, keyId: keyIdOf(file.key), key: fileKey(file.key, salt) };
 }
 
-export function encodeFileHeader(sealing: Sealing): Buffer {
+export function encodeFileHeader(sealing: FileContext): Buffer {
   const header = Buffer.alloc(fileHeaderBytes);
   header.write(sealing.magic, 0, "latin1");
   header.writeUInt32LE(sealing.sequence, 8);
@@ -83,8 +83,8 @@ export function encodeFileHeader(sealing: Sealing): Buffer {
 }
 
 export type HeaderResult =
-  | { readonly kind: "sealing"; readonly sealing: Sealing }
-  | { readonly kind: "damaged"; readonly why: string }
+  | { readonly kind: "sealing"; readonly sealing: FileContext }
+  | { readonly kind: "damaged"; readonly reason: string }
   | { readonly kind: "key-missing"; readonly keyName: string };
 
 /** Decodes a file header, or returns the reason why it is invalid. */
@@ -92,7 +92,7 @@ export function decodeFileHeader(
   bytes: Buffer,
   expected: { readonly magic: string; readonly keys: KeyRing },
 ): HeaderResult {
-  const damaged = (why: string): HeaderResult => ({ kind: "damaged", why });
+  const damaged = (reason: string): HeaderResult => ({ kind: "damaged", reason });
   if (bytes.length < fileHeaderBytes) return damaged("the file is shorter than its header");
   if (bytes.toString("latin1", 0, 8) !== expected.magic)
     return damaged(`the file does not start with ${expected.magic}`);
@@ -113,14 +113,14 @@ export function decodeFileHeader(
 }
 
 /** A position between two frames: the checksum chain value and the frame count up to that point. */
-export interface FramePlace {
+export interface FramePosition {
   readonly chain: number;
   readonly count: number;
 }
 
 /** Buffers the frames of one file, so that many records need only one write. */
 export class FrameWriter {
-  readonly sealing: Sealing;
+  readonly sealing: FileContext;
   chain: number;
   #count: number;
   /** Prepared ahead of time for the next frame. */
@@ -128,7 +128,7 @@ export class FrameWriter {
   #buffer = Buffer.allocUnsafe(64 * 1024);
   #length = 0;
 
-  constructor(sealing: Sealing, place: FramePlace = { chain: firstChain(sealing), count: 0 }) {
+  constructor(sealing: FileContext, place: FramePosition = { chain: firstChain(sealing), count: 0 }) {
     this.sealing = sealing;
     this.chain = place.chain;
     this.#count = place.count;
@@ -141,7 +141,7 @@ export class FrameWriter {
   add(frame: Pick<Frame, "kind" | "index" | "term" | "synced">, payload: Uint8Array): void {
     const { key, salt } = this.sealing;
     const length = payload.byteLength + (key === undefined ? 0 : tagBytes);
-    const total = padded(headerBytes + length);
+    const total = alignTo8(headerBytes + length);
     this.#reserve(total);
     const bytes = this.#buffer.subarray(this.#length, this.#length + total);
     magic.copy(bytes, 0);
@@ -172,11 +172,11 @@ export class FrameWriter {
   /** Creates the cipher for the next frame ahead of time, because creating a cipher takes longer than using it. */
   prepare(): void {
     const { key } = this.sealing;
-    if (key !== undefined) this.#cipher ??= cipherOf({ key, count: this.#count });
+    if (key !== undefined) this.#cipher ??= createCipher({ key, count: this.#count });
   }
 
   #takeCipher(key: KeyObject): CipherGCM {
-    const cipher = this.#cipher ?? cipherOf({ key, count: this.#count });
+    const cipher = this.#cipher ?? createCipher({ key, count: this.#count });
     this.#cipher = undefined;
     return cipher;
   }
@@ -191,17 +191,17 @@ export class FrameWriter {
 
 /** Reads the frames of one file in order, verifying each frame and the checksum chain. */
 export class FrameReader {
-  readonly sealing: Sealing;
+  readonly sealing: FileContext;
   chain: number;
   #count: number;
 
-  constructor(sealing: Sealing, place: FramePlace = { chain: firstChain(sealing), count: 0 }) {
+  constructor(sealing: FileContext, place: FramePosition = { chain: firstChain(sealing), count: 0 }) {
     this.sealing = sealing;
     this.chain = place.chain;
     this.#count = place.count;
   }
 
-  get place(): FramePlace {
+  get place(): FramePosition {
     return { chain: this.chain, count: this.#count };
   }
 
@@ -210,18 +210,18 @@ export class FrameReader {
     const checked = checkFrame(bytes, at, this.sealing.salt);
     if (checked.kind === "bad") return checked;
     const { length, checksum } = checked;
-    if (claimedChain(bytes, at) !== this.chain) return { kind: "bad", why: "the preceding frame is missing" };
+    if (peekChain(bytes, at) !== this.chain) return { kind: "bad", reason: "the preceding frame is missing" };
     const flags = bytes.readUInt32LE(at + 4);
-    const body = bytes.subarray(at, at + padded(headerBytes + length));
+    const body = bytes.subarray(at, at + alignTo8(headerBytes + length));
     const { key } = this.sealing;
     const encrypted = (flags & encryptedFlag) !== 0;
     if (encrypted !== (key !== undefined))
-      return { kind: "bad", why: "the frame's encryption flag does not match the file header" };
+      return { kind: "bad", reason: "the frame's encryption flag does not match the file header" };
     const payload =
       key === undefined
         ? body.subarray(headerBytes, headerBytes + length)
         : decrypt(body, length, { key, count: this.#count });
-    if (payload === undefined) return { kind: "bad", why: "failed to decrypt the frame" };
+    if (payload === undefined) return { kind: "bad", reason: "failed to decrypt the frame" };
     this.chain = nextChain(this.chain, checksum);
     this.#count += 1;
     const frame: Frame = {
@@ -250,37 +250,37 @@ export function provesDurable(bytes: Buffer, at: number, salt: Buffer): boolean 
 }
 
 /** Returns the unverified length in the frame header at `at`, or undefined if there is no header. */
-export function claimedLength(bytes: Buffer, at: number): number | undefined {
+export function peekLength(bytes: Buffer, at: number): number | undefined {
   if (at + headerBytes > bytes.length || !bytes.subarray(at, at + 4).equals(magic)) return undefined;
-  return padded(headerBytes + bytes.readUInt32LE(at + 8));
+  return alignTo8(headerBytes + bytes.readUInt32LE(at + 8));
 }
 
 /** Returns the unverified checksum chain value in the frame header at `at`. */
-export function claimedChain(bytes: Buffer, at: number): number {
+export function peekChain(bytes: Buffer, at: number): number {
   return bytes.readUInt32LE(at + 16);
 }
 
 /** Returns the on-disk size of a frame with a payload of the given size. */
-export function frameBytes(sealing: Sealing, payloadBytes: number): number {
-  return padded(headerBytes + payloadBytes + (sealing.key === undefined ? 0 : tagBytes));
+export function frameBytes(sealing: FileContext, payloadBytes: number): number {
+  return alignTo8(headerBytes + payloadBytes + (sealing.key === undefined ? 0 : tagBytes));
 }
 
-type Checked =
+type FrameCheck =
   | { readonly kind: "good"; readonly length: number; readonly checksum: number }
-  | { kind: "bad"; why: string };
+  | { kind: "bad"; reason: string };
 
-function checkFrame(bytes: Buffer, at: number, salt: Buffer): Checked {
-  if (at + headerBytes > bytes.length) return { kind: "bad", why: "the file ends inside a frame header" };
-  if (!bytes.subarray(at, at + 4).equals(magic)) return { kind: "bad", why: "invalid frame magic number" };
+function checkFrame(bytes: Buffer, at: number, salt: Buffer): FrameCheck {
+  if (at + headerBytes > bytes.length) return { kind: "bad", reason: "the file ends inside a frame header" };
+  if (!bytes.subarray(at, at + 4).equals(magic)) return { kind: "bad", reason: "invalid frame magic number" };
   const length = bytes.readUInt32LE(at + 8);
-  const total = padded(headerBytes + length);
-  if (at + total > bytes.length) return { kind: "bad", why: "the file ends inside a frame" };
+  const total = alignTo8(headerBytes + length);
+  if (at + total > bytes.length) return { kind: "bad", reason: "the file ends inside a frame" };
   const checksum = bytes.readUInt32LE(at + 12);
   const actual = frameChecksum(bytes.subarray(at, at + total), length, salt);
-  if (checksum !== actual) return { kind: "bad", why: "checksum mismatch" };
+  if (checksum !== actual) return { kind: "bad", reason: "checksum mismatch" };
   // The checksum does not cover the padding, so check separately that it is all zeros.
   for (let pad = at + headerBytes + length; pad < at + total; pad += 1) {
-    if (bytes[pad] !== 0) return { kind: "bad", why: "non-zero padding after a frame" };
+    if (bytes[pad] !== 0) return { kind: "bad", reason: "non-zero padding after a frame" };
   }
   return { kind: "good", length, checksum };
 }
@@ -294,7 +294,7 @@ function frameChecksum(frame: Buffer, length: number, salt: Buffer): number {
   return crc32(frame.subarray(16, headerBytes + length), head);
 }
 
-function firstChain(sealing: Sealing): number {
+function firstChain(sealing: FileContext): number {
   return crc32(sealing.salt, sealing.previousChain);
 }
 
@@ -304,31 +304,31 @@ function nextChain(chain: number, checksum: number): number {
   return crc32(bytes, chain);
 }
 
-function padded(bytes: number): number {
+function alignTo8(bytes: number): number {
   return Math.ceil(bytes / 8) * 8;
 }
 
-interface Secret {
+interface CipherParams {
   readonly key: KeyObject;
   readonly count: number;
 }
 
-function cipherOf({ key, count }: Secret): CipherGCM {
-  return createCipheriv("aes-256-gcm", key, nonceOf(count));
+function createCipher({ key, count }: CipherParams): CipherGCM {
+  return createCipheriv("aes-256-gcm", key, createNonce(count));
 }
 
 function encryptInto(frame: Buffer, payload: Uint8Array, cipher: CipherGCM): void {
-  cipher.setAAD(authenticated(frame));
+  cipher.setAAD(getAuthenticatedData(frame));
   cipher.update(payload).copy(frame, headerBytes);
   cipher.final();
   cipher.getAuthTag().copy(frame, headerBytes + payload.byteLength);
 }
 
-function decrypt(frame: Buffer, length: number, secret: Secret): Buffer | undefined {
+function decrypt(frame: Buffer, length: number, secret: CipherParams): Buffer | undefined {
   if (length < tagBytes) return undefined;
   const end = headerBytes + length - tagBytes;
-  const decipher = createDecipheriv("aes-256-gcm", secret.key, nonceOf(secret.count));
-  decipher.setAAD(authenticated(frame));
+  const decipher = createDecipheriv("aes-256-gcm", secret.key, createNonce(secret.count));
+  decipher.setAAD(getAuthenticatedData(frame));
   decipher.setAuthTag(frame.subarray(end, end + tagBytes));
   try {
     const payload = decipher.update(frame.subarray(headerBytes, end));
@@ -344,7 +344,7 @@ function decrypt(frame: Buffer, length: number, secret: Secret): Buffer | undefi
 /**
  * Returns the additional authenticated data: the header without its checksum, which is computed over the ciphertext.
  */
-function authenticated(frame: Buffer): Buffer {
+function getAuthenticatedData(frame: Buffer): Buffer {
   return Buffer.concat([frame.subarray(0, 12), frame.subarray(16, headerBytes)]);
 }
 
@@ -353,7 +353,7 @@ function authenticated(frame: Buffer): Buffer {
  * file has its own key, the log starts a new file after a restart, and a partial snapshot is only resumed with the same
  * bytes from the same source file.
  */
-function nonceOf(count: number): Buffer {
+function createNonce(count: number): Buffer {
   const nonce = Buffer.alloc(12);
   nonce.writeUInt32LE(count, 0);
   return nonce;

@@ -1,5 +1,5 @@
 /** Tracks the peers that have reported a full disk. Every message from a peer either renews or clears its report. */
-export class FullPeers {
+export class DiskFullReports {
   readonly #reports = new Map<number, { readonly directory: string; readonly at: number }>();
   readonly #validMs: number;
 
@@ -11,14 +11,14 @@ export class FullPeers {
   /**
    * Records the report from a message, where "" means that the peer has free space. Returns true if the report changed.
    */
-  note(id: number, directory: string): boolean {
-    const before = this.directoryOf(id) ?? "";
+  record(id: number, directory: string): boolean {
+    const before = this.getDirectory(id) ?? "";
     if (directory === "") this.#reports.delete(id);
     else this.#reports.set(id, { directory, at: performance.now() });
     return directory !== before;
   }
 
-  directoryOf(id: number): string | undefined {
+  getDirectory(id: number): string | undefined {
     const report = this.#reports.get(id);
     return report !== undefined && performance.now() - report.at < this.#validMs ? report.directory : undefined;
   }

@@ -2,22 +2,22 @@ import { createServer } from "node:net";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { bytes, eventually, TestCluster, type TestMember } from "../test/cluster.ts";
 import { freePort } from "../test/free-port.ts";
-import { Hop } from "../test/hop.ts";
-import { refusesConnections } from "./gone.ts";
+import { TcpProxy } from "../test/hop.ts";
+import { isConnectionRefused } from "./gone.ts";
 
 test("treats only a refused connection as a process exit", async () => {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const bound = server.address();
   const port = typeof bound === "object" && bound !== null ? bound.port : 0;
-  expect(await refusesConnections(`127.0.0.1:${port}`)).toBe(false);
-  expect(await refusesConnections("unix:/nowhere")).toBe(false);
+  expect(await isConnectionRefused(`127.0.0.1:${port}`)).toBe(false);
+  expect(await isConnectionRefused("unix:/nowhere")).toBe(false);
   server.close();
-  expect(await refusesConnections(`127.0.0.1:${await freePort()}`)).toBe(true);
+  expect(await isConnectionRefused(`127.0.0.1:${await freePort()}`)).toBe(true);
 });
 
 let cluster: TestCluster;
-let hops: Map<number, Hop>;
+let hops: Map<number, TcpProxy>;
 /** The log messages of all members. */
 let logged: { readonly member: number; readonly message: string }[];
 
@@ -25,7 +25,7 @@ beforeEach(async () => {
   hops = new Map();
   logged = [];
   cluster = await TestCluster.create(async (id, address) => {
-    const { hop, address: own } = await Hop.to(address);
+    const { hop, address: own } = await TcpProxy.to(address);
     hops.set(id, hop);
     return own;
   });
@@ -45,24 +45,24 @@ async function threeMembers(): Promise<{ readonly leader: TestMember; readonly o
     ...slow,
     log: (_level: string, message: string) => logged.push({ member: id, message }),
   });
-  const leader = await cluster.found(options(1));
+  const leader = await cluster.bootstrap(options(1));
   const others = [await cluster.join(options(2)), await cluster.join(options(3))];
   await leader.running.propose(bytes("before"));
   for (const other of others) await eventually(() => other.running.status().leaderId === 1, "the leader to be known");
   return { leader, others };
 }
 
-function suspicions(): readonly number[] {
+function listExitReports(): readonly number[] {
   const found = logged.filter(({ message }) => message === "the leader's process has exited");
   return found.map(({ member }) => member);
 }
 
-async function replaced(others: readonly TestMember[]): Promise<void> {
+async function waitForNewLeader(others: readonly TestMember[]): Promise<void> {
   await eventually(
     () => others.some((other) => other.running.status().role === "leader"),
     "another leader, long before the election timeout",
   );
-  expect(suspicions().length).toBeGreaterThan(0);
+  expect(listExitReports().length).toBeGreaterThan(0);
   const next = others.find((other) => other.running.status().role === "leader");
   await next?.running.propose(bytes("after"));
   expect(next?.recorder.values).toEqual(["before", "after"]);
@@ -73,13 +73,13 @@ test("replaces the leader immediately when its process exits", async () => {
   // Close connections and ports without a final message, as the kernel does for a killed process.
   hops.get(leader.id)?.close();
   await leader.stop();
-  await replaced(others);
+  await waitForNewLeader(others);
 });
 
 test("replaces the leader immediately when it stops but its gRPC server keeps running", async () => {
   const { leader, others } = await threeMembers();
   await leader.stop();
-  await replaced(others);
+  await waitForNewLeader(others);
 });
 
 test("does not start an early election on broken connections or a silent leader", async () => {
@@ -96,6 +96,6 @@ test("does not start an early election on broken connections or a silent leader"
   hops.get(leader.id)?.thaw();
   await leader.running.propose(bytes("and on"));
   for (const other of others) await eventually(() => other.recorder.values.length === 3, "the entries on all members");
-  expect(suspicions()).toEqual([]);
+  expect(listExitReports()).toEqual([]);
   expect(leader.running.status()).toMatchObject({ role: "leader", term });
 });

@@ -6,39 +6,39 @@ import { setTimeout as delay } from "node:timers/promises";
  * connections after the stream has broken. The peer's last messages may also be read after its exit was reported and
  * make it appear alive, so the exit is reported more than once.
  */
-const looksMs = [0, 20, 100, 300, 1_000] as const;
+const probeDelaysMs = [0, 20, 100, 300, 1_000] as const;
 /**
  * The connect timeout. A timeout is not proof of an exit, because the host may be partitioned while the process is
  * alive.
  */
-const answerMs = 500;
+const connectTimeoutMs = 500;
 
 /** Probes the address a few times, and calls `onRefused` for each refused connection. */
-export async function lookForEnd(
+export async function probeForExit(
   address: string,
   options: { readonly onRefused: () => void; readonly signal: AbortSignal },
 ): Promise<void> {
   const { onRefused, signal } = options;
-  for (const waitMs of looksMs) {
+  for (const waitMs of probeDelaysMs) {
     await delay(waitMs, undefined, { signal, ref: false });
-    const refused = await refusesConnections(address);
+    const refused = await isConnectionRefused(address);
     if (refused && !signal.aborted) onRefused();
   }
 }
 
 /** Returns true if connecting to the address fails with ECONNREFUSED. Returns false on a timeout. */
-export function refusesConnections(address: string): Promise<boolean> {
+export function isConnectionRefused(address: string): Promise<boolean> {
   const { host, port } = /^\[?(?<host>[^\]/]+)\]?:(?<port>\d{1,5})$/.exec(address)?.groups ?? {};
   if (host === undefined || port === undefined) return Promise.resolve(false);
   return new Promise((resolve) => {
     const socket = connect({ host, port: Number(port) });
-    const end = (refused: boolean): void => {
+    const finish = (refused: boolean): void => {
       socket.destroy();
       resolve(refused);
     };
-    socket.setTimeout(answerMs, () => end(false));
-    socket.on("connect", () => end(false));
-    socket.on("error", (error: NodeJS.ErrnoException) => end(error.code === "ECONNREFUSED"));
+    socket.setTimeout(connectTimeoutMs, () => finish(false));
+    socket.on("connect", () => finish(false));
+    socket.on("error", (error: NodeJS.ErrnoException) => finish(error.code === "ECONNREFUSED"));
     socket.unref();
   });
 }

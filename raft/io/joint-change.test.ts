@@ -13,7 +13,7 @@ afterEach(async () => {
 });
 
 /** Starts a member that is not in the cluster yet. */
-async function stranger(): Promise<TestMember> {
+async function startNonMember(): Promise<TestMember> {
   const member = await cluster.prepare();
   await member.start();
   return member;
@@ -27,11 +27,11 @@ function membersSeenBy(member: TestMember): readonly (readonly [id: number, lear
 }
 
 test("replaces two of three members in one step and notifies the removed members", async () => {
-  const [first, second, third] = [await cluster.found(), await cluster.join(), await cluster.join()];
+  const [first, second, third] = [await cluster.bootstrap(), await cluster.join(), await cluster.join()];
   await first.running.propose(bytes("before"));
   const removed: number[] = [];
   for (const { id, running } of [second, third]) running.on("removed", () => removed.push(id));
-  const [fourth, fifth] = [await stranger(), await stranger()];
+  const [fourth, fifth] = [await startNonMember(), await startNonMember()];
   const seen: string[] = [];
   const addresses = new Set<string>();
   first.running.on("status", ({ members }) => {
@@ -57,7 +57,7 @@ test("replaces two of three members in one step and notifies the removed members
 });
 
 test("removes two of five members in one step and keeps the other three running", async () => {
-  const [first, second, third] = [await cluster.found(), await cluster.join(), await cluster.join()];
+  const [first, second, third] = [await cluster.bootstrap(), await cluster.join(), await cluster.join()];
   const [fourth, fifth] = [await cluster.join(), await cluster.join()];
   await first.running.changeMembers([remove(fourth), remove(fifth)]);
   await Promise.all([third, fourth, fifth].map((member) => member.stop()));
@@ -67,9 +67,9 @@ test("removes two of five members in one step and keeps the other three running"
 });
 
 test("allows the leader to be among the removed members", async () => {
-  const [first, second] = [await cluster.found(), await cluster.join()];
-  const newcomers = [await stranger(), await stranger()];
-  await first.running.changeMembers([remove(first), ...newcomers.map(add)]);
+  const [first, second] = [await cluster.bootstrap(), await cluster.join()];
+  const newMembers = [await startNonMember(), await startNonMember()];
+  await first.running.changeMembers([remove(first), ...newMembers.map(add)]);
   expect(first.running.status().role).toBe("follower");
   await first.stop();
   const next = await cluster.leader();
@@ -83,8 +83,8 @@ test("allows the leader to be among the removed members", async () => {
 });
 
 test("is idempotent and skips changes that are already applied", async () => {
-  const [first, second] = [await cluster.found(), await cluster.join()];
-  const third = await stranger();
+  const [first, second] = [await cluster.bootstrap(), await cluster.join()];
+  const third = await startNonMember();
   const changes = [add(third), remove(second), add(first)];
   await first.running.changeMembers(changes);
   const { commitIndex } = first.running.status();
@@ -97,8 +97,8 @@ test("is idempotent and skips changes that are already applied", async () => {
 });
 
 test("removes all learners added for the change when one of them never catches up", async () => {
-  const [first, second] = [await cluster.found(), await cluster.join()];
-  const changes = [add(await stranger()), add(await cluster.prepare()), remove(second)];
+  const [first, second] = [await cluster.bootstrap(), await cluster.join()];
+  const changes = [add(await startNonMember()), add(await cluster.prepare()), remove(second)];
   const outcome = first.running.changeMembers(changes, { catchUpMs: 500 });
   await expect(outcome).rejects.toMatchObject({ code: "CATCH_UP_TIMEOUT" });
   expect(membersSeenBy(first)).toEqual([
@@ -108,7 +108,7 @@ test("removes all learners added for the change when one of them never catches u
 });
 
 test("makes no other changes when aborted while learners are catching up", async () => {
-  const [first, second] = [await cluster.found(), await cluster.join()];
+  const [first, second] = [await cluster.bootstrap(), await cluster.join()];
   const controller = new AbortController();
   const changes = [add(await cluster.prepare()), remove(second)];
   const outcome = first.running.changeMembers(changes, { signal: controller.signal });
@@ -124,17 +124,17 @@ test("makes no other changes when aborted while learners are catching up", async
 });
 
 test("rejects invalid changes before writing anything", async () => {
-  const [first, second] = [await cluster.found(), await cluster.join()];
-  const third = await stranger();
+  const [first, second] = [await cluster.bootstrap(), await cluster.join()];
+  const third = await startNonMember();
   const { commitIndex } = first.running.status();
-  const refusals = [
+  const rejections = [
     { changes: [remove(first), remove(second)], code: "CHANGE_INVALID" },
     { changes: [add(third), remove(third)], code: "CHANGE_INVALID" },
     { changes: [{ kind: "add", id: 0, address: "a:1" } as const], code: "CHANGE_INVALID" },
     { changes: [{ kind: "add", id: 9, address: "" } as const], code: "CHANGE_INVALID" },
     { changes: [{ kind: "add", id: 2, address: "elsewhere:1" } as const], code: "MEMBER_EXISTS" },
   ];
-  for (const { changes, code } of refusals) {
+  for (const { changes, code } of rejections) {
     await expect(first.running.changeMembers(changes)).rejects.toMatchObject({ code });
   }
   await expect(second.running.changeMembers([add(third)])).rejects.toMatchObject({ code: "NOT_LEADER" });

@@ -6,10 +6,10 @@ import {
   MemberUnknownError,
   OutcomeUnknownError,
 } from "./errors.ts";
-import { catchUp, change, known, type MembershipPort, removeMember, requireValid } from "./membership.ts";
+import { catchUp, change, findMember, type MembershipPort, removeMember, validateMember } from "./membership.ts";
 import type { MembershipChange, MembershipOptions } from "./types.ts";
 
-type Newcomer = Extract<MembershipChange, { kind: "add" }>;
+type Addition = Extract<MembershipChange, { kind: "add" }>;
 
 /**
  * Applies several membership changes atomically. New members first catch up as learners. A single joint change then
@@ -20,64 +20,64 @@ export async function changeMembers(
   changes: readonly MembershipChange[],
   options: MembershipOptions = {},
 ): Promise<void> {
-  requireSense(changes);
+  validateChanges(changes);
   const { signal } = options;
-  let newcomers: readonly Newcomer[] = [];
-  const broughtIn: Newcomer[] = [];
+  let newMembers: readonly Addition[] = [];
+  const addedLearners: Addition[] = [];
   await port.exclusive(async () => {
-    newcomers = newcomersOf(port, changes);
-    for (const { id, address } of newcomers) {
-      if (known(port, id) !== undefined) continue;
+    newMembers = listNewMembers(port, changes);
+    for (const { id, address } of newMembers) {
+      if (findMember(port, id) !== undefined) continue;
       await change(port, [{ kind: "add-learner", id, address }], signal);
-      broughtIn.push({ kind: "add", id, address });
+      addedLearners.push({ kind: "add", id, address });
     }
   });
   try {
-    await Promise.all(newcomers.map(({ id }) => catchUp(port, id, options)));
+    await Promise.all(newMembers.map(({ id }) => catchUp(port, id, options)));
   } catch (error) {
     // If any new member fails to catch up, roll back by removing the learners that were added for this change.
     const failed = error instanceof CatchUpTimeoutError || error instanceof MemberUnknownError;
-    for (const { id } of failed ? broughtIn : []) await removeMember(port, id, signal);
+    for (const { id } of failed ? addedLearners : []) await removeMember(port, id, signal);
     throw error;
   }
-  await port.exclusive(() => decide(port, changes, signal));
+  await port.exclusive(() => commitJointChange(port, changes, signal));
 }
 
 /** Proposes the joint change and waits until the cluster has left the joint configuration. */
-async function decide(
+async function commitJointChange(
   port: MembershipPort,
   changes: readonly MembershipChange[],
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const needed = changes.flatMap((single): readonly MemberChange[] => {
-    const existing = known(port, single.id);
-    if (single.kind === "remove") return existing ? [{ kind: "remove", id: single.id, address: "" }] : [];
-    if (existing === undefined) throw new MemberUnknownError(single.id);
-    return existing.learner ? [{ kind: "add-voter", id: single.id, address: single.address }] : [];
+  const needed = changes.flatMap((item): readonly MemberChange[] => {
+    const existing = findMember(port, item.id);
+    if (item.kind === "remove") return existing ? [{ kind: "remove", id: item.id, address: "" }] : [];
+    if (existing === undefined) throw new MemberUnknownError(item.id);
+    return existing.learner ? [{ kind: "add-voter", id: item.id, address: item.address }] : [];
   });
   if (needed.length === 0) return;
   await change(port, needed, signal);
   const { core } = port;
-  const joint = (): boolean => core.config.outgoing.length > 0;
-  await port.until(() => !joint() || core.soft.role !== "leader", signal);
-  if (joint()) throw new OutcomeUnknownError("leadership was lost; the next leader will complete the change");
+  const isJoint = (): boolean => core.config.outgoing.length > 0;
+  await port.until(() => !isJoint() || core.soft.role !== "leader", signal);
+  if (isJoint()) throw new OutcomeUnknownError("leadership was lost; the next leader will complete the change");
   // A leader that removes itself must keep running until it has transferred leadership.
-  const leaves = needed.some(({ kind, id }) => kind === "remove" && id === port.self);
-  if (leaves) await port.until(() => core.soft.role !== "leader", signal);
+  const removesSelf = needed.some(({ kind, id }) => kind === "remove" && id === port.self);
+  if (removesSelf) await port.until(() => core.soft.role !== "leader", signal);
 }
 
-function requireSense(changes: readonly MembershipChange[]): void {
+function validateChanges(changes: readonly MembershipChange[]): void {
   const ids = new Set(changes.map(({ id }) => id));
   if (ids.size !== changes.length) throw new ChangeInvalidError("a member is listed more than once");
-  for (const single of changes) if (single.kind === "add") requireValid(single);
+  for (const item of changes) if (item.kind === "add") validateMember(item);
 }
 
 /** The members to add that are not voters yet. */
-function newcomersOf(port: MembershipPort, changes: readonly MembershipChange[]): readonly Newcomer[] {
+function listNewMembers(port: MembershipPort, changes: readonly MembershipChange[]): readonly Addition[] {
   return changes
-    .filter((single) => single.kind === "add")
+    .filter((item) => item.kind === "add")
     .filter(({ id, address }) => {
-      const existing = known(port, id);
+      const existing = findMember(port, id);
       if (existing !== undefined && existing.address !== address) throw new MemberExistsError(existing);
       return existing?.learner !== false;
     });

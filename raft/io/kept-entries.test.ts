@@ -1,21 +1,21 @@
 import { expect, test } from "vitest";
 import type { Entry } from "../core/types.ts";
 import { bytes, eventually, TestCluster, until } from "../test/cluster.ts";
-import { Hop } from "../test/hop.ts";
-import { compactionIndex } from "./kept-entries.ts";
+import { TcpProxy } from "../test/hop.ts";
+import { getCompactionIndex } from "./kept-entries.ts";
 
 /** 100 entries from index 1 on, each with 76 bytes of payload and 24 of overhead. */
 const entries = Array.from(
   { length: 100 },
   (_, at): Entry => ({ kind: "normal", index: at + 1, term: 1, data: new Uint8Array(76) }),
 );
-const usual = { snapshotIndex: 90, keepEntries: 10, keepBytes: 2_000, matches: [], entries };
+const defaults = { snapshotIndex: 90, keepEntries: 10, keepBytes: 2_000, matches: [], entries };
 
 test("keeps at most 32 MiB of large entries, unless a reachable member needs them", () => {
   const data = new Uint8Array(1024 * 1024);
-  const large = { ...usual, keepEntries: 500, entries: entries.map((entry) => ({ ...entry, data })) };
-  expect(compactionIndex(large)).toBe(59);
-  expect(compactionIndex({ ...large, matches: [40], keepBytes: 64 * 1024 * 1024 })).toBe(40);
+  const large = { ...defaults, keepEntries: 500, entries: entries.map((entry) => ({ ...entry, data })) };
+  expect(getCompactionIndex(large)).toBe(59);
+  expect(getCompactionIndex({ ...large, matches: [40], keepBytes: 64 * 1024 * 1024 })).toBe(40);
 });
 
 test.each([
@@ -39,7 +39,7 @@ test.each([
   { what: "when the log is very short", change: { snapshotIndex: 5 }, index: 0 },
   { what: "when a snapshot has just replaced the log", change: { entries: [], matches: [80] }, index: 80 },
 ])("computes the compaction index $what", ({ change, index }) => {
-  expect(compactionIndex({ ...usual, ...change })).toBe(index);
+  expect(getCompactionIndex({ ...defaults, ...change })).toBe(index);
 });
 
 /** Large enough that a single message, which may be queued until reconnection, cannot hold all missing entries. */
@@ -47,11 +47,11 @@ const large = Buffer.alloc(100_000, "x");
 
 /** Partitions member 3 until it is 60 entries behind. Returns the number of snapshots that it restored. */
 async function catchUp(options: { readonly keepBytes: number }): Promise<number> {
-  const hops: Hop[] = [];
+  const hops: TcpProxy[] = [];
   let snapshotIndex = 0;
   let losses = 0;
   const cluster = await TestCluster.create(async (_id, address) => {
-    const { hop, address: own } = await Hop.to(address);
+    const { hop, address: own } = await TcpProxy.to(address);
     hops.push(hop);
     return own;
   });
@@ -62,7 +62,7 @@ async function catchUp(options: { readonly keepBytes: number }): Promise<number>
   try {
     // With this election timeout, the follower is considered reachable for the whole test.
     const all = { snapshotEntries: 20, keepEntries: 5, tickMs: 50, electionTicks: 600, ...options };
-    const leader = await cluster.found({ ...all, log });
+    const leader = await cluster.bootstrap({ ...all, log });
     await cluster.join(all);
     const slow = await cluster.join(all);
     hops[2]?.freeze();
@@ -94,16 +94,16 @@ test("does not keep entries for an unreachable member", async () => {
   const cluster = await TestCluster.create();
   try {
     const options = { snapshotEntries: 20, keepEntries: 5, keepBytes: 1_000_000 };
-    const leader = await cluster.found(options);
+    const leader = await cluster.bootstrap(options);
     await cluster.join(options);
-    const away = await cluster.join(options);
-    await away.stop();
+    const offlineMember = await cluster.join(options);
+    await offlineMember.stop();
     await until(leader.running, ({ members }) => members.some(({ id, reachable }) => id === 3 && reachable === false));
     for (let at = 0; at < 60; at += 1) await leader.running.propose(bytes(String(at)));
     await eventually(() => leader.lastSnapshot >= 40, "snapshots to be taken");
-    await away.start(options);
-    await eventually(() => away.recorder.values.length === 60, "the member to catch up");
-    expect(away.recorder.restores).toBe(1);
+    await offlineMember.start(options);
+    await eventually(() => offlineMember.recorder.values.length === 60, "the member to catch up");
+    expect(offlineMember.recorder.restores).toBe(1);
   } finally {
     await cluster.close();
   }

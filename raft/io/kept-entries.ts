@@ -1,7 +1,7 @@
 import { entryBytes } from "../core/entry.ts";
 import type { Entry } from "../core/types.ts";
 
-export interface Keeping {
+export interface RetentionInput {
   /** The last index that the newest snapshot covers. */
   readonly snapshotIndex: number;
   /** This many entries before the snapshot's end are kept, unless they exceed 32 MiB. */
@@ -19,13 +19,13 @@ export interface Keeping {
  * `keepBytes`, beyond which a snapshot is cheaper. Nothing is kept for a member that is further behind, because part of
  * the entries would not help.
  */
-export function compactionIndex(keeping: Keeping): number {
-  const { snapshotIndex, keepEntries, keepBytes, matches } = keeping;
+export function getCompactionIndex(input: RetentionInput): number {
+  const { snapshotIndex, keepEntries, keepBytes, matches } = input;
   const byCount = Math.max(0, snapshotIndex - keepEntries);
-  const limited = lowestIndexWithin(keeping, { lowest: byCount, bytes: keptBytesMax });
-  const usual = limited.isOverLimit ? limited.index : byCount;
-  const floor = lowestIndexWithin(keeping, { lowest: Math.min(usual, ...matches), bytes: keepBytes }).index;
-  return Math.min(usual, ...matches.filter((match) => match >= floor));
+  const limited = findLowestIndexWithin(input, { lowest: byCount, bytes: keptBytesMax });
+  const defaultIndex = limited.isOverLimit ? limited.index : byCount;
+  const floor = findLowestIndexWithin(input, { lowest: Math.min(defaultIndex, ...matches), bytes: keepBytes }).index;
+  return Math.min(defaultIndex, ...matches.filter((match) => match >= floor));
 }
 
 /** Kept entries stay in memory, and 500 entries of a megabyte each would exhaust a small host. */
@@ -34,8 +34,8 @@ const keptBytesMax = 32 * 1024 * 1024;
 /**
  * Returns the lowest index, at least `lowest`, such that the entries from there to the snapshot index fit in `bytes`.
  */
-function lowestIndexWithin(
-  { snapshotIndex, entries }: Keeping,
+function findLowestIndexWithin(
+  { snapshotIndex, entries }: RetentionInput,
   limit: { readonly lowest: number; readonly bytes: number },
 ): { readonly index: number; readonly isOverLimit: boolean } {
   let index = snapshotIndex;

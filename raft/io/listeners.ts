@@ -4,9 +4,9 @@ export class Listeners<Value> {
 
   add(listener: (value: Value) => void): () => void {
     // Wrap the function, so that adding it twice registers two listeners.
-    const own = (value: Value): void => listener(value);
-    this.#listeners.add(own);
-    return () => this.#listeners.delete(own);
+    const wrapper = (value: Value): void => listener(value);
+    this.#listeners.add(wrapper);
+    return () => this.#listeners.delete(wrapper);
   }
 
   emit(value: Value): void {

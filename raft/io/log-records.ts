@@ -46,7 +46,7 @@ export class RecordBuffer {
 }
 
 /** The records in the payload of a batch frame. Their payloads are views into `bytes`. */
-export function* recordsIn(bytes: Buffer): Generator<LogRecord & { readonly payload: Buffer }> {
+export function* decodeRecords(bytes: Buffer): Generator<LogRecord & { readonly payload: Buffer }> {
   for (let at = 0; at < bytes.length; ) {
     const start = at + recordOverheadBytes;
     const end = start + bytes.readUInt32LE(at + 13);

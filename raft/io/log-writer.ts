@@ -1,7 +1,7 @@
 import { assert } from "../core/assert.ts";
 import type { Entry, HardState } from "../core/types.ts";
 import { encodeChange } from "./codec.ts";
-import { encodeFileHeader, FrameWriter, frameKind, newSealing, type Sealing } from "./frame.ts";
+import { createFileContext, encodeFileHeader, type FileContext, FrameWriter, frameKind } from "./frame.ts";
 import type { Key } from "./keys.ts";
 import { RecordBuffer, recordOverheadBytes } from "./log-records.ts";
 
@@ -28,9 +28,9 @@ export interface NewSegment {
   readonly salt: Buffer;
 }
 
-export interface BegunSegment {
+export interface StartedSegment {
   readonly sequence: number;
-  readonly sealing: Sealing;
+  readonly sealing: FileContext;
   readonly bytes: Buffer;
 }
 
@@ -57,11 +57,11 @@ export class LogWriter {
    * Starts the next segment. Its first frame repeats the hard state, so that the segment does not depend on older
    * segments. The returned bytes must be durable before the file gets its final name.
    */
-  next({ key, salt }: NewSegment): BegunSegment {
+  next({ key, salt }: NewSegment): StartedSegment {
     const sequence = this.#nextSequence;
     this.#nextSequence += 1;
     const previousChain = this.#frames?.chain ?? this.#chain;
-    const frames = new FrameWriter(newSealing({ magic: segmentMagic, sequence, previousChain, key }, salt));
+    const frames = new FrameWriter(createFileContext({ magic: segmentMagic, sequence, previousChain, key }, salt));
     this.#frames = frames;
     this.#hardPending = false;
     frames.add({ kind: frameKind.hardState, index: 0, term: 0, synced: 0 }, encodeHardState(this.#hard));
@@ -73,7 +73,7 @@ export class LogWriter {
   add(saves: readonly Save[], synced: number): void {
     this.#synced = synced;
     for (const save of saves) this.#add(save);
-    if (saves.some(isPromise)) this.#addHard();
+    if (saves.some(requiresSync)) this.#addHard();
   }
 
   /**
@@ -112,12 +112,12 @@ export class LogWriter {
 
   #add(save: Save): void {
     if (save.hard !== undefined) {
-      const promised = save.hard.term !== this.#hard.term || save.hard.vote !== this.#hard.vote;
+      const termOrVoteChanged = save.hard.term !== this.#hard.term || save.hard.vote !== this.#hard.vote;
       this.#hard = save.hard;
       this.#hardPending = true;
       // Write the hard state first, so that the log never ends with an entry whose term is higher than the hard
       // state's.
-      if (promised) this.#addHard();
+      if (termOrVoteChanged) this.#addHard();
     }
     if (save.mark !== undefined) this.#records.add({ kind: frameKind.snapshotMark, ...save.mark, payload: noBytes });
     for (const entry of save.entries) {
@@ -135,14 +135,14 @@ export class LogWriter {
 }
 
 /** Returns true if other members will rely on this save, so it must be synced before it completes. */
-export function isPromise(save: Save): boolean {
+export function requiresSync(save: Save): boolean {
   return save.mustSync || save.mark !== undefined;
 }
 
 /** Returns an upper bound for the encoded size of a save. */
-export function bytesOf(save: Save): number {
+export function estimateSaveBytes(save: Save): number {
   const fixed = 3 * (recordOverheadBytes + 24);
-  return save.entries.reduce((sum, entry) => sum + recordOverheadBytes + payloadOf(entry), fixed);
+  return save.entries.reduce((sum, entry) => sum + recordOverheadBytes + estimatePayloadBytes(entry), fixed);
 }
 
 export function segmentName(sequence: number): string {
@@ -162,6 +162,6 @@ function encodeHardState(hard: HardState): Buffer {
 }
 
 /** Overestimates the size of a configuration change, to avoid encoding it twice. */
-function payloadOf(entry: Entry): number {
+function estimatePayloadBytes(entry: Entry): number {
   return entry.kind === "normal" ? entry.data.byteLength : 64 + entry.change.changes.length * 512;
 }

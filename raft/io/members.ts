@@ -25,7 +25,7 @@ export class Members {
       if (kind !== "remove" && address !== "") addresses.set(id, address);
     }
     // Members removed by a joint change keep participating until the cluster leaves the joint configuration.
-    const remaining = participantsOf(config);
+    const remaining = getParticipants(config);
     const left = [...addresses.keys()].filter((id) => !remaining.has(id));
     for (const id of left) addresses.delete(id);
     this.#addresses = addresses;
@@ -38,12 +38,12 @@ export class Members {
 
   list(config: ConfigState): readonly Member[] {
     const learners = new Set([...config.learners, ...config.learnersNext]);
-    return [...participantsOf(config)]
+    return [...getParticipants(config)]
       .sort((left, right) => left - right)
       .map((id) => ({ id, address: this.#addresses.get(id) ?? "", learner: learners.has(id) }));
   }
 }
 
-function participantsOf(config: ConfigState): ReadonlySet<number> {
+function getParticipants(config: ConfigState): ReadonlySet<number> {
   return new Set([...config.voters, ...config.outgoing, ...config.learners, ...config.learnersNext]);
 }

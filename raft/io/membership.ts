@@ -16,7 +16,7 @@ export interface MembershipPort {
   readonly core: RaftCore;
   readonly self: number;
   members(): readonly Member[];
-  propose(change: ConfigChange, signal: AbortSignal | undefined): Promise<number>;
+  propose(proposeChanges: ConfigChange, signal: AbortSignal | undefined): Promise<number>;
   /**
    * Waits for a condition, which is checked after every driver iteration. Rejects if the member stops or the signal
    * aborts.
@@ -25,8 +25,8 @@ export interface MembershipPort {
   /** Serializes membership changes, so that each change sees the result of the previous change. */
   exclusive(work: () => Promise<void>): Promise<void>;
   /** Returns the error for changes that this member cannot accept. */
-  refusal(): RaftError;
-  heardFrom(id: number): boolean;
+  createRejection(): RaftError;
+  isReachable(id: number): boolean;
 }
 
 /**
@@ -35,7 +35,7 @@ export interface MembershipPort {
  */
 const promotionGap = 64;
 const catchUpDefaultMs = 60_000;
-const codesWorthWaiting = new Set(["CHANGE_PENDING"]);
+const retryableCodes = new Set(["CHANGE_PENDING"]);
 
 export interface MemberAddress {
   readonly id: number;
@@ -51,11 +51,11 @@ export async function addMember(
   member: MemberAddress,
   options: MembershipOptions = {},
 ): Promise<void> {
-  requireValid(member);
+  validateMember(member);
   const { signal } = options;
   let complete = false;
   await port.exclusive(async () => {
-    const existing = known(port, member.id);
+    const existing = findMember(port, member.id);
     if (existing !== undefined && existing.address !== member.address) throw new MemberExistsError(existing);
     complete = existing?.learner === false;
     if (existing === undefined) await change(port, [{ kind: "add-learner", ...member }], signal);
@@ -69,7 +69,7 @@ export async function addMember(
     throw error;
   }
   await port.exclusive(async () => {
-    const existing = known(port, member.id);
+    const existing = findMember(port, member.id);
     if (existing === undefined) throw new MemberUnknownError(member.id);
     if (existing.learner) await change(port, [{ kind: "add-voter", ...member }], signal);
   });
@@ -77,7 +77,7 @@ export async function addMember(
 
 export function removeMember(port: MembershipPort, id: number, signal?: AbortSignal): Promise<void> {
   return port.exclusive(async () => {
-    const existing = known(port, id);
+    const existing = findMember(port, id);
     if (existing === undefined) return;
     const voters = port.members().filter((member) => !member.learner);
     if (!existing.learner && voters.length === 1) throw new ChangeInvalidError("the last voter cannot be removed");
@@ -89,8 +89,8 @@ export function removeMember(port: MembershipPort, id: number, signal?: AbortSig
 
 export function updateMember(port: MembershipPort, member: MemberAddress, signal?: AbortSignal): Promise<void> {
   return port.exclusive(async () => {
-    requireValid(member);
-    const existing = known(port, member.id);
+    validateMember(member);
+    const existing = findMember(port, member.id);
     if (existing === undefined) throw new MemberUnknownError(member.id);
     if (existing.address !== member.address) await change(port, [{ kind: "update", ...member }], signal);
   });
@@ -100,33 +100,34 @@ export function updateMember(port: MembershipPort, member: MemberAddress, signal
 export async function transferLeadership(port: MembershipPort, to?: number, signal?: AbortSignal): Promise<void> {
   requireLeader(port);
   const { core } = port;
-  const heir = to ?? bestHeir(port);
-  if (heir === undefined) throw new TransferFailedError("no other voter is reachable");
-  if (heir === port.self) return;
-  if (!core.config.voters.includes(heir)) throw new TransferFailedError(`member ${heir} is not a voter`);
+  const successor = to ?? pickSuccessor(port);
+  if (successor === undefined) throw new TransferFailedError("no other voter is reachable");
+  if (successor === port.self) return;
+  if (!core.config.voters.includes(successor)) throw new TransferFailedError(`member ${successor} is not a voter`);
   const { term } = core.hard;
-  core.transferLeadership(heir);
+  core.transferLeadership(successor);
   await port.until(() => {
     const { role, leader } = core.soft;
-    const givenUp = role === "leader" && core.transferee !== heir;
-    return givenUp || core.hard.term > term + 1 || (role !== "leader" && leader !== 0);
+    const isAborted = role === "leader" && core.transferee !== successor;
+    return isAborted || core.hard.term > term + 1 || (role !== "leader" && leader !== 0);
   }, signal);
-  if (core.soft.leader !== heir) throw new TransferFailedError(`member ${heir} did not become leader in time`);
+  if (core.soft.leader !== successor)
+    throw new TransferFailedError(`member ${successor} did not become leader in time`);
 }
 
 /** Waits up to `catchUpMs` for a learner to catch up. */
 export async function catchUp(port: MembershipPort, id: number, options: MembershipOptions): Promise<void> {
   const { signal, catchUpMs = catchUpDefaultMs } = options;
   const timeout = AbortSignal.timeout(catchUpMs);
-  const either = signal === undefined ? timeout : AbortSignal.any([timeout, signal]);
+  const combinedSignal = signal === undefined ? timeout : AbortSignal.any([timeout, signal]);
   const { core } = port;
   const { lastIndex } = core;
   try {
     await port.until(() => {
       const progress = core.progress.get(id);
-      const near = progress !== undefined && progress.match >= Math.max(lastIndex, core.lastIndex - promotionGap);
-      return near || progress === undefined || core.soft.role !== "leader";
-    }, either);
+      const isCaughtUp = progress !== undefined && progress.match >= Math.max(lastIndex, core.lastIndex - promotionGap);
+      return isCaughtUp || progress === undefined || core.soft.role !== "leader";
+    }, combinedSignal);
   } catch (error) {
     if (error === timeout.reason) throw new CatchUpTimeoutError({ id, seconds: catchUpMs / 1_000 });
     throw error;
@@ -151,34 +152,34 @@ export async function change(
       await port.propose({ transition: "auto", changes }, signal);
       return;
     } catch (error) {
-      if (!(error instanceof RaftError && codesWorthWaiting.has(error.code))) throw error;
+      if (!(error instanceof RaftError && retryableCodes.has(error.code))) throw error;
     }
     await port.until(() => port.core.appliedIndex > appliedIndex || port.core.soft.role !== "leader", signal);
   }
 }
 
-function bestHeir(port: MembershipPort): number | undefined {
+function pickSuccessor(port: MembershipPort): number | undefined {
   const { core } = port;
   return core.config.voters
-    .filter((id) => id !== port.self && port.heardFrom(id))
-    .sort((left, right) => matchOf(core, right) - matchOf(core, left) || left - right)[0];
+    .filter((id) => id !== port.self && port.isReachable(id))
+    .sort((left, right) => getMatchIndex(core, right) - getMatchIndex(core, left) || left - right)[0];
 }
 
-function matchOf(core: RaftCore, id: number): number {
+function getMatchIndex(core: RaftCore, id: number): number {
   return core.progress.get(id)?.match ?? 0;
 }
 
 /** Finds a member by ID. Throws unless this member is the leader, because only the leader's view is authoritative. */
-export function known(port: MembershipPort, id: number): Member | undefined {
+export function findMember(port: MembershipPort, id: number): Member | undefined {
   requireLeader(port);
   return port.members().find((member) => member.id === id);
 }
 
-export function requireValid({ id, address }: MemberAddress): void {
+export function validateMember({ id, address }: MemberAddress): void {
   if (!isMemberId(id)) throw new ChangeInvalidError(`${id} is not a valid member ID`);
   if (address === "") throw new ChangeInvalidError(`member ${id} has no address`);
 }
 
 function requireLeader(port: MembershipPort): void {
-  if (port.core.soft.role !== "leader") throw port.refusal();
+  if (port.core.soft.role !== "leader") throw port.createRejection();
 }

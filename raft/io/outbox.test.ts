@@ -1,20 +1,20 @@
 import { expect, test } from "vitest";
-import type { Sendable } from "./codec.ts";
+import type { OutgoingMessage } from "./codec.ts";
 import { Outbox, outboxLimits } from "./outbox.ts";
 
 const mebibyte = 1024 * 1024;
 
-function append(index: number, bytes: number): Sendable {
+function append(index: number, bytes: number): OutgoingMessage {
   const data = new Uint8Array(bytes);
   const entries = [{ kind: "normal", index, term: 1, data }] as const;
   return { kind: "append", from: 1, to: 2, term: 1, previousIndex: index - 1, previousTerm: 1, commit: 0, entries };
 }
 
-function heartbeat(read: number): Sendable {
+function heartbeat(read: number): OutgoingMessage {
   return { kind: "heartbeat", from: 1, to: 2, term: 1, commit: 0, read };
 }
 
-function names(messages: readonly Sendable[]): readonly string[] {
+function names(messages: readonly OutgoingMessage[]): readonly string[] {
   return messages.map((message) => {
     if (message.kind === "append") return `append ${message.previousIndex + 1}`;
     return message.kind === "heartbeat" ? `heartbeat ${message.read}` : message.kind;
@@ -23,7 +23,7 @@ function names(messages: readonly Sendable[]): readonly string[] {
 
 function everything(outbox: Outbox): readonly (readonly string[])[] {
   const batches = [];
-  if (outbox.hasOthers) batches.push(names(outbox.takeOthers().messages));
+  if (outbox.hasControl) batches.push(names(outbox.takeControl().messages));
   while (outbox.hasAppends) batches.push(names(outbox.takeAppends().messages));
   return batches;
 }

@@ -1,5 +1,5 @@
-import { payloadsBytes } from "../core/entry.ts";
-import type { Sendable } from "./codec.ts";
+import { totalPayloadBytes } from "../core/entry.ts";
+import type { OutgoingMessage } from "./codec.ts";
 
 /** The maximum batch size, well below the 4 MiB that gRPC servers accept by default. */
 const batchBytes = 1024 * 1024;
@@ -11,34 +11,34 @@ export const outboxLimits = { appendBytes: 32 * 1024 * 1024, appends: 4096, othe
  * stay in order, because the peer would reject an append that arrives out of order.
  */
 export class Outbox {
-  #appends: Sendable[] = [];
+  #appends: OutgoingMessage[] = [];
   #appendBytes = 0;
   /** Control messages: heartbeats, votes and all responses. */
-  #others: Sendable[] = [];
+  #control: OutgoingMessage[] = [];
 
   get hasAppends(): boolean {
     return this.#appends.length > 0;
   }
 
-  get hasOthers(): boolean {
-    return this.#others.length > 0;
+  get hasControl(): boolean {
+    return this.#control.length > 0;
   }
 
   get bytes(): number {
-    return this.#appendBytes + this.#others.length * fixedBytes;
+    return this.#appendBytes + this.#control.length * fixedBytes;
   }
 
   /** Queues a message. Returns false if messages were dropped because the queue was full. */
-  add(message: Sendable): boolean {
+  add(message: OutgoingMessage): boolean {
     if (message.kind !== "append") {
       // This queue only fills up if the peer reads nothing at all. The new message is more useful than the old
       // messages.
-      const full = this.#others.length >= outboxLimits.others;
-      if (full) this.#others = [];
-      this.#others.push(message);
+      const full = this.#control.length >= outboxLimits.others;
+      if (full) this.#control = [];
+      this.#control.push(message);
       return !full;
     }
-    const bytes = bytesOf(message);
+    const bytes = estimateBytes(message);
     const full = this.#appendBytes + bytes > outboxLimits.appendBytes || this.#appends.length >= outboxLimits.appends;
     if (full && this.#appends.length > 0) {
       // Drop the new append too, because the peer would reject it after the gap.
@@ -64,7 +64,7 @@ export class Outbox {
     let bytes = 0;
     let count = 0;
     for (const message of this.#appends) {
-      const size = bytesOf(message);
+      const size = estimateBytes(message);
       if (count > 0 && bytes + size > batchBytes) break;
       bytes += size;
       count += 1;
@@ -74,20 +74,22 @@ export class Outbox {
   }
 
   /** Removes and returns all queued control messages. */
-  takeOthers(): Batch {
-    const messages = this.#others;
-    this.#others = [];
+  takeControl(): Batch {
+    const messages = this.#control;
+    this.#control = [];
     return { messages, bytes: messages.length * fixedBytes };
   }
 }
 
 export interface Batch {
-  readonly messages: readonly Sendable[];
+  readonly messages: readonly OutgoingMessage[];
   readonly bytes: number;
 }
 
 const fixedBytes = 64;
 
-function bytesOf(message: Sendable): number {
-  return fixedBytes + (message.kind === "append" ? payloadsBytes(message.entries) + message.entries.length * 16 : 0);
+function estimateBytes(message: OutgoingMessage): number {
+  return (
+    fixedBytes + (message.kind === "append" ? totalPayloadBytes(message.entries) + message.entries.length * 16 : 0)
+  );
 }

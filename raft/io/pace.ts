@@ -3,53 +3,53 @@
  * regardless of batch size. Under load, the driver runs once per event loop iteration and batches all input. With at
  * most one pending proposal there is nothing to batch, so it runs in a microtask to avoid adding latency at every hop.
  */
-export class Pace {
-  readonly #turn: () => void;
-  readonly #underWay: () => number;
+export class IterationScheduler {
+  readonly #runIteration: () => void;
+  readonly #countPending: () => number;
   #immediate: NodeJS.Immediate | undefined;
-  #soon = false;
+  #isMicrotaskQueued = false;
   /** True from a run that `soon` triggered until the next event loop iteration. */
-  #wasSoon = false;
+  #ranInMicrotask = false;
   #stopped = false;
 
   /** `countPending` returns the number of pending proposals. */
-  constructor(turn: () => void, underWay: () => number) {
-    this.#turn = turn;
-    this.#underWay = underWay;
+  constructor(runIteration: () => void, countPending: () => number) {
+    this.#runIteration = runIteration;
+    this.#countPending = countPending;
   }
 
   /** True if at most one proposal is pending on this member. A follower has no pending proposals. */
-  get quiet(): boolean {
-    return this.#underWay() <= 1;
+  get isQuiet(): boolean {
+    return this.#countPending() <= 1;
   }
 
   /**
    * Requests a run that a caller is waiting for. At most one such run happens per event loop iteration, because a
    * caller that immediately sends its next request could otherwise starve the event loop.
    */
-  soon(): void {
-    if (this.#stopped || this.#soon || this.#immediate !== undefined) return;
-    if (!this.quiet || this.#wasSoon) {
-      this.next();
+  scheduleSoon(): void {
+    if (this.#stopped || this.#isMicrotaskQueued || this.#immediate !== undefined) return;
+    if (!this.isQuiet || this.#ranInMicrotask) {
+      this.scheduleNext();
       return;
     }
-    this.#soon = true;
+    this.#isMicrotaskQueued = true;
     queueMicrotask(() => {
-      this.#soon = false;
-      this.#wasSoon = true;
+      this.#isMicrotaskQueued = false;
+      this.#ranInMicrotask = true;
       setImmediate(() => {
-        this.#wasSoon = false;
+        this.#ranInMicrotask = false;
       });
-      if (!this.#stopped) this.#turn();
+      if (!this.#stopped) this.#runIteration();
     });
   }
 
   /** Requests a run no later than the next event loop iteration. */
-  next(): void {
-    if (this.#stopped || this.#soon) return;
+  scheduleNext(): void {
+    if (this.#stopped || this.#isMicrotaskQueued) return;
     this.#immediate ??= setImmediate(() => {
       this.#immediate = undefined;
-      this.#turn();
+      this.#runIteration();
     });
   }
 

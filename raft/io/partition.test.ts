@@ -1,14 +1,14 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { bytes, eventually, TestCluster } from "../test/cluster.ts";
-import { Hop } from "../test/hop.ts";
+import { TcpProxy } from "../test/hop.ts";
 
 let cluster: TestCluster;
-let hops: Map<number, Hop>;
+let hops: Map<number, TcpProxy>;
 
 beforeEach(async () => {
   hops = new Map();
   cluster = await TestCluster.create(async (id, address) => {
-    const { hop, address: own } = await Hop.to(address);
+    const { hop, address: own } = await TcpProxy.to(address);
     hops.set(id, hop);
     return own;
   });
@@ -21,23 +21,23 @@ afterEach(async () => {
 });
 
 test("replaces a leader that receives no messages, which then rejoins as a follower", async () => {
-  for (const start of [() => cluster.found(), () => cluster.join(), () => cluster.join()]) await start();
-  const deaf = await cluster.leader();
-  await deaf.running.propose(bytes("before"));
-  hops.get(deaf.id)?.freeze();
-  await eventually(() => deaf.running.status().role !== "leader", "the isolated leader to step down");
-  const others = cluster.members.filter((member) => member !== deaf);
+  for (const start of [() => cluster.bootstrap(), () => cluster.join(), () => cluster.join()]) await start();
+  const isolated = await cluster.leader();
+  await isolated.running.propose(bytes("before"));
+  hops.get(isolated.id)?.freeze();
+  await eventually(() => isolated.running.status().role !== "leader", "the isolated leader to step down");
+  const others = cluster.members.filter((member) => member !== isolated);
   await eventually(() => others.some((member) => member.running.status().role === "leader"), "another leader");
   const next = others.find((member) => member.running.status().role === "leader");
   await next?.running.propose(bytes("meanwhile"));
-  hops.get(deaf.id)?.thaw();
-  await eventually(() => deaf.recorder.values.length === 2, "the old leader to catch up");
-  expect(deaf.recorder.values).toEqual(["before", "meanwhile"]);
-  expect(deaf.running.status().role).toBe("follower");
+  hops.get(isolated.id)?.thaw();
+  await eventually(() => isolated.recorder.values.length === 2, "the old leader to catch up");
+  expect(isolated.recorder.values).toEqual(["before", "meanwhile"]);
+  expect(isolated.running.status().role).toBe("follower");
 });
 
 test("acknowledges nothing during a total partition, and recovers afterwards", async () => {
-  for (const start of [() => cluster.found(), () => cluster.join(), () => cluster.join()]) await start();
+  for (const start of [() => cluster.bootstrap(), () => cluster.join(), () => cluster.join()]) await start();
   const leader = await cluster.leader();
   for (const hop of hops.values()) hop.freeze();
   const outcome = leader.running.propose(bytes("lost?")).then(
@@ -52,8 +52,8 @@ test("acknowledges nothing during a total partition, and recovers afterwards", a
 });
 
 test("serves lease reads without contacting peers while the lease is valid", async () => {
-  const patient = { tickMs: 2_000, leaseReads: true };
-  for (const start of [() => cluster.found(patient), () => cluster.join(patient), () => cluster.join(patient)]) {
+  const options = { tickMs: 2_000, leaseReads: true };
+  for (const start of [() => cluster.bootstrap(options), () => cluster.join(options), () => cluster.join(options)]) {
     await start();
   }
   const leader = await cluster.leader();
@@ -62,9 +62,9 @@ test("serves lease reads without contacting peers while the lease is valid", asy
   await leader.running.readIndex({ consistency: "lease" });
   for (const hop of hops.values()) hop.freeze();
   await expect(leader.running.readIndex({ consistency: "lease" })).resolves.toBe(written);
-  const asked = new AbortController();
-  const quorum = leader.running.readIndex({ signal: asked.signal });
+  const pendingRead = new AbortController();
+  const quorum = leader.running.readIndex({ signal: pendingRead.signal });
   await leader.running.readIndex({ consistency: "lease" });
-  asked.abort(new Error("still waiting"));
+  pendingRead.abort(new Error("still waiting"));
   await expect(quorum).rejects.toThrow("still waiting");
 });

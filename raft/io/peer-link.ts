@@ -1,7 +1,7 @@
 import * as grpc from "@grpc/grpc-js";
-import type { Sendable } from "./codec.ts";
+import type { OutgoingMessage } from "./codec.ts";
 import type { Peer } from "./dial.ts";
-import { lookForEnd } from "./gone.ts";
+import { probeForExit } from "./gone.ts";
 import { Outbox } from "./outbox.ts";
 import { type Failure, PeerStream } from "./peer-stream.ts";
 import { ProbeFilter } from "./probe-filter.ts";
@@ -23,7 +23,7 @@ const streamBytesMax = 512 * 1024;
 /**
  * Status codes that indicate a connection failure. Other codes are deliberate rejections and are logged as warnings.
  */
-const ordinary = new Set([grpc.status.UNAVAILABLE, grpc.status.CANCELLED, grpc.status.DEADLINE_EXCEEDED]);
+const connectionErrorCodes = new Set([grpc.status.UNAVAILABLE, grpc.status.CANCELLED, grpc.status.DEADLINE_EXCEEDED]);
 
 /**
  * Sends messages to one peer, and drops them instead of queueing without bound. Appends use a separate connection,
@@ -36,25 +36,25 @@ export class PeerLink {
   readonly #outbox = new Outbox();
   readonly #probes = new ProbeFilter();
   readonly #appends: PeerStream;
-  readonly #others: PeerStream;
+  readonly #control: PeerStream;
   /** Cancels the probe for the peer's exit when the peer reconnects or this link is closed. */
-  #looking: AbortController | undefined;
-  #lastRefusal = "";
+  #exitProbe: AbortController | undefined;
+  #lastRejection = "";
 
   constructor(options: LinkOptions) {
     this.options = options;
-    this.#others = new PeerStream({
+    this.#control = new PeerStream({
       ...options,
       onOpen: () => {
-        this.#looking?.abort();
+        this.#exitProbe?.abort();
         options.log("debug", "connected to a peer", { peer: options.id, address: options.address });
         this.flush();
       },
       onSent: () => this.flush(),
       onFailed: (failure) => {
-        this.#outbox.takeOthers();
+        this.#outbox.takeControl();
         // Both connections break when the peer exits, so watching this connection is enough.
-        if (failure.broken) this.#lookForEnd(failure.error);
+        if (failure.broken) this.#probeForExit(failure.error);
         this.#report(failure);
       },
     });
@@ -69,67 +69,67 @@ export class PeerLink {
         this.#probes.reset();
         // Appends that were still buffered in a broken stream are lost too.
         if (this.#outbox.clearAppends() || failure.broken) options.onLost();
-        if (isRefusal(failure.error)) this.#report(failure);
+        if (isRejection(failure.error)) this.#report(failure);
       },
     });
   }
 
   /** The number of bytes queued for this peer, bounded by the outbox and stream limits. */
   get backlogBytes(): number {
-    return this.#outbox.bytes + this.#appends.pendingBytes + this.#others.pendingBytes;
+    return this.#outbox.bytes + this.#appends.pendingBytes + this.#control.pendingBytes;
   }
 
   /** Queues a message until the next `flush`. */
-  send(message: Sendable): void {
-    if (!this.#probes.admits(message, performance.now()) || this.#outbox.add(message)) return;
+  send(message: OutgoingMessage): void {
+    if (!this.#probes.shouldSend(message, performance.now()) || this.#outbox.add(message)) return;
     this.#probes.reset();
     this.options.onLost();
   }
 
   flush(): void {
-    if (this.#outbox.hasOthers && hasRoom(this.#others)) this.#others.write(this.#outbox.takeOthers());
-    while (this.#outbox.hasAppends && hasRoom(this.#appends)) this.#appends.write(this.#outbox.takeAppends());
+    if (this.#outbox.hasControl && isWritable(this.#control)) this.#control.write(this.#outbox.takeControl());
+    while (this.#outbox.hasAppends && isWritable(this.#appends)) this.#appends.write(this.#outbox.takeAppends());
   }
 
   /** Sends the queued messages if possible, and closes the streams. */
   close(): void {
     this.flush();
-    this.#looking?.abort();
-    this.#others.close();
+    this.#exitProbe?.abort();
+    this.#control.close();
     this.#appends.close();
   }
 
   /** A broken stream is inconclusive, but a refused connection shows that the peer's process has exited. */
-  #lookForEnd(error: Failure["error"]): void {
+  #probeForExit(error: Failure["error"]): void {
     const { address, onGone } = this.options;
     if ("details" in error && error.details === notRunningDetails) {
       onGone();
       return;
     }
-    this.#looking?.abort();
-    const looking = new AbortController();
-    this.#looking = looking;
+    this.#exitProbe?.abort();
+    const exitProbe = new AbortController();
+    this.#exitProbe = exitProbe;
     // The probe is aborted if the peer reconnects. If it fails, the election timeout serves as the fallback.
-    lookForEnd(address, { onRefused: onGone, signal: looking.signal }).catch(() => undefined);
+    probeForExit(address, { onRefused: onGone, signal: exitProbe.signal }).catch(() => undefined);
   }
 
-  #report({ error, worked }: Failure): void {
+  #report({ error, wasStable: worked }: Failure): void {
     const { id, address, log } = this.options;
-    if (worked) this.#lastRefusal = "";
+    if (worked) this.#lastRejection = "";
     const fields = { peer: id, address, error: error.message };
-    if (!isRefusal(error) || error.message === this.#lastRefusal) {
+    if (!isRejection(error) || error.message === this.#lastRejection) {
       log("debug", "lost the connection to a peer", fields);
       return;
     }
-    this.#lastRefusal = error.message;
+    this.#lastRejection = error.message;
     log("warn", "failed to communicate with a peer", fields);
   }
 }
 
-function isRefusal(error: Failure["error"]): boolean {
-  return !("code" in error) || !ordinary.has(error.code);
+function isRejection(error: Failure["error"]): boolean {
+  return !("code" in error) || !connectionErrorCodes.has(error.code);
 }
 
-function hasRoom(stream: PeerStream): boolean {
+function isWritable(stream: PeerStream): boolean {
   return stream.isOpen && stream.pendingBytes < streamBytesMax;
 }

@@ -1,7 +1,7 @@
 import * as grpc from "@grpc/grpc-js";
 import type { raft } from "../proto/gen/raft.js";
 import { toWire } from "./codec.ts";
-import { dial, introduction, type Peer } from "./dial.ts";
+import { createCallMetadata, dial, type Peer } from "./dial.ts";
 import type { Batch } from "./outbox.ts";
 import { raftService, removedDetails } from "./wire.ts";
 
@@ -22,10 +22,10 @@ export interface Failure {
    * True if the stream had been open for a while. Its failure is then logged even if the same warning was logged
    * before.
    */
-  readonly worked: boolean;
+  readonly wasStable: boolean;
 }
 
-type Outgoing = grpc.ClientWritableStream<raft.Batch.$Properties>;
+type OutgoingStream = grpc.ClientWritableStream<raft.Batch.$Properties>;
 
 const connectMs = 2_000;
 const retryMs = { first: 50, most: 1_000 } as const;
@@ -34,7 +34,7 @@ const retryMs = { first: 50, most: 1_000 } as const;
 export class PeerStream {
   readonly #options: StreamOptions;
   #client: grpc.Client | undefined;
-  #stream: Outgoing | undefined;
+  #stream: OutgoingStream | undefined;
   #pendingBytes = 0;
   #openedAt = 0;
   #closing = false;
@@ -101,7 +101,7 @@ export class PeerStream {
       path,
       requestSerialize,
       responseDeserialize,
-      introduction(this.#options),
+      createCallMetadata(this.#options),
       (error) => {
         if (error?.details === removedDetails) this.#options.onRemoved();
         if (this.#stream === stream) this.#retryLater(error ?? new Error("the peer closed the stream"));
@@ -117,14 +117,14 @@ export class PeerStream {
 
   #retryLater(error: Error | grpc.ServiceError): void {
     const broken = this.#stream !== undefined;
-    const worked = broken && performance.now() - this.#openedAt > retryMs.most;
+    const wasStable = broken && performance.now() - this.#openedAt > retryMs.most;
     this.#stream = undefined;
     this.#pendingBytes = 0;
     this.#client?.close();
     this.#client = undefined;
     if (this.#closing) return;
-    this.#options.onFailed({ error, broken, worked });
-    if (worked) this.#retryDelayMs = retryMs.first;
+    this.#options.onFailed({ error, broken, wasStable });
+    if (wasStable) this.#retryDelayMs = retryMs.first;
     this.#retry = setTimeout(() => this.#connect(), this.#retryDelayMs * (0.5 + Math.random()));
     this.#retry.unref();
     this.#retryDelayMs = Math.min(this.#retryDelayMs * 2, retryMs.most);

@@ -1,7 +1,7 @@
 import type * as grpc from "@grpc/grpc-js";
-import type { Sendable } from "./codec.ts";
+import type { OutgoingMessage } from "./codec.ts";
 import type { Peer } from "./dial.ts";
-import { Notices } from "./notices.ts";
+import { CommitNoticeBuffer } from "./notices.ts";
 import { PeerLink } from "./peer-link.ts";
 import type { Log } from "./types.ts";
 
@@ -25,7 +25,10 @@ export interface PeersOptions {
 export class Peers {
   readonly #options: PeersOptions;
   readonly #links = new Map<number, PeerLink>();
-  readonly #notices = new Notices({ send: (notice) => this.#link(notice.to)?.send(notice), due: () => this.flush() });
+  readonly #notices = new CommitNoticeBuffer({
+    send: (notice) => this.#link(notice.to)?.send(notice),
+    onReleased: () => this.flush(),
+  });
   /** The addresses from configuration changes. */
   #members: ReadonlyMap<number, string> = new Map();
   /**
@@ -67,8 +70,8 @@ export class Peers {
   }
 
   /** Queues a message until the next `flush`, which sends one batch per peer. */
-  send(message: Sendable): void {
-    if (!this.#notices.holds(message)) this.#link(message.to)?.send(message);
+  send(message: OutgoingMessage): void {
+    if (!this.#notices.tryDelay(message)) this.#link(message.to)?.send(message);
   }
 
   flush(): void {

@@ -1,23 +1,23 @@
 import { expect, test } from "vitest";
-import type { Sendable } from "./codec.ts";
+import type { OutgoingMessage } from "./codec.ts";
 import { ProbeFilter } from "./probe-filter.ts";
 
-function append(index: number, bytes: number, term = 1): Sendable {
+function append(index: number, bytes: number, term = 1): OutgoingMessage {
   const entries = [{ kind: "normal", index, term, data: new Uint8Array(bytes) }] as const;
   return { kind: "append", from: 1, to: 2, term, previousIndex: index - 1, previousTerm: 1, commit: 0, entries };
 }
 
 test("drops a repeated large append until its reply is overdue", () => {
   const filter = new ProbeFilter();
-  expect([0, 300, 8_000].map((now) => filter.admits(append(5, 100_000), now))).toEqual([true, false, false]);
+  expect([0, 300, 8_000].map((now) => filter.shouldSend(append(5, 100_000), now))).toEqual([true, false, false]);
   filter.markWritten(8_000);
-  expect([15_999, 16_000].map((now) => filter.admits(append(5, 100_000), now))).toEqual([false, true]);
+  expect([15_999, 16_000].map((now) => filter.shouldSend(append(5, 100_000), now))).toEqual([false, true]);
 });
 
 test("allows small appends, different indexes, different terms, and retransmissions after a loss", () => {
   const filter = new ProbeFilter();
   const messages = [append(5, 10), append(5, 10), append(5, 100_000), append(4, 100_000), append(4, 100_000, 2)];
-  expect(messages.filter((message) => !filter.admits(message, 0))).toEqual([]);
+  expect(messages.filter((message) => !filter.shouldSend(message, 0))).toEqual([]);
   filter.reset();
-  expect(filter.admits(append(4, 100_000, 2), 0)).toBe(true);
+  expect(filter.shouldSend(append(4, 100_000, 2), 0)).toBe(true);
 });

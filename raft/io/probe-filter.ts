@@ -1,5 +1,5 @@
-import { payloadsBytes } from "../core/entry.ts";
-import type { Sendable } from "./codec.ts";
+import { totalPayloadBytes } from "../core/entry.ts";
+import type { OutgoingMessage } from "./codec.ts";
 
 /** Smaller appends are not filtered, because they cross even a slow link within one heartbeat interval. */
 const largeBytes = 16 * 1024;
@@ -17,12 +17,12 @@ export class ProbeFilter {
     | undefined;
 
   /** Returns true if the message should be sent. `now` is monotonic time in milliseconds. */
-  admits(message: Sendable, now: number): boolean {
+  shouldSend(message: OutgoingMessage, now: number): boolean {
     if (message.kind !== "append" || message.entries.length === 0) return true;
     const { term, previousIndex, entries } = message;
     const last = this.#last;
     if (last?.term === term && last.previousIndex === previousIndex && now < last.repeatAt) return false;
-    const isLarge = payloadsBytes(entries) >= largeBytes;
+    const isLarge = totalPayloadBytes(entries) >= largeBytes;
     this.#last = isLarge ? { term, previousIndex, queuedAt: now, repeatAt: Number.POSITIVE_INFINITY } : undefined;
     return true;
   }

@@ -14,7 +14,7 @@ afterEach(async () => {
 });
 
 async function threeMembers(): Promise<readonly [TestMember, TestMember, TestMember]> {
-  return [await cluster.found(), await cluster.join(), await cluster.join()];
+  return [await cluster.bootstrap(), await cluster.join(), await cluster.join()];
 }
 
 async function followers(): Promise<readonly TestMember[]> {
@@ -23,7 +23,7 @@ async function followers(): Promise<readonly TestMember[]> {
 }
 
 test("elects a single member immediately and applies its proposals", async () => {
-  const member = await cluster.found();
+  const member = await cluster.bootstrap();
   const first = await member.running.propose(bytes("a"));
   const second = await member.running.propose(bytes("b"));
   expect(second).toBe(first + 1);
@@ -75,18 +75,18 @@ test("does not starve the event loop when a rejected caller retries immediately"
   await threeMembers();
   const leader = await cluster.leader();
   const follower = cluster.members.find(({ id }) => id !== leader.id);
-  for (const ask of [() => follower?.running.propose(bytes("x")), () => follower?.running.readIndex()]) {
+  for (const retry of [() => follower?.running.propose(bytes("x")), () => follower?.running.readIndex()]) {
     let others = 0;
     setImmediate(() => {
       others += 1;
     });
-    for (let tries = 0; tries < 3; tries += 1) await expect(ask()).rejects.toMatchObject({ code: "NOT_LEADER" });
+    for (let tries = 0; tries < 3; tries += 1) await expect(retry()).rejects.toMatchObject({ code: "NOT_LEADER" });
     expect(others).toBe(1);
   }
 });
 
 test("rejects a proposal with a specific error when it exceeds a limit or is aborted", async () => {
-  const member = await cluster.found({ maxProposalBytes: 10 });
+  const member = await cluster.bootstrap({ maxProposalBytes: 10 });
   await expect(member.running.propose(new Uint8Array(11))).rejects.toBeInstanceOf(ProposalTooLargeError);
   const signal = AbortSignal.abort(new Error("cancelled by the caller"));
   await expect(member.running.propose(bytes("x"), { signal })).rejects.toThrow("cancelled by the caller");
@@ -94,7 +94,7 @@ test("rejects a proposal with a specific error when it exceeds a limit or is abo
 
 test("replaces a failed leader within two seconds at default timings without losing entries", async () => {
   const [first] = [
-    await cluster.found({ tickMs: 100 }),
+    await cluster.bootstrap({ tickMs: 100 }),
     await cluster.join({ tickMs: 100 }),
     await cluster.join({ tickMs: 100 }),
   ];
@@ -126,7 +126,7 @@ test("keeps all entries across a cluster restart", async () => {
 
 test("restores from a snapshot on restart and on a new member", async () => {
   const options = { snapshotEntries: 20, keepEntries: 5, encryptionKey: randomBytes(32) };
-  const first = await cluster.found(options);
+  const first = await cluster.bootstrap(options);
   for (let at = 0; at < 100; at += 1) await first.running.propose(bytes(`value ${at}`));
   const expected = first.recorder.values;
   await first.stop();
@@ -148,7 +148,7 @@ test("restores from a snapshot on restart and on a new member", async () => {
 
 test("applies changed snapshot limits at run time", async () => {
   const limits = { snapshotEntries: 1_000, keepEntries: 5 };
-  const first = await cluster.found({ snapshotEntries: 1, logLimits: () => limits });
+  const first = await cluster.bootstrap({ snapshotEntries: 1, logLimits: () => limits });
   const propose = async (count: number): Promise<void> => {
     for (let at = 0; at < count; at += 1) await first.running.propose(bytes(String(at)));
   };
@@ -161,7 +161,7 @@ test("applies changed snapshot limits at run time", async () => {
 
 test("sends a snapshot to a follower that was offline for a long time", async () => {
   const options = { snapshotEntries: 20, keepEntries: 5, keepBytes: 0 };
-  const members = [await cluster.found(options), await cluster.join(options), await cluster.join(options)];
+  const members = [await cluster.bootstrap(options), await cluster.join(options), await cluster.join(options)];
   const [away] = await followers();
   await away?.stop();
   const leader = await cluster.leader();
@@ -219,14 +219,14 @@ test("transfers leadership when the leader removes itself", async () => {
 test("transfers leadership to the requested member", async () => {
   await threeMembers();
   const old = await cluster.leader();
-  const [heir] = await followers();
-  if (heir === undefined) throw new Error("there are followers");
-  await old.running.transferLeadership(heir.id);
-  expect(old.running.status().leaderId).toBe(heir.id);
-  await until(heir.running, (status) => status.role === "leader");
-  await heir.running.propose(bytes("mine"));
-  await heir.running.transferLeadership();
-  expect(heir.running.status().role).toBe("follower");
+  const [successor] = await followers();
+  if (successor === undefined) throw new Error("there are followers");
+  await old.running.transferLeadership(successor.id);
+  expect(old.running.status().leaderId).toBe(successor.id);
+  await until(successor.running, (status) => status.role === "leader");
+  await successor.running.propose(bytes("mine"));
+  await successor.running.transferLeadership();
+  expect(successor.running.status().role).toBe("follower");
 });
 
 test("updates the address of a member", async () => {
@@ -246,7 +246,7 @@ test("updates the address of a member", async () => {
 });
 
 test("adds two members concurrently", async () => {
-  const first = await cluster.found();
+  const first = await cluster.bootstrap();
   const others = [await cluster.prepare(), await cluster.prepare()];
   await Promise.all(others.map((member) => member.start()));
   await Promise.all(others.map(({ id, address }) => first.running.addMember({ id, address })));
@@ -258,7 +258,7 @@ test("adds two members concurrently", async () => {
 });
 
 test("removes an unreachable learner while addMember is still waiting for it", async () => {
-  const first = await cluster.found();
+  const first = await cluster.bootstrap();
   const joining = first.running.addMember({ id: 9, address: "127.0.0.1:1" });
   const outcome = expect(joining).rejects.toMatchObject({ code: "MEMBER_UNKNOWN" });
   await until(first.running, (status) => status.members.length === 2);
@@ -269,7 +269,7 @@ test("removes an unreachable learner while addMember is still waiting for it", a
 
 test("ignores messages from an unauthorized peer", async () => {
   const refused: number[] = [];
-  const first = await cluster.found({
+  const first = await cluster.bootstrap({
     authorize: (_call, from) => {
       refused.push(from);
       throw new Error("untrusted certificate");
@@ -294,7 +294,7 @@ test("rejects and notifies a peer that `authorize` reports as removed", async ()
   const authorize = (_call, from) => {
     if (from === victim.id) throw new PeerRemovedError(from);
   };
-  for (const member of members.filter((one) => one !== victim)) {
+  for (const member of members.filter((item) => item !== victim)) {
     await member.stop();
     await member.start({ authorize });
   }
@@ -305,7 +305,7 @@ test("rejects and notifies a peer that `authorize` reports as removed", async ()
 });
 
 test("stops the member when the state machine throws", async () => {
-  const member = await cluster.found();
+  const member = await cluster.bootstrap();
   member.recorder.apply = () => {
     throw new Error("cannot apply");
   };
@@ -324,7 +324,7 @@ test("rejects all pending calls on stop", async () => {
 });
 
 test("lets the leader of a two-member cluster remove itself under load and stop immediately", async () => {
-  const first = await cluster.found();
+  const first = await cluster.bootstrap();
   const second = await cluster.join();
   const load = Promise.allSettled(Array.from({ length: 200 }, (_, at) => first.running.propose(bytes(String(at)))));
   await first.running.removeMember(first.id);
@@ -338,14 +338,14 @@ test("lets the leader of a two-member cluster remove itself under load and stop 
 test("transfers leadership from a self-removing leader under load after the followers have applied its removal", async () => {
   await threeMembers();
   const old = await cluster.leader();
-  let over = false;
+  let isDone = false;
   const load = async (): Promise<void> => {
     // Rejected proposals do not matter. The test only needs entries that closely follow the removal.
-    while (!over) await old.running.propose(bytes("x")).catch(() => undefined);
+    while (!isDone) await old.running.propose(bytes("x")).catch(() => undefined);
   };
   const loads = Array.from({ length: 20 }, load);
   await old.running.removeMember(old.id);
-  over = true;
+  isDone = true;
   await Promise.all(loads);
   await old.stop();
   const next = await cluster.leader();

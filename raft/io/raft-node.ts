@@ -1,7 +1,7 @@
 import type * as grpc from "@grpc/grpc-js";
 import { Driver } from "./driver.ts";
 import { KeyRing } from "./keys.ts";
-import { raftHandlers, servedRaft } from "./service.ts";
+import { createRaftHandlers, serverDefinition } from "./service.ts";
 import { withDefaults } from "./settings.ts";
 import { readSnapshot } from "./snapshot-file.ts";
 import { load } from "./startup.ts";
@@ -24,11 +24,11 @@ export async function startRaft(options: RaftOptions): Promise<RaftNode> {
     onError: (error) => (driver === undefined ? options.onFatal(error) : driver.fail(error)),
     onFull: () => {
       settings.log("warn", "no space left for the log", { directory: options.directory });
-      driver?.reconsiderLeading();
+      driver?.updateElectability();
     },
     onSpace: () => {
       settings.log("info", "disk space for the log is available again", { directory: options.directory });
-      driver?.reconsiderLeading();
+      driver?.updateElectability();
     },
     self: { id: options.id, address: options.address, formerIds: options.formerIds ?? [] },
     bootstrap: options.bootstrap,
@@ -51,8 +51,8 @@ export async function startRaft(options: RaftOptions): Promise<RaftNode> {
  */
 export function addRaftService(server: grpc.Server, current: () => RaftNode | undefined): void {
   server.addService(
-    servedRaft,
-    raftHandlers(() => {
+    serverDefinition,
+    createRaftHandlers(() => {
       const node = current();
       return node instanceof Driver ? node : undefined;
     }),

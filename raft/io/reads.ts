@@ -1,6 +1,6 @@
 export type Consistency = "quorum" | "lease";
 
-interface Waiting {
+interface ReadWaiter {
   readonly resolve: (index: number) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -10,15 +10,15 @@ interface Waiting {
  * consistency level), and then confirmed. It completes when its index is applied.
  */
 export class ReadQueue {
-  #unasked: Record<Consistency, Waiting[]> = { quorum: [], lease: [] };
-  #asked = new Map<number, readonly Waiting[]>();
-  #confirmed: { readonly index: number; readonly readers: readonly Waiting[] }[] = [];
+  #queued: Record<Consistency, ReadWaiter[]> = { quorum: [], lease: [] };
+  #requested = new Map<number, readonly ReadWaiter[]>();
+  #confirmed: { readonly index: number; readonly readers: readonly ReadWaiter[] }[] = [];
   #lastId = 0;
 
   add(consistency: Consistency, signal: AbortSignal | undefined): Promise<number> {
     if (signal?.aborted === true) return Promise.reject(signal.reason);
     const { promise, resolve, reject } = Promise.withResolvers<number>();
-    this.#unasked[consistency].push({ resolve, reject });
+    this.#queued[consistency].push({ resolve, reject });
     if (signal === undefined) return promise;
     const abort = (): void => reject(signal.reason);
     signal.addEventListener("abort", abort, { once: true });
@@ -26,27 +26,27 @@ export class ReadQueue {
   }
 
   /** Submits one request per consistency level. The callback returns false if this member is not the leader. */
-  ask(ask: (id: number, consistency: Consistency) => boolean, refusal: () => Error): void {
+  submit(submit: (id: number, consistency: Consistency) => boolean, createRejection: () => Error): void {
     for (const consistency of ["lease", "quorum"] as const) {
-      const readers = this.#unasked[consistency];
+      const readers = this.#queued[consistency];
       if (readers.length === 0) continue;
-      this.#unasked[consistency] = [];
+      this.#queued[consistency] = [];
       this.#lastId += 1;
-      this.#asked.set(this.#lastId, readers);
-      if (ask(this.#lastId, consistency)) continue;
-      this.#asked.delete(this.#lastId);
-      for (const reader of readers) reader.reject(refusal());
+      this.#requested.set(this.#lastId, readers);
+      if (submit(this.#lastId, consistency)) continue;
+      this.#requested.delete(this.#lastId);
+      for (const reader of readers) reader.reject(createRejection());
     }
   }
 
-  confirmed(id: number, index: number): void {
-    const readers = this.#asked.get(id);
+  markConfirmed(id: number, index: number): void {
+    const readers = this.#requested.get(id);
     if (readers === undefined) return;
-    this.#asked.delete(id);
+    this.#requested.delete(id);
     this.#confirmed.push({ index, readers });
   }
 
-  applied(index: number): void {
+  markApplied(index: number): void {
     if (this.#confirmed.length === 0) return;
     const due = this.#confirmed.filter((read) => read.index <= index);
     this.#confirmed = this.#confirmed.filter((read) => read.index > index);
@@ -56,13 +56,13 @@ export class ReadQueue {
   /** Rejects all reads. Reads have no side effects, so callers can retry on another member. */
   rejectAll(error: Error): void {
     const readers = [
-      ...this.#unasked.lease,
-      ...this.#unasked.quorum,
-      ...[...this.#asked.values()].flat(),
+      ...this.#queued.lease,
+      ...this.#queued.quorum,
+      ...[...this.#requested.values()].flat(),
       ...this.#confirmed.flatMap((read) => read.readers),
     ];
-    this.#unasked = { quorum: [], lease: [] };
-    this.#asked = new Map();
+    this.#queued = { quorum: [], lease: [] };
+    this.#requested = new Map();
     this.#confirmed = [];
     for (const reader of readers) reader.reject(error);
   }

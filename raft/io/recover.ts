@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { DiskError } from "./errors.ts";
 import { type FileLayer, readWhole } from "./files.ts";
 import type { KeyRing } from "./keys.ts";
-import { type Cut, LogReplay, type Replayed } from "./replay.ts";
+import { LogReplay, type ReplayedLog, type Truncation } from "./replay.ts";
 import type { Log } from "./types.ts";
 
 export interface RecoverOptions {
@@ -14,7 +14,7 @@ export interface RecoverOptions {
 }
 
 /** Replays the whole log and truncates a torn write at its end. New records go into a new segment. */
-export async function recoverLog(options: RecoverOptions): Promise<Replayed> {
+export async function recoverLog(options: RecoverOptions): Promise<ReplayedLog> {
   const { directory, files } = options;
   const names = (await files.list(directory)).filter((name) => /^log-\d{10}\.seg$/.test(name)).sort();
   const replay = new LogReplay(options);
@@ -29,12 +29,16 @@ export async function recoverLog(options: RecoverOptions): Promise<Replayed> {
     // Entries are views into these bytes, so reuse the buffer only if no entry was kept. Copying each entry would cost
     // more than briefly retaining the buffer.
     reuse = replay.keepsBytes ? Buffer.alloc(0) : bytes;
-    if (cut !== undefined) await carryOut(cut, file, options);
+    if (cut !== undefined) await truncateSegment(cut, file, options);
   }
   return replay.end();
 }
 
-async function carryOut({ offset, why }: Cut, file: string, { directory, files, log }: RecoverOptions): Promise<void> {
+async function truncateSegment(
+  { offset, reason: why }: Truncation,
+  file: string,
+  { directory, files, log }: RecoverOptions,
+): Promise<void> {
   if (why !== undefined) log("warn", "truncated a torn write at the end of the log", { file, offset, why });
   if (offset === 0) {
     await files.unlink(file);

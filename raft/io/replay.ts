@@ -3,16 +3,16 @@ import { decodeChange } from "./codec.ts";
 import { DamagedError, KeyMissingError } from "./errors.ts";
 import {
   decodeFileHeader,
+  type FileContext,
   type Frame,
   FrameReader,
   fileHeaderBytes,
   frameBytes,
   frameKind,
   provesDurable,
-  type Sealing,
 } from "./frame.ts";
 import { type KeyRing, keyName } from "./keys.ts";
-import { recordsIn } from "./log-records.ts";
+import { decodeRecords } from "./log-records.ts";
 import { decodeHardState, segmentMagic, segmentName } from "./log-writer.ts";
 import { Segments } from "./segments.ts";
 
@@ -29,14 +29,14 @@ export interface SegmentBytes {
 /**
  * The offset at which the caller must truncate the newest segment. If the offset is 0, the caller must remove the file.
  */
-export interface Cut {
+export interface Truncation {
   readonly offset: number;
   /** The problem at that offset, or undefined if only preallocated space is truncated. */
-  readonly why: string | undefined;
+  readonly reason: string | undefined;
 }
 
 /** The replayed log. The entries are contiguous, and `mark` is the last snapshot that replaced earlier entries. */
-export interface Replayed {
+export interface ReplayedLog {
   readonly hard: HardState;
   readonly entries: readonly Entry[];
   readonly mark: { readonly index: number; readonly term: number } | undefined;
@@ -57,32 +57,32 @@ export interface ReplayOptions {
  */
 export class LogReplay {
   readonly #options: ReplayOptions;
-  readonly #content: Content;
+  readonly #content: LogContent;
   readonly #segments = new Segments();
   #chain: number | undefined;
 
   constructor(options: ReplayOptions) {
     this.#options = options;
-    this.#content = new Content(options.keepFrom);
+    this.#content = new LogContent(options.keepFrom);
   }
 
   /** Replays the next segment. For the newest segment, returns where to truncate it. */
-  take(read: SegmentBytes): Cut | undefined {
+  take(read: SegmentBytes): Truncation | undefined {
     const { file, sequence, bytes, last } = read;
     const previous = this.#segments.newest;
     if (previous !== undefined && sequence !== previous.sequence + 1) {
-      throw damaged(file, 0, `the previous segment ${segmentName(previous.sequence + 1)} is missing`);
+      throw createDamagedError(file, 0, `the previous segment ${segmentName(previous.sequence + 1)} is missing`);
     }
     // The newest segment can be removed if even its first frame is incomplete, because that frame only repeats the
     // previous segment's hard state, or the log is brand new.
-    const dispensable = last && (previous !== undefined || sequence === 1);
-    if (dispensable && bytes.length < fileHeaderBytes) return { offset: 0, why: "the file ends inside its header" };
-    const sealing = this.#sealing(read);
-    if (dispensable && bytes.length < fileHeaderBytes + frameBytes(sealing, hardStateBytes)) {
-      return { offset: 0, why: "the file ends inside its first frame" };
+    const isRemovable = last && (previous !== undefined || sequence === 1);
+    if (isRemovable && bytes.length < fileHeaderBytes) return { offset: 0, reason: "the file ends inside its header" };
+    const sealing = this.#readHeader(read);
+    if (isRemovable && bytes.length < fileHeaderBytes + frameBytes(sealing, hardStateBytes)) {
+      return { offset: 0, reason: "the file ends inside its first frame" };
     }
     this.#segments.add({ name: segmentName(sequence), sequence, keyName: keyName(sealing.keyId) });
-    const end = this.#frames(read, sealing);
+    const end = this.#replayFrames(read, sealing);
     this.#content.trim();
     return end;
   }
@@ -92,58 +92,58 @@ export class LogReplay {
     return this.#content.entries.length > 0;
   }
 
-  end(): Replayed {
+  end(): ReplayedLog {
     const { hard, entries, mark } = this.#content;
     const nextSequence = (this.#segments.newest?.sequence ?? 0) + 1;
     return { hard, entries, mark, segments: this.#segments, chain: this.#chain ?? 0, nextSequence };
   }
 
-  #sealing({ file, sequence, bytes }: SegmentBytes): Sealing {
+  #readHeader({ file, sequence, bytes }: SegmentBytes): FileContext {
     const { keys } = this.#options;
     const header = decodeFileHeader(bytes, { magic: segmentMagic, keys });
-    if (header.kind === "damaged") throw damaged(file, 0, header.why);
+    if (header.kind === "damaged") throw createDamagedError(file, 0, header.reason);
     if (header.kind === "key-missing") throw new KeyMissingError({ file, keyName: header.keyName, given: keys.names });
     const { sealing } = header;
     if (sealing.sequence !== sequence)
-      throw damaged(file, 0, `unexpected sequence number ${sealing.sequence} in the header`);
+      throw createDamagedError(file, 0, `unexpected sequence number ${sealing.sequence} in the header`);
     if (this.#chain !== undefined && sealing.previousChain !== this.#chain) {
-      throw damaged(file, 0, "durable data in the previous segment is missing or modified");
+      throw createDamagedError(file, 0, "durable data in the previous segment is missing or modified");
     }
     return sealing;
   }
 
-  #frames({ file, bytes, last }: SegmentBytes, sealing: Sealing): Cut | undefined {
+  #replayFrames({ file, bytes, last }: SegmentBytes, sealing: FileContext): Truncation | undefined {
     const reader = new FrameReader(sealing);
     let at = fileHeaderBytes;
     let result = reader.read(bytes, at);
     for (; result.kind === "frame"; result = reader.read(bytes, at)) {
       const { frame } = result;
-      const records = frame.kind === frameKind.batch ? recordsIn(frame.payload) : [frame];
+      const records = frame.kind === frameKind.batch ? decodeRecords(frame.payload) : [frame];
       for (const record of records) {
         const problem = this.#content.take(record);
-        if (problem !== undefined) throw damaged(file, at, problem);
-        if (record.kind === frameKind.snapshotMark) this.#segments.marked(record.index);
-        else if (record.index > 0) this.#segments.wrote(record.index, record.index);
+        if (problem !== undefined) throw createDamagedError(file, at, problem);
+        if (record.kind === frameKind.snapshotMark) this.#segments.recordSnapshotMark(record.index);
+        else if (record.index > 0) this.#segments.recordEntries(record.index, record.index);
       }
       at = frame.next;
     }
     this.#chain = reader.chain;
-    const rest = isBlank(bytes, at);
+    const rest = isAllZeros(bytes, at);
     if (!last) {
-      if (!rest) throw damaged(file, at, result.why);
+      if (!rest) throw createDamagedError(file, at, result.reason);
       return undefined;
     }
     // A segment gets its final name only after its first frame is durable, so a bad first frame is corruption.
     const first = at === fileHeaderBytes;
-    if (first || provesDurable(bytes, at, sealing.salt)) throw damaged(file, at, result.why);
-    return { offset: at, why: rest ? undefined : result.why };
+    if (first || provesDurable(bytes, at, sealing.salt)) throw createDamagedError(file, at, result.reason);
+    return { offset: at, reason: rest ? undefined : result.reason };
   }
 }
 
 const hardStateBytes = 24;
 
 /** The state accumulated from the records of all segments. */
-class Content {
+class LogContent {
   readonly #keepFrom: number;
   hard: HardState = { term: 0, vote: 0, commit: 0 };
   entries: Entry[] = [];
@@ -181,8 +181,8 @@ class Content {
 
   /** Drops the entries before `keepFrom`. */
   trim(): void {
-    const surplus = this.#keepFrom - (this.entries[0]?.index ?? this.#keepFrom);
-    if (surplus > 0) this.entries = this.entries.slice(surplus);
+    const excess = this.#keepFrom - (this.entries[0]?.index ?? this.#keepFrom);
+    if (excess > 0) this.entries = this.entries.slice(excess);
   }
 
   /** Adds an entry. An existing entry with the same index is discarded, along with all later entries. */
@@ -201,16 +201,16 @@ class Content {
   }
 }
 
-const blanks = Buffer.alloc(64 * 1024);
+const zeros = Buffer.alloc(64 * 1024);
 
-function isBlank(bytes: Buffer, from: number): boolean {
-  for (let at = from; at < bytes.length; at += blanks.length) {
-    const part = bytes.subarray(at, at + blanks.length);
-    if (!part.equals(blanks.subarray(0, part.length))) return false;
+function isAllZeros(bytes: Buffer, from: number): boolean {
+  for (let at = from; at < bytes.length; at += zeros.length) {
+    const part = bytes.subarray(at, at + zeros.length);
+    if (!part.equals(zeros.subarray(0, part.length))) return false;
   }
   return true;
 }
 
-function damaged(file: string, offset: number, why: string): DamagedError {
-  return new DamagedError({ file, offset, why });
+function createDamagedError(file: string, offset: number, reason: string): DamagedError {
+  return new DamagedError({ file, offset, why: reason });
 }

@@ -27,12 +27,12 @@ afterEach(async () => {
   await rm(root, { recursive: true, force: true });
 });
 
-async function founded(overrides: Overrides): Promise<void> {
-  member = await cluster.found({ ...small, ...overrides });
+async function bootstrapMember(overrides: Overrides): Promise<void> {
+  member = await cluster.bootstrap({ ...small, ...overrides });
   for (let at = 0; at < 40; at += 1) await member.running.propose(bytes(`value ${at} ${"x".repeat(200)}`));
 }
 
-async function restarted(overrides: Overrides): Promise<void> {
+async function restartMember(overrides: Overrides): Promise<void> {
   await member.stop();
   await member.start({ ...small, ...overrides });
   await until(member.running, (status) => status.role === "leader");
@@ -49,20 +49,20 @@ async function keyNamesOnDisk(): Promise<readonly string[]> {
 }
 
 test("re-encrypts all files with the new key while the member keeps running", async () => {
-  await founded({ encryptionKey: first });
+  await bootstrapMember({ encryptionKey: first });
   const before = member.recorder.values;
   await member.running.rotateKey(second);
   expect(member.running.keysInUse()[0]).toBe(nameOfKey(second));
   await member.running.propose(bytes("after"));
   await eventually(() => member.running.keysInUse().length === 1, "the old key to be unused");
   expect(await keyNamesOnDisk()).toEqual([nameOfKey(second)]);
-  await restarted({ encryptionKey: second });
+  await restartMember({ encryptionKey: second });
   await eventually(() => member.recorder.values.at(-1) === "after", "everything to be applied");
   expect(member.recorder.values).toEqual([...before]);
 });
 
 test("requires the old key for a restart during rotation, and then completes the rotation", async () => {
-  await founded({ encryptionKey: first });
+  await bootstrapMember({ encryptionKey: first });
   const values = [...member.recorder.values];
   await member.stop();
   const refusal = await member.start({ ...small, encryptionKey: second }).then(
@@ -75,19 +75,19 @@ test("requires the old key for a restart during rotation, and then completes the
   expect(String(refusal)).toContain(join(member.directory, "log-0000000001.seg"));
   await member.start({ ...small, encryptionKey: second, olderKeys: [first] });
   await eventually(() => member.running.keysInUse().length === 1, "the old key to be unused");
-  await restarted({ encryptionKey: second });
+  await restartMember({ encryptionKey: second });
   expect(member.recorder.values).toEqual(values);
 });
 
 test('reads unencrypted files only when "plain" is allowed, and then encrypts them', async () => {
-  await founded({});
+  await bootstrapMember({});
   expect(member.running.keysInUse()).toEqual([plain]);
   const values = [...member.recorder.values];
   await member.stop();
   await expect(member.start({ ...small, encryptionKey: first })).rejects.toMatchObject({ keyName: plain });
   await member.start({ ...small, encryptionKey: first, olderKeys: [plain] });
   await eventually(() => member.running.keysInUse().length === 1, "all files to be encrypted");
-  await restarted({ encryptionKey: first });
+  await restartMember({ encryptionKey: first });
   expect(member.recorder.values).toEqual(values);
 });
 
@@ -97,7 +97,7 @@ test("keeps the segment and key of entries that are not yet committed", async ()
     syncs += name === "fdatasync" ? 1 : 0;
     return undefined;
   });
-  await founded({ encryptionKey: first, files });
+  await bootstrapMember({ encryptionKey: first, files });
   const other = await cluster.join();
   await other.stop();
   const before = syncs;
@@ -112,7 +112,7 @@ test("keeps the segment and key of entries that are not yet committed", async ()
 });
 
 test("rejects a key that is not 32 bytes long, and honors the abort signal", async () => {
-  await founded({ encryptionKey: first });
+  await bootstrapMember({ encryptionKey: first });
   await expect(member.running.rotateKey(new Uint8Array(16))).rejects.toThrow("32 bytes");
   const signal = AbortSignal.abort(new Error("cancelled by the caller"));
   await expect(member.running.rotateKey(second, { signal })).rejects.toThrow("cancelled by the caller");
@@ -120,7 +120,7 @@ test("rejects a key that is not 32 bytes long, and honors the abort signal", asy
 });
 
 /** Simulates a killed process: once armed, it allows `limit` modifying calls and blocks all later calls. */
-class Guillotine {
+class CrashInjector {
   armed = false;
   calls = 0;
   readonly files: FileLayer;
@@ -137,7 +137,7 @@ class Guillotine {
 }
 
 test("loses nothing after a crash at any step of a rotation, whichever key is current on restart", async () => {
-  await founded({ encryptionKey: first });
+  await bootstrapMember({ encryptionKey: first });
   const values = [...member.recorder.values];
   await member.stop();
   const origin = join(root, "origin");
@@ -147,26 +147,26 @@ test("loses nothing after a crash at any step of a rotation, whichever key is cu
   for (; !completed; steps += 1) {
     await rm(member.directory, { recursive: true });
     await cp(origin, member.directory, { recursive: true });
-    const guillotine = new Guillotine(steps);
+    const crashInjector = new CrashInjector(steps);
     member.fatal.length = 0;
-    await member.start({ ...small, encryptionKey: first, files: guillotine.files });
+    await member.start({ ...small, encryptionKey: first, files: crashInjector.files });
     await until(member.running, (status) => status.role === "leader");
-    guillotine.armed = true;
+    crashInjector.armed = true;
     member.running.rotateKey(second).catch(() => undefined);
     await eventually(
       () => member.fatal.length > 0 || member.running.keysInUse().length === 1,
       "the rotation to finish or crash",
     );
     completed = member.fatal.length === 0;
-    guillotine.armed = !completed;
+    crashInjector.armed = !completed;
     const rings: readonly Overrides[] = [
       { encryptionKey: second, olderKeys: [first] },
       { encryptionKey: first, olderKeys: [second] },
     ];
-    await restarted(rings[steps % 2] ?? {});
+    await restartMember(rings[steps % 2] ?? {});
     await eventually(() => member.running.keysInUse().length === 1, "one key to remain");
     expect(member.recorder.values, `crash after ${steps} steps`).toEqual(values);
-    await restarted({ encryptionKey: [second, first][steps % 2] ?? first });
+    await restartMember({ encryptionKey: [second, first][steps % 2] ?? first });
     expect(member.recorder.values, `crash after ${steps} steps, one key`).toEqual(values);
   }
   expect(steps).toBeGreaterThan(15);

@@ -3,17 +3,21 @@ import { requireKey } from "./keys.ts";
 import type { Snapshots } from "./snapshots.ts";
 
 /** The components that write encrypted files. */
-export interface Keyed {
+export interface EncryptedStorage {
   readonly disk: DiskLog;
   readonly snapshots: Snapshots;
 }
 
 /** Resolves once the log continues with the new key. The next snapshot replaces the files with older keys. */
-export async function rotateKey(keyed: Keyed, key: Uint8Array, signal: AbortSignal | undefined): Promise<void> {
+export async function rotateKey(
+  storage: EncryptedStorage,
+  key: Uint8Array,
+  signal: AbortSignal | undefined,
+): Promise<void> {
   requireKey(key);
   signal?.throwIfAborted();
-  keyed.snapshots.store.keys.rotate(key);
-  const rotated = keyed.disk.rotate();
+  storage.snapshots.store.keys.rotate(key);
+  const rotated = storage.disk.rotate();
   if (signal === undefined) return rotated;
   const aborted = Promise.withResolvers<never>();
   const abort = (): void => aborted.reject(signal.reason);
@@ -22,7 +26,7 @@ export async function rotateKey(keyed: Keyed, key: Uint8Array, signal: AbortSign
 }
 
 /** Names of the keys that are needed to read all files, the current key first. */
-export function keysInUse({ disk, snapshots }: Keyed): readonly string[] {
+export function keysInUse({ disk, snapshots }: EncryptedStorage): readonly string[] {
   return [...new Set([snapshots.store.keys.currentName, ...disk.keyNames, ...snapshots.keyNames])];
 }
 
@@ -30,7 +34,10 @@ export function keysInUse({ disk, snapshots }: Keyed): readonly string[] {
  * Returns the next step toward removing files with older keys. "replace": take a new snapshot. "remove": delete log
  * segments that the snapshot already covers. "none": nothing can be done right now.
  */
-export function staleFiles({ disk, snapshots }: Keyed, appliedIndex: number): "replace" | "remove" | "none" {
+export function getRekeyAction(
+  { disk, snapshots }: EncryptedStorage,
+  appliedIndex: number,
+): "replace" | "remove" | "none" {
   const { current, store } = snapshots;
   const upTo = disk.olderKeysUpTo;
   if (current !== undefined && current.keyName !== store.keys.currentName) {

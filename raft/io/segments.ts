@@ -23,17 +23,17 @@ export class Segments {
    * Records that entries `first` to `last` were written to the newest segment. They supersede all older entries from
    * `first` on.
    */
-  wrote(first: number, last: number): void {
+  recordEntries(first: number, last: number): void {
     for (let at = this.#list.length - 1; at >= 0; at -= 1) {
       const older = this.#list[at];
       if (older === undefined || older.maxIndex < first) break;
       older.maxIndex = first - 1;
     }
-    this.marked(last);
+    this.recordSnapshotMark(last);
   }
 
   /** Records that a snapshot marker was written to the newest segment. */
-  marked(index: number): void {
+  recordSnapshotMark(index: number): void {
     const newest = this.#list.at(-1);
     if (newest !== undefined) newest.maxIndex = Math.max(newest.maxIndex, index);
   }
@@ -42,13 +42,13 @@ export class Segments {
    * Returns the oldest segment if all its entries are at or before `index`. Only the oldest segment can be removed, to
    * keep the log contiguous. The newest segment is never removed.
    */
-  removable(index: number): SegmentFile | undefined {
+  findRemovable(index: number): SegmentFile | undefined {
     const [oldest] = this.#list;
     return this.#list.length > 1 && oldest !== undefined && oldest.maxIndex <= index ? oldest : undefined;
   }
 
   /** Records that the oldest segment was removed. */
-  removed(): void {
+  removeOldest(): void {
     this.#list.shift();
   }
 

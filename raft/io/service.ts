@@ -1,7 +1,7 @@
 import * as grpc from "@grpc/grpc-js";
 import type { raft } from "../proto/gen/raft.js";
 import { PeerRemovedError } from "./errors.ts";
-import type { Incoming } from "./snapshot-receiver.ts";
+import type { IncomingTransfer } from "./snapshot-receiver.ts";
 import type { PeerCall, RaftOptions } from "./types.ts";
 import { metadataKey, notRunningDetails, raftService, removedDetails } from "./wire.ts";
 
@@ -13,12 +13,12 @@ export interface Receiver {
   /** Throws if a message is invalid. */
   receive(from: number, batch: raft.Batch.$Shape): void;
   /** Resolves once the snapshot is durable and the core has received it. */
-  receiveSnapshot(from: number, incoming: Incoming): Promise<void>;
+  receiveSnapshot(from: number, incoming: IncomingTransfer): Promise<void>;
   hint(from: number, address: string): void;
-  isStranger(id: number): Promise<boolean>;
+  isRemovedMember(id: number): Promise<boolean>;
 }
 
-type DeliverCall = grpc.ServerReadableStream<raft.Batch.$Shape | Garbage, raft.Done.$Shape>;
+type DeliverCall = grpc.ServerReadableStream<raft.Batch.$Shape | MalformedMessageError, raft.Done.$Shape>;
 type InstallCall = grpc.ServerDuplexStream<raft.SnapshotPart.$Shape, raft.SnapshotProgress.$Properties>;
 type Reply = grpc.sendUnaryData<raft.Done.$Shape>;
 
@@ -28,36 +28,36 @@ export interface RaftHandlers extends grpc.UntypedServiceImplementation {
 }
 
 /** The server-side service definition. Undecodable bytes are deserialized to a MalformedMessageError. */
-export const servedRaft = {
+export const serverDefinition = {
   ...raftService,
-  deliver: { ...raftService.deliver, requestDeserialize: orGarbage(raftService.deliver.requestDeserialize) },
+  deliver: { ...raftService.deliver, requestDeserialize: catchDecodeErrors(raftService.deliver.requestDeserialize) },
 } as const satisfies grpc.ServiceDefinition;
 
-export function raftHandlers(current: () => Receiver | undefined): RaftHandlers {
+export function createRaftHandlers(current: () => Receiver | undefined): RaftHandlers {
   return {
     deliver: (call, reply) => {
       const fail = (error: grpc.ServerErrorResponse): void => reply(error, null);
-      guarded(fail, () => deliver(call, reply, admit(call, current())));
+      catchRejection(fail, () => deliver(call, reply, authorizeCall(call, current())));
     },
     install: (call) => {
       const fail = (error: grpc.ServerErrorResponse): void => {
         // For a bidirectional stream, grpc-js takes the status from an error event.
         call.emit("error", error);
       };
-      guarded(fail, () => install(call, fail, admit(call, current())));
+      catchRejection(fail, () => install(call, fail, authorizeCall(call, current())));
     },
   };
 }
 
-interface Admitted {
+interface AuthorizedCall {
   readonly receiver: Receiver;
   readonly from: number;
 }
 
 /** Represents undecodable bytes. It is thrown later, where it can be logged, because grpc-js would swallow it. */
-class Garbage extends Error {}
+class MalformedMessageError extends Error {}
 
-class Refused extends Error {
+class CallRejectedError extends Error {
   readonly code: grpc.status;
 
   constructor(code: grpc.status, message: string) {
@@ -67,101 +67,101 @@ class Refused extends Error {
 }
 
 /** Accepts a call only if it is addressed to this member and `authorize` allows it. */
-function admit(call: PeerCall, receiver: Receiver | undefined): Admitted {
+function authorizeCall(call: PeerCall, receiver: Receiver | undefined): AuthorizedCall {
   if (receiver === undefined || receiver.stopping.aborted)
-    throw new Refused(grpc.status.UNAVAILABLE, notRunningDetails);
+    throw new CallRejectedError(grpc.status.UNAVAILABLE, notRunningDetails);
   const from = Number(call.metadata.get(metadataKey.from)[0]);
   const to = Number(call.metadata.get(metadataKey.to)[0]);
   if (!Number.isSafeInteger(from) || from < 1)
-    throw new Refused(grpc.status.INVALID_ARGUMENT, "the caller's member ID is missing or invalid");
+    throw new CallRejectedError(grpc.status.INVALID_ARGUMENT, "the caller's member ID is missing or invalid");
   const { id, formerIds = [], authorize } = receiver.settings;
   // Only report a removal to members of the old cluster. A new member also calls the old IDs while it replays the log,
   // but it never belonged to that cluster.
-  const isLeftBehind = formerIds.includes(to) && formerIds.includes(from);
-  if (to !== id && !isLeftBehind) {
-    throw new Refused(grpc.status.NOT_FOUND, `wrong member: expected ${to}, but reached ${id}`);
+  const isFromOldCluster = formerIds.includes(to) && formerIds.includes(from);
+  if (to !== id && !isFromOldCluster) {
+    throw new CallRejectedError(grpc.status.NOT_FOUND, `wrong member: expected ${to}, but reached ${id}`);
   }
   try {
     authorize?.(call, from);
   } catch (error) {
-    if (error instanceof PeerRemovedError) throw new Refused(grpc.status.FAILED_PRECONDITION, removedDetails);
-    throw new Refused(grpc.status.PERMISSION_DENIED, textOf(error));
+    if (error instanceof PeerRemovedError) throw new CallRejectedError(grpc.status.FAILED_PRECONDITION, removedDetails);
+    throw new CallRejectedError(grpc.status.PERMISSION_DENIED, getErrorMessage(error));
   }
-  if (to !== id) throw new Refused(grpc.status.FAILED_PRECONDITION, removedDetails);
+  if (to !== id) throw new CallRejectedError(grpc.status.FAILED_PRECONDITION, removedDetails);
   receiver.hint(from, String(call.metadata.get(metadataKey.address)[0] ?? ""));
   return { receiver, from };
 }
 
-function deliver(call: DeliverCall, reply: Reply, { receiver, from }: Admitted): void {
+function deliver(call: DeliverCall, reply: Reply, { receiver, from }: AuthorizedCall): void {
   const { log } = receiver.settings;
-  let over = false;
-  let asked = false;
+  let closed = false;
+  let isCheckingRemoval = false;
   // Send headers now. Until the caller receives them, its gRPC library buffers everything it sends for a possible
   // retry.
   call.sendMetadata(new grpc.Metadata());
-  const leave = (): void => {
-    over = true;
+  const cleanUp = (): void => {
+    closed = true;
     receiver.stopping.removeEventListener("abort", stop);
   };
   const end = (error: grpc.ServerErrorResponse | null): void => {
-    if (over) return;
-    leave();
+    if (closed) return;
+    cleanUp();
     reply(error, {});
   };
-  const stop = (): void => end(problem(grpc.status.UNAVAILABLE, notRunningDetails));
+  const stop = (): void => end(createStatusError(grpc.status.UNAVAILABLE, notRunningDetails));
   receiver.stopping.addEventListener("abort", stop);
-  const take = (batch: raft.Batch.$Shape | Garbage): void => {
-    if (batch instanceof Garbage) throw batch;
+  const handleBatch = (batch: raft.Batch.$Shape | MalformedMessageError): void => {
+    if (batch instanceof MalformedMessageError) throw batch;
     receiver.receive(from, batch);
-    const campaigns = batch.messages?.some((message) => message.preVote || message.vote) ?? false;
-    if (!campaigns || asked) return;
-    asked = true;
-    receiver.isStranger(from).then(
-      (stranger) => {
-        asked = false;
-        if (stranger) end(problem(grpc.status.FAILED_PRECONDITION, removedDetails));
+    const isCampaigning = batch.messages?.some((message) => message.preVote || message.vote) ?? false;
+    if (!isCampaigning || isCheckingRemoval) return;
+    isCheckingRemoval = true;
+    receiver.isRemovedMember(from).then(
+      (isRemoved) => {
+        isCheckingRemoval = false;
+        if (isRemoved) end(createStatusError(grpc.status.FAILED_PRECONDITION, removedDetails));
       },
       // This member is no longer the leader. The current leader will notify the caller.
       () => {
-        asked = false;
+        isCheckingRemoval = false;
       },
     );
   };
-  call.on("data", (batch: raft.Batch.$Shape | Garbage) => {
-    if (over) return;
+  call.on("data", (batch: raft.Batch.$Shape | MalformedMessageError) => {
+    if (closed) return;
     try {
-      take(batch);
+      handleBatch(batch);
     } catch (error) {
       // The caller runs an incompatible version or is not a Raft member, so the rest of its stream cannot be trusted.
-      log("warn", "closing a peer's stream after an invalid message", { from, error: textOf(error) });
-      end(problem(grpc.status.INVALID_ARGUMENT, textOf(error)));
+      log("warn", "closing a peer's stream after an invalid message", { from, error: getErrorMessage(error) });
+      end(createStatusError(grpc.status.INVALID_ARGUMENT, getErrorMessage(error)));
     }
   });
   call.on("end", () => end(null));
   call.on("cancelled", () => {
     // If the stream was still open, either the connection broke or the peer exceeded the server's message size limit.
-    if (!over) log("info", "a peer's stream was interrupted", { from });
-    leave();
+    if (!closed) log("info", "a peer's stream was interrupted", { from });
+    cleanUp();
   });
-  call.on("error", leave);
+  call.on("error", cleanUp);
 }
 
 function install(
   call: InstallCall,
   fail: (error: grpc.ServerErrorResponse) => void,
-  { receiver, from }: Admitted,
+  { receiver, from }: AuthorizedCall,
 ): void {
-  const over = new AbortController();
-  call.on("cancelled", () => over.abort(new Error("the call was cancelled")));
+  const closed = new AbortController();
+  call.on("cancelled", () => closed.abort(new Error("the call was cancelled")));
   let bytes = 0;
-  const incoming: Incoming = {
+  const incoming: IncomingTransfer = {
     // Keep the call open if reading stops early, so that a status can still be sent.
     parts: call.iterator({ destroyOnReturn: false }),
     progress: (received) => {
       bytes = received;
       call.write({ bytes });
     },
-    signal: over.signal,
+    signal: closed.signal,
   };
   receiver.receiveSnapshot(from, incoming).then(
     () => {
@@ -169,35 +169,37 @@ function install(
       call.end();
     },
     (error: unknown) => {
-      receiver.settings.log("warn", "failed to receive a snapshot", { from, error: textOf(error) });
-      fail(problem(grpc.status.ABORTED, textOf(error)));
+      receiver.settings.log("warn", "failed to receive a snapshot", { from, error: getErrorMessage(error) });
+      fail(createStatusError(grpc.status.ABORTED, getErrorMessage(error)));
     },
   );
 }
 
-function guarded(fail: (error: grpc.ServerErrorResponse) => void, run: () => void): void {
+function catchRejection(fail: (error: grpc.ServerErrorResponse) => void, run: () => void): void {
   try {
     run();
   } catch (error) {
-    if (!(error instanceof Refused)) throw error;
-    fail(problem(error.code, error.message));
+    if (!(error instanceof CallRejectedError)) throw error;
+    fail(createStatusError(error.code, error.message));
   }
 }
 
-function problem(code: grpc.status, details: string): grpc.ServerErrorResponse {
+function createStatusError(code: grpc.status, details: string): grpc.ServerErrorResponse {
   return Object.assign(new Error(details), { code, details });
 }
 
-function orGarbage<Value>(deserialize: (bytes: Buffer) => Value): (bytes: Buffer) => Value | Garbage {
+function catchDecodeErrors<Value>(
+  deserialize: (bytes: Buffer) => Value,
+): (bytes: Buffer) => Value | MalformedMessageError {
   return (bytes) => {
     try {
       return deserialize(bytes);
     } catch (error) {
-      return new Garbage(textOf(error));
+      return new MalformedMessageError(getErrorMessage(error));
     }
   };
 }
 
-function textOf(error: unknown): string {
+function getErrorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

@@ -4,7 +4,7 @@ import { startRaft } from "./raft-node.ts";
 import { withDefaults } from "./settings.ts";
 import type { RaftOptions } from "./types.ts";
 
-const sensible: RaftOptions = {
+const validOptions: RaftOptions = {
   id: 1,
   address: "127.0.0.1:1",
   directory: "/nowhere",
@@ -15,7 +15,7 @@ const sensible: RaftOptions = {
   onFatal: () => undefined,
 };
 
-const nonsense: readonly Partial<RaftOptions>[] = [
+const invalidOptions: readonly Partial<RaftOptions>[] = [
   { id: 0 },
   { id: 1.5 },
   { id: 2 ** 48 },
@@ -38,14 +38,21 @@ const nonsense: readonly Partial<RaftOptions>[] = [
   { segmentBytes: 2 ** 31 },
 ];
 
-test.each(nonsense)("rejects %o and names the invalid option", async (wrong) => {
+test.each(invalidOptions)("rejects %o and names the invalid option", async (wrong) => {
   // In each case, the first option is the invalid one.
   const [option] = Object.keys(wrong);
-  await expect(startRaft({ ...sensible, ...wrong })).rejects.toMatchObject({ code: "OPTION_INVALID", option });
+  await expect(startRaft({ ...validOptions, ...wrong })).rejects.toMatchObject({ code: "OPTION_INVALID", option });
 });
 
 test("accepts valid options, including boundary values", () => {
-  expect(() => withDefaults(sensible)).not.toThrow(OptionInvalidError);
-  const least = { tickMs: 1, electionTicks: 2, heartbeatTicks: 1, keepEntries: 0, segmentBytes: 4096, id: 2 ** 48 - 1 };
-  expect(withDefaults({ ...sensible, ...least })).toMatchObject(least);
+  expect(() => withDefaults(validOptions)).not.toThrow(OptionInvalidError);
+  const minimums = {
+    tickMs: 1,
+    electionTicks: 2,
+    heartbeatTicks: 1,
+    keepEntries: 0,
+    segmentBytes: 4096,
+    id: 2 ** 48 - 1,
+  };
+  expect(withDefaults({ ...validOptions, ...minimums })).toMatchObject(minimums);
 });

@@ -4,7 +4,7 @@ import { realFiles } from "./files.ts";
 import { keyBytes } from "./keys.ts";
 import type { RaftOptions } from "./types.ts";
 
-type Defaulted =
+type DefaultedOption =
   | "tickMs"
   | "electionTicks"
   | "heartbeatTicks"
@@ -19,10 +19,10 @@ type Defaulted =
   | "log";
 
 /** The options with every default filled in. */
-export type Settings = RaftOptions & Required<Pick<RaftOptions, Defaulted>>;
+export type Settings = RaftOptions & Required<Pick<RaftOptions, DefaultedOption>>;
 
 /** Each driver iteration applies committed entries until their payloads reach this size. */
-export const applyBytesPerTurn = 4 * 1024 * 1024;
+export const applyBytesPerIteration = 4 * 1024 * 1024;
 
 /**
  * The maximum factor by which timeouts are extended while heartbeats and responses are seconds late on CPU-starved
@@ -34,14 +34,14 @@ const mebibyte = 1024 * 1024;
 
 /** Throws OptionInvalidError if an option is invalid. */
 export function withDefaults(options: RaftOptions): Settings {
-  const settings = filledIn(options);
-  const check = (option: keyof RaftOptions, sensible: boolean, why: string): void => {
-    if (!sensible) throw new OptionInvalidError({ option, why });
+  const settings = applyDefaults(options);
+  const check = (option: keyof RaftOptions, isValid: boolean, reason: string): void => {
+    if (!isValid) throw new OptionInvalidError({ option, why: reason });
   };
-  const whole = (option: keyof typeof leastOf): void => {
-    const least = leastOf[option];
-    const sensible = Number.isSafeInteger(settings[option]) && settings[option] >= least;
-    check(option, sensible, `must be an integer of at least ${least}, got ${settings[option]}`);
+  const checkInteger = (option: keyof typeof minimums): void => {
+    const minimum = minimums[option];
+    const isValid = Number.isSafeInteger(settings[option]) && settings[option] >= minimum;
+    check(option, isValid, `must be an integer of at least ${minimum}, got ${settings[option]}`);
   };
   check("id", isMemberId(options.id), `must be an integer from 1 to 2^48 - 1, got ${options.id}`);
   check("address", options.address !== "", "must not be empty");
@@ -49,15 +49,15 @@ export function withDefaults(options: RaftOptions): Settings {
   const key = options.encryptionKey;
   check("encryptionKey", key === undefined || key.byteLength === keyBytes, `must be ${keyBytes} bytes long`);
   const older = options.olderKeys ?? [];
-  const olderFit = older.every((one) => one === "plain" || one.byteLength === keyBytes);
-  check("olderKeys", olderFit, `each key must be ${keyBytes} bytes long, or "plain"`);
+  const areOlderKeysValid = older.every((olderKey) => olderKey === "plain" || olderKey.byteLength === keyBytes);
+  check("olderKeys", areOlderKeysValid, `each key must be ${keyBytes} bytes long, or "plain"`);
   check(
     "tickMs",
     settings.tickMs > 0 && settings.tickMs < 2 ** 31,
     `must be greater than 0 and less than 2^31, got ${settings.tickMs}`,
   );
   // The cast is safe because the keys of `minimums` are exactly these options.
-  for (const option of Object.keys(leastOf) as (keyof typeof leastOf)[]) whole(option);
+  for (const option of Object.keys(minimums) as (keyof typeof minimums)[]) checkInteger(option);
   const { electionTicks, heartbeatTicks, leaseReads, segmentBytes } = settings;
   check("electionTicks", electionTicks > heartbeatTicks, "must be greater than heartbeatTicks");
   check("leaseReads", !leaseReads || leaseTicks(electionTicks) > 0, "requires electionTicks to be at least 4");
@@ -65,7 +65,7 @@ export function withDefaults(options: RaftOptions): Settings {
   return settings;
 }
 
-const leastOf = {
+const minimums = {
   electionTicks: 2,
   heartbeatTicks: 1,
   snapshotEntries: 1,
@@ -79,7 +79,7 @@ const leastOf = {
 /** A segment is written in full when it is preallocated, and read in full at startup. */
 const segmentBytesMax = 1024 * mebibyte;
 
-function filledIn(options: RaftOptions): Settings {
+function applyDefaults(options: RaftOptions): Settings {
   return {
     ...options,
     tickMs: options.tickMs ?? 100,
@@ -119,7 +119,7 @@ export function coreOptions(settings: Settings): CoreOptions {
     maxInflightBytes: 16 * mebibyte,
     maxUncommittedBytes: settings.maxUncommittedBytes,
     maxProposalBytes: settings.maxProposalBytes,
-    maxApplyBytes: applyBytesPerTurn,
+    maxApplyBytes: applyBytesPerIteration,
   };
 }
 
@@ -135,6 +135,6 @@ function leaseTicks(electionTicks: number): number {
  * Returns a randomized election timeout in ticks, so that one member campaigns before the others. It exceeds
  * `electionTicks` by at least one tick, because other members deny votes until then.
  */
-export function drawPatience({ electionTicks }: Settings): number {
+export function pickElectionTimeout({ electionTicks }: Settings): number {
   return electionTicks + 1 + Math.floor(Math.random() * (electionTicks / 2));
 }

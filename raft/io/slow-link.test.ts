@@ -23,7 +23,7 @@ test.each([
       await cluster.close();
       for (const link of links) link.close();
     });
-    const leader = await cluster.found({ tickMs: 100, ...overrides });
+    const leader = await cluster.bootstrap({ tickMs: 100, ...overrides });
     for (let at = 0; at < entries; at += 1) await leader.running.propose(Buffer.alloc(entryBytes, "a"));
     await cluster.join({ tickMs: 100 });
     expect(links[1]?.inward.deliveredBytes).toBeGreaterThan(entries * entryBytes);

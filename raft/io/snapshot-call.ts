@@ -1,9 +1,9 @@
 import type * as grpc from "@grpc/grpc-js";
 import type { raft } from "../proto/gen/raft.js";
-import { headerToWire, numberOf } from "./codec.ts";
-import { dial, introduction, type Peer } from "./dial.ts";
+import { headerToWire, toNumber } from "./codec.ts";
+import { createCallMetadata, dial, type Peer } from "./dial.ts";
 import type { SnapshotReader } from "./snapshot-reader.ts";
-import { type Patience, patient } from "./waiting.ts";
+import { type WaitOptions, withDeadline } from "./waiting.ts";
 import { raftService } from "./wire.ts";
 
 /**
@@ -15,7 +15,7 @@ export const windowBytes = 4 * 1024 * 1024;
  * Timeout for the first and last response. The receiver may need to verify a large partial file at the start, and sync
  * the file at the end.
  */
-const answerMs = 60_000;
+const responseTimeoutMs = 60_000;
 
 export interface Transfer {
   readonly term: number;
@@ -36,43 +36,51 @@ type Call = grpc.ClientDuplexStream<raft.SnapshotPart.$Properties, raft.Snapshot
 export async function sendSnapshot(peer: Peer, transfer: Transfer): Promise<void> {
   const client = dial(peer);
   const { path, requestSerialize, responseDeserialize } = raftService.install;
-  const call: Call = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, introduction(peer));
+  const call: Call = client.makeBidiStreamRequest(
+    path,
+    requestSerialize,
+    responseDeserialize,
+    createCallMetadata(peer),
+  );
   try {
-    await converse(call, transfer);
+    await runTransfer(call, transfer);
   } finally {
     call.cancel();
     client.close();
   }
 }
 
-async function converse(call: Call, { term, snapshot, onProgress, signal, stallMs = 10_000 }: Transfer): Promise<void> {
+async function runTransfer(
+  call: Call,
+  { term, snapshot, onProgress, signal, stallMs = 10_000 }: Transfer,
+): Promise<void> {
   const { header, id, totalBytes, digest } = snapshot;
-  const answers = new Answers(call, onProgress);
+  const responses = new ProgressResponses(call, onProgress);
   call.write({ offer: { term, header: headerToWire(header), file: id, totalBytes } });
-  await answers.until(() => answers.bytes !== undefined, { ms: answerMs, signal });
-  let offset = answers.bytes ?? 0;
+  await responses.until(() => responses.bytes !== undefined, { ms: responseTimeoutMs, signal });
+  let offset = responses.bytes ?? 0;
   for await (const data of snapshot.pieces(offset)) {
-    const room = (): boolean => offset + data.byteLength <= (answers.bytes ?? 0) + windowBytes;
-    await answers.until(room, { ms: stallMs, signal });
+    const fitsWindow = (): boolean => offset + data.byteLength <= (responses.bytes ?? 0) + windowBytes;
+    await responses.until(fitsWindow, { ms: stallMs, signal });
     call.write({ chunk: { offset, data } });
     offset += data.byteLength;
   }
   call.write({ end: { digest } });
   call.end();
-  await answers.until(() => answers.complete, { ms: answerMs, signal });
+  await responses.until(() => responses.complete, { ms: responseTimeoutMs, signal });
 }
 
 /** Tracks the receiver's progress responses. */
-class Answers {
+class ProgressResponses {
   bytes: number | undefined;
   complete = false;
   #error: Error | undefined;
   #changed = Promise.withResolvers<void>();
 
   constructor(call: Call, onProgress: (bytes: number) => void) {
-    call.on("data", (answer: raft.SnapshotProgress.$Shape) => {
-      this.bytes = numberOf(answer.bytes);
-      this.complete = answer.complete ?? false;
+    call.on("data", (response: raft.SnapshotProgress.$Shape) => {
+      this.bytes = toNumber(response.bytes);
+      this.complete = response.complete ?? false;
       onProgress(this.bytes);
       this.#wake();
     });
@@ -81,11 +89,11 @@ class Answers {
   }
 
   /** Waits for the condition. Rejects if no response arrives within the timeout. */
-  async until(condition: () => boolean, patience: Patience): Promise<void> {
+  async until(condition: () => boolean, waitOptions: WaitOptions): Promise<void> {
     while (!condition()) {
-      patience.signal.throwIfAborted();
+      waitOptions.signal.throwIfAborted();
       if (this.#error !== undefined) throw this.#error;
-      await patient(this.#changed.promise, patience);
+      await withDeadline(this.#changed.promise, waitOptions);
     }
   }
 

@@ -8,7 +8,7 @@ import type { SnapshotHeader } from "./codec.ts";
 import { DamagedError } from "./errors.ts";
 import { realFiles } from "./files.ts";
 import { KeyRing } from "./keys.ts";
-import { newestSnapshot, publishSnapshot, readSnapshot, writeSnapshot } from "./snapshot-file.ts";
+import { findNewestSnapshot, publishSnapshot, readSnapshot, writeSnapshot } from "./snapshot-file.ts";
 import type { SnapshotStore } from "./snapshot-frames.ts";
 
 let directory: string;
@@ -50,7 +50,7 @@ test.each([
   const content = randomBytes(bytes);
   const path = await published(store, content, 7, size);
   expect((await contentOf(store, path)).equals(content)).toBe(true);
-  expect((await newestSnapshot(store))?.header).toEqual(header(7));
+  expect((await findNewestSnapshot(store))?.header).toEqual(header(7));
 });
 
 test("replaces older snapshots with a newer snapshot", async () => {
@@ -58,7 +58,7 @@ test("replaces older snapshots with a newer snapshot", async () => {
   await published(store, Buffer.from("old"), 7);
   const path = await published(store, Buffer.from("new"), 12);
   expect(await readdir(directory)).toHaveLength(1);
-  expect((await newestSnapshot(store))?.path).toBe(path);
+  expect((await findNewestSnapshot(store))?.path).toBe(path);
 });
 
 test("leaves no file behind when the source fails", async () => {

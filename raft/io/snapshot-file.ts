@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { SnapshotHeader } from "./codec.ts";
-import { ofDisk, pieceBytes, type SnapshotStore } from "./snapshot-frames.ts";
+import { type SnapshotStore, snapshotChunkBytes, wrapDiskError } from "./snapshot-frames.ts";
 import { SnapshotReader } from "./snapshot-reader.ts";
 import { SnapshotWriter } from "./snapshot-writer.ts";
 
@@ -29,7 +29,7 @@ export async function writeSnapshot(
     throw error;
   });
   try {
-    for await (const piece of pieces(snapshot.chunks)) await writer.add(piece);
+    for await (const piece of splitIntoChunks(snapshot.chunks)) await writer.add(piece);
     await writer.finish();
   } catch (error) {
     await writer.close();
@@ -48,14 +48,14 @@ export async function publishSnapshot(store: SnapshotStore, written: SnapshotFil
   const { files, directory } = store;
   const name = snapshotName(written.header);
   const path = join(directory, name);
-  await ofDisk(files.rename(written.path, path));
-  await ofDisk(files.syncDirectory(directory));
-  const older = (await snapshotNames(store)).filter((other) => other < name).reverse();
+  await wrapDiskError(files.rename(written.path, path));
+  await wrapDiskError(files.syncDirectory(directory));
+  const older = (await listSnapshotNames(store)).filter((other) => other < name).reverse();
   for (const [age, other] of older.entries()) {
     const otherPath = join(directory, other);
     if (age >= keep || !(await hasCurrentKey(store, otherPath))) await removeFile(store, otherPath);
   }
-  for (const partial of await partialNames(store)) {
+  for (const partial of await listPartialNames(store)) {
     if (Number(partial.slice(8, 24)) <= written.header.index) await removeFile(store, join(directory, partial));
   }
   return { ...written, path };
@@ -73,8 +73,8 @@ async function hasCurrentKey(store: SnapshotStore, path: string): Promise<boolea
 /**
  * Returns the newest snapshot. Only its first and last frames are verified here. The rest is verified when it is read.
  */
-export async function newestSnapshot(store: SnapshotStore): Promise<SnapshotFile | undefined> {
-  const name = (await snapshotNames(store)).at(-1);
+export async function findNewestSnapshot(store: SnapshotStore): Promise<SnapshotFile | undefined> {
+  const name = (await listSnapshotNames(store)).at(-1);
   if (name === undefined) return undefined;
   const path = join(store.directory, name);
   const reader = await SnapshotReader.open(store, path);
@@ -105,14 +105,17 @@ export async function* readSnapshot(
  */
 export function partialPath(
   store: SnapshotStore,
-  of: { readonly header: SnapshotHeader; readonly id: Uint8Array },
+  snapshot: { readonly header: SnapshotHeader; readonly id: Uint8Array },
 ): string {
-  return join(store.directory, `partial-${digits(of.header.index)}-${Buffer.from(of.id).toString("hex")}.part`);
+  return join(
+    store.directory,
+    `partial-${padNumber(snapshot.header.index)}-${Buffer.from(snapshot.id).toString("hex")}.part`,
+  );
 }
 
 /** Removes all partial snapshots except the file at `except`. */
 export async function removePartials(store: SnapshotStore, except: string | undefined): Promise<void> {
-  for (const name of await partialNames(store)) {
+  for (const name of await listPartialNames(store)) {
     const path = join(store.directory, name);
     if (path !== except) await removeFile(store, path);
   }
@@ -122,16 +125,16 @@ export async function removePartials(store: SnapshotStore, except: string | unde
  * Splits a byte stream into fixed-size chunks, because a state machine may yield anything from ten bytes to ten
  * megabytes at a time. Each chunk is valid until the next chunk is requested.
  */
-async function* pieces(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const piece = Buffer.allocUnsafe(pieceBytes);
+async function* splitIntoChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const piece = Buffer.allocUnsafe(snapshotChunkBytes);
   let filled = 0;
   for await (const chunk of chunks) {
     for (let at = 0; at < chunk.byteLength; ) {
-      const part = chunk.subarray(at, at + pieceBytes - filled);
+      const part = chunk.subarray(at, at + snapshotChunkBytes - filled);
       piece.set(part, filled);
       at += part.byteLength;
       filled += part.byteLength;
-      if (filled < pieceBytes) continue;
+      if (filled < snapshotChunkBytes) continue;
       yield piece;
       filled = 0;
     }
@@ -144,23 +147,23 @@ export async function removeFile(store: SnapshotStore, path: string): Promise<vo
   try {
     await store.files.unlink(path);
   } catch (error) {
-    const gone = error instanceof Error && "code" in error && error.code === "ENOENT";
-    if (!gone) await ofDisk(Promise.reject(error instanceof Error ? error : new Error(String(error))));
+    const isMissing = error instanceof Error && "code" in error && error.code === "ENOENT";
+    if (!isMissing) await wrapDiskError(Promise.reject(error instanceof Error ? error : new Error(String(error))));
   }
 }
 
-async function snapshotNames(store: SnapshotStore): Promise<readonly string[]> {
+async function listSnapshotNames(store: SnapshotStore): Promise<readonly string[]> {
   return (await store.files.list(store.directory)).filter((name) => /^snapshot-\d{16}-\d{16}\.snap$/.test(name)).sort();
 }
 
-async function partialNames(store: SnapshotStore): Promise<readonly string[]> {
+async function listPartialNames(store: SnapshotStore): Promise<readonly string[]> {
   return (await store.files.list(store.directory)).filter((name) => /^partial-\d{16}-[0-9a-f]{32}\.part$/.test(name));
 }
 
 function snapshotName(header: SnapshotHeader): string {
-  return `snapshot-${digits(header.index)}-${digits(header.term)}.snap`;
+  return `snapshot-${padNumber(header.index)}-${padNumber(header.term)}.snap`;
 }
 
-function digits(number: number): string {
+function padNumber(number: number): string {
   return String(number).padStart(16, "0");
 }

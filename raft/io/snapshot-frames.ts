@@ -1,13 +1,13 @@
 import { DamagedError, DiskError, KeyMissingError } from "./errors.ts";
 import { type FileLayer, isNoSpace, readExactly } from "./files.ts";
 import {
-  claimedLength,
   decodeFileHeader,
+  type FileContext,
   type FrameReader,
   type FrameResult,
   fileHeaderBytes,
   frameBytes,
-  type Sealing,
+  peekLength,
 } from "./frame.ts";
 import type { KeyRing } from "./keys.ts";
 
@@ -22,19 +22,19 @@ export const snapshotMagic = "RAFTSNP1";
  * The size of every snapshot chunk except the last. A fixed size allows seeking to any offset, fits in one message, and
  * keeps memory usage low on both sides.
  */
-export const pieceBytes = 256 * 1024;
-const frameBytesMax = pieceBytes + 1024 * 1024;
+export const snapshotChunkBytes = 256 * 1024;
+const frameBytesMax = snapshotChunkBytes + 1024 * 1024;
 
 /** An open snapshot file. */
 export interface OpenSnapshot {
   readonly path: string;
   readonly files: FileLayer;
   readonly file: number;
-  readonly sealing: Sealing;
+  readonly sealing: FileContext;
 }
 
 /** Opens a snapshot and reads its file header. Rejects with DamagedError or KeyMissingError. */
-export async function openSealed(store: SnapshotStore, path: string, flags: "r" | "r+"): Promise<OpenSnapshot> {
+export async function openSnapshotFile(store: SnapshotStore, path: string, flags: "r" | "r+"): Promise<OpenSnapshot> {
   const { files, keys } = store;
   const file = await files.open(path, flags);
   try {
@@ -42,7 +42,7 @@ export async function openSealed(store: SnapshotStore, path: string, flags: "r" 
       magic: snapshotMagic,
       keys,
     });
-    if (header.kind === "damaged") throw damaged(path, 0, header.why);
+    if (header.kind === "damaged") throw createDamagedError(path, 0, header.reason);
     if (header.kind === "key-missing") {
       throw new KeyMissingError({ file: path, keyName: header.keyName, given: keys.names });
     }
@@ -57,8 +57,8 @@ export async function openSealed(store: SnapshotStore, path: string, flags: "r" 
  * Returns a buffer that can be reused for every frame, because decryption copies the payload. Returns undefined for an
  * unencrypted file, whose payloads reference the read buffer.
  */
-export function roomForFrames({ sealing }: OpenSnapshot): Buffer | undefined {
-  return sealing.key === undefined ? undefined : Buffer.allocUnsafe(frameBytes(sealing, pieceBytes));
+export function allocateFrameBuffer({ sealing }: OpenSnapshot): Buffer | undefined {
+  return sealing.key === undefined ? undefined : Buffer.allocUnsafe(frameBytes(sealing, snapshotChunkBytes));
 }
 
 /** Reads the frame at `at`, reusing the `room` buffer if it is large enough. */
@@ -69,27 +69,27 @@ export async function readFrame(
 ): Promise<FrameResult> {
   const { at, room } = place;
   const head = await read(open, at, 40);
-  const length = Math.max(claimedLength(head, 0) ?? 0, head.length);
-  if (length > frameBytesMax) return { kind: "bad", why: "invalid frame length" };
+  const length = Math.max(peekLength(head, 0) ?? 0, head.length);
+  if (length > frameBytesMax) return { kind: "bad", reason: "invalid frame length" };
   const into = room !== undefined && length <= room.length ? room.subarray(0, length) : Buffer.allocUnsafe(length);
   return reader.read(await readInto(open, at, into), 0, at);
 }
 
 /** Reads `length` bytes, or fewer at the end of the file. */
-export function read(open: Reading, at: number, length: number): Promise<Buffer> {
+export function read(open: ReadSource, at: number, length: number): Promise<Buffer> {
   return readInto(open, at, Buffer.allocUnsafe(length));
 }
 
-type Reading = Pick<OpenSnapshot, "files" | "file" | "path">;
+type ReadSource = Pick<OpenSnapshot, "files" | "file" | "path">;
 
-function readInto(open: Reading, at: number, into: Buffer): Promise<Buffer> {
+function readInto(open: ReadSource, at: number, into: Buffer): Promise<Buffer> {
   return readExactly(open.files, open.file, into, at).catch((error: unknown) => {
     throw new DiskError(`reading ${open.path}`, error);
   });
 }
 
 /** Wraps errors in DiskError, except for disk-full errors, which are recoverable. */
-export async function ofDisk<Result>(work: Promise<Result>): Promise<Result> {
+export async function wrapDiskError<Result>(work: Promise<Result>): Promise<Result> {
   try {
     return await work;
   } catch (error) {
@@ -98,6 +98,6 @@ export async function ofDisk<Result>(work: Promise<Result>): Promise<Result> {
 }
 
 /** Creates the error for a snapshot that was corrupted or truncated after it was completed. */
-export function damaged(file: string, offset: number, why: string): DamagedError {
-  return new DamagedError({ file, offset, why });
+export function createDamagedError(file: string, offset: number, reason: string): DamagedError {
+  return new DamagedError({ file, offset, why: reason });
 }

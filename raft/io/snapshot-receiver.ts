@@ -1,14 +1,14 @@
 import type { raft } from "../proto/gen/raft.js";
-import { headerFromWire, numberOf, type SnapshotHeader } from "./codec.ts";
+import { headerFromWire, type SnapshotHeader, toNumber } from "./codec.ts";
 import { partialPath, removeFile, removePartials, type SnapshotFile } from "./snapshot-file.ts";
-import { pieceBytes, type SnapshotStore } from "./snapshot-frames.ts";
+import { type SnapshotStore, snapshotChunkBytes } from "./snapshot-frames.ts";
 import { SnapshotWriter } from "./snapshot-writer.ts";
-import { patient } from "./waiting.ts";
+import { withDeadline } from "./waiting.ts";
 
 type Part = raft.SnapshotPart.$Shape;
 
 /** An incoming snapshot transfer. */
-export interface Incoming {
+export interface IncomingTransfer {
   readonly parts: AsyncIterator<Part>;
   /**
    * Reports the received byte count to the sender. The first report sets the resume offset, and later reports advance
@@ -20,7 +20,7 @@ export interface Incoming {
 }
 
 /** A fully received snapshot that the core has not yet accepted or rejected. */
-export interface Received {
+export interface ReceivedSnapshot {
   readonly term: number;
   readonly file: SnapshotFile;
 }
@@ -55,19 +55,19 @@ export class SnapshotReceiver {
   /**
    * Resolves once the whole snapshot is durable. Resolves with undefined if the core has already accepted this file.
    */
-  async receive(incoming: Incoming): Promise<Received | undefined> {
-    const offer = offerOf(await patient(incoming.parts.next(), { ms: stallMs, signal: incoming.signal }));
+  async receive(incoming: IncomingTransfer): Promise<ReceivedSnapshot | undefined> {
+    const offer = parseOffer(await withDeadline(incoming.parts.next(), { ms: stallMs, signal: incoming.signal }));
     if (this.#claimedId?.equals(offer.id)) {
       incoming.progress(offer.totalBytes);
       return undefined;
     }
-    await this.#waitForTurn(offer.term);
+    await this.#preemptActiveTransfer(offer.term);
     const abort = new AbortController();
     const ended = Promise.withResolvers<void>();
     this.#active = { term: offer.term, abort, ended: ended.promise };
     try {
       const signal = AbortSignal.any([incoming.signal, abort.signal]);
-      const file = await this.#take(offer, { ...incoming, signal });
+      const file = await this.#receiveChunks(offer, { ...incoming, signal });
       this.#received = { file, id: offer.id };
       return { term: offer.term, file };
     } finally {
@@ -87,7 +87,7 @@ export class SnapshotReceiver {
   }
 
   /** Called once the accepted snapshot is published and restored, which allows receiving the next snapshot. */
-  installed(): void {
+  markInstalled(): void {
     this.#claimed = undefined;
   }
 
@@ -113,7 +113,7 @@ export class SnapshotReceiver {
    * Aborts the active transfer unless it is from a leader of a later term. A new call implies that the previous call is
    * dead, even if this member has not noticed yet.
    */
-  async #waitForTurn(term: number): Promise<void> {
+  async #preemptActiveTransfer(term: number): Promise<void> {
     for (let active = this.#active; active !== undefined; active = this.#active) {
       if (term < active.term) throw new Error("a leader with a higher term is already sending a snapshot");
       active.abort.abort(new Error("superseded by a new snapshot transfer"));
@@ -122,15 +122,15 @@ export class SnapshotReceiver {
     if (this.#received ?? this.#claimed) throw new Error("another snapshot is being installed");
   }
 
-  async #take(offer: Offer, incoming: Incoming): Promise<SnapshotFile> {
+  async #receiveChunks(offer: Offer, incoming: IncomingTransfer): Promise<SnapshotFile> {
     const writer = await this.#open(offer);
     this.#writer = writer;
     try {
       incoming.progress(writer.bytes);
       for (;;) {
-        const part = partOf(await patient(incoming.parts.next(), { ms: stallMs, signal: incoming.signal }));
+        const part = requirePart(await withDeadline(incoming.parts.next(), { ms: stallMs, signal: incoming.signal }));
         if (part.end) return await finish(this.#store, writer, { ...offer, digest: part.end.digest ?? noBytes });
-        await writer.add(nextPiece(part, { at: writer.bytes, totalBytes: offer.totalBytes }));
+        await writer.add(validateChunk(part, { at: writer.bytes, totalBytes: offer.totalBytes }));
         incoming.progress(writer.bytes);
       }
     } finally {
@@ -168,20 +168,20 @@ async function finish(
 
 const noBytes = new Uint8Array(0);
 
-function partOf(step: IteratorResult<Part>): Part {
+function requirePart(step: IteratorResult<Part>): Part {
   if (step.done === true) throw new Error("the call closed before the snapshot was complete");
   return step.value;
 }
 
-function offerOf(step: IteratorResult<Part>): Offer {
-  const { offer } = partOf(step);
+function parseOffer(step: IteratorResult<Part>): Offer {
+  const { offer } = requirePart(step);
   if (!offer?.header || offer.file?.byteLength !== 16)
     throw new Error("the first message of a snapshot transfer must be a valid offer");
   return {
-    term: numberOf(offer.term),
+    term: toNumber(offer.term),
     header: headerFromWire(offer.header),
     id: Buffer.from(offer.file),
-    totalBytes: numberOf(offer.totalBytes),
+    totalBytes: toNumber(offer.totalBytes),
   };
 }
 
@@ -189,10 +189,10 @@ function offerOf(step: IteratorResult<Part>): Offer {
  * Returns the next chunk. Throws if its offset or size is unexpected, because it then cannot belong to the offered
  * file.
  */
-function nextPiece(part: Part, expected: { readonly at: number; readonly totalBytes: number }): Uint8Array {
+function validateChunk(part: Part, expected: { readonly at: number; readonly totalBytes: number }): Uint8Array {
   const data = part.chunk?.data ?? noBytes;
-  const bytes = Math.min(pieceBytes, expected.totalBytes - expected.at);
-  if (!part.chunk || numberOf(part.chunk.offset) !== expected.at || data.byteLength !== bytes || bytes === 0) {
+  const bytes = Math.min(snapshotChunkBytes, expected.totalBytes - expected.at);
+  if (!part.chunk || toNumber(part.chunk.offset) !== expected.at || data.byteLength !== bytes || bytes === 0) {
     throw new Error(`invalid snapshot chunk at byte ${expected.at}`);
   }
   return data;

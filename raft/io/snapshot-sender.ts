@@ -8,7 +8,7 @@ import type { Log } from "./types.ts";
 /** Maximum number of concurrent snapshot transfers. More would compete with the log for disk and network bandwidth. */
 const sendsMax = 2;
 /** After this many consecutive attempts without progress, stop sending until the member responds again. */
-const vainAttemptsMax = 5;
+const failedAttemptsMax = 5;
 const retryMs = { first: 50, most: 1_000 } as const;
 
 export interface SenderOptions {
@@ -32,53 +32,53 @@ export class SnapshotSender {
   /** Resolves once the member has confirmed the whole snapshot. `onStart` is called with the snapshot's index. */
   async send(
     to: number,
-    order: { readonly term: number; readonly onStart: (index: number) => void; readonly signal: AbortSignal },
+    request: { readonly term: number; readonly onStart: (index: number) => void; readonly signal: AbortSignal },
   ): Promise<void> {
-    await this.#enter();
+    await this.#acquireSlot();
     try {
-      order.signal.throwIfAborted();
+      request.signal.throwIfAborted();
       const snapshot = await this.#options.open();
       try {
-        order.onStart(snapshot.header.index);
-        await this.#attempts(to, snapshot, order);
+        request.onStart(snapshot.header.index);
+        await this.#sendWithRetries(to, snapshot, request);
       } finally {
         await snapshot.close();
       }
     } finally {
-      this.#leave();
+      this.#releaseSlot();
     }
   }
 
-  async #attempts(
+  async #sendWithRetries(
     to: number,
     snapshot: SnapshotReader,
     { term, signal }: { readonly term: number; readonly signal: AbortSignal },
   ): Promise<void> {
-    let vain = 0;
+    let failedAttempts = 0;
     let delayMs: number = retryMs.first;
-    let best = 0;
+    let maxProgress = 0;
     for (;;) {
-      const before = best;
+      const before = maxProgress;
       const onProgress = (bytes: number): void => {
-        best = Math.max(best, bytes);
+        maxProgress = Math.max(maxProgress, bytes);
       };
       try {
         const peer = this.#options.peer(to);
         if (peer === undefined) throw new Error(`no address is known for member ${to}`);
         return await sendSnapshot(peer, { term, snapshot, onProgress, signal });
       } catch (error) {
-        vain = best > before ? 0 : vain + 1;
-        if (signal.aborted || error instanceof DamagedError || vain >= vainAttemptsMax) throw error;
+        failedAttempts = maxProgress > before ? 0 : failedAttempts + 1;
+        if (signal.aborted || error instanceof DamagedError || failedAttempts >= failedAttemptsMax) throw error;
         const reason = error instanceof Error ? error.message : String(error);
-        this.#options.log("info", "snapshot transfer interrupted; retrying", { to, bytes: best, error: reason });
+        this.#options.log("info", "snapshot transfer interrupted; retrying", { to, bytes: maxProgress, error: reason });
       }
-      if (vain === 0) delayMs = retryMs.first;
+      if (failedAttempts === 0) delayMs = retryMs.first;
       await delay(delayMs * (0.5 + Math.random()), undefined, { signal });
       delayMs = Math.min(delayMs * 2, retryMs.most);
     }
   }
 
-  #enter(): Promise<void> {
+  #acquireSlot(): Promise<void> {
     if (this.#running < sendsMax) {
       this.#running += 1;
       return Promise.resolve();
@@ -87,7 +87,7 @@ export class SnapshotSender {
   }
 
   /** Starts the next queued transfer, if any. */
-  #leave(): void {
+  #releaseSlot(): void {
     const next = this.#waiting.shift();
     if (next === undefined) this.#running -= 1;
     else next();

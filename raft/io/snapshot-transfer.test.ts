@@ -6,14 +6,14 @@ import * as grpc from "@grpc/grpc-js";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { emptyConfigState } from "../core/config.ts";
 import { eventually } from "../test/cluster.ts";
-import { Hop } from "../test/hop.ts";
+import { TcpProxy } from "../test/hop.ts";
 import type { Peer } from "./dial.ts";
 import { realFiles } from "./files.ts";
 import { KeyRing } from "./keys.ts";
-import { type Receiver, raftHandlers, servedRaft } from "./service.ts";
+import { createRaftHandlers, type Receiver, serverDefinition } from "./service.ts";
 import { sendSnapshot, type Transfer, windowBytes } from "./snapshot-call.ts";
 import { publishSnapshot, readSnapshot, type SnapshotFile, writeSnapshot } from "./snapshot-file.ts";
-import { pieceBytes, type SnapshotStore } from "./snapshot-frames.ts";
+import { type SnapshotStore, snapshotChunkBytes } from "./snapshot-frames.ts";
 import { SnapshotReader } from "./snapshot-reader.ts";
 import { SnapshotReceiver } from "./snapshot-receiver.ts";
 import { SnapshotSender } from "./snapshot-sender.ts";
@@ -23,7 +23,7 @@ const never = new AbortController().signal;
 
 let root: string;
 let server: grpc.Server;
-let hop: Hop;
+let hop: TcpProxy;
 let peer: Peer;
 let receiver: SnapshotReceiver;
 let stopping: AbortController;
@@ -48,26 +48,26 @@ beforeEach(async () => {
     },
     receive: () => undefined,
     hint: () => undefined,
-    isStranger: () => Promise.resolve(false),
+    isRemovedMember: () => Promise.resolve(false),
     receiveSnapshot: async (_from, incoming) => {
       const signal = AbortSignal.any([incoming.signal, stopping.signal]);
       const received = await receiver.receive({ ...incoming, signal });
       // Accepts the snapshot, as the core would.
       const claimed = receiver.claim(received?.file.header.index ?? 0);
       if (claimed === undefined) return;
-      installed.push(await publishSnapshot(storeOf("receiver"), claimed));
-      receiver.installed();
+      installed.push(await publishSnapshot(createStore("receiver"), claimed));
+      receiver.markInstalled();
     },
   };
   server.addService(
-    servedRaft,
-    raftHandlers(() => current),
+    serverDefinition,
+    createRaftHandlers(() => current),
   );
   const port = await new Promise<number>((resolve, reject) => {
     const credentials = grpc.ServerCredentials.createInsecure();
     server.bindAsync("127.0.0.1:0", credentials, (error, bound) => (error === null ? resolve(bound) : reject(error)));
   });
-  const through = await Hop.to(`127.0.0.1:${port}`);
+  const through = await TcpProxy.to(`127.0.0.1:${port}`);
   hop = through.hop;
   peer = {
     self: { id: 1, address: "127.0.0.1:1" },
@@ -91,7 +91,7 @@ afterEach(async () => {
 
 function startReceiver(): void {
   stopping = new AbortController();
-  receiver = new SnapshotReceiver(storeOf("receiver"));
+  receiver = new SnapshotReceiver(createStore("receiver"));
 }
 
 /** Simulates a restart of the receiver: the call breaks and in-memory state is lost, but the files remain. */
@@ -101,19 +101,19 @@ async function restartReceiver(): Promise<void> {
   startReceiver();
 }
 
-function storeOf(side: "sender" | "receiver"): SnapshotStore {
+function createStore(side: "sender" | "receiver"): SnapshotStore {
   return { directory: join(root, side), files: realFiles, keys: rings[side] };
 }
 
-async function snapshotOf(content: Buffer, index = 7): Promise<SnapshotReader> {
+async function createSnapshot(content: Buffer, index = 7): Promise<SnapshotReader> {
   const config = { ...emptyConfigState, voters: [1, 2] };
   const header = { index, term: 4, config, addresses: new Map([[1, "host-1:7000"]]) };
   const chunks = async function* (): AsyncGenerator<Uint8Array> {
     yield content;
   };
-  const written = await writeSnapshot(storeOf("sender"), { header, chunks: chunks(), name: "taken" });
-  const { path } = await publishSnapshot(storeOf("sender"), written);
-  const reader = await SnapshotReader.open(storeOf("sender"), path);
+  const written = await writeSnapshot(createStore("sender"), { header, chunks: chunks(), name: "taken" });
+  const { path } = await publishSnapshot(createStore("sender"), written);
+  const reader = await SnapshotReader.open(createStore("sender"), path);
   readers.push(reader);
   return reader;
 }
@@ -122,7 +122,7 @@ async function snapshotOf(content: Buffer, index = 7): Promise<SnapshotReader> {
 function deliver(snapshot: SnapshotReader): Promise<void> {
   const sender = new SnapshotSender({
     peer: () => peer,
-    open: () => SnapshotReader.open(storeOf("sender"), snapshot.path),
+    open: () => SnapshotReader.open(createStore("sender"), snapshot.path),
     log: (_level, message) => logged.push(message),
   });
   return sender.send(2, { term: 5, onStart: () => undefined, signal: never });
@@ -137,7 +137,7 @@ async function installedDigest(): Promise<string> {
   const hash = createHash("sha256");
   const file = installed.at(-1);
   if (file === undefined) throw new Error("nothing was installed");
-  for await (const piece of readSnapshot(storeOf("receiver"), file.path)) hash.update(piece);
+  for await (const piece of readSnapshot(createStore("receiver"), file.path)) hash.update(piece);
   return hash.digest("hex");
 }
 
@@ -148,20 +148,25 @@ async function partials(): Promise<readonly string[]> {
   return names.filter((name) => name.endsWith(".part")).map((name) => join(root, "receiver", name));
 }
 
-test.each([0, 1, pieceBytes - 1, pieceBytes, pieceBytes + 1, 3 * pieceBytes, 64 * mebibyte])(
-  "transfers %d bytes intact",
-  async (size) => {
-    const content = randomBytes(size);
-    await deliver(await snapshotOf(content));
-    expect(await installedDigest()).toBe(digestOf(content));
-    expect(installed[0]?.header).toMatchObject({ index: 7, term: 4, addresses: new Map([[1, "host-1:7000"]]) });
-    expect(await partials()).toEqual([]);
-  },
-);
+test.each([
+  0,
+  1,
+  snapshotChunkBytes - 1,
+  snapshotChunkBytes,
+  snapshotChunkBytes + 1,
+  3 * snapshotChunkBytes,
+  64 * mebibyte,
+])("transfers %d bytes intact", async (size) => {
+  const content = randomBytes(size);
+  await deliver(await createSnapshot(content));
+  expect(await installedDigest()).toBe(digestOf(content));
+  expect(installed[0]?.header).toMatchObject({ index: 7, term: 4, addresses: new Map([[1, "host-1:7000"]]) });
+  expect(await partials()).toEqual([]);
+});
 
 test("resends only in-flight data when the connection breaks repeatedly", async () => {
   const content = randomBytes(32 * mebibyte);
-  const snapshot = await snapshotOf(content);
+  const snapshot = await createSnapshot(content);
   const cuts = [0, 1, 100, 20_000, 8 * mebibyte, 8 * mebibyte + 1, 9 * mebibyte];
   const left = [...cuts];
   hop.cutAfter(left);
@@ -177,7 +182,7 @@ test("resends only in-flight data when the connection breaks repeatedly", async 
 test("resumes after an interruption instead of starting over", async () => {
   const content = randomBytes(12 * mebibyte);
   hop.cutAfter([10 * mebibyte]);
-  await deliver(await snapshotOf(content));
+  await deliver(await createSnapshot(content));
   expect(await installedDigest()).toBe(digestOf(content));
   expect(hop.forwardedBytes).toBeLessThan(content.length * 1.01 + windowBytes);
 });
@@ -197,7 +202,7 @@ async function attemptUpTo(snapshot: SnapshotReader, enough: number): Promise<vo
 
 test("resumes from the end of the partial file after the receiver restarts", async () => {
   const content = randomBytes(12 * mebibyte);
-  const snapshot = await snapshotOf(content);
+  const snapshot = await createSnapshot(content);
   await attemptUpTo(snapshot, 3 * mebibyte);
   await restartReceiver();
   await attemptUpTo(snapshot, 6 * mebibyte);
@@ -210,11 +215,11 @@ test("resumes from the end of the partial file after the receiver restarts", asy
 
 test("starts over and removes the partial file when a different file is offered", async () => {
   const content = randomBytes(10 * mebibyte);
-  const first = await snapshotOf(content, 7);
+  const first = await createSnapshot(content, 7);
   await attemptUpTo(first, 3 * mebibyte);
   expect(await partials()).toHaveLength(1);
   // The same bytes at the same index, but written by another leader.
-  const second = await snapshotOf(content, 7);
+  const second = await createSnapshot(content, 7);
   expect(second.id.equals(first.id)).toBe(false);
   const from: number[] = [];
   await attempt(second, (bytes) => from.push(bytes));
@@ -224,8 +229,10 @@ test("starts over and removes the partial file when a different file is offered"
 });
 
 /** Creates a partial snapshot on the receiver, with at least the first 3 MiB. */
-async function halfReceived(content: Buffer): Promise<{ readonly snapshot: SnapshotReader; readonly path: string }> {
-  const snapshot = await snapshotOf(content);
+async function createPartialSnapshot(
+  content: Buffer,
+): Promise<{ readonly snapshot: SnapshotReader; readonly path: string }> {
+  const snapshot = await createSnapshot(content);
   await attemptUpTo(snapshot, 3 * mebibyte);
   await restartReceiver();
   const [path = ""] = await partials();
@@ -236,10 +243,10 @@ test.each([
   { what: "in its file header", at: 20, kept: 0 },
   { what: "in its snapshot header", at: 110, kept: 0 },
   { what: "in its first chunk", at: 2_000, kept: 0 },
-  { what: "in its fifth chunk", at: 4 * pieceBytes + 5_000, kept: 4 },
+  { what: "in its fifth chunk", at: 4 * snapshotChunkBytes + 5_000, kept: 4 },
 ])("resends the data after a bit flip in the partial file ($what)", async ({ at, kept }) => {
   const content = randomBytes(10 * mebibyte);
-  const { snapshot, path } = await halfReceived(content);
+  const { snapshot, path } = await createPartialSnapshot(content);
   const file = await open(path, "r+");
   const byte = Buffer.alloc(1);
   await file.read(byte, 0, 1, at);
@@ -248,7 +255,7 @@ test.each([
   await file.close();
   const from: number[] = [];
   await attempt(snapshot, (bytes) => from.push(bytes));
-  expect(from[0]).toBe(kept * pieceBytes);
+  expect(from[0]).toBe(kept * snapshotChunkBytes);
   expect(await installedDigest()).toBe(digestOf(content));
 });
 
@@ -256,20 +263,26 @@ test.each([0, 30, 64, 90, 64 * 1024, 2 * mebibyte - 1])(
   "resumes a partial file that was truncated to %d bytes",
   async (size) => {
     const content = randomBytes(10 * mebibyte);
-    const { snapshot, path } = await halfReceived(content);
+    const { snapshot, path } = await createPartialSnapshot(content);
     await truncate(path, size);
     const from: number[] = [];
     await attempt(snapshot, (bytes) => from.push(bytes));
-    expect(from[0]).toBe(Math.max(0, Math.floor((size - 200) / pieceBytes)) * pieceBytes);
+    expect(from[0]).toBe(Math.max(0, Math.floor((size - 200) / snapshotChunkBytes)) * snapshotChunkBytes);
     expect(await installedDigest()).toBe(digestOf(content));
   },
 );
 
 test("never installs a file whose digest does not match", async () => {
-  const snapshot = await snapshotOf(randomBytes(3 * mebibyte));
+  const snapshot = await createSnapshot(randomBytes(3 * mebibyte));
   const { header, id, totalBytes } = snapshot;
-  const lying = { header, id, totalBytes, digest: Buffer.alloc(32), pieces: (from: number) => snapshot.pieces(from) };
-  await expect(attempt(lying)).rejects.toThrow("digest mismatch");
+  const wrongDigest = {
+    header,
+    id,
+    totalBytes,
+    digest: Buffer.alloc(32),
+    pieces: (from: number) => snapshot.pieces(from),
+  };
+  await expect(attempt(wrongDigest)).rejects.toThrow("digest mismatch");
   expect(installed).toEqual([]);
   expect(await partials()).toEqual([]);
   await attempt(snapshot);
@@ -277,7 +290,7 @@ test("never installs a file whose digest does not match", async () => {
 });
 
 test("limits unacknowledged data and times out when the receiver stalls", async () => {
-  const snapshot = await snapshotOf(randomBytes(24 * mebibyte));
+  const snapshot = await createSnapshot(randomBytes(24 * mebibyte));
   let sent = 0;
   const { header, id, totalBytes, digest } = snapshot;
   const pieces = async function* (from: number): AsyncGenerator<Buffer> {
@@ -292,12 +305,12 @@ test("limits unacknowledged data and times out when the receiver stalls", async 
   };
   const sending = sendSnapshot(peer, { term: 5, snapshot: counted, onProgress, signal: never, stallMs: 300 });
   await expect(sending).rejects.toThrow("timed out after");
-  expect(sent).toBeLessThan(4 * mebibyte + 2 * windowBytes + 2 * pieceBytes);
+  expect(sent).toBeLessThan(4 * mebibyte + 2 * windowBytes + 2 * snapshotChunkBytes);
 });
 
 test("replaces an active transfer when the same sender calls again", async () => {
   const content = randomBytes(12 * mebibyte);
-  const snapshot = await snapshotOf(content);
+  const snapshot = await createSnapshot(content);
   let stuck = false;
   const first = attempt(snapshot, (bytes) => {
     if (bytes < 4 * mebibyte || stuck) return;
@@ -306,7 +319,7 @@ test("replaces an active transfer when the same sender calls again", async () =>
   });
   const failed = expect(first).rejects.toThrow();
   await eventually(() => stuck, "the first call to be stuck");
-  hop.forget();
+  hop.allowNewConnections();
   const from: number[] = [];
   await attempt(snapshot, (bytes) => from.push(bytes));
   expect(from[0]).toBeGreaterThanOrEqual(4 * mebibyte);
@@ -317,7 +330,7 @@ test("replaces an active transfer when the same sender calls again", async () =>
 });
 
 test("sends two snapshots concurrently and queues the rest", async () => {
-  const snapshot = await snapshotOf(randomBytes(100));
+  const snapshot = await createSnapshot(randomBytes(100));
   let opened = 0;
   const gate = Promise.withResolvers<void>();
   const sender = new SnapshotSender({
@@ -325,7 +338,7 @@ test("sends two snapshots concurrently and queues the rest", async () => {
     open: async () => {
       opened += 1;
       await gate.promise;
-      return SnapshotReader.open(storeOf("sender"), snapshot.path);
+      return SnapshotReader.open(createStore("sender"), snapshot.path);
     },
     log: () => undefined,
   });
@@ -338,16 +351,16 @@ test("sends two snapshots concurrently and queues the rest", async () => {
 });
 
 test("does not resend an accepted file when only the response was lost", async () => {
-  const snapshot = await snapshotOf(randomBytes(2 * mebibyte));
+  const snapshot = await createSnapshot(randomBytes(2 * mebibyte));
   await attempt(snapshot);
   const before = hop.forwardedBytes;
   await attempt(snapshot);
-  expect(hop.forwardedBytes - before).toBeLessThan(pieceBytes);
+  expect(hop.forwardedBytes - before).toBeLessThan(snapshotChunkBytes);
   expect(installed).toHaveLength(1);
 });
 
 test("does not retry when the sender's file is corrupt", async () => {
-  const snapshot = await snapshotOf(randomBytes(3 * mebibyte));
+  const snapshot = await createSnapshot(randomBytes(3 * mebibyte));
   const { size } = await stat(snapshot.path);
   const file = await open(snapshot.path, "r+");
   await file.write(Buffer.from([1, 2, 3]), 0, 3, size / 2);
@@ -357,8 +370,8 @@ test("does not retry when the sender's file is corrupt", async () => {
 });
 
 test("removes an older partial snapshot when a newer snapshot is published", async () => {
-  await halfReceived(randomBytes(10 * mebibyte));
-  const newer = await snapshotOf(randomBytes(10), 9);
+  await createPartialSnapshot(randomBytes(10 * mebibyte));
+  const newer = await createSnapshot(randomBytes(10), 9);
   await attempt(newer);
   expect(await partials()).toEqual([]);
 });

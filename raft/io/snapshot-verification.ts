@@ -2,7 +2,7 @@ import { DiskError } from "./errors.ts";
 import { readSnapshot, removeFile, type SnapshotFile } from "./snapshot-file.ts";
 import type { SnapshotStore } from "./snapshot-frames.ts";
 import type { StateMachine } from "./types.ts";
-import { patient } from "./waiting.ts";
+import { withDeadline } from "./waiting.ts";
 
 export type SnapshotSource = Pick<StateMachine, "snapshot" | "verifySnapshot">;
 
@@ -23,7 +23,7 @@ export async function verifySnapshot(
   // early.
   const chunks = { [Symbol.asyncIterator]: () => ({ next: () => pieces.next() }) };
   try {
-    await patient(source.verifySnapshot?.(chunks, header.index) ?? Promise.resolve(), { signal });
+    await withDeadline(source.verifySnapshot?.(chunks, header.index) ?? Promise.resolve(), { signal });
     for await (const _ of chunks);
   } catch (error) {
     await pieces.return(undefined);

@@ -2,13 +2,13 @@ import { open, readdir, readlink } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { bytes, eventually, type Overrides, Recorder, TestCluster, type TestMember } from "../test/cluster.ts";
-import { Hop } from "../test/hop.ts";
+import { TcpProxy } from "../test/hop.ts";
 import { type FileLayer, realFiles } from "./files.ts";
 
 const mebibyte = 1024 * 1024;
 
 let cluster: TestCluster;
-let hops: Map<number, Hop>;
+let hops: Map<number, TcpProxy>;
 let logged: { readonly member: number; readonly level: string; readonly message: string }[];
 /** Resolved after each test to unblock hanging snapshots. */
 let release: PromiseWithResolvers<void>;
@@ -18,7 +18,7 @@ beforeEach(async () => {
   logged = [];
   release = Promise.withResolvers();
   cluster = await TestCluster.create(async (id, address) => {
-    const { hop, address: own } = await Hop.to(address);
+    const { hop, address: own } = await TcpProxy.to(address);
     hops.set(id, hop);
     return own;
   });
@@ -32,7 +32,7 @@ afterEach(async () => {
 });
 
 /** A state machine that pads its snapshots to make them large. */
-class Heavy extends Recorder {
+class PaddedRecorder extends Recorder {
   ballastBytes = 16 * mebibyte;
 
   override async *snapshot(): AsyncGenerator<Uint8Array> {
@@ -56,7 +56,7 @@ class Heavy extends Recorder {
 }
 
 /** A state machine whose snapshots fail or hang, depending on `mode`. */
-class Stubborn extends Recorder {
+class FailingRecorder extends Recorder {
   mode: "hangs" | "throws immediately" | "throws later" | "obeys" = "obeys";
   attempts = 0;
 
@@ -78,7 +78,7 @@ class Stubborn extends Recorder {
   }
 }
 
-function optionsOf(id: number, overrides: Overrides = {}): Overrides {
+function createOptions(id: number, overrides: Overrides = {}): Overrides {
   return {
     snapshotEntries: 20,
     keepEntries: 2,
@@ -88,7 +88,7 @@ function optionsOf(id: number, overrides: Overrides = {}): Overrides {
   };
 }
 
-function saw(member: number, message: string): boolean {
+function hasLogged(member: number, message: string): boolean {
   return logged.some((entry) => entry.member === member && entry.message === message);
 }
 
@@ -97,118 +97,118 @@ async function proposeMany(member: TestMember, count: number): Promise<void> {
 }
 
 /** Starts a leader with a large snapshot, and a new member that needs it. */
-async function sendingLeader(): Promise<{ readonly leader: TestMember; readonly newcomer: TestMember }> {
+async function startTransfer(): Promise<{ readonly leader: TestMember; readonly newcomer: TestMember }> {
   const leader = await cluster.prepare();
-  leader.makeRecorder = () => new Heavy();
-  await leader.start({ ...optionsOf(1), bootstrap: [{ id: 1, address: leader.address, learner: false }] });
+  leader.makeRecorder = () => new PaddedRecorder();
+  await leader.start({ ...createOptions(1), bootstrap: [{ id: 1, address: leader.address, learner: false }] });
   await eventually(() => leader.running.status().role === "leader", "the leader");
   await proposeMany(leader, 25);
-  await eventually(() => saw(1, "took a snapshot"), "a snapshot");
-  const newcomer = await cluster.prepare();
-  newcomer.makeRecorder = () => new Heavy();
-  await newcomer.start(optionsOf(2));
-  return { leader, newcomer };
+  await eventually(() => hasLogged(1, "took a snapshot"), "a snapshot");
+  const newMember = await cluster.prepare();
+  newMember.makeRecorder = () => new PaddedRecorder();
+  await newMember.start(createOptions(2));
+  return { leader, newcomer: newMember };
 }
 
-function filesOf(member: TestMember): Promise<readonly string[]> {
+function listFiles(member: TestMember): Promise<readonly string[]> {
   return readdir(join(member.directory, "snapshots"));
 }
 
 test("resumes a transfer after a disconnect and a receiver restart while writes continue", async () => {
-  const { leader, newcomer } = await sendingLeader();
-  const hop = hops.get(newcomer.id);
+  const { leader, newcomer: newMember } = await startTransfer();
+  const hop = hops.get(newMember.id);
   hop?.cutAfter([6 * mebibyte, 4 * mebibyte]);
-  const joining = leader.running.addMember({ id: newcomer.id, address: newcomer.address });
-  await eventually(() => saw(1, "snapshot transfer interrupted; retrying"), "the first cut");
+  const joining = leader.running.addMember({ id: newMember.id, address: newMember.address });
+  await eventually(() => hasLogged(1, "snapshot transfer interrupted; retrying"), "the first cut");
   await leader.running.propose(bytes("meanwhile"));
-  await newcomer.stop();
-  await newcomer.start(optionsOf(2));
+  await newMember.stop();
+  await newMember.start(createOptions(2));
   await joining;
-  await eventually(() => newcomer.recorder.values.length === 26, "the new member to catch up");
-  expect(newcomer.recorder.values).toEqual(leader.recorder.values);
-  expect(newcomer.recorder.restores).toBe(1);
+  await eventually(() => newMember.recorder.values.length === 26, "the new member to catch up");
+  expect(newMember.recorder.values).toEqual(leader.recorder.values);
+  expect(newMember.recorder.restores).toBe(1);
   expect(hop?.forwardedBytes).toBeLessThan(16 * mebibyte + 3 * 4 * mebibyte + mebibyte);
 });
 
 test("replaces the old leader's partial snapshot with the new leader's snapshot", async () => {
-  const { leader, newcomer } = await sendingLeader();
-  const heir = await cluster.prepare();
-  heir.makeRecorder = () => new Heavy();
-  await heir.start(optionsOf(3));
-  await leader.running.addMember({ id: heir.id, address: heir.address });
-  const hop = hops.get(newcomer.id);
-  const joining = leader.running.addMember({ id: newcomer.id, address: newcomer.address });
+  const { leader, newcomer: newMember } = await startTransfer();
+  const successor = await cluster.prepare();
+  successor.makeRecorder = () => new PaddedRecorder();
+  await successor.start(createOptions(3));
+  await leader.running.addMember({ id: successor.id, address: successor.address });
+  const hop = hops.get(newMember.id);
+  const joining = leader.running.addMember({ id: newMember.id, address: newMember.address });
   const outcome = expect(joining).rejects.toBeDefined();
   hop?.cutAfter([8 * mebibyte]);
   await eventually(() => (hop?.forwardedBytes ?? 0) > 4 * mebibyte, "a part to arrive");
   hop?.freeze();
-  await leader.running.transferLeadership(heir.id);
+  await leader.running.transferLeadership(successor.id);
   await outcome;
   hop?.cut();
   hop?.thaw();
-  await heir.running.addMember({ id: newcomer.id, address: newcomer.address });
-  await heir.running.propose(bytes("new times"));
-  await eventually(() => newcomer.recorder.values.at(-1) === "new times", "the new member to catch up");
-  expect(newcomer.recorder.values).toEqual(heir.recorder.values);
-  expect((await filesOf(newcomer)).filter((name) => name.endsWith(".part"))).toEqual([]);
+  await successor.running.addMember({ id: newMember.id, address: newMember.address });
+  await successor.running.propose(bytes("new times"));
+  await eventually(() => newMember.recorder.values.at(-1) === "new times", "the new member to catch up");
+  expect(newMember.recorder.values).toEqual(successor.recorder.values);
+  expect((await listFiles(newMember)).filter((name) => name.endsWith(".part"))).toEqual([]);
 });
 
 test("takes and sends a new snapshot when the leader's snapshot is corrupt", async () => {
-  const { leader, newcomer } = await sendingLeader();
-  const [name = ""] = await filesOf(leader);
+  const { leader, newcomer: newMember } = await startTransfer();
+  const [name = ""] = await listFiles(leader);
   const file = await open(join(leader.directory, "snapshots", name), "r+");
   await file.write(Buffer.from("damage"), 0, 6, 5 * mebibyte);
   await file.close();
-  await leader.running.addMember({ id: newcomer.id, address: newcomer.address });
-  await eventually(() => newcomer.recorder.values.length === 25, "the new member to catch up");
-  expect(await filesOf(leader)).not.toContain(name);
+  await leader.running.addMember({ id: newMember.id, address: newMember.address });
+  await eventually(() => newMember.recorder.values.length === 25, "the new member to catch up");
+  expect(await listFiles(leader)).not.toContain(name);
   expect(leader.fatal).toEqual([]);
 });
 
 test("stops immediately while sending a snapshot", async () => {
-  const { leader, newcomer } = await sendingLeader();
-  const joining = leader.running.addMember({ id: newcomer.id, address: newcomer.address });
+  const { leader, newcomer: newMember } = await startTransfer();
+  const joining = leader.running.addMember({ id: newMember.id, address: newMember.address });
   const outcome = expect(joining).rejects.toMatchObject({ code: "STOPPED" });
-  await eventually(() => (hops.get(newcomer.id)?.forwardedBytes ?? 0) > 4 * mebibyte, "a part to arrive");
-  hops.get(newcomer.id)?.freeze();
+  await eventually(() => (hops.get(newMember.id)?.forwardedBytes ?? 0) > 4 * mebibyte, "a part to arrive");
+  hops.get(newMember.id)?.freeze();
   await leader.stop();
   await outcome;
-  expect((await filesOf(leader)).every((name) => name.endsWith(".snap"))).toBe(true);
+  expect((await listFiles(leader)).every((name) => name.endsWith(".snap"))).toBe(true);
   expect(leader.fatal).toEqual([]);
 });
 
 test("stops immediately and closes the file while receiving a snapshot", async () => {
-  const { leader, newcomer } = await sendingLeader();
-  const joining = leader.running.addMember({ id: newcomer.id, address: newcomer.address }).catch(() => undefined);
-  await eventually(() => (hops.get(newcomer.id)?.forwardedBytes ?? 0) > 4 * mebibyte, "a part to arrive");
-  hops.get(newcomer.id)?.freeze();
-  await newcomer.stop();
-  expect(await openFilesIn(newcomer.directory)).toEqual([]);
-  expect(newcomer.fatal).toEqual([]);
+  const { leader, newcomer: newMember } = await startTransfer();
+  const joining = leader.running.addMember({ id: newMember.id, address: newMember.address }).catch(() => undefined);
+  await eventually(() => (hops.get(newMember.id)?.forwardedBytes ?? 0) > 4 * mebibyte, "a part to arrive");
+  hops.get(newMember.id)?.freeze();
+  await newMember.stop();
+  expect(await openFilesIn(newMember.directory)).toEqual([]);
+  expect(newMember.fatal).toEqual([]);
   await leader.stop();
   await joining;
 });
 
 test("stops immediately while taking a snapshot, even if the state machine hangs", async () => {
   const member = await cluster.prepare();
-  const machine = new Stubborn();
+  const machine = new FailingRecorder();
   machine.mode = "hangs";
   member.makeRecorder = () => machine;
-  await member.start({ ...optionsOf(1), bootstrap: [{ id: 1, address: member.address, learner: false }] });
+  await member.start({ ...createOptions(1), bootstrap: [{ id: 1, address: member.address, learner: false }] });
   await eventually(() => member.running.status().role === "leader", "the leader");
   await proposeMany(member, 25);
   await eventually(() => machine.attempts === 1, "the snapshot to begin");
   await member.stop();
-  expect(await filesOf(member)).toEqual([]);
+  expect(await listFiles(member)).toEqual([]);
   expect(await openFilesIn(member.directory)).toEqual([]);
   expect(member.fatal).toEqual([]);
 });
 
 test("stops while installing a snapshot, and installs it on the next start", async () => {
-  const { leader, newcomer } = await sendingLeader();
-  await newcomer.stop();
+  const { leader, newcomer: newMember } = await startTransfer();
+  await newMember.stop();
   let begun = false;
-  class Slow extends Heavy {
+  class SlowRecorder extends PaddedRecorder {
     override async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
       for await (const _ of chunks) {
         begun = true;
@@ -218,41 +218,41 @@ test("stops while installing a snapshot, and installs it on the next start", asy
       this.restores += 1;
     }
   }
-  newcomer.makeRecorder = () => new Slow();
-  await newcomer.start(optionsOf(2));
-  const joining = leader.running.addMember({ id: newcomer.id, address: newcomer.address });
+  newMember.makeRecorder = () => new SlowRecorder();
+  await newMember.start(createOptions(2));
+  const joining = leader.running.addMember({ id: newMember.id, address: newMember.address });
   const joined = joining.catch((error: unknown) => error);
   await eventually(() => begun, "the installation to begin");
-  await newcomer.stop();
-  expect(await openFilesIn(newcomer.directory)).toEqual([]);
-  expect(newcomer.fatal).toEqual([]);
-  newcomer.makeRecorder = () => new Heavy();
-  await newcomer.start(optionsOf(2));
-  expect(newcomer.recorder.restores).toBe(1);
+  await newMember.stop();
+  expect(await openFilesIn(newMember.directory)).toEqual([]);
+  expect(newMember.fatal).toEqual([]);
+  newMember.makeRecorder = () => new PaddedRecorder();
+  await newMember.start(createOptions(2));
+  expect(newMember.recorder.restores).toBe(1);
   expect(await joined).toBeUndefined();
-  await eventually(() => newcomer.recorder.values.length === 25, "all entries");
+  await eventually(() => newMember.recorder.values.length === 25, "all entries");
 });
 
 test.each(["throws immediately", "throws later"] as const)(
   "retries later without losing data when the state machine's snapshot %s",
   async (mode) => {
     const member = await cluster.prepare();
-    const machine = new Stubborn();
+    const machine = new FailingRecorder();
     machine.mode = mode;
     member.makeRecorder = () => machine;
-    await member.start({ ...optionsOf(1), bootstrap: [{ id: 1, address: member.address, learner: false }] });
+    await member.start({ ...createOptions(1), bootstrap: [{ id: 1, address: member.address, learner: false }] });
     await eventually(() => member.running.status().role === "leader", "the leader");
     await proposeMany(member, 30);
     await eventually(() => machine.attempts >= 2, "another attempt");
     expect(logged.filter(({ level }) => level === "error").map(({ message }) => message)).toContain(
       "the state machine failed to produce a snapshot; will retry",
     );
-    expect(saw(1, "took a snapshot")).toBe(false);
+    expect(hasLogged(1, "took a snapshot")).toBe(false);
     machine.mode = "obeys";
     await proposeMany(member, 10);
-    await eventually(() => saw(1, "took a snapshot"), "a successful snapshot");
+    await eventually(() => hasLogged(1, "took a snapshot"), "a successful snapshot");
     expect(member.fatal).toEqual([]);
-    expect(await filesOf(member)).toHaveLength(1);
+    expect(await listFiles(member)).toHaveLength(1);
     expect(machine.attempts).toBeLessThan(20);
   },
 );
@@ -262,7 +262,7 @@ test.each(["is damaged on disk", "is rejected by the state machine"] as const)(
   async (fault) => {
     const member = await cluster.prepare();
     let isFaulty = false;
-    class Verifying extends Recorder {
+    class VerifyingRecorder extends Recorder {
       async verifySnapshot(): Promise<void> {
         if (isFaulty && fault === "is rejected by the state machine") throw new Error("cannot decode");
       }
@@ -282,34 +282,37 @@ test.each(["is damaged on disk", "is rejected by the state machine"] as const)(
         return file;
       },
     };
-    member.makeRecorder = () => new Verifying();
-    await member.start({ ...optionsOf(1, { files }), bootstrap: [{ id: 1, address: member.address, learner: false }] });
+    member.makeRecorder = () => new VerifyingRecorder();
+    await member.start({
+      ...createOptions(1, { files }),
+      bootstrap: [{ id: 1, address: member.address, learner: false }],
+    });
     await eventually(() => member.running.status().role === "leader", "the leader");
     await proposeMany(member, 25);
-    await eventually(() => saw(1, "took a snapshot"), "the first snapshot");
-    const before = await filesOf(member);
+    await eventually(() => hasLogged(1, "took a snapshot"), "the first snapshot");
+    const before = await listFiles(member);
     isFaulty = true;
     await proposeMany(member, 25);
     const failure = "a new snapshot failed verification; keeping the log and retrying later";
-    await eventually(() => saw(1, failure), "the failed verification");
+    await eventually(() => hasLogged(1, failure), "the failed verification");
     await member.stop();
-    expect(await filesOf(member)).toEqual(before);
-    await member.start(optionsOf(1));
+    expect(await listFiles(member)).toEqual(before);
+    await member.start(createOptions(1));
     await eventually(() => member.recorder.values.length === 50, "all entries");
     expect(member.fatal).toEqual([]);
   },
 );
 
 test("stops the member when the state machine fails to restore", async () => {
-  const { leader, newcomer } = await sendingLeader();
-  await newcomer.stop();
-  const machine = new Stubborn();
+  const { leader, newcomer: newMember } = await startTransfer();
+  await newMember.stop();
+  const machine = new FailingRecorder();
   machine.mode = "throws immediately";
-  newcomer.makeRecorder = () => machine;
-  await newcomer.start(optionsOf(2));
-  const joining = leader.running.addMember({ id: newcomer.id, address: newcomer.address }).catch(() => undefined);
-  await eventually(() => newcomer.fatal.length > 0, "the member to stop");
-  expect(newcomer.fatal.map(({ message }) => message)).toEqual(["cannot restore"]);
+  newMember.makeRecorder = () => machine;
+  await newMember.start(createOptions(2));
+  const joining = leader.running.addMember({ id: newMember.id, address: newMember.address }).catch(() => undefined);
+  await eventually(() => newMember.fatal.length > 0, "the member to stop");
+  expect(newMember.fatal.map(({ message }) => message)).toEqual(["cannot restore"]);
   await leader.stop();
   await joining;
 });

@@ -5,12 +5,12 @@ import type { Applier } from "./applier.ts";
 import type { DiskLog } from "./disk-log.ts";
 import { DamagedError, DiskError } from "./errors.ts";
 import { isNoSpace } from "./files.ts";
-import { compactionIndex } from "./kept-entries.ts";
+import { getCompactionIndex } from "./kept-entries.ts";
 import type { Members } from "./members.ts";
 import type { Peers } from "./peers.ts";
-import { staleFiles } from "./rotation.ts";
+import { getRekeyAction } from "./rotation.ts";
 import type { Settings } from "./settings.ts";
-import type { Incoming } from "./snapshot-receiver.ts";
+import type { IncomingTransfer } from "./snapshot-receiver.ts";
 import { SnapshotSender } from "./snapshot-sender.ts";
 import { VerificationFailure } from "./snapshot-verification.ts";
 import type { Snapshots } from "./snapshots.ts";
@@ -26,8 +26,8 @@ export interface SnapshotPort {
   readonly applier: Applier;
   readonly peers: Peers;
   readonly stopping: AbortSignal;
-  readonly heardFrom: (id: number) => boolean;
-  readonly input: (take: () => void) => void;
+  readonly isReachable: (id: number) => boolean;
+  readonly input: (action: () => void) => void;
   /** Passes a message to the core and performs the effects. */
   readonly deliver: (message: InstallSnapshot) => void;
   readonly fail: (error: unknown) => void;
@@ -47,7 +47,7 @@ const sendingBytesMax = 256 * 1024 * 1024;
 /** The retry delay after a snapshot failed because the disk was full. */
 const retryMs = 1_000;
 
-interface Sending {
+interface OutgoingTransfer {
   readonly abort: AbortController;
   readonly ended: Promise<void>;
   /** The index of the snapshot that is being sent. The entries after it must stay in the log until it has arrived. */
@@ -55,20 +55,20 @@ interface Sending {
 }
 
 /** Takes, sends, receives and installs snapshots. Taking and installing are serialized. */
-export class SnapshotWork {
+export class SnapshotManager {
   readonly #port: SnapshotPort;
   readonly #sender: SnapshotSender;
   /** Readys that are held back until the current snapshot is installed. Undefined if no installation is in progress. */
   #held: Ready[] | undefined;
   #work: Promise<void> = Promise.resolve();
-  readonly #sending = new Map<number, Sending>();
+  readonly #sending = new Map<number, OutgoingTransfer>();
   /** After a disk-full error, no snapshot is taken before this time. */
   #retryAt = 0;
   /** After the state machine fails to produce a snapshot, no snapshot is taken until this index is applied. */
   #retryAtIndex = 0;
   #removing = false;
   /** True if the newest snapshot is corrupt and must be replaced. */
-  #spoiled = false;
+  #isCorrupt = false;
 
   constructor(port: SnapshotPort) {
     this.#port = port;
@@ -110,13 +110,13 @@ export class SnapshotWork {
     const ended = this.#sender.send(to, { term, onStart, signal }).then(
       () => true,
       (error: unknown) => {
-        this.#spoiled ||= error instanceof DamagedError;
-        const level = this.#spoiled ? "error" : "warn";
+        this.#isCorrupt ||= error instanceof DamagedError;
+        const level = this.#isCorrupt ? "error" : "warn";
         if (!signal.aborted) settings.log(level, "failed to send a snapshot", { to, error: String(error) });
         return false;
       },
     );
-    const sending: Sending = {
+    const sending: OutgoingTransfer = {
       abort,
       index: undefined,
       ended: ended.then((delivered) => {
@@ -135,7 +135,7 @@ export class SnapshotWork {
   }
 
   /** Receives a snapshot from the leader. Resolves once it is on disk and the core has received it. */
-  async receive(from: number, incoming: Incoming): Promise<void> {
+  async receive(from: number, incoming: IncomingTransfer): Promise<void> {
     const { settings, stopping, deliver } = this.#port;
     const signal = AbortSignal.any([incoming.signal, stopping]);
     const { receiver } = this.#port.snapshots;
@@ -156,7 +156,7 @@ export class SnapshotWork {
     const { core, snapshots } = this.#port;
     if (snapshots.busy || this.#held !== undefined || performance.now() < this.#retryAt) return;
     const index = core.appliedIndex;
-    const stale = staleFiles(this.#port, index);
+    const stale = getRekeyAction(this.#port, index);
     if (stale === "remove") this.#removeStale();
     if (index >= this.#retryAtIndex && (stale === "replace" || this.#isDue(index))) this.#take(index);
   }
@@ -171,14 +171,14 @@ export class SnapshotWork {
     const last = snapshots.current?.header.index ?? 0;
     // The threshold grows with the state. Otherwise the amortized cost per write would grow with the state size.
     const large = applier.bytesSinceSnapshot >= Math.max(snapshotBytes, snapshots.current?.bytes ?? 0);
-    return index - last >= this.#limits.snapshotEntries || ((large || this.#spoiled) && index > last);
+    return index - last >= this.#limits.snapshotEntries || ((large || this.#isCorrupt) && index > last);
   }
 
   #take(index: number): void {
     const { settings, core, snapshots, applier, members, disk, stopping } = this.#port;
     const bytes = applier.bytesSinceSnapshot;
     applier.bytesSinceSnapshot = 0;
-    this.#spoiled = false;
+    this.#isCorrupt = false;
     const header = { index, term: core.termAt(index) ?? 0, config: core.config, addresses: members.addresses };
     const taking = snapshots.take(header, settings.stateMachine);
     // The queued task below handles a failure later. Prevent an unhandled rejection until then.
@@ -187,7 +187,7 @@ export class SnapshotWork {
       const taken = await taking.catch((error: unknown) => {
         if (error instanceof DiskError) throw error;
         applier.bytesSinceSnapshot += bytes;
-        if (!stopping.aborted) this.#couldNotTake(index, error);
+        if (!stopping.aborted) this.#scheduleRetry(index, error);
         return undefined;
       });
       if (taken === undefined || stopping.aborted) return;
@@ -200,7 +200,7 @@ export class SnapshotWork {
   }
 
   /** Schedules a retry. The delay is harmless, because the log still has all entries. */
-  #couldNotTake(index: number, error: unknown): void {
+  #scheduleRetry(index: number, error: unknown): void {
     const { settings } = this.#port;
     if (isNoSpace(error)) {
       this.#retryAt = performance.now() + retryMs;
@@ -229,19 +229,19 @@ export class SnapshotWork {
   }
 
   #compactionIndex(snapshotIndex: number): number {
-    const { core, settings, heardFrom } = this.#port;
+    const { core, settings, isReachable } = this.#port;
     const { keepEntries } = this.#limits;
     const { keepBytes } = settings;
     // Skip members that are unreachable or receiving a snapshot, because the log cannot catch them up.
-    const served = [...core.progress].filter(
-      ([id, { state }]) => id !== settings.id && state !== "snapshot" && heardFrom(id),
+    const reachable = [...core.progress].filter(
+      ([id, { state }]) => id !== settings.id && state !== "snapshot" && isReachable(id),
     );
-    const matches = core.soft.role === "leader" ? served.map(([, { match }]) => match) : [];
+    const matches = core.soft.role === "leader" ? reachable.map(([, { match }]) => match) : [];
     const sent = [...this.#sending.values()].flatMap(({ index }) => index ?? []);
     const log = { snapshotIndex, keepEntries, entries: core.entriesFrom(core.firstIndex) };
     return Math.min(
-      compactionIndex({ ...log, keepBytes, matches }),
-      compactionIndex({ ...log, keepBytes: sendingBytesMax, matches: sent }),
+      getCompactionIndex({ ...log, keepBytes, matches }),
+      getCompactionIndex({ ...log, keepBytes: sendingBytesMax, matches: sent }),
     );
   }
 
@@ -258,7 +258,7 @@ export class SnapshotWork {
       peers.setMembers(members.addresses);
       const held = this.#held ?? [];
       this.#held = undefined;
-      snapshots.receiver.installed();
+      snapshots.receiver.markInstalled();
       this.#port.save(ready, mark);
       for (const later of held) this.#port.save(later);
       await disk.compact(mark.index);

@@ -4,24 +4,24 @@ import { encodeHeader, type SnapshotHeader } from "./codec.ts";
 import { DamagedError, KeyMissingError } from "./errors.ts";
 import { writeAll } from "./files.ts";
 import {
+  createFileContext,
   encodeFileHeader,
   FrameReader,
   FrameWriter,
   fileHeaderBytes,
   frameKind,
-  newSealing,
   saltBytes,
 } from "./frame.ts";
 import { keyName } from "./keys.ts";
 import {
+  allocateFrameBuffer,
   type OpenSnapshot,
-  ofDisk,
-  openSealed,
-  pieceBytes,
+  openSnapshotFile,
   readFrame,
-  roomForFrames,
   type SnapshotStore,
+  snapshotChunkBytes,
   snapshotMagic,
+  wrapDiskError,
 } from "./snapshot-frames.ts";
 
 /** Sync after this many bytes, because one large fsync at the end would stall the log's fdatasync. */
@@ -32,7 +32,7 @@ interface Target {
   readonly path: string;
 }
 
-interface Start {
+interface WriterState {
   readonly header: SnapshotHeader;
   readonly frames: FrameWriter;
   readonly at: number;
@@ -49,18 +49,18 @@ export class SnapshotWriter {
   readonly #open: OpenSnapshot;
   readonly #frames: FrameWriter;
   readonly #hash: Hash;
-  #at: number;
+  #offset: number;
   #bytes: number;
   #syncedTo: number;
 
-  private constructor(open: OpenSnapshot, start: Start) {
+  private constructor(open: OpenSnapshot, start: WriterState) {
     this.header = start.header;
     this.path = open.path;
     this.keyName = keyName(open.sealing.keyId);
     this.#open = open;
     this.#frames = start.frames;
     this.#hash = start.hash;
-    this.#at = start.at;
+    this.#offset = start.at;
     this.#bytes = start.bytes;
     this.#syncedTo = start.at;
   }
@@ -68,13 +68,13 @@ export class SnapshotWriter {
   static async create(store: SnapshotStore, { header, path }: Target): Promise<SnapshotWriter> {
     const { files, keys } = store;
     const salt = randomBytes(saltBytes);
-    const sealing = newSealing({ magic: snapshotMagic, sequence: 1, previousChain: 0, key: keys.current }, salt);
-    const file = await ofDisk(files.open(path, "w"));
+    const sealing = createFileContext({ magic: snapshotMagic, sequence: 1, previousChain: 0, key: keys.current }, salt);
+    const file = await wrapDiskError(files.open(path, "w"));
     const start = { header, frames: new FrameWriter(sealing), at: 0, bytes: 0, hash: createHash("sha256") };
     const writer = new SnapshotWriter({ path, files, file, sealing }, start);
     try {
       await writer.#write(encodeFileHeader(sealing));
-      await writer.#frame(frameKind.snapshotHeader, encodeHeader(header));
+      await writer.#writeFrame(frameKind.snapshotHeader, encodeHeader(header));
     } catch (error) {
       await writer.close();
       throw error;
@@ -84,12 +84,12 @@ export class SnapshotWriter {
 
   /** Reopens a partial file after its last valid chunk. Returns undefined if the file is unusable. */
   static async reopen(store: SnapshotStore, { header, path }: Target): Promise<SnapshotWriter | undefined> {
-    const open = await openSealed(store, path, "r+").catch(unusable);
+    const open = await openSnapshotFile(store, path, "r+").catch(ignoreUnusableFile);
     if (open === undefined) return undefined;
     try {
       const start = await resume(open, header);
       if (start !== undefined) {
-        await ofDisk(open.files.truncate(open.file, start.at));
+        await wrapDiskError(open.files.truncate(open.file, start.at));
         return new SnapshotWriter(open, start);
       }
     } catch (error) {
@@ -106,14 +106,17 @@ export class SnapshotWriter {
   }
 
   /** Adds a chunk. Every chunk except the last must have exactly `snapshotChunkBytes`. */
-  async add(piece: Uint8Array): Promise<void> {
-    assert(piece.byteLength <= pieceBytes && this.#bytes % pieceBytes === 0, "only the last chunk may be short");
-    this.#hash.update(piece);
-    await this.#frame(frameKind.snapshotChunk, piece);
-    this.#bytes += piece.byteLength;
-    if (this.#at - this.#syncedTo < syncBytes) return;
-    await ofDisk(this.#open.files.fdatasync(this.#open.file));
-    this.#syncedTo = this.#at;
+  async add(chunk: Uint8Array): Promise<void> {
+    assert(
+      chunk.byteLength <= snapshotChunkBytes && this.#bytes % snapshotChunkBytes === 0,
+      "only the last chunk may be short",
+    );
+    this.#hash.update(chunk);
+    await this.#writeFrame(frameKind.snapshotChunk, chunk);
+    this.#bytes += chunk.byteLength;
+    if (this.#offset - this.#syncedTo < syncBytes) return;
+    await wrapDiskError(this.#open.files.fdatasync(this.#open.file));
+    this.#syncedTo = this.#offset;
   }
 
   /** Returns the SHA-256 of all chunks so far. */
@@ -125,28 +128,28 @@ export class SnapshotWriter {
   async finish(): Promise<void> {
     const end = Buffer.alloc(8);
     end.writeUIntLE(this.#bytes, 0, 6);
-    await this.#frame(frameKind.snapshotEnd, Buffer.concat([end, this.digest()]));
-    await ofDisk(this.#open.files.fsync(this.#open.file));
+    await this.#writeFrame(frameKind.snapshotEnd, Buffer.concat([end, this.digest()]));
+    await wrapDiskError(this.#open.files.fsync(this.#open.file));
   }
 
   close(): Promise<void> {
-    return ofDisk(this.#open.files.close(this.#open.file));
+    return wrapDiskError(this.#open.files.close(this.#open.file));
   }
 
-  async #frame(kind: number, payload: Uint8Array): Promise<void> {
+  async #writeFrame(kind: number, payload: Uint8Array): Promise<void> {
     const { index, term } = this.header;
     this.#frames.add({ kind, index, term, synced: 0 }, payload);
     await this.#write(this.#frames.take());
   }
 
   async #write(bytes: Uint8Array): Promise<void> {
-    await ofDisk(writeAll(this.#open.files, this.#open.file, bytes, this.#at));
-    this.#at += bytes.length;
+    await wrapDiskError(writeAll(this.#open.files, this.#open.file, bytes, this.#offset));
+    this.#offset += bytes.length;
   }
 }
 
 /** Finds the end of the last valid chunk. Returns undefined if the file does not start with this snapshot's header. */
-async function resume(open: OpenSnapshot, header: SnapshotHeader): Promise<Start | undefined> {
+async function resume(open: OpenSnapshot, header: SnapshotHeader): Promise<WriterState | undefined> {
   const reader = new FrameReader(open.sealing);
   const hash = createHash("sha256");
   const first = await readFrame(open, reader, { at: fileHeaderBytes });
@@ -154,9 +157,9 @@ async function resume(open: OpenSnapshot, header: SnapshotHeader): Promise<Start
   let at = first.frame.next;
   let place = reader.place;
   let bytes = 0;
-  const room = roomForFrames(open);
+  const room = allocateFrameBuffer(open);
   // Only the last chunk may be short.
-  while (bytes % pieceBytes === 0) {
+  while (bytes % snapshotChunkBytes === 0) {
     const result = await readFrame(open, reader, { at, room });
     if (result.kind === "bad" || result.frame.kind !== frameKind.snapshotChunk) break;
     hash.update(result.frame.payload);
@@ -171,7 +174,7 @@ async function resume(open: OpenSnapshot, header: SnapshotHeader): Promise<Start
  * Ignores a partial file that is missing, corrupt or encrypted with an unknown key, because the transfer can start
  * over. Rethrows any other error.
  */
-function unusable(error: unknown): undefined {
+function ignoreUnusableFile(error: unknown): undefined {
   const missing = error instanceof Error && "code" in error && error.code === "ENOENT";
   if (!missing && !(error instanceof DamagedError) && !(error instanceof KeyMissingError)) throw error;
 }

@@ -4,7 +4,7 @@ import type { SnapshotStore } from "./snapshot-frames.ts";
 import { SnapshotReader } from "./snapshot-reader.ts";
 import { SnapshotReceiver } from "./snapshot-receiver.ts";
 import { type SnapshotSource, verifySnapshot } from "./snapshot-verification.ts";
-import { patient } from "./waiting.ts";
+import { withDeadline } from "./waiting.ts";
 
 /** The snapshots of one member: the newest one on disk, at most one being taken, at most one being received. */
 export class Snapshots {
@@ -15,7 +15,7 @@ export class Snapshots {
   readonly #keep: () => number;
   current: SnapshotFile | undefined;
   /** The key name of the snapshot that is being taken, if any. */
-  #takingWith: string | undefined;
+  #activeKeyName: string | undefined;
 
   constructor(
     store: SnapshotStore,
@@ -31,12 +31,12 @@ export class Snapshots {
   }
 
   get busy(): boolean {
-    return this.#takingWith !== undefined;
+    return this.#activeKeyName !== undefined;
   }
 
   /** Names of the keys that are needed to read the newest snapshot and those that are being taken or received. */
   get keyNames(): readonly string[] {
-    return [this.current?.keyName, this.#takingWith].flatMap((name) => name ?? []).concat(this.receiver.keyNames);
+    return [this.current?.keyName, this.#activeKeyName].flatMap((name) => name ?? []).concat(this.receiver.keyNames);
   }
 
   /**
@@ -44,10 +44,10 @@ export class Snapshots {
    * the state at the time of the call. Resolves with undefined if a newer snapshot was installed in the meantime.
    */
   take(header: SnapshotHeader, source: SnapshotSource): Promise<SnapshotFile | undefined> {
-    this.#takingWith = this.store.keys.currentName;
-    const chunks = started(() => source.snapshot(), this.#stopping);
+    this.#activeKeyName = this.store.keys.currentName;
+    const chunks = startEagerly(() => source.snapshot(), this.#stopping);
     return this.#write(header, chunks, source).finally(() => {
-      this.#takingWith = undefined;
+      this.#activeKeyName = undefined;
     });
   }
 
@@ -98,7 +98,7 @@ export class Snapshots {
  * Wraps `source` and requests its first chunk immediately. Waiting for a chunk is abortable even if the state machine
  * hangs.
  */
-function started(source: () => AsyncIterable<Uint8Array>, signal: AbortSignal): AsyncIterable<Uint8Array> {
+function startEagerly(source: () => AsyncIterable<Uint8Array>, signal: AbortSignal): AsyncIterable<Uint8Array> {
   let first: Promise<IteratorResult<Uint8Array>>;
   let iterator: AsyncIterator<Uint8Array> | undefined;
   try {
@@ -111,10 +111,10 @@ function started(source: () => AsyncIterable<Uint8Array>, signal: AbortSignal): 
   first.catch(() => undefined);
   return (async function* (): AsyncGenerator<Uint8Array> {
     try {
-      let step = await patient(first, { signal });
+      let step = await withDeadline(first, { signal });
       while (step.done !== true && iterator !== undefined) {
         yield step.value;
-        step = await patient(iterator.next(), { signal });
+        step = await withDeadline(iterator.next(), { signal });
       }
     } finally {
       // Do not await `return`, because a hanging source would prevent the member from stopping.

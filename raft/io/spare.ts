@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { type FileLayer, isNoSpace, writeAll } from "./files.ts";
 
-export interface SpareOptions {
+export interface SpareSegmentOptions {
   readonly directory: string;
   readonly files: FileLayer;
   readonly bytes: number;
@@ -10,20 +10,20 @@ export interface SpareOptions {
 }
 
 const retryMs = 2_000;
-const blanks = Buffer.alloc(1024 * 1024);
+const zeros = Buffer.alloc(1024 * 1024);
 
 /**
  * Preallocates the next log segment. With its blocks already allocated, fdatasync does not need to update the file size
  * each time, and a full disk is detected while the current segment still has space.
  */
-export class Spare {
+export class SpareSegment {
   readonly path: string;
-  readonly #options: SpareOptions;
+  readonly #options: SpareSegmentOptions;
   #ready: Promise<number> | undefined;
   #retry: NodeJS.Timeout | undefined;
   #closed = false;
 
-  constructor(options: SpareOptions) {
+  constructor(options: SpareSegmentOptions) {
     this.#options = options;
     this.path = join(options.directory, "spare.tmp");
   }
@@ -32,7 +32,7 @@ export class Spare {
   prepare(): void {
     clearTimeout(this.#retry);
     if (this.#closed || this.#ready !== undefined) return;
-    this.#ready = this.#make();
+    this.#ready = this.#preallocate();
     this.#ready.catch((error: unknown) => {
       this.#ready = undefined;
       if (!isNoSpace(error)) this.#options.onError(error);
@@ -59,12 +59,12 @@ export class Spare {
     await files.unlink(this.path);
   }
 
-  async #make(): Promise<number> {
+  async #preallocate(): Promise<number> {
     const { files, bytes } = this.#options;
     const file = await files.open(this.path, "w");
     try {
-      for (let at = 0; at < bytes; at += blanks.length) {
-        await writeAll(files, file, blanks.subarray(0, Math.min(blanks.length, bytes - at)), at);
+      for (let at = 0; at < bytes; at += zeros.length) {
+        await writeAll(files, file, zeros.subarray(0, Math.min(zeros.length, bytes - at)), at);
       }
       await files.fsync(file);
       return file;

@@ -9,7 +9,7 @@ import type { DiskLog } from "./disk-log.ts";
 import { realFiles } from "./files.ts";
 import { KeyRing } from "./keys.ts";
 import { publishSnapshot, type SnapshotFile, writeSnapshot } from "./snapshot-file.ts";
-import { combine, type Loaded, load, missingMark } from "./startup.ts";
+import { combineLogAndSnapshot, findMissingMark, type LoadedStorage, load } from "./startup.ts";
 
 function entries(first: number, terms: readonly number[]): readonly Entry[] {
   return terms.map((term, at) => ({ kind: "normal", index: first + at, term, data: noData }));
@@ -86,14 +86,19 @@ const cases: readonly Case[] = [
 ];
 
 test.each(cases)("$what", ({ hard: saved, log, snapshot: file, result }) => {
-  const state = combine({ hard: saved, entries: log, mark: undefined }, file, { directory: "d", keepEntries: 2 });
+  const state = combineLogAndSnapshot({ hard: saved, entries: log, mark: undefined }, file, {
+    directory: "d",
+    keepEntries: 2,
+  });
   const last = state.base.index + state.entries.length;
   expect({ base: state.base.index, last, hard: state.hard, applied: state.applied }).toEqual(result);
 });
 
 test("rejects a log whose first entries are missing and not covered by a snapshot", () => {
   const recovered = { hard, entries: entries(9, [3]), mark: undefined };
-  expect(() => combine(recovered, snapshot(6, 2), { directory: "d", keepEntries: 2 })).toThrow("starts at entry 9");
+  expect(() => combineLogAndSnapshot(recovered, snapshot(6, 2), { directory: "d", keepEntries: 2 })).toThrow(
+    "starts at entry 9",
+  );
 });
 
 interface MarkCase {
@@ -135,8 +140,8 @@ const markCases: readonly MarkCase[] = [
 
 test.each(markCases)("$what", ({ log, mark, snapshot: file, missing }) => {
   const recovered = { hard, entries: log, mark };
-  const saved = combine(recovered, file, { directory: "d", keepEntries: 2 });
-  expect(missingMark(recovered, saved)).toEqual(missing);
+  const saved = combineLogAndSnapshot(recovered, file, { directory: "d", keepEntries: 2 });
+  expect(findMissingMark(recovered, saved)).toEqual(missing);
 });
 
 let directory: string;
@@ -149,7 +154,7 @@ afterEach(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-function start(): Promise<Loaded> {
+function start(): Promise<LoadedStorage> {
   const onError = (error: Error): void => {
     throw error;
   };

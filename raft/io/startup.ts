@@ -4,13 +4,13 @@ import type { Entry, SavedState } from "../core/types.ts";
 import { DiskLog, type DiskLogOptions, type QueuedSave } from "./disk-log.ts";
 import { DamagedError, DiskFullError, NotLeaderError, OptionInvalidError } from "./errors.ts";
 import { removeTemporaries } from "./files.ts";
-import type { Replayed } from "./replay.ts";
-import { newestSnapshot, type SnapshotFile } from "./snapshot-file.ts";
+import type { ReplayedLog } from "./replay.ts";
+import { findNewestSnapshot, type SnapshotFile } from "./snapshot-file.ts";
 import type { SnapshotStore } from "./snapshot-frames.ts";
-import { type Survivor, survive } from "./survivor.ts";
+import { planForcedCluster, type Survivor } from "./survivor.ts";
 import type { Member } from "./types.ts";
 
-export interface Loaded {
+export interface LoadedStorage {
   readonly log: DiskLog;
   readonly saved: SavedState;
   readonly snapshot: SnapshotFile | undefined;
@@ -24,25 +24,27 @@ export interface LoadOptions extends Omit<DiskLogOptions, "keepFrom"> {
 }
 
 /** Loads a member's log and newest snapshot. When bootstrapping a new cluster, also writes the first entry. */
-export async function load(options: LoadOptions): Promise<Loaded> {
+export async function load(options: LoadOptions): Promise<LoadedStorage> {
   const { files, keys } = options;
   const store = { directory: join(options.directory, "snapshots"), files, keys };
   await files.makeDirectory(store.directory);
   await removeTemporaries(files, store.directory);
-  const snapshot = await newestSnapshot(store);
+  const snapshot = await findNewestSnapshot(store);
   const keepFrom = (snapshot?.header.index ?? 0) - options.keepEntries;
   const { log, recovered } = await DiskLog.open({ ...options, keepFrom });
   try {
-    const saved = combine(recovered, snapshot, options);
+    const saved = combineLogAndSnapshot(recovered, snapshot, options);
     const empty = saved.hard.term === 0 && saved.entries.length === 0 && snapshot === undefined;
-    const founds = empty && options.bootstrap !== undefined;
+    const shouldBootstrap = empty && options.bootstrap !== undefined;
     // Fail here, or startup would wait for disk space without an error that the caller could report.
-    if (founds && log.full)
+    if (shouldBootstrap && log.full)
       throw new DiskFullError(options.directory, new NotLeaderError({ id: 0, address: undefined }));
-    const mark = missingMark(recovered, saved);
-    if (mark !== undefined) log.append({ ...nothing, mark, done: () => undefined });
-    const begun = founds ? await found(log, options.bootstrap, options.self.id) : await goOnAlone(log, saved, options);
-    return { log, store, snapshot, saved: begun };
+    const mark = findMissingMark(recovered, saved);
+    if (mark !== undefined) log.append({ ...emptySave, mark, done: () => undefined });
+    const initialState = shouldBootstrap
+      ? await bootstrapCluster(log, options.bootstrap, options.self.id)
+      : await forceNewCluster(log, saved, options);
+    return { log, store, snapshot, saved: initialState };
   } catch (error) {
     await log.close();
     throw error;
@@ -50,13 +52,13 @@ export async function load(options: LoadOptions): Promise<Loaded> {
 }
 
 /** Combines the log with the newest snapshot. After a crash, either may be older than the other. */
-export function combine(
-  recovered: Pick<Replayed, "hard" | "entries" | "mark">,
+export function combineLogAndSnapshot(
+  recovered: Pick<ReplayedLog, "hard" | "entries" | "mark">,
   snapshot: Pick<SnapshotFile, "header"> | undefined,
   options: { readonly directory: string; readonly keepEntries: number },
 ): SavedState {
   const header = snapshot?.header ?? { index: 0, term: 0, config: emptyConfigState };
-  const { base, entries } = keptEntries(recovered.entries, header, options);
+  const { base, entries } = selectRetainedEntries(recovered.entries, header, options);
   const lastIndex = base.index + entries.length;
   const lastTerm = entries.at(-1)?.term ?? base.term;
   const { hard } = recovered;
@@ -82,8 +84,8 @@ export function combine(
  * marker. Without the marker, entries after the snapshot would appear to follow older entries, and the next startup
  * would reject or drop them.
  */
-export function missingMark(
-  recovered: Pick<Replayed, "entries" | "mark">,
+export function findMissingMark(
+  recovered: Pick<ReplayedLog, "entries" | "mark">,
   saved: SavedState,
 ): { readonly index: number; readonly term: number } | undefined {
   const { snapshot, entries } = saved;
@@ -92,19 +94,19 @@ export function missingMark(
   return known ? undefined : { index: snapshot.index, term: snapshot.term };
 }
 
-const nothing = { hard: undefined, mark: undefined, entries: [], mustSync: true } as const;
+const emptySave = { hard: undefined, mark: undefined, entries: [], mustSync: true } as const;
 
-interface Kept {
+interface RetainedLog {
   readonly base: { readonly index: number; readonly term: number };
   readonly entries: readonly Entry[];
 }
 
-function keptEntries(
+function selectRetainedEntries(
   entries: readonly Entry[],
   snapshot: { readonly index: number; readonly term: number },
   options: { readonly directory: string; readonly keepEntries: number },
-): Kept {
-  const onlySnapshot: Kept = { base: { index: snapshot.index, term: snapshot.term }, entries: [] };
+): RetainedLog {
+  const onlySnapshot: RetainedLog = { base: { index: snapshot.index, term: snapshot.term }, entries: [] };
   const first = entries[0];
   if (first === undefined || (entries.at(-1)?.index ?? 0) < snapshot.index) return onlySnapshot;
   if (first.index > snapshot.index + 1) {
@@ -125,29 +127,33 @@ function keptEntries(
 }
 
 /** Writes the first entry of a new cluster, which makes this member its only voter. */
-async function found(log: DiskLog, bootstrap: readonly Member[], self: number): Promise<SavedState> {
-  const [founder] = bootstrap;
-  if (bootstrap.length !== 1 || founder?.id !== self) {
+async function bootstrapCluster(log: DiskLog, bootstrap: readonly Member[], self: number): Promise<SavedState> {
+  const [firstMember] = bootstrap;
+  if (bootstrap.length !== 1 || firstMember?.id !== self) {
     const why = "must list only this member; other members join the cluster afterwards";
     throw new OptionInvalidError({ option: "bootstrap", why });
   }
-  const change = { kind: "add-voter", id: founder.id, address: founder.address } as const;
+  const change = { kind: "add-voter", id: firstMember.id, address: firstMember.address } as const;
   const entry: Entry = { kind: "change", index: 1, term: 1, change: { transition: "auto", changes: [change] } };
   const hard = { term: 1, vote: 0, commit: 1 };
-  await written(log, { hard, entries: [entry] });
+  await appendAndSync(log, { hard, entries: [entry] });
   const base = { index: 0, term: 0 };
   return { hard, base, entries: [entry], applied: 0, config: emptyConfigState, snapshot: undefined };
 }
 
 /** Forces a new single-member cluster after a loss of quorum. This happens only once (see `formerIds`). */
-async function goOnAlone(log: DiskLog, saved: SavedState, { self }: Pick<LoadOptions, "self">): Promise<SavedState> {
-  const last = survive(saved, self);
+async function forceNewCluster(
+  log: DiskLog,
+  saved: SavedState,
+  { self }: Pick<LoadOptions, "self">,
+): Promise<SavedState> {
+  const last = planForcedCluster(saved, self);
   if (last === undefined) return saved;
-  await written(log, last);
+  await appendAndSync(log, last);
   return { ...saved, hard: last.hard, entries: [...saved.entries, ...last.entries] };
 }
 
-function written(log: DiskLog, save: Pick<QueuedSave, "hard" | "entries">): Promise<void> {
+function appendAndSync(log: DiskLog, save: Pick<QueuedSave, "hard" | "entries">): Promise<void> {
   return new Promise((resolve) => {
     log.append({ ...save, mark: undefined, mustSync: true, done: resolve });
   });

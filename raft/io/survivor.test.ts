@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { ConfigChange, Entry } from "../core/types.ts";
 import { bytes, eventually, TestCluster, type TestMember, until } from "../test/cluster.ts";
-import { survive } from "./survivor.ts";
+import { planForcedCluster } from "./survivor.ts";
 
 let cluster: TestCluster;
 
@@ -17,8 +17,8 @@ const newId = 99;
 const formerIds = [1, 2, 3];
 
 /** Three members with entries in their logs. All but the first are stopped. */
-async function lostMajority(snapshotEntries = 10_000): Promise<readonly [TestMember, TestMember, TestMember]> {
-  const members = [await cluster.found({ snapshotEntries }), await cluster.join(), await cluster.join()] as const;
+async function loseQuorum(snapshotEntries = 10_000): Promise<readonly [TestMember, TestMember, TestMember]> {
+  const members = [await cluster.bootstrap({ snapshotEntries }), await cluster.join(), await cluster.join()] as const;
   const leader = await cluster.leader();
   for (const value of ["a", "b", "c"]) await leader.running.propose(bytes(value));
   const [survivor, ...lost] = members;
@@ -30,7 +30,7 @@ async function lostMajority(snapshotEntries = 10_000): Promise<readonly [TestMem
 test.each([10_000, 2])(
   "continues as a single member with all acknowledged entries (snapshots every %i)",
   async (every) => {
-    const [survivor] = await lostMajority(every);
+    const [survivor] = await loseQuorum(every);
     await survivor.stop();
     const node = await survivor.start({ id: newId, formerIds });
     await until(node, ({ role }) => role === "leader");
@@ -38,33 +38,33 @@ test.each([10_000, 2])(
     expect(survivor.recorder.values).toEqual(["a", "b", "c", "d"]);
     expect(node.status().members.map(({ id }) => id)).toEqual([newId]);
 
-    const newcomer = await cluster.prepare();
-    await newcomer.start();
-    await node.addMember({ id: newcomer.id, address: newcomer.address });
-    await eventually(() => newcomer.recorder.values.length === 4, "the new member to catch up");
+    const newMember = await cluster.prepare();
+    await newMember.start();
+    await node.addMember({ id: newMember.id, address: newMember.address });
+    await eventually(() => newMember.recorder.values.length === 4, "the new member to catch up");
     // The new member finds the old members in its log and calls them. That must not be reported as its own removal.
-    await node.transferLeadership(newcomer.id);
-    await newcomer.running.propose(bytes("e"));
+    await node.transferLeadership(newMember.id);
+    await newMember.running.propose(bytes("e"));
   },
 );
 
 test("keeps newly joined members on the second start", async () => {
-  const [survivor] = await lostMajority();
+  const [survivor] = await loseQuorum();
   await survivor.stop();
   const node = await survivor.start({ id: newId, formerIds });
   await until(node, ({ role }) => role === "leader");
-  const newcomer = await cluster.prepare();
-  await newcomer.start();
-  await node.addMember({ id: newcomer.id, address: newcomer.address });
+  const newMember = await cluster.prepare();
+  await newMember.start();
+  await node.addMember({ id: newMember.id, address: newMember.address });
   await survivor.stop();
   const again = await survivor.start({ id: newId, formerIds });
   await until(again, ({ members }) => members.length === 2);
   await until(again, ({ leaderId }) => leaderId !== 0);
-  expect(again.status().members.map(({ id }) => id)).toEqual([newcomer.id, newId]);
+  expect(again.status().members.map(({ id }) => id)).toEqual([newMember.id, newId]);
 });
 
 test("notifies returning members of their removal and prevents them from becoming leader", async () => {
-  const [survivor, ...lost] = await lostMajority();
+  const [survivor, ...lost] = await loseQuorum();
   await survivor.stop();
   const node = await survivor.start({ id: newId, formerIds });
   await until(node, ({ role }) => role === "leader");
@@ -93,13 +93,13 @@ const saved = (changes: readonly ConfigChange[]) => ({
 const self = { id: newId, address: "here", formerIds: [1] };
 
 test("writes nothing if the ID is already a member or formerIds matches no member", () => {
-  expect(survive(saved([change({ changes: [add(newId)] })]), self)).toBeUndefined();
-  expect(survive(saved([]), { ...self, formerIds: [7] })).toBeUndefined();
-  expect(survive(saved([]), { ...self, formerIds: [] })).toBeUndefined();
+  expect(planForcedCluster(saved([change({ changes: [add(newId)] })]), self)).toBeUndefined();
+  expect(planForcedCluster(saved([]), { ...self, formerIds: [7] })).toBeUndefined();
+  expect(planForcedCluster(saved([]), { ...self, formerIds: [] })).toBeUndefined();
 });
 
 test("first completes a joint change that the old cluster left unfinished", () => {
-  const last = survive(saved([change({ transition: "explicit", changes: [add(2), add(3)] })]), self);
+  const last = planForcedCluster(saved([change({ transition: "explicit", changes: [add(2), add(3)] })]), self);
   expect(last?.hard).toEqual({ term: 5, vote: 0, commit: 14 });
   expect(last?.entries.map(({ index, term }) => [index, term])).toEqual([
     [12, 5],

@@ -1,4 +1,4 @@
-import { changeConfig, configFrom, isJoint, participants } from "../core/config.ts";
+import { changeConfig, fromConfigState, isJoint, listParticipants } from "../core/config.ts";
 import type { ConfigChange, Entry, HardState, SavedState } from "../core/types.ts";
 import { DamagedError } from "./errors.ts";
 
@@ -14,18 +14,19 @@ export interface Survivor {
  * entries that remove all other members. Returns undefined if the survivor is already a member, or if `formerIds`
  * matches no member.
  */
-export function survive(
+export function planForcedCluster(
   saved: SavedState,
   { id, address, formerIds }: Survivor,
 ): { readonly hard: HardState; readonly entries: readonly Entry[] } | undefined {
-  let config = configFrom(saved.config);
-  const take = (change: ConfigChange): void => {
+  let config = fromConfigState(saved.config);
+  const applyChange = (change: ConfigChange): void => {
     const result = changeConfig(config, change);
     if (result.kind === "invalid") throw new DamagedError({ file: "the log", offset: 0, why: result.detail });
     config = result.config;
   };
-  for (const entry of saved.entries) if (entry.kind === "change" && entry.index > saved.applied) take(entry.change);
-  const members = participants(config);
+  for (const entry of saved.entries)
+    if (entry.kind === "change" && entry.index > saved.applied) applyChange(entry.change);
+  const members = listParticipants(config);
   if (members.includes(id) || !members.some((member) => formerIds.includes(member))) return undefined;
   const changes = [
     { kind: "add-voter", id, address } as const,

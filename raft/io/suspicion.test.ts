@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import type { Role } from "../core/types.ts";
-import { Suspicion } from "./suspicion.ts";
+import { FastElection } from "./suspicion.ts";
 
 /** Returns a member's reaction to the exit of member 3 in each of the given states. */
-function reactions(states: readonly (readonly [leader: number, role: Role])[]): readonly string[] {
-  const suspicion = new Suspicion();
+function collectReactions(states: readonly (readonly [leader: number, role: Role])[]): readonly string[] {
+  const fastElection = new FastElection();
   return states.map(([leader, role]) => {
     let reaction = "waits";
     const suspectLeader = (ticks: number): void => {
@@ -12,16 +12,16 @@ function reactions(states: readonly (readonly [leader: number, role: Role])[]): 
       expect(ticks).toBeLessThan(6);
       reaction = ticks >= 4 || role !== "follower" ? "asks later" : "asks";
     };
-    suspicion.gone(3, { soft: { leader, role }, suspectLeader }, () => undefined);
+    fastElection.onPeerExit(3, { soft: { leader, role }, suspectLeader }, () => undefined);
     return reaction;
   });
 }
 
 test("reacts only to the exit of the leader", () => {
-  expect(reactions([[2, "follower"]])).toEqual(["waits"]);
-  expect(reactions([[0, "follower"]])).toEqual(["waits"]);
-  expect(reactions([[1, "leader"]])).toEqual(["waits"]);
-  expect(reactions([[3, "follower"]])).toEqual(["asks"]);
+  expect(collectReactions([[2, "follower"]])).toEqual(["waits"]);
+  expect(collectReactions([[0, "follower"]])).toEqual(["waits"]);
+  expect(collectReactions([[1, "leader"]])).toEqual(["waits"]);
+  expect(collectReactions([[3, "follower"]])).toEqual(["asks"]);
 });
 
 test("keeps a running wait, and retries a failed campaign", () => {
@@ -32,7 +32,7 @@ test("keeps a running wait, and retries a failed campaign", () => {
     [0, "candidate"],
     [1, "leader"],
   ] as const;
-  expect(reactions(states)).toEqual(["asks", "waits", "asks later", "asks later", "waits"]);
+  expect(collectReactions(states)).toEqual(["asks", "waits", "asks later", "asks later", "waits"]);
 });
 
 test("suspects an exited leader again after its late messages, and stops once there is a new leader", () => {
@@ -42,5 +42,5 @@ test("suspects an exited leader again after its late messages, and stops once th
     [2, "follower"],
     [0, "pre-candidate"],
   ] as const;
-  expect(reactions(states)).toEqual(["asks", "asks", "waits", "waits"]);
+  expect(collectReactions(states)).toEqual(["asks", "asks", "waits", "waits"]);
 });

@@ -7,7 +7,7 @@ const spreadTicks = 4;
 const campaignTicks = 2;
 
 /** Triggers an early election when the leader's process has exited. */
-export class Suspicion {
+export class FastElection {
   /** The ID of the exited leader until a new leader is known, otherwise 0. */
   #suspected = 0;
 
@@ -15,17 +15,17 @@ export class Suspicion {
    * Called each time that member `id` is found to have exited. Picks a new random delay each time, so that simultaneous
    * campaigns do not repeat forever.
    */
-  gone(id: number, core: Pick<RaftCore, "soft" | "suspectLeader">, log: Log): void {
+  onPeerExit(id: number, core: Pick<RaftCore, "soft" | "suspectLeader">, log: Log): void {
     const { leader, role } = core.soft;
     if (leader !== 0) this.#suspected = 0;
-    const draw = Math.floor(Math.random() * spreadTicks);
+    const jitter = Math.floor(Math.random() * spreadTicks);
     if (id === leader) {
       this.#suspected = id;
       log("info", "the leader's process has exited", { leader: id });
-      core.suspectLeader(draw);
+      core.suspectLeader(jitter);
     } else if (id === this.#suspected && (role === "pre-candidate" || role === "candidate")) {
       // No quorum yet, because the other members had not detected the exit or campaigned at the same time.
-      core.suspectLeader(campaignTicks + draw);
+      core.suspectLeader(campaignTicks + jitter);
     }
   }
 }

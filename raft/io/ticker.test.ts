@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { Net } from "../test/net.ts";
+import { CoreNetwork } from "../test/net.ts";
 import { Ticker } from "./ticker.ts";
 
 let now = 0;
@@ -13,7 +13,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-function pass(ms: number): void {
+function advanceTime(ms: number): void {
   for (let passed = 0; passed < ms; passed += 1) {
     now += 1;
     vi.advanceTimersByTime(1);
@@ -21,36 +21,36 @@ function pass(ms: number): void {
 }
 
 /** Records the time of each tick. */
-function ticksOf(together: number): { readonly times: readonly number[]; readonly ticker: Ticker } {
+function recordTicks(together: number): { readonly times: readonly number[]; readonly ticker: Ticker } {
   const times: number[] = [];
-  return { times, ticker: new Ticker({ tickMs: 100, tick: () => times.push(now), together: () => together }) };
+  return { times, ticker: new Ticker({ tickMs: 100, tick: () => times.push(now), getBatchSize: () => together }) };
 }
 
 test("ticks at a steady rate, individually or in batches", () => {
-  const [single, triple] = [ticksOf(1), ticksOf(3)];
-  pass(650);
+  const [single, triple] = [recordTicks(1), recordTicks(3)];
+  advanceTime(650);
   expect(single.times).toEqual([100, 200, 300, 400, 500, 600]);
   expect(triple.times).toEqual([300, 300, 300, 600, 600, 600]);
   single.ticker.stop();
   triple.ticker.stop();
-  pass(650);
+  advanceTime(650);
   expect([single.times.length, triple.times.length]).toEqual([6, 6]);
 });
 
 test("makes up for one missed tick, but drops several missed ticks", () => {
-  const { times, ticker } = ticksOf(1);
-  pass(99);
+  const { times, ticker } = recordTicks(1);
+  advanceTime(99);
   now += 120; // Simulate a blocked event loop.
-  pass(90);
+  advanceTime(90);
   expect(times).toEqual([220, 220, 300]);
   now += 500;
-  pass(200);
+  advanceTime(200);
   expect(times.slice(3)).toEqual([900, 1_000]);
   ticker.stop();
 });
 
 test("wakes a leader only for heartbeats, and a follower for every tick", () => {
-  const net = new Net([1, 2, 3], { voters: [1, 2, 3] }, { heartbeatTicks: 3 });
+  const net = new CoreNetwork([1, 2, 3], { voters: [1, 2, 3] }, { heartbeatTicks: 3 });
   expect(net.core(1).ticksTogether).toBe(1);
   net.elect(1);
   const heartbeats = (): number => net.seen.filter(({ kind, to }) => kind === "heartbeat" && to === 2).length;

@@ -5,7 +5,7 @@ export interface TickerOptions {
    * Returns the number of ticks to batch into one wakeup. For an idle process, a wakeup costs more than the ticks
    * themselves.
    */
-  readonly together: () => number;
+  readonly getBatchSize: () => number;
 }
 
 /**
@@ -29,15 +29,15 @@ export class Ticker {
 
   /** `last` is the time at which the previous tick was due. */
   #wait(last: number): void {
-    const { tickMs, tick, together } = this.#options;
-    const ticks = together();
+    const { tickMs, tick, getBatchSize } = this.#options;
+    const ticks = getBatchSize();
     const due = last + ticks * tickMs;
     this.#timer = setTimeout(
       () => {
         const now = performance.now();
         // Make up for a single missed tick. If more ticks were missed, drop them.
         const missed = Math.floor((now - due) / tickMs);
-        for (let given = missed === 1 ? -1 : 0; given < ticks; given += 1) tick();
+        for (let count = missed === 1 ? -1 : 0; count < ticks; count += 1) tick();
         if (this.#stopped) return;
         this.#wait(missed > 1 ? now : due + Math.max(0, missed) * tickMs);
       },

@@ -4,43 +4,43 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as grpc from "@grpc/grpc-js";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
-import { Authority, type Certificate } from "../test/certificates.ts";
+import { type Certificate, TestCa } from "../test/certificates.ts";
 import { bytes, eventually, TestCluster, type TestMember } from "../test/cluster.ts";
-import { Hop } from "../test/hop.ts";
+import { TcpProxy } from "../test/hop.ts";
 import { NotLeaderError, OutcomeUnknownError } from "./errors.ts";
 import type { PeerCall } from "./types.ts";
 
 const peerName = "raft.test";
 
 let directory: string;
-let authority: Authority;
-let stranger: Authority;
+let authority: TestCa;
+let foreignAuthority: TestCa;
 let cluster: TestCluster;
-let hops: Map<number, Hop>;
+let hops: Map<number, TcpProxy>;
 /** The client certificate of each member, by member ID. */
-let shown: Map<number, Certificate>;
+let clientCertificates: Map<number, Certificate>;
 /** The certificate serial numbers that member 1 has seen, by member ID. */
-let seen: Map<number, string[]>;
+let seenSerials: Map<number, string[]>;
 let refused: (from: number) => boolean;
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "raft-tls-"));
-  authority = new Authority(directory, "authority");
-  stranger = new Authority(directory, "stranger");
+  authority = new TestCa(directory, "authority");
+  foreignAuthority = new TestCa(directory, "stranger");
 });
 
 afterAll(() => rm(directory, { recursive: true, force: true }));
 
 beforeEach(async () => {
   hops = new Map();
-  shown = new Map();
-  seen = new Map();
+  clientCertificates = new Map();
+  seenSerials = new Map();
   refused = () => false;
   const { key, certificate } = authority.issue(peerName);
   const pair = { private_key: key, cert_chain: certificate };
   cluster = await TestCluster.create(
     async (id, address) => {
-      const { hop, address: own } = await Hop.to(address);
+      const { hop, address: own } = await TcpProxy.to(address);
       hops.set(id, hop);
       return own;
     },
@@ -53,30 +53,34 @@ afterEach(async () => {
   for (const hop of hops.values()) hop.close();
 });
 
-function serialOf(certificate: Buffer): string {
+function getSerial(certificate: Buffer): string {
   return new X509Certificate(certificate).serialNumber;
 }
 
 /** Returns a member's options. Each new connection uses the member's current certificate. */
-function secure(id: number): object {
-  if (!shown.has(id)) shown.set(id, authority.issue(peerName));
+function createTlsOptions(id: number): object {
+  if (!clientCertificates.has(id)) clientCertificates.set(id, authority.issue(peerName));
   return {
     peerName: () => peerName,
     channelCredentials: () => {
-      const own = shown.get(id);
+      const own = clientCertificates.get(id);
       if (own === undefined) throw new Error("every member has a certificate");
       return grpc.credentials.createSsl(authority.certificate, own.key, own.certificate);
     },
     authorize: (call: PeerCall, from: number) => {
       const serial = call.getAuthContext().sslPeerCertificate?.serialNumber;
       if (serial === undefined || refused(from)) throw new Error("untrusted certificate");
-      if (id === 1) seen.set(from, [...(seen.get(from) ?? []), serial]);
+      if (id === 1) seenSerials.set(from, [...(seenSerials.get(from) ?? []), serial]);
     },
   };
 }
 
 async function threeMembers(): Promise<readonly TestMember[]> {
-  return [await cluster.found(secure(1)), await cluster.join(secure(2)), await cluster.join(secure(3))];
+  return [
+    await cluster.bootstrap(createTlsOptions(1)),
+    await cluster.join(createTlsOptions(2)),
+    await cluster.join(createTlsOptions(3)),
+  ];
 }
 
 /** Commits a value on the current leader. On a busy host, a cut connection can cause a leader change. */
@@ -98,15 +102,16 @@ test("connects members with mutual TLS and presents each member's certificate", 
   for (const member of cluster.members) {
     await eventually(() => member.recorder.values.length === 1, "the entry on all members");
   }
-  for (const id of [2, 3]) expect(seen.get(id)?.[0]).toBe(serialOf(shown.get(id)?.certificate ?? Buffer.alloc(0)));
+  for (const id of [2, 3])
+    expect(seenSerials.get(id)?.[0]).toBe(getSerial(clientCertificates.get(id)?.certificate ?? Buffer.alloc(0)));
 });
 
 test("uses a renewed certificate for the next connection without a restart", async () => {
   await threeMembers();
   const renewed = authority.issue(peerName);
-  shown.set(2, renewed);
+  clientCertificates.set(2, renewed);
   hops.get(1)?.cut();
-  await eventually(() => seen.get(2)?.at(-1) === serialOf(renewed.certificate), "the renewed certificate");
+  await eventually(() => seenSerials.get(2)?.at(-1) === getSerial(renewed.certificate), "the renewed certificate");
   await commit("on");
   await eventually(() => cluster.members[1]?.recorder.values.length !== 0, "the entry at the renewed member");
 });
@@ -115,9 +120,9 @@ test("rejects a member with a certificate from another CA without affecting the 
   const [leader, , third] = await threeMembers();
   await leader?.running.propose(bytes("before"));
   await third?.stop();
-  const foreign = stranger.issue(peerName);
-  shown.set(3, foreign);
-  await third?.start(secure(3));
+  const foreign = foreignAuthority.issue(peerName);
+  clientCertificates.set(3, foreign);
+  await third?.start(createTlsOptions(3));
   // Member 3 has a trusted server certificate, so it receives messages. Only its outgoing calls are rejected.
   await leader?.running.propose(bytes("without it"));
   await eventually(
@@ -125,10 +130,10 @@ test("rejects a member with a certificate from another CA without affecting the 
     "the member to receive messages from the leader",
   );
   expect(leader?.running.status().role).toBe("leader");
-  shown.set(3, authority.issue(peerName));
+  clientCertificates.set(3, authority.issue(peerName));
   await eventually(() => third?.recorder.values.length === 2, "the member to catch up with a trusted certificate");
-  expect(seen.get(3)).toContain(serialOf(shown.get(3)?.certificate ?? Buffer.alloc(0)));
-  expect(seen.get(3)).not.toContain(serialOf(foreign.certificate));
+  expect(seenSerials.get(3)).toContain(getSerial(clientCertificates.get(3)?.certificate ?? Buffer.alloc(0)));
+  expect(seenSerials.get(3)).not.toContain(getSerial(foreign.certificate));
 });
 
 test("accepts a rejected peer again once it is authorized", async () => {

@@ -3,37 +3,37 @@ import * as grpc from "@grpc/grpc-js";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { raft } from "../proto/gen/raft.js";
 import { bytes, eventually, TestCluster, until } from "../test/cluster.ts";
-import { Hop } from "../test/hop.ts";
-import type { Sendable } from "./codec.ts";
-import { introduction, type Peer } from "./dial.ts";
+import { TcpProxy } from "../test/hop.ts";
+import type { OutgoingMessage } from "./codec.ts";
+import { createCallMetadata, type Peer } from "./dial.ts";
 import { outboxLimits } from "./outbox.ts";
 import { PeerLink } from "./peer-link.ts";
-import { type Receiver, raftHandlers, servedRaft } from "./service.ts";
+import { createRaftHandlers, type Receiver, serverDefinition } from "./service.ts";
 import { raftService } from "./wire.ts";
 
 const mebibyte = 1024 * 1024;
 
 /** Cleanup functions, which run in reverse order. */
-let undo: (() => unknown)[];
+let cleanups: (() => unknown)[];
 let logged: { readonly level: string; readonly message: string; readonly fields: Record<string, unknown> }[];
 
 beforeEach(() => {
-  undo = [];
+  cleanups = [];
   logged = [];
 });
 
 afterEach(async () => {
-  for (const step of undo.reverse()) await step();
+  for (const step of cleanups.reverse()) await step();
 });
 
-function logOf(text: string): readonly (typeof logged)[number][] {
+function findLogs(text: string): readonly (typeof logged)[number][] {
   return logged.filter(({ message }) => message === text);
 }
 
 const log: Receiver["settings"]["log"] = (level, message, fields) => logged.push({ level, message, fields });
 
 function listen(server: grpc.Server): Promise<string> {
-  undo.push(() => server.forceShutdown());
+  cleanups.push(() => server.forceShutdown());
   return new Promise((resolve, reject) => {
     server.bindAsync("127.0.0.1:0", grpc.ServerCredentials.createInsecure(), (error, port) => {
       if (error === null) resolve(`127.0.0.1:${port}`);
@@ -46,32 +46,32 @@ function listen(server: grpc.Server): Promise<string> {
 async function listener(
   id: number,
   formerIds: readonly number[] = [],
-): Promise<{ readonly hop: Hop; readonly address: string; readonly heard: Heard[] }> {
-  const heard: Heard[] = [];
+): Promise<{ readonly hop: TcpProxy; readonly address: string; readonly heard: ReceivedMessage[] }> {
+  const received: ReceivedMessage[] = [];
   const stopping = new AbortController();
   const receiver: Receiver = {
     settings: { id, log, formerIds },
     stopping: stopping.signal,
     receive: (_from, batch) => {
       for (const { append, heartbeat } of batch.messages ?? []) {
-        heard.push({ append: append?.previousIndex, heartbeat: heartbeat?.read });
+        received.push({ append: append?.previousIndex, heartbeat: heartbeat?.read });
       }
     },
     receiveSnapshot: () => Promise.resolve(),
     hint: () => undefined,
-    isStranger: () => Promise.resolve(false),
+    isRemovedMember: () => Promise.resolve(false),
   };
   const server = new grpc.Server();
   server.addService(
-    servedRaft,
-    raftHandlers(() => receiver),
+    serverDefinition,
+    createRaftHandlers(() => receiver),
   );
-  const through = await Hop.to(await listen(server));
-  undo.push(() => through.hop.close());
-  return { ...through, heard };
+  const through = await TcpProxy.to(await listen(server));
+  cleanups.push(() => through.hop.close());
+  return { ...through, heard: received };
 }
 
-interface Heard {
+interface ReceivedMessage {
   readonly append: number | null | undefined;
   readonly heartbeat: number | null | undefined;
 }
@@ -87,7 +87,7 @@ function linkTo(id: number, address: string): { readonly link: PeerLink; readonl
     onGone: () => undefined,
     onRemoved: () => undefined,
   });
-  undo.push(() => link.close());
+  cleanups.push(() => link.close());
   return { link, lost: () => lost };
 }
 
@@ -103,21 +103,21 @@ function peerAt(id: number, address: string): Peer {
   };
 }
 
-function append(index: number, size: number): Sendable {
+function append(index: number, size: number): OutgoingMessage {
   const entries = [{ kind: "normal", index, term: 1, data: new Uint8Array(size) }] as const;
   return { kind: "append", from: 1, to: 2, term: 1, previousIndex: index, previousTerm: 1, commit: 0, entries };
 }
 
-function heartbeat(read: number): Sendable {
+function heartbeat(read: number): OutgoingMessage {
   return { kind: "heartbeat", from: 1, to: 2, term: 1, commit: 0, read };
 }
 
 test("does not queue heartbeats behind entries", async () => {
-  const { hop, address, heard } = await listener(2);
+  const { hop, address, heard: received } = await listener(2);
   const { link } = linkTo(2, address);
   link.send(heartbeat(1));
   link.flush();
-  await eventually(() => heard.length === 1, "the connection");
+  await eventually(() => received.length === 1, "the connection");
   hop.freeze();
   for (let index = 1; index <= 16; index += 1) {
     link.send(append(index, mebibyte));
@@ -126,10 +126,10 @@ test("does not queue heartbeats behind entries", async () => {
   link.send(heartbeat(2));
   link.flush();
   hop.thaw();
-  await eventually(() => heard.length === 18, "all messages");
+  await eventually(() => received.length === 18, "all messages");
   // Heartbeats use a separate connection, so they overtake even appends that are already in transit.
-  expect(heard.findIndex((message) => message.heartbeat === 2)).toBeLessThan(2);
-  const appends = heard.flatMap((message) => message.append ?? []);
+  expect(received.findIndex((message) => message.heartbeat === 2)).toBeLessThan(2);
+  const appends = received.flatMap((message) => message.append ?? []);
   expect(appends).toEqual(appends.toSorted((left, right) => left - right));
 });
 
@@ -156,15 +156,15 @@ test("bounds memory for a stalled peer, reports it to the core, and does not del
 });
 
 test("keeps committing while one of three members is stalled with a backlog", async () => {
-  const hops: Hop[] = [];
+  const hops: TcpProxy[] = [];
   const cluster = await TestCluster.create(async (_id, address) => {
-    const { hop, address: own } = await Hop.to(address);
+    const { hop, address: own } = await TcpProxy.to(address);
     hops.push(hop);
-    undo.push(() => hop.close());
+    cleanups.push(() => hop.close());
     return own;
   });
-  undo.push(() => cluster.close());
-  const leader = await cluster.found();
+  cleanups.push(() => cluster.close());
+  const leader = await cluster.bootstrap();
   await cluster.join();
   const frozen = await cluster.join();
   hops[2]?.freeze();
@@ -178,8 +178,8 @@ test("keeps committing while one of three members is stalled with a backlog", as
 test("warns once and keeps retrying when a different member responds at the address", async () => {
   const { address } = await listener(2);
   linkTo(9, address);
-  await eventually(() => logOf("lost the connection to a peer").length >= 2, "further attempts");
-  expect(logOf("failed to communicate with a peer").map(({ fields }) => fields["error"])).toEqual([
+  await eventually(() => findLogs("lost the connection to a peer").length >= 2, "further attempts");
+  expect(findLogs("failed to communicate with a peer").map(({ fields }) => fields["error"])).toEqual([
     "5 NOT_FOUND: wrong member: expected 9, but reached 2",
   ]);
 });
@@ -187,11 +187,11 @@ test("warns once and keeps retrying when a different member responds at the addr
 test("reports a removal only to members of the cluster that lost quorum", async () => {
   const { address } = await listener(2, [1, 9]);
   linkTo(9, address);
-  await eventually(() => logOf("failed to communicate with a peer").length === 1, "the response to an old member");
+  await eventually(() => findLogs("failed to communicate with a peer").length === 1, "the response to an old member");
   const { address: other } = await listener(2, [8, 9]);
   linkTo(9, other);
-  await eventually(() => logOf("failed to communicate with a peer").length === 2, "the response to a new member");
-  expect(logOf("failed to communicate with a peer").map(({ fields }) => fields["error"])).toEqual([
+  await eventually(() => findLogs("failed to communicate with a peer").length === 2, "the response to a new member");
+  expect(findLogs("failed to communicate with a peer").map(({ fields }) => fields["error"])).toEqual([
     "9 FAILED_PRECONDITION: raft: this member was removed from the cluster",
     "5 NOT_FOUND: wrong member: expected 9, but reached 2",
   ]);
@@ -212,7 +212,7 @@ test("reconnects to a peer that sends a malformed response", async () => {
   );
   linkTo(2, await listen(server));
   await eventually(() => calls >= 3, "further attempts");
-  expect(logOf("failed to communicate with a peer").length).toBeGreaterThan(0);
+  expect(findLogs("failed to communicate with a peer").length).toBeGreaterThan(0);
 });
 
 test("keeps retrying a port that speaks another protocol", async () => {
@@ -222,7 +222,7 @@ test("keeps retrying a port that speaks another protocol", async () => {
     socket.on("error", () => undefined);
     socket.end("220 mail.example ready\r\n");
   });
-  undo.push(() => server.close());
+  cleanups.push(() => server.close());
   const port = await new Promise<number>((resolve) => {
     server.listen(0, "127.0.0.1", () => {
       const bound = server.address();
@@ -235,7 +235,7 @@ test("keeps retrying a port that speaks another protocol", async () => {
 });
 
 test("retries when credentials are temporarily unavailable", async () => {
-  const { address, heard } = await listener(2);
+  const { address, heard: received } = await listener(2);
   let asked = 0;
   const link = new PeerLink({
     ...peerAt(2, address),
@@ -249,19 +249,19 @@ test("retries when credentials are temporarily unavailable", async () => {
     onGone: () => undefined,
     onRemoved: () => undefined,
   });
-  undo.push(() => link.close());
+  cleanups.push(() => link.close());
   await eventually(() => asked >= 4, "further attempts");
   link.send(heartbeat(1));
   link.flush();
-  await eventually(() => heard.length === 1, "the message");
+  await eventually(() => received.length === 1, "the message");
 });
 
 /** Sends raw bytes to a member as a message from member 2. Resolves with the error that closed the stream, or null. */
 function sendRaw(address: string, message: Buffer): Promise<grpc.ServiceError | null> {
   const client = new grpc.Client(address, grpc.credentials.createInsecure());
-  undo.push(() => client.close());
+  cleanups.push(() => client.close());
   return new Promise((resolve) => {
-    const metadata = introduction({ ...peerAt(1, address), self: { id: 2, address: "127.0.0.1:1" } });
+    const metadata = createCallMetadata({ ...peerAt(1, address), self: { id: 2, address: "127.0.0.1:1" } });
     const { path, responseDeserialize } = raftService.deliver;
     const whole = (bytes: Buffer): Buffer => bytes;
     const call = client.makeClientStreamRequest(path, whole, responseDeserialize, metadata, resolve);
@@ -273,9 +273,9 @@ function sendRaw(address: string, message: Buffer): Promise<grpc.ServiceError | 
 test("sends response headers immediately, so that the caller can release its retry buffer", async () => {
   const { address } = await listener(2);
   const client = new grpc.Client(address, grpc.credentials.createInsecure());
-  undo.push(() => client.close());
+  cleanups.push(() => client.close());
   const { path, requestSerialize, responseDeserialize } = raftService.deliver;
-  const metadata = introduction(peerAt(2, address));
+  const metadata = createCallMetadata(peerAt(2, address));
   const call = client.makeClientStreamRequest(path, requestSerialize, responseDeserialize, metadata, () => undefined);
   call.on("error", () => undefined);
   let answered = false;
@@ -288,7 +288,7 @@ test("sends response headers immediately, so that the caller can release its ret
 // An enum value that this version does not support.
 const transition = 7 as raft.ConfigChange.Transition;
 const entries = [{ term: 1, change: { transition, changes: [] } }];
-const nonsense = raft.Batch.encode({ messages: [{ term: 1, append: { previousIndex: 1, entries } }] }).finish();
+const invalidMessages = raft.Batch.encode({ messages: [{ term: 1, append: { previousIndex: 1, entries } }] }).finish();
 
 test.each([
   { what: "garbage", message: Buffer.alloc(64, 0xff), code: grpc.status.INVALID_ARGUMENT, line: "invalid message" },
@@ -300,7 +300,7 @@ test.each([
   },
   {
     what: "an unsupported enum value",
-    message: Buffer.from(nonsense),
+    message: Buffer.from(invalidMessages),
     code: grpc.status.INVALID_ARGUMENT,
     line: "invalid message",
   },
@@ -312,8 +312,8 @@ test.each([
   },
 ])("closes the stream and keeps running when a peer sends $what", async ({ message, code, line }) => {
   const cluster = await TestCluster.create();
-  undo.push(() => cluster.close());
-  const member = await cluster.found({ log });
+  cleanups.push(() => cluster.close());
+  const member = await cluster.bootstrap({ log });
   const error = await sendRaw(member.address, message);
   expect(error?.code).toBe(code);
   await eventually(() => logged.some((entry) => entry.message.includes(line)), "a log message");
@@ -323,20 +323,20 @@ test.each([
 
 test("reaches a member at its new address after it moves at run time", async () => {
   const targets = new Map<number, string>();
-  const hops = new Map<number, Hop>();
+  const hops = new Map<number, TcpProxy>();
   const cluster = await TestCluster.create(async (id, address) => {
-    const { hop, address: own } = await Hop.to(address);
+    const { hop, address: own } = await TcpProxy.to(address);
     targets.set(id, address);
     hops.set(id, hop);
-    undo.push(() => hop.close());
+    cleanups.push(() => hop.close());
     return own;
   });
-  undo.push(() => cluster.close());
-  const leader = await cluster.found();
+  cleanups.push(() => cluster.close());
+  const leader = await cluster.bootstrap();
   const moving = await cluster.join();
   await cluster.join();
-  const { hop, address } = await Hop.to(targets.get(moving.id) ?? "");
-  undo.push(() => hop.close());
+  const { hop, address } = await TcpProxy.to(targets.get(moving.id) ?? "");
+  cleanups.push(() => hop.close());
   await leader.running.updateMember({ id: moving.id, address });
   hops.get(moving.id)?.close();
   await leader.running.propose(bytes("moved"));

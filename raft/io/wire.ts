@@ -1,6 +1,6 @@
 import type * as grpc from "@grpc/grpc-js";
 import { raft } from "../proto/gen/raft.js";
-import { bufferOf } from "./codec.ts";
+import { toBuffer } from "./codec.ts";
 import { NumberReader } from "./number-reader.ts";
 
 /** The two gRPC calls between members, in the form that grpc-js needs. */
@@ -9,7 +9,7 @@ export const raftService = {
     path: "/raft.Raft/Deliver",
     requestStream: true,
     responseStream: false,
-    requestSerialize: (batch: raft.Batch.$Properties): Buffer => bufferOf(raft.Batch.encode(batch).finish()),
+    requestSerialize: (batch: raft.Batch.$Properties): Buffer => toBuffer(raft.Batch.encode(batch).finish()),
     requestDeserialize: (bytes: Buffer): raft.Batch.$Shape => raft.Batch.decode(new NumberReader(bytes)),
     responseSerialize: serializeDone,
     responseDeserialize: deserializeDone,
@@ -19,10 +19,10 @@ export const raftService = {
     requestStream: true,
     responseStream: true,
     requestSerialize: (part: raft.SnapshotPart.$Properties): Buffer =>
-      bufferOf(raft.SnapshotPart.encode(part).finish()),
+      toBuffer(raft.SnapshotPart.encode(part).finish()),
     requestDeserialize: (bytes: Buffer): raft.SnapshotPart.$Shape => raft.SnapshotPart.decode(new NumberReader(bytes)),
     responseSerialize: (progress: raft.SnapshotProgress.$Properties): Buffer =>
-      bufferOf(raft.SnapshotProgress.encode(progress).finish()),
+      toBuffer(raft.SnapshotProgress.encode(progress).finish()),
     responseDeserialize: (bytes: Buffer): raft.SnapshotProgress.$Shape =>
       raft.SnapshotProgress.decode(new NumberReader(bytes)),
   },
@@ -41,7 +41,7 @@ export const removedDetails = "raft: this member was removed from the cluster";
 export const notRunningDetails = "raft: no member runs here";
 
 function serializeDone(done: raft.Done.$Shape): Buffer {
-  return bufferOf(raft.Done.encode(done).finish());
+  return toBuffer(raft.Done.encode(done).finish());
 }
 
 function deserializeDone(bytes: Buffer): raft.Done.$Shape {

@@ -8,7 +8,7 @@ export interface Certificate {
 }
 
 /** A test certificate authority that issues certificates with openssl, as an operator would. */
-export class Authority {
+export class TestCa {
   readonly certificate: Buffer;
   readonly #directory: string;
   readonly #name: string;
@@ -28,10 +28,10 @@ export class Authority {
     return this.#make(name, [...signer, ...names], `${this.#name}-${this.#count}`);
   }
 
-  #make(name: string, words: readonly string[], file = name): Certificate {
+  #make(name: string, args: readonly string[], file = name): Certificate {
     const curve = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"];
     const output = ["-subj", `/CN=${name}`, "-keyout", this.#path(file, "key"), "-out", this.#path(file, "pem")];
-    execFileSync("openssl", ["req", "-x509", ...curve, ...output, ...words], { stdio: "ignore" });
+    execFileSync("openssl", ["req", "-x509", ...curve, ...output, ...args], { stdio: "ignore" });
     return { key: readFileSync(this.#path(file, "key")), certificate: readFileSync(this.#path(file, "pem")) };
   }
 

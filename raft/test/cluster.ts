@@ -82,17 +82,17 @@ export class TestMember {
 }
 
 /** Returns the address at which the other members reach a member that listens at `address`. */
-export type AddressFor = (id: number, address: string) => Promise<string>;
+export type AddressResolver = (id: number, address: string) => Promise<string>;
 
 /** An in-process cluster whose members communicate over gRPC on loopback. */
 export class TestCluster {
   readonly members: TestMember[] = [];
   readonly #root: string;
 
-  readonly #addressFor: AddressFor;
+  readonly #addressFor: AddressResolver;
   readonly #credentials: () => grpc.ServerCredentials;
 
-  private constructor(root: string, addressFor: AddressFor, credentials: () => grpc.ServerCredentials) {
+  private constructor(root: string, addressFor: AddressResolver, credentials: () => grpc.ServerCredentials) {
     this.#root = root;
     this.#addressFor = addressFor;
     this.#credentials = credentials;
@@ -100,7 +100,7 @@ export class TestCluster {
 
   /** `addressFor` can put a proxy in front of each member. */
   static async create(
-    addressFor: AddressFor = (_id, address) => Promise.resolve(address),
+    addressFor: AddressResolver = (_id, address) => Promise.resolve(address),
     credentials: () => grpc.ServerCredentials = () => grpc.ServerCredentials.createInsecure(),
   ): Promise<TestCluster> {
     return new TestCluster(await mkdtemp(join(tmpdir(), "raft-test-")), addressFor, credentials);
@@ -128,7 +128,7 @@ export class TestCluster {
     return member;
   }
 
-  async found(overrides: Overrides = {}): Promise<TestMember> {
+  async bootstrap(overrides: Overrides = {}): Promise<TestMember> {
     const member = await this.prepare();
     await member.start({ ...overrides, bootstrap: [{ id: member.id, address: member.address, learner: false }] });
     await until(member.running, (status) => status.role === "leader");
@@ -174,15 +174,16 @@ export function until(node: RaftNode, condition: (status: RaftStatus) => boolean
 }
 
 /** Polls the condition every 2 ms, to keep tests fast. */
-export function eventually(condition: () => boolean, what: string, deadlineMs = 10_000): Promise<void> {
+export function eventually(condition: () => boolean, description: string, deadlineMs = 10_000): Promise<void> {
   const deadline = performance.now() + deadlineMs;
   return new Promise((resolve, reject) => {
-    const look = (): void => {
+    const check = (): void => {
       if (condition()) resolve();
-      else if (performance.now() > deadline) reject(new Error(`timed out after ${deadlineMs} ms waiting for ${what}`));
-      else setTimeout(look, 2);
+      else if (performance.now() > deadline)
+        reject(new Error(`timed out after ${deadlineMs} ms waiting for ${description}`));
+      else setTimeout(check, 2);
     };
-    look();
+    check();
   });
 }
 

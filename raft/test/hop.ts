@@ -6,7 +6,7 @@ export interface Flow {
   readonly inward: boolean;
 }
 
-export interface HopOptions {
+export interface TcpProxyOptions {
   /** The "host:port" to listen on. Defaults to a free port on 127.0.0.1. */
   readonly listen?: string;
   /** Identifies the caller from the first bytes of the connection. */
@@ -14,7 +14,7 @@ export interface HopOptions {
 }
 
 /** A loopback TCP proxy that can simulate an unplugged cable: connections stay open, but no bytes get through. */
-export class Hop {
+export class TcpProxy {
   readonly #target: string;
   readonly #server: Server;
   readonly #callerOf: ((first: Buffer) => number | undefined) | undefined;
@@ -26,24 +26,27 @@ export class Hop {
   /** The number of bytes forwarded to the target, excluding responses. */
   forwardedBytes = 0;
 
-  private constructor(target: string, server: Server, options: HopOptions) {
+  private constructor(target: string, server: Server, options: TcpProxyOptions) {
     this.#target = target;
     this.#server = server;
     this.#callerOf = options.callerOf;
   }
 
-  static async to(target: string, options: HopOptions = {}): Promise<{ readonly hop: Hop; readonly address: string }> {
+  static async to(
+    target: string,
+    options: TcpProxyOptions = {},
+  ): Promise<{ readonly hop: TcpProxy; readonly address: string }> {
     const server = createServer();
-    const hop = new Hop(target, server, options);
-    server.on("connection", (near) => hop.#welcome(near));
+    const hop = new TcpProxy(target, server, options);
+    server.on("connection", (near) => hop.#accept(near));
     const [host = "", port = ""] = (options.listen ?? "127.0.0.1:0").split(":");
     await new Promise<void>((resolve, reject) => {
       server.on("error", reject);
       server.listen(Number(port), host, resolve);
     });
     const bound = server.address();
-    const own = typeof bound === "object" && bound !== null ? bound.port : 0;
-    return { hop, address: `${host}:${own}` };
+    const boundPort = typeof bound === "object" && bound !== null ? bound.port : 0;
+    return { hop, address: `${host}:${boundPort}` };
   }
 
   freeze(): void {
@@ -75,7 +78,7 @@ export class Hop {
   }
 
   /** Allows new connections, but keeps existing connections frozen until `thaw`. */
-  forget(): void {
+  allowNewConnections(): void {
     this.#held = () => false;
   }
 
@@ -84,8 +87,8 @@ export class Hop {
     this.#server.close();
   }
 
-  #welcome(near: Socket): void {
-    this.#keep(near);
+  #accept(near: Socket): void {
+    this.#track(near);
     const callerOf = this.#callerOf;
     if (callerOf === undefined) {
       this.#join(near, undefined);
@@ -101,7 +104,7 @@ export class Hop {
   #join(near: Socket, caller: number | undefined): void {
     const [host = "", port = ""] = this.#target.split(":");
     const far = connect(Number(port), host);
-    this.#keep(far);
+    this.#track(far);
     this.#pipe(near, far, { caller, inward: true });
     this.#pipe(far, near, { caller, inward: false });
   }
@@ -126,7 +129,7 @@ export class Hop {
     this.cut();
   }
 
-  #keep(socket: Socket): void {
+  #track(socket: Socket): void {
     this.#sockets.add(socket);
     socket.on("close", () => this.#sockets.delete(socket));
     // `#pipe` closes the other side, so the error can be ignored.

@@ -13,7 +13,7 @@ const coreOptionsForTests: Omit<CoreOptions, "id"> = {
 };
 
 /** Creates a core that starts from a snapshot at index 1 with the given configuration. */
-export function coreOf(id: number, config: Partial<ConfigState>, options: Partial<CoreOptions> = {}): RaftCore {
+export function createCore(id: number, config: Partial<ConfigState>, options: Partial<CoreOptions> = {}): RaftCore {
   const mark = { index: 1, term: 1, config: { ...emptyConfigState, ...config } };
   return new RaftCore(
     { ...coreOptionsForTests, ...options, id },
@@ -29,7 +29,7 @@ export function coreOf(id: number, config: Partial<ConfigState>, options: Partia
 }
 
 /** A set of in-memory cores that save and apply instantly, and exchange messages until they are idle. */
-export class Net {
+export class CoreNetwork {
   readonly cores: ReadonlyMap<number, RaftCore>;
   readonly applied = new Map<number, Entry[]>();
   readonly reads: { readonly member: number; readonly id: number; readonly index: number }[] = [];
@@ -38,7 +38,7 @@ export class Net {
   passes: (message: Message) => boolean = () => true;
 
   constructor(ids: readonly number[], config: Partial<ConfigState>, options: Partial<CoreOptions> = {}) {
-    this.cores = new Map(ids.map((id) => [id, coreOf(id, config, options)]));
+    this.cores = new Map(ids.map((id) => [id, createCore(id, config, options)]));
   }
 
   core(id: number): RaftCore {
@@ -73,7 +73,8 @@ export class Net {
   settle(): void {
     for (let messages = this.#effects(); messages.length > 0; messages = this.#effects()) {
       this.seen.push(...messages);
-      for (const message of messages.filter((each) => this.passes(each))) this.cores.get(message.to)?.step(message);
+      for (const message of messages.filter((candidate) => this.passes(candidate)))
+        this.cores.get(message.to)?.step(message);
     }
   }
 

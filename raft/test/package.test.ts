@@ -110,8 +110,10 @@ test("contains the required files and nothing else", async () => {
   const files = (await readdir(installed, { recursive: true, withFileTypes: true }))
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name).slice(installed.length + 1));
-  const strange = files.filter((name) => !/^dist\/(core|io|proto\/gen)\/([a-z]+\/)?[a-z-]+(\.d\.ts|\.js)$/.test(name));
-  expect(strange.sort()).toEqual(["DIVERGENCE.md", "LICENSE", "README.md", "package.json"]);
+  const unexpected = files.filter(
+    (name) => !/^dist\/(core|io|proto\/gen)\/([a-z]+\/)?[a-z-]+(\.d\.ts|\.js)$/.test(name),
+  );
+  expect(unexpected.sort()).toEqual(["DIVERGENCE.md", "LICENSE", "README.md", "package.json"]);
   const text = await readFile(join(installed, "package.json"), "utf8");
   // The cast is safe because the source package.json has entries of this type.
   const { exports } = JSON.parse(text) as { exports: Record<string, Record<string, string> | string> };

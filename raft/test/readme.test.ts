@@ -34,8 +34,8 @@ test("documents exactly the existing options in the README", () => {
   const required = options.filter(([, , optional]) => optional === "").map(([, name]) => name);
   const rows = table("Options");
   expect(rows.map(([cell]) => nameIn(cell)).sort()).toEqual(options.map(([, name]) => name).sort());
-  const saidRequired = rows.filter(([, value]) => value === "required").map(([cell]) => nameIn(cell));
-  expect(saidRequired.sort()).toEqual(required.sort());
+  const documentedAsRequired = rows.filter(([, value]) => value === "required").map(([cell]) => nameIn(cell));
+  expect(documentedAsRequired.sort()).toEqual(required.sort());
 });
 
 test("documents the actual default values in the README", () => {
@@ -85,12 +85,12 @@ test("documents exactly the existing methods and events in the README", () => {
 });
 
 /** These files need a comment on every export and every member. Other files need comments only on exports. */
-const memberwise = ["io/types.ts", "core/raft-core.ts"];
-const others = ["io/errors.ts", "io/raft-node.ts", "io/keys.ts", "io/files.ts", "core/types.ts"];
+const fullyDocumentedFiles = ["io/types.ts", "core/raft-core.ts"];
+const otherFiles = ["io/errors.ts", "io/raft-node.ts", "io/keys.ts", "io/files.ts", "core/types.ts"];
 
-test.each([...memberwise, ...others])("has a doc comment on every public declaration in %s", (file) => {
+test.each([...fullyDocumentedFiles, ...otherFiles])("has a doc comment on every public declaration in %s", (file) => {
   const lines = source(file).split("\n");
-  const counts = memberwise.includes(file)
+  const counts = fullyDocumentedFiles.includes(file)
     ? /^(export | {2}(readonly |get )?(?!constructor)[a-z]\w+[?(:])/
     : /^export /;
   const silent = lines.filter((line, at) => {

@@ -1,8 +1,8 @@
 import type { Entry, HardState } from "../core/types.ts";
-import { claimedLength, fileHeaderBytes } from "../io/frame.ts";
+import { fileHeaderBytes, peekLength } from "../io/frame.ts";
 import type { Key, KeyRing } from "../io/keys.ts";
-import { isPromise, LogWriter, type Save, segmentName } from "../io/log-writer.ts";
-import { type Cut, LogReplay, type Replayed } from "../io/replay.ts";
+import { LogWriter, requiresSync, type Save, segmentName } from "../io/log-writer.ts";
+import { LogReplay, type ReplayedLog, type Truncation } from "../io/replay.ts";
 import type { Random } from "./random.ts";
 
 /** The content of a log, in a comparable form. */
@@ -21,7 +21,7 @@ export interface LogBytes {
 }
 
 /** Zeros that represent preallocated space. Corruption there must be either harmless or detected. */
-const blankBytes = 48;
+const preallocatedBytes = 48;
 
 const emptyContent: Content = { hard: { term: 0, vote: 0, commit: 0 }, entries: [], mark: undefined };
 
@@ -35,7 +35,7 @@ export function writeLog(
   let synced = 0;
   let provenTo = 0;
   const segments = groups.map((saves, at) => {
-    const { bytes } = writer.next({ key: options.key, salt: saltOf(options.random) });
+    const { bytes } = writer.next({ key: options.key, salt: createSalt(options.random) });
     const parts = [bytes];
     let position = bytes.length;
     // A new segment exists only once its first frame is durable.
@@ -45,23 +45,23 @@ export function writeLog(
       writer.add([save], synced);
       provenTo = synced;
       position += push(parts, writer);
-      if (isPromise(save)) synced = position;
-      contents.push(after(contents.at(-1) ?? emptyContent, save));
+      if (requiresSync(save)) synced = position;
+      contents.push(applySave(contents.at(-1) ?? emptyContent, save));
     }
     if (options.idleAtEnd && at === groups.length - 1) {
       writer.addProof(synced);
       provenTo = synced;
       push(parts, writer);
     }
-    return Buffer.concat([...parts, Buffer.alloc(blankBytes)]);
+    return Buffer.concat([...parts, Buffer.alloc(preallocatedBytes)]);
   });
   return { segments, contents, provenTo };
 }
 
 /** Writes one more save in a new segment after a replayed log, as a restarted member would. */
-export function continueLog(replayed: Replayed, save: Save, options: { key: Key; random: Random }): Buffer {
+export function continueLog(replayed: ReplayedLog, save: Save, options: { key: Key; random: Random }): Buffer {
   const writer = new LogWriter(replayed);
-  const { bytes } = writer.next({ key: options.key, salt: saltOf(options.random) });
+  const { bytes } = writer.next({ key: options.key, salt: createSalt(options.random) });
   const parts = [bytes];
   writer.add([save], bytes.length);
   push(parts, writer);
@@ -69,14 +69,14 @@ export function continueLog(replayed: Replayed, save: Save, options: { key: Key;
 }
 
 export interface ReplayedBytes {
-  readonly replayed: Replayed;
-  readonly cut: Cut | undefined;
+  readonly replayed: ReplayedLog;
+  readonly cut: Truncation | undefined;
 }
 
 /** Replays the log segments as a starting member would. */
 export function replayBytes(segments: readonly Buffer[], keys: KeyRing): ReplayedBytes {
   const replay = new LogReplay({ keys, keepFrom: 0 });
-  let cut: Cut | undefined;
+  let cut: Truncation | undefined;
   for (const [at, bytes] of segments.entries()) {
     const sequence = at + 1;
     cut = replay.take({ file: segmentName(sequence), sequence, bytes, last: sequence === segments.length });
@@ -84,7 +84,7 @@ export function replayBytes(segments: readonly Buffer[], keys: KeyRing): Replaye
   return { replayed: replay.end(), cut };
 }
 
-export function contentOf({ hard, entries, mark }: Content): string {
+export function serializeContent({ hard, entries, mark }: Content): string {
   return JSON.stringify({ hard, entries: entries.map(plainEntry), mark });
 }
 
@@ -92,7 +92,7 @@ export function contentOf({ hard, entries, mark }: Content): string {
 export function frameOffsets(segment: Buffer): readonly number[] {
   const offsets: number[] = [];
   let at = fileHeaderBytes;
-  for (let length = claimedLength(segment, at); length !== undefined; length = claimedLength(segment, at)) {
+  for (let length = peekLength(segment, at); length !== undefined; length = peekLength(segment, at)) {
     offsets.push(at);
     at += length;
   }
@@ -100,7 +100,7 @@ export function frameOffsets(segment: Buffer): readonly number[] {
 }
 
 /** Returns the log content after one more save, computed independently of the replay code. */
-export function after(content: Content, { hard, mark, entries }: Save): Content {
+export function applySave(content: Content, { hard, mark, entries }: Save): Content {
   let kept = content.entries;
   if (mark !== undefined) {
     const same = kept.some((entry) => entry.index === mark.index && entry.term === mark.term);
@@ -122,6 +122,6 @@ function push(parts: Buffer[], writer: LogWriter): number {
   return bytes.length;
 }
 
-function saltOf(random: Random): Buffer {
+function createSalt(random: Random): Buffer {
   return Buffer.from(Array.from({ length: 16 }, () => random.below(256)));
 }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { etcdScenarios } from "./scenario/etcd-scenarios.ts";
 import { rewriteScenario } from "./scenario/parse.ts";
-import { playScenario } from "./scenario/play.ts";
+import { runScenario } from "./scenario/play.ts";
 
 const own = join(import.meta.dirname, "../scenario");
 const ofEtcd = etcdScenarios === undefined ? [] : scenariosIn(etcdScenarios);
@@ -14,7 +14,7 @@ describe.runIf(etcdScenarios !== undefined)("etcd/raft scenarios", () => {
   });
 
   test.each(ofEtcd)("%s", (_, file) => {
-    expect(playScenario(readFileSync(file, "utf8"))).toMatchObject({ differences: [], error: undefined });
+    expect(runScenario(readFileSync(file, "utf8"))).toMatchObject({ differences: [], error: undefined });
   });
 });
 
@@ -25,7 +25,7 @@ describe("raft-ts scenarios", () => {
 
   test.each(scenariosIn(own))("%s", (_, file) => {
     const text = readFileSync(file, "utf8");
-    const { commands, outputs, differences, error } = playScenario(text);
+    const { commands, outputs, differences, error } = runScenario(text);
     const rewrite = process.env["REWRITE"] === "1" && error === undefined;
     if (rewrite) writeFileSync(file, rewriteScenario(text, commands, outputs));
     expect({ differences, error }).toEqual({ differences: [], error: undefined });
@@ -33,7 +33,7 @@ describe("raft-ts scenarios", () => {
 
   test.each(scenariosIn(own))("%s starts with a description and has complete expected output", (_, file) => {
     const text = readFileSync(file, "utf8");
-    const { commands, outputs } = playScenario(text);
+    const { commands, outputs } = runScenario(text);
     expect(text).toMatch(/^# \S/);
     expect(rewriteScenario(text, commands, outputs)).toBe(text);
   });
@@ -132,7 +132,7 @@ raft proposal dropped
 `;
 
   test("passes on an unmodified scenario", () => {
-    expect(playScenario(text)).toMatchObject({ differences: [], error: undefined });
+    expect(runScenario(text)).toMatchObject({ differences: [], error: undefined });
   });
 
   const lines = text.split("\n");
@@ -142,7 +142,7 @@ raft proposal dropped
   test("fails when any expected line is changed", () => {
     const unnoticed = counting.filter((changed) => {
       const other = lines.map((line, at) => (at === changed ? `${line}0` : line)).join("\n");
-      return playScenario(other).differences.length !== 1;
+      return runScenario(other).differences.length !== 1;
     });
     expect(counting.length).toBe(62);
     expect(unnoticed.map((at) => lines[at])).toEqual([]);
@@ -151,7 +151,7 @@ raft proposal dropped
   test("fails when any expected line is missing", () => {
     const unnoticed = counting.filter((missing) => {
       const other = lines.filter((_, at) => at !== missing).join("\n");
-      return playScenario(other).differences.length === 0;
+      return runScenario(other).differences.length === 0;
     });
     expect(unnoticed.map((at) => lines[at])).toEqual([]);
   });
@@ -174,13 +174,13 @@ describe("scenario errors with line numbers", () => {
     ["a missing argument", `${setUp}transfer-leadership to=2\n----\nok\n`, "9: .*is missing from="],
     ["missing output", "campaign 1\n", '1: no "----"'],
   ])("%s", (_, text, error) => {
-    expect(playScenario(text).error).toMatch(new RegExp(`^${error}`));
+    expect(runScenario(text).error).toMatch(new RegExp(`^${error}`));
   });
 
   test("reports a violated core invariant", () => {
     const options = "voters=(1) index=2 disable-conf-change-validation=true";
     const text = `add-nodes 1 ${options}\n----\n\ncampaign 1\n----\n\nstabilize log-level=none\n----\n\n`;
-    const { error } = playScenario(`${text}propose-conf-change 1\n----\n\nstabilize\n----\n`);
+    const { error } = runScenario(`${text}propose-conf-change 1\n----\n\nstabilize\n----\n`);
     expect(error).toMatch(/^13: raft invariant violated: a committed change must be valid/);
   });
 });
@@ -202,13 +202,13 @@ describe("command errors as output", () => {
     ["log-level info\n----\n\ndeliver-msgs 1 2\n----\nno messages\n"],
     ["compact 1 11\n----\n\ncompact 1 11\n----\nrequested index is unavailable due to compaction\n"],
   ])("%j", (commands) => {
-    expect(playScenario(`${setUp}${commands}`)).toMatchObject({ differences: [], error: undefined });
-    expect(playScenario(`${setUp}${commands.replace(/\n[^\n]*\n$/, "\nok\n")}`).differences).toHaveLength(1);
+    expect(runScenario(`${setUp}${commands}`)).toMatchObject({ differences: [], error: undefined });
+    expect(runScenario(`${setUp}${commands.replace(/\n[^\n]*\n$/, "\nok\n")}`).differences).toHaveLength(1);
   });
 });
 
-function scenariosIn(folder: string): [name: string, file: string][] {
-  return readdirSync(folder)
+function scenariosIn(directory: string): [name: string, file: string][] {
+  return readdirSync(directory)
     .filter((name) => name.endsWith(".txt"))
-    .map((name) => [name, join(folder, name)]);
+    .map((name) => [name, join(directory, name)]);
 }

@@ -24,11 +24,11 @@ test.each(["SIGTERM", "SIGINT", "SIGHUP"] as const)(
   async (signal) => {
     const running = spawn(process.execPath, ["--input-type=module", "--eval", command]);
     const [line] = await once(createInterface(running.stdout), "line");
-    const { folder, pid } = JSON.parse(line);
-    expect(existsSync(folder)).toBe(true);
+    const { folder: directory, pid } = JSON.parse(line);
+    expect(existsSync(directory)).toBe(true);
     running.kill(signal);
     await once(running, "exit");
-    expect(existsSync(folder)).toBe(false);
+    expect(existsSync(directory)).toBe(false);
     await eventually(() => !isRunning(pid), "the child process to exit");
   },
 );

@@ -4,13 +4,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 /** Owns the temporary directory and child processes of a run, and cleans them up however the run exits. */
-export class Workshop {
-  readonly folder: string;
+export class RunScope {
+  readonly directory: string;
   readonly #children = new Set<ChildProcess>();
   readonly #onExit = (): void => this.clear();
 
   constructor(prefix: string) {
-    this.folder = mkdtempSync(join(tmpdir(), prefix));
+    this.directory = mkdtempSync(join(tmpdir(), prefix));
     process.on("exit", this.#onExit);
   }
 
@@ -25,7 +25,7 @@ export class Workshop {
     process.removeListener("exit", this.#onExit);
     for (const child of this.#children) child.kill("SIGKILL");
     // Retry the removal, because a killed process may still be writing its last file.
-    if (!keep) rmSync(this.folder, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
+    if (!keep) rmSync(this.directory, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
   }
 }
 

@@ -12,7 +12,7 @@ import { limits } from "../../base/limit.ts";
 import { until } from "../../deploy/tools/until.ts";
 import { Worker } from "../../raft/bench/ipc.ts";
 import { describeMachine } from "../../raft/bench/machine.ts";
-import { exitOnSignals, Workshop } from "../../raft/test/workshop.ts";
+import { exitOnSignals, RunScope } from "../../raft/test/workshop.ts";
 import { freePort } from "../cluster/harness/cluster.ts";
 import type { ManagerCalls, ManagerSetup } from "./control/manager.ts";
 import { processorSeconds } from "./process-cost.ts";
@@ -61,7 +61,7 @@ const cores = positive("cores", values.cores);
 const busy = Math.round(cores * Number(values.busy));
 
 exitOnSignals();
-const workshop = new Workshop("skein-starved-");
+const workshop = new RunScope("skein-starved-");
 const group = new StarvedGroup(`skein-starved-${process.pid}`, cores);
 // Registered after the exit handler that kills the processes, because the cgroup must be empty.
 process.on("exit", () => group.remove());
@@ -123,7 +123,7 @@ async function startManagers(): Promise<readonly Manager[]> {
 }
 
 async function startManager(name: string): Promise<Manager> {
-  const folder = join(workshop.folder, name);
+  const folder = join(workshop.directory, name);
   mkdirSync(folder);
   const address = `127.0.0.1:${await freePort()}`;
   const [socket, logFile] = [join(folder, "skein.sock"), join(folder, "skeind.log")];

@@ -8,8 +8,8 @@ import { ProcessCluster } from "./cluster.ts";
 import { drawRound, type Fault, type Victim } from "./faults.ts";
 import { History } from "./history.ts";
 import type { MemberProcess } from "./member-process.ts";
-import type { Way } from "./network.ts";
-import { judge } from "./verdict.ts";
+import type { Direction } from "./network.ts";
+import { verifyRun } from "./verdict.ts";
 import type { Dump } from "./words.ts";
 
 export interface CampaignOptions {
@@ -23,7 +23,7 @@ export interface CampaignOptions {
 }
 
 export interface Report {
-  readonly counts: Readonly<Record<Counted, number>>;
+  readonly counts: Readonly<Record<CounterName, number>>;
   readonly operations: { readonly ok: number; readonly failed: number; readonly unknown: number };
   readonly leaderChanges: number;
   readonly longestGapMs: number;
@@ -36,7 +36,7 @@ export interface Report {
   readonly kept: string | undefined;
 }
 
-type Counted = "rounds" | "kills" | "restarts" | "stops" | "cuts" | "resets" | "changes";
+type CounterName = "rounds" | "kills" | "restarts" | "stops" | "cuts" | "resets" | "changes";
 
 const progressDeadlineMs = 60_000;
 /** A member is replaced once every this many rounds. */
@@ -66,26 +66,26 @@ class Campaign {
   }
 
   async run(): Promise<Report> {
-    const over = new AbortController();
-    const clients = this.#clients().map((client) => client.run(over.signal));
+    const stop = new AbortController();
+    const clients = this.#clients().map((client) => client.run(stop.signal));
     const { problems } = this.#cluster;
     let final: Dump | undefined;
     try {
-      await this.#progress();
+      await this.#waitForProgress();
       while (this.#counts.kills < this.#options.kills && problems.length === 0) await this.#round();
-      over.abort();
+      stop.abort();
       await Promise.all(clients);
       this.#history.endGap();
-      final = await this.#cluster.agreement();
+      final = await this.#cluster.waitForConvergence();
     } catch (error) {
       problems.push(error instanceof Error ? error.message : String(error), await this.#cluster.describe());
     } finally {
-      over.abort();
+      stop.abort();
       await Promise.all(clients);
     }
-    const judged = judge(this.#history, final);
-    problems.push(...judged.problems);
-    return this.#end(judged.verdict);
+    const result = verifyRun(this.#history, final);
+    problems.push(...result.problems);
+    return this.#end(result.verdict);
   }
 
   async #end(verdict: string): Promise<Report> {
@@ -113,19 +113,19 @@ class Campaign {
 
   async #round(): Promise<void> {
     this.#counts.rounds += 1;
-    const change = this.#counts.rounds % roundsPerChange === 2 ? this.#replaceSomebody() : Promise.resolve();
+    const change = this.#counts.rounds % roundsPerChange === 2 ? this.#replaceMember() : Promise.resolve();
     // The result is awaited below. Prevent an unhandled rejection until then.
     change.catch(() => undefined);
     const effects: Promise<void>[] = [];
     for (const { afterMs, fault } of drawRound(this.#random, this.#options.members)) {
       await pause(afterMs);
-      effects.push(this.#commit(fault));
+      effects.push(this.#inject(fault));
     }
     await Promise.all(effects);
     await this.#cluster.startAll();
-    await this.#progress();
+    await this.#waitForProgress();
     await change;
-    await this.#cluster.retireLeavers();
+    await this.#cluster.terminateRemoved();
     const { kills, rounds } = this.#counts;
     const { ok, failed, unknown } = this.#history.counts;
     this.#options.progress(
@@ -134,7 +134,7 @@ class Campaign {
   }
 
   /** Waits for a successful write that started after the repair, and throws on timeout. */
-  async #progress(): Promise<void> {
+  async #waitForProgress(): Promise<void> {
     const start = this.#history.now();
     const { problems } = this.#cluster;
     await eventually(
@@ -146,22 +146,22 @@ class Campaign {
   }
 
   /** Adds a new member and removes an old member while faults are being injected. */
-  async #replaceSomebody(): Promise<void> {
-    const [leaver] = this.#find([this.#random.below(this.#cluster.members.length)]);
+  async #replaceMember(): Promise<void> {
+    const [departing] = this.#find([this.#random.below(this.#cluster.members.length)]);
     const atOnce = this.#random.chance(0.5);
-    const newcomer = await this.#cluster.prepare();
-    if (leaver === undefined) return;
+    const newMember = await this.#cluster.prepare();
+    if (departing === undefined) return;
     if (atOnce) {
-      await this.#cluster.replace(leaver, newcomer);
+      await this.#cluster.replace(departing, newMember);
     } else {
-      await this.#cluster.admit(newcomer);
-      await this.#cluster.dismiss(leaver);
+      await this.#cluster.addMember(newMember);
+      await this.#cluster.removeMember(departing);
     }
     this.#counts.changes += 1;
   }
 
   /** Injects a fault. Resolves when the fault is over, even if the members have not recovered yet. */
-  async #commit(fault: Fault): Promise<void> {
+  async #inject(fault: Fault): Promise<void> {
     switch (fault.kind) {
       case "kill":
         return this.#kill(fault);
@@ -169,15 +169,15 @@ class Campaign {
         const stopped = this.#find(fault.victims).filter((member) => member.stop());
         this.#counts.stops += stopped.length;
         await pause(fault.forMs);
-        for (const member of stopped) member.go();
+        for (const member of stopped) member.resume();
         return;
       }
       case "cut": {
-        const ways = this.#waysOf(fault);
+        const directions = this.#listDirections(fault);
         this.#counts.cuts += 1;
-        this.#cluster.network.cut(ways);
+        this.#cluster.network.cut(directions);
         await pause(fault.forMs);
-        this.#cluster.network.heal(ways);
+        this.#cluster.network.heal(directions);
         return;
       }
       case "reset":
@@ -215,13 +215,13 @@ class Campaign {
     return [...new Set(found)].filter((member) => member !== undefined);
   }
 
-  #waysOf({ apart, deaf, mute }: Extract<Fault, { kind: "cut" }>): readonly Way[] {
+  #listDirections({ apart, deaf, mute }: Extract<Fault, { kind: "cut" }>): readonly Direction[] {
     const inside = new Set(this.#find(apart));
     const outside = this.#cluster.members.filter((member) => !inside.has(member));
     // If all members are selected, partition each member from every other member.
-    const others = outside.length === 0 ? [...inside] : outside;
+    const peers = outside.length === 0 ? [...inside] : outside;
     return [...inside].flatMap((member) =>
-      others.flatMap((other) => [
+      peers.flatMap((other) => [
         ...(deaf ? [{ from: other.id, to: member.id }] : []),
         ...(mute ? [{ from: member.id, to: other.id }] : []),
       ]),

@@ -8,7 +8,7 @@ const run = promisify(execFile);
 const newKey = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"];
 
 /** Creates the CA certificate and key files for one cluster. */
-export async function makeAuthority(directory: string): Promise<void> {
+export async function createCa(directory: string): Promise<void> {
   await mkdir(directory, { recursive: true });
   const files = ["-keyout", join(directory, "ca.key"), "-out", join(directory, "ca.pem")];
   await run("openssl", ["req", "-x509", ...newKey, "-subj", "/CN=raft-ts kill test", ...files]);
@@ -43,7 +43,7 @@ export function callName(from: number, to: number): string {
 }
 
 /** Extracts the calling member's ID from the TLS server name. */
-export function callerIn(first: Buffer): number | undefined {
+export function parseCallerId(first: Buffer): number | undefined {
   const found = /from-(\d+)\.to-\d+\.raft\.test/.exec(first.toString("latin1"));
   return found === null ? undefined : Number(found[1]);
 }

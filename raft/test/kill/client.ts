@@ -2,11 +2,11 @@ import { setTimeout as pause } from "node:timers/promises";
 import { Random } from "../random.ts";
 import type { History, Outcome } from "./history.ts";
 import type { MemberProcess } from "./member-process.ts";
-import type { Answer, Request } from "./words.ts";
+import type { Request, Response } from "./words.ts";
 
 /** Error codes that guarantee that nothing was written. */
-const certain = new Set(["NOT_LEADER", "QUEUE_FULL"]);
-const answerDeadlineMs = { least: 200, most: 1_500 } as const;
+const definiteFailureCodes = new Set(["NOT_LEADER", "QUEUE_FULL"]);
+const responseTimeoutMs = { least: 200, most: 1_500 } as const;
 /** Clients switch to new keys after this many requests per key, to keep each key's history short enough to check. */
 const requestsPerKey = 150;
 
@@ -41,14 +41,14 @@ export class Client {
 
   async #request(member: MemberProcess): Promise<void> {
     const { id, history } = this.#options;
-    const request = this.#draw();
+    const request = this.#createRequest();
     const call = history.now();
     // A paused former leader may respond after the deadline, and that response must still be correct.
-    const late = (answer: Answer): void => {
-      if (request.kind === "read") history.record(id, request, call, outcomeOf(answer));
+    const late = (response: Response): void => {
+      if (request.kind === "read") history.record(id, request, call, toOutcome(response));
     };
-    const answer = await member.ask({ kind: "request", request }, this.#drawDeadlineMs(), late);
-    history.record(id, request, call, outcomeOf(answer));
+    const answer = await member.call({ kind: "request", request }, this.#pickTimeoutMs(), late);
+    history.record(id, request, call, toOutcome(answer));
     this.#leaderId = answer.kind === "done" ? member.id : answer.kind === "refused" ? answer.leaderId : 0;
   }
 
@@ -63,16 +63,16 @@ export class Client {
   #choose(): MemberProcess | undefined {
     const ready = this.#options.members().filter((member) => member.ready);
     const leader = ready.find((member) => member.id === this.#leaderId);
-    const anybody = this.#random.pick(ready);
-    return this.#random.chance(this.#readsOnly ? 0.02 : 0.2) ? anybody : (leader ?? anybody);
+    const randomMember = this.#random.pick(ready);
+    return this.#random.chance(this.#readsOnly ? 0.02 : 0.2) ? randomMember : (leader ?? randomMember);
   }
 
-  #drawDeadlineMs(): number {
-    const { least, most } = answerDeadlineMs;
+  #pickTimeoutMs(): number {
+    const { least, most } = responseTimeoutMs;
     return this.#readsOnly ? most : least + this.#random.below(most - least);
   }
 
-  #draw(): Request {
+  #createRequest(): Request {
     const { tally, id } = this.#options;
     tally.requests += 1;
     const epoch = Math.floor(tally.requests / (4 * requestsPerKey));
@@ -85,12 +85,12 @@ export class Client {
   }
 }
 
-function outcomeOf(answer: Answer): Outcome {
-  switch (answer.kind) {
+function toOutcome(response: Response): Outcome {
+  switch (response.kind) {
     case "done":
-      return answer.result === undefined ? { kind: "ok" } : { kind: "ok", result: answer.result };
+      return response.result === undefined ? { kind: "ok" } : { kind: "ok", result: response.result };
     case "refused":
-      return { kind: certain.has(answer.code) ? "failed" : "unknown" };
+      return { kind: definiteFailureCodes.has(response.code) ? "failed" : "unknown" };
     case "lost":
       return { kind: "unknown" };
   }

@@ -1,25 +1,25 @@
 import { join } from "node:path";
 import { eventually } from "../cluster.ts";
-import { Workshop } from "../workshop.ts";
-import { issueCertificate, makeAuthority } from "./certificates.ts";
+import { RunScope } from "../workshop.ts";
+import { createCa, issueCertificate } from "./certificates.ts";
 import { MemberProcess, type MemberStatus } from "./member-process.ts";
 import { Network } from "./network.ts";
-import type { Dump, Question } from "./words.ts";
+import type { Command, Dump } from "./words.ts";
 
 const changeDeadlineMs = 90_000;
 const agreementDeadlineMs = 90_000;
-const questionDeadlineMs = 10_000;
+const commandTimeoutMs = 10_000;
 
 /** A cluster with one process per member, connected by a network that can be partitioned. */
 export class ProcessCluster {
-  readonly #workshop = new Workshop("raft-kill-");
+  readonly #scope = new RunScope("raft-kill-");
   readonly network = new Network();
   readonly problems: string[] = [];
   /** The leader of each term, used to detect two leaders in one term. */
   readonly leaders = new Map<number, number>();
   readonly #leaseReads: boolean;
   #members: readonly MemberProcess[] = [];
-  readonly #left: MemberProcess[] = [];
+  readonly #removed: MemberProcess[] = [];
   #lastId = 0;
 
   private constructor(leaseReads: boolean) {
@@ -28,10 +28,10 @@ export class ProcessCluster {
 
   static async create(size: number, leaseReads: boolean): Promise<ProcessCluster> {
     const cluster = new ProcessCluster(leaseReads);
-    await makeAuthority(cluster.#certificates);
+    await createCa(cluster.#certificates);
     for (let at = 0; at < size; at += 1) {
       const member = await cluster.prepare();
-      if (at > 0) await cluster.admit(member);
+      if (at > 0) await cluster.addMember(member);
       else cluster.#members = [member];
     }
     return cluster;
@@ -39,7 +39,7 @@ export class ProcessCluster {
 
   /** The directory that holds all files of the run. */
   get root(): string {
-    return this.#workshop.folder;
+    return this.#scope.directory;
   }
 
   /** The processes that are members or are being added. */
@@ -57,12 +57,12 @@ export class ProcessCluster {
     this.#lastId += 1;
     const id = this.#lastId;
     await issueCertificate(this.#certificates, id);
-    const [listen, address] = [`${ownHost(id)}:7000`, `${ownHost(100 + id)}:7000`];
+    const [listen, address] = [`${getLoopbackHost(id)}:7000`, `${getLoopbackHost(100 + id)}:7000`];
     await this.network.add(id, { listen: address, target: listen });
     const member = new MemberProcess(
       { id, listen, address, directory: join(this.root, String(id)), leaseReads: this.#leaseReads },
       {
-        started: (child) => this.#workshop.adopt(child),
+        started: (child) => this.#scope.adopt(child),
         status: (status) => this.#watch(id, status),
         problem: (problem) => this.problems.push(problem),
       },
@@ -72,27 +72,27 @@ export class ProcessCluster {
   }
 
   /** Adds one member and removes another in a single joint change. */
-  async replace(leaver: MemberProcess, newcomer: MemberProcess): Promise<void> {
-    this.#members = [...this.#members, newcomer];
-    const { id, address } = newcomer.options;
-    const what = `member ${id} to replace member ${leaver.id}`;
-    await this.#insist({ kind: "replace", id, address, leaver: leaver.id }, what);
-    this.#forget(leaver);
+  async replace(departing: MemberProcess, newMember: MemberProcess): Promise<void> {
+    this.#members = [...this.#members, newMember];
+    const { id, address } = newMember.options;
+    const description = `member ${id} to replace member ${departing.id}`;
+    await this.#retryCommand({ kind: "replace", id, address, leaver: departing.id }, description);
+    this.#markRemoved(departing);
   }
 
-  async admit(member: MemberProcess): Promise<void> {
+  async addMember(member: MemberProcess): Promise<void> {
     if (!this.#members.includes(member)) this.#members = [...this.#members, member];
     const { id, address } = member.options;
-    await this.#insist({ kind: "add", id, address }, `member ${id} to be added`);
+    await this.#retryCommand({ kind: "add", id, address }, `member ${id} to be added`);
   }
 
-  async dismiss(member: MemberProcess): Promise<void> {
-    await this.#insist({ kind: "remove", id: member.id }, `member ${member.id} to be removed`);
-    this.#forget(member);
+  async removeMember(member: MemberProcess): Promise<void> {
+    await this.#retryCommand({ kind: "remove", id: member.id }, `member ${member.id} to be removed`);
+    this.#markRemoved(member);
   }
 
-  async retireLeavers(): Promise<void> {
-    await Promise.all(this.#left.splice(0).map((member) => member.retire()));
+  async terminateRemoved(): Promise<void> {
+    await Promise.all(this.#removed.splice(0).map((member) => member.terminate()));
   }
 
   /** Starts all stopped members and waits until every member is ready. */
@@ -104,13 +104,15 @@ export class ProcessCluster {
    * Waits until there is a leader and all members have the same state and membership. It starts with a quorum read,
    * because until a new leader commits an entry in its term, all members may agree on an outdated state.
    */
-  async agreement(): Promise<Dump> {
+  async waitForConvergence(): Promise<Dump> {
     const read = { kind: "read", key: "", consistency: "quorum" } as const;
-    await this.#insist({ kind: "request", request: read }, "the final quorum read");
+    await this.#retryCommand({ kind: "request", request: read }, "the final quorum read");
     const deadline = performance.now() + agreementDeadlineMs;
     for (;;) {
-      const answers = await Promise.all(this.#members.map((one) => one.ask({ kind: "dump" }, questionDeadlineMs)));
-      const dumps = answers.map((answer) => (answer.kind === "done" ? answer.dump : undefined));
+      const responses = await Promise.all(
+        this.#members.map((member) => member.call({ kind: "dump" }, commandTimeoutMs)),
+      );
+      const dumps = responses.map((response) => (response.kind === "done" ? response.dump : undefined));
       const [first] = dumps;
       const ids = this.#members.map((member) => member.id).sort((left, right) => left - right);
       const complete = first !== undefined && first.members.join() === ids.join();
@@ -124,8 +126,8 @@ export class ProcessCluster {
   /** Returns the status of every member, for debugging a failure. */
   async describe(): Promise<string> {
     const lines = this.#members.map(async (member) => {
-      const answer = await member.ask({ kind: "dump" }, questionDeadlineMs);
-      const dump = answer.kind === "done" ? answer.dump : undefined;
+      const response = await member.call({ kind: "dump" }, commandTimeoutMs);
+      const dump = response.kind === "done" ? response.dump : undefined;
       const { values, ...rest } = dump ?? { values: [] };
       return `member ${member.id}: ${JSON.stringify({ ...member.status, ...rest, keys: values.length })}`;
     });
@@ -133,9 +135,9 @@ export class ProcessCluster {
   }
 
   async close(options: { readonly keep: boolean }): Promise<void> {
-    await Promise.all([...this.#members, ...this.#left].map((member) => member.retire()));
+    await Promise.all([...this.#members, ...this.#removed].map((member) => member.terminate()));
     this.network.close();
-    this.#workshop.clear(options);
+    this.#scope.clear(options);
   }
 
   get #certificates(): string {
@@ -145,29 +147,29 @@ export class ProcessCluster {
   /**
    * The process keeps running until `terminateRemoved`, because an operator might also leave a removed member running.
    */
-  #forget(member: MemberProcess): void {
+  #markRemoved(member: MemberProcess): void {
     this.#members = this.#members.filter((other) => other !== member);
-    this.#left.push(member);
+    this.#removed.push(member);
   }
 
   /** Retries an idempotent command on the leader, or on each member in turn, until it succeeds. */
-  async #insist(question: Question, what: string): Promise<void> {
+  async #retryCommand(command: Command, description: string): Promise<void> {
     let done = false;
-    let asking = false;
-    let turn = 0;
+    let isPending = false;
+    let attempt = 0;
     await eventually(
       () => {
-        if (done || asking) return done;
-        turn += 1;
-        const member = this.leader ?? this.#members[turn % this.#members.length];
-        asking = true;
-        void member?.ask(question, questionDeadlineMs).then((answer) => {
-          asking = false;
-          done = answer.kind === "done";
+        if (done || isPending) return done;
+        attempt += 1;
+        const member = this.leader ?? this.#members[attempt % this.#members.length];
+        isPending = true;
+        void member?.call(command, commandTimeoutMs).then((response) => {
+          isPending = false;
+          done = response.kind === "done";
         });
         return false;
       },
-      what,
+      description,
       changeDeadlineMs,
     );
   }
@@ -183,7 +185,7 @@ export class ProcessCluster {
 /**
  * Returns a loopback address that is unique to this test process, so that a member's port stays free during a restart.
  */
-function ownHost(number: number): string {
+function getLoopbackHost(number: number): string {
   return `127.${1 + (process.pid % 250)}.${Math.floor(process.pid / 250) % 250}.${number}`;
 }
 

@@ -29,8 +29,8 @@ export interface Step {
 
 /** Generates the random faults of one round, which include at least one kill. */
 export function drawRound(random: Random, size: number): readonly Step[] {
-  const others = Array.from({ length: random.below(3) }, () => drawFault(random, size));
-  const faults = [...others, drawKill(random, size)];
+  const otherFaults = Array.from({ length: random.below(3) }, () => drawFault(random, size));
+  const faults = [...otherFaults, drawKill(random, size)];
   return faults.map((fault) => ({ afterMs: random.below(600), fault }));
 }
 
@@ -57,9 +57,9 @@ function drawKill(random: Random, size: number): Fault {
 
 /** Usually picks one member, and occasionally several or all members. */
 function drawVictims(random: Random, size: number): readonly Victim[] {
-  const dice = random.next();
-  if (dice < 0.7) return [drawVictim(random, size)];
-  if (dice > 0.92) return Array.from({ length: size }, (_, at) => at);
+  const roll = random.next();
+  if (roll < 0.7) return [drawVictim(random, size)];
+  if (roll > 0.92) return Array.from({ length: size }, (_, at) => at);
   const first = random.below(size);
   return Array.from({ length: 1 + random.below(size - 1) }, (_, at) => (first + at) % size);
 }

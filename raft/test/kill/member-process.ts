@@ -2,7 +2,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { eventually } from "../cluster.ts";
-import type { Answer, MemberOptions, Question, Tell } from "./words.ts";
+import type { Command, MemberMessage, MemberOptions, Response } from "./words.ts";
 
 export interface MemberStatus {
   readonly term: number;
@@ -17,7 +17,7 @@ interface MemberEvents {
   readonly problem: (problem: string) => void;
 }
 
-const program = fileURLToPath(new URL("./member.ts", import.meta.url));
+const script = fileURLToPath(new URL("./member.ts", import.meta.url));
 const unknownStatus: MemberStatus = { term: 0, leads: false, leaderId: 0 };
 /** Startup takes half a second on an idle host, and much longer on a busy host. */
 const startDeadlineMs = 60_000;
@@ -28,11 +28,11 @@ export class MemberProcess {
   readonly #onStarted: MemberEvents["started"];
   readonly #onStatus: MemberEvents["status"];
   readonly #onProblem: MemberEvents["problem"];
-  readonly #waiting = new Map<number, (answer: Answer) => void>();
+  readonly #waiting = new Map<number, (response: Response) => void>();
   #child: ChildProcess | undefined;
-  #asked = 0;
+  #lastCommandId = 0;
   #ready = false;
-  #retired = false;
+  #isTerminated = false;
   status = unknownStatus;
 
   constructor(options: MemberOptions, events: MemberEvents) {
@@ -56,9 +56,9 @@ export class MemberProcess {
 
   /** Does nothing if the process is already running or the member was permanently terminated. */
   start(): void {
-    if (this.#child !== undefined || this.#retired) return;
+    if (this.#child !== undefined || this.#isTerminated) return;
     const log = openSync(this.#logFile, "a");
-    const child = fork(program, [JSON.stringify(this.options)], {
+    const child = fork(script, [JSON.stringify(this.options)], {
       stdio: ["ignore", log, log, "ipc"],
       execArgv: [],
       env: { PATH: process.env["PATH"] },
@@ -66,22 +66,22 @@ export class MemberProcess {
     closeSync(log);
     this.#child = child;
     this.#onStarted(child);
-    child.on("message", (tell: Tell) => {
+    child.on("message", (message: MemberMessage) => {
       // Drop messages from a killed process, which can arrive after its replacement has started.
-      if (this.#child === child) this.#hear(tell);
+      if (this.#child === child) this.#handleMessage(message);
     });
     // A command that could not be sent is reported as lost when the process exits.
     child.on("error", () => undefined);
     child.once("exit", (code, signal) => {
-      if (this.#child === child) this.#gone();
+      if (this.#child === child) this.#handleExit();
       if (signal === "SIGKILL") return;
-      this.#onProblem(`member ${this.id} exited unexpectedly (${signal ?? code}):\n${this.#lastWords()}`);
+      this.#onProblem(`member ${this.id} exited unexpectedly (${signal ?? code}):\n${this.#readLogTail()}`);
     });
   }
 
   async untilReady(): Promise<void> {
     this.start();
-    await eventually(() => this.#ready || this.#retired, `member ${this.id} to start`, startDeadlineMs);
+    await eventually(() => this.#ready || this.#isTerminated, `member ${this.id} to start`, startDeadlineMs);
   }
 
   /** Kills the process with SIGKILL, so that it cannot flush its files. Returns false if it was not running. */
@@ -89,15 +89,15 @@ export class MemberProcess {
     const child = this.#child;
     if (child === undefined) return false;
     const exit = new Promise((resolve) => child.once("exit", resolve));
-    this.#gone();
+    this.#handleExit();
     child.kill("SIGKILL");
     await exit;
     return true;
   }
 
   /** Kills the process and prevents any restart. */
-  async retire(): Promise<void> {
-    this.#retired = true;
+  async terminate(): Promise<void> {
+    this.#isTerminated = true;
     await this.kill();
   }
 
@@ -105,26 +105,26 @@ export class MemberProcess {
     return this.#child?.kill("SIGSTOP") ?? false;
   }
 
-  go(): void {
+  resume(): void {
     this.#child?.kill("SIGCONT");
   }
 
   /** Never rejects. On timeout it resolves with "lost", and passes any later response to `late`. */
-  ask(question: Question, deadlineMs: number, late: (answer: Answer) => void = () => undefined): Promise<Answer> {
+  call(command: Command, deadlineMs: number, late: (response: Response) => void = () => undefined): Promise<Response> {
     const child = this.#child;
     if (child?.connected !== true || !this.#ready) return Promise.resolve({ kind: "lost" });
-    this.#asked += 1;
-    const number = this.#asked;
+    this.#lastCommandId += 1;
+    const number = this.#lastCommandId;
     return new Promise((resolve) => {
       const timer = setTimeout(() => {
-        this.#answered(number, { kind: "lost" });
+        this.#settle(number, { kind: "lost" });
         this.#waiting.set(number, late);
       }, deadlineMs);
-      this.#waiting.set(number, (answer) => {
+      this.#waiting.set(number, (response) => {
         clearTimeout(timer);
-        resolve(answer);
+        resolve(response);
       });
-      child.send({ number, question });
+      child.send({ number, question: command });
     });
   }
 
@@ -132,30 +132,30 @@ export class MemberProcess {
     return `${this.options.directory}.log`;
   }
 
-  #hear(tell: Tell): void {
-    if (tell.kind === "ready") {
+  #handleMessage(message: MemberMessage): void {
+    if (message.kind === "ready") {
       this.#ready = true;
-    } else if (tell.kind === "status") {
-      this.status = tell;
-      this.#onStatus(tell);
+    } else if (message.kind === "status") {
+      this.status = message;
+      this.#onStatus(message);
     } else {
-      this.#answered(tell.number, tell.answer);
+      this.#settle(message.number, message.answer);
     }
   }
 
-  #answered(number: number, answer: Answer): void {
-    this.#waiting.get(number)?.(answer);
+  #settle(number: number, response: Response): void {
+    this.#waiting.get(number)?.(response);
     this.#waiting.delete(number);
   }
 
-  #gone(): void {
+  #handleExit(): void {
     this.#child = undefined;
     this.#ready = false;
     this.status = unknownStatus;
-    for (const number of [...this.#waiting.keys()]) this.#answered(number, { kind: "lost" });
+    for (const number of [...this.#waiting.keys()]) this.#settle(number, { kind: "lost" });
   }
 
-  #lastWords(): string {
+  #readLogTail(): string {
     return readFileSync(this.#logFile, "utf8").split("\n").slice(-30).join("\n");
   }
 }

@@ -6,7 +6,7 @@ import { addRaftService, startRaft } from "../../io/raft-node.ts";
 import type { PeerCall, RaftNode } from "../../io/types.ts";
 import { callName, commonName, readCertificates } from "./certificates.ts";
 import { KeyValue } from "./key-value.ts";
-import type { Answer, Ask, MemberOptions, Question, Tell } from "./words.ts";
+import type { Command, CommandEnvelope, MemberMessage, MemberOptions, Response } from "./words.ts";
 
 /*
  * Runs one member in a separate process. The test may kill it at any time and restart it with the same command line:
@@ -49,68 +49,71 @@ function authorize(call: PeerCall, from: number): void {
   if (name !== commonName(from)) throw new Error(`the certificate belongs to ${String(name)}, not to member ${from}`);
 }
 
-async function serve(running: RaftNode): Promise<void> {
+async function serve(raftNode: RaftNode): Promise<void> {
   const server = new grpc.Server();
-  addRaftService(server, () => running);
+  addRaftService(server, () => raftNode);
   const pair = { private_key: key, cert_chain: certificate };
   const credentials = grpc.ServerCredentials.createSsl(authority, [pair], true);
   await new Promise<void>((resolve, reject) => {
     server.bindAsync(options.listen, credentials, (error) => (error === null ? resolve() : reject(error)));
   });
   const report = (): void => {
-    const { term, role, leaderId } = running.status();
-    tell({ kind: "status", term, leads: role === "leader", leaderId });
+    const { term, role, leaderId } = raftNode.status();
+    sendToParent({ kind: "status", term, leads: role === "leader", leaderId });
   };
-  running.on("status", report);
-  process.on("message", (ask: Ask) => {
-    answer(running, ask.question).then(
-      (given) => tell({ kind: "answer", number: ask.number, answer: given }),
-      (error: unknown) => tell({ kind: "answer", number: ask.number, answer: refusal(error) }),
+  raftNode.on("status", report);
+  process.on("message", (envelope: CommandEnvelope) => {
+    handleCommand(raftNode, envelope.question).then(
+      (response) => sendToParent({ kind: "answer", number: envelope.number, answer: response }),
+      (error: unknown) => sendToParent({ kind: "answer", number: envelope.number, answer: toErrorResponse(error) }),
     );
   });
   // The test process has exited.
   process.on("disconnect", () => process.exit());
   report();
-  tell({ kind: "ready" });
+  sendToParent({ kind: "ready" });
 }
 
-async function answer(running: RaftNode, question: Question): Promise<Answer> {
-  switch (question.kind) {
+async function handleCommand(raftNode: RaftNode, command: Command): Promise<Response> {
+  switch (command.kind) {
     case "request": {
-      const { request } = question;
+      const { request } = command;
       if (request.kind === "read") {
-        await running.readIndex({ consistency: request.consistency });
+        await raftNode.readIndex({ consistency: request.consistency });
         return { kind: "done", result: keyValue.read(request.key) };
       }
-      await running.propose(Buffer.from(JSON.stringify(request)));
+      await raftNode.propose(Buffer.from(JSON.stringify(request)));
       return { kind: "done" };
     }
     case "add":
-      await running.addMember({ id: question.id, address: question.address });
+      await raftNode.addMember({ id: command.id, address: command.address });
       return { kind: "done" };
     case "remove":
-      await running.removeMember(question.id);
+      await raftNode.removeMember(command.id);
       return { kind: "done" };
     case "replace": {
-      const { address: at, leaver } = question;
-      await running.changeMembers([
-        { kind: "add", id: question.id, address: at },
-        { kind: "remove", id: leaver },
+      const { address: at, leaver: departing } = command;
+      await raftNode.changeMembers([
+        { kind: "add", id: command.id, address: at },
+        { kind: "remove", id: departing },
       ]);
       return { kind: "done" };
     }
     case "dump": {
-      const { appliedIndex, members } = running.status();
-      return { kind: "done", dump: { appliedIndex, members: members.map((one) => one.id), values: keyValue.all() } };
+      const { appliedIndex, members } = raftNode.status();
+      return {
+        kind: "done",
+        dump: { appliedIndex, members: members.map((member) => member.id), values: keyValue.all() },
+      };
     }
   }
 }
 
-function refusal(error: unknown): Answer {
+function toErrorResponse(error: unknown): Response {
   if (!(error instanceof RaftError)) throw error;
   return { kind: "refused", code: error.code, leaderId: error instanceof NotLeaderError ? error.leaderId : 0 };
 }
 
-function tell(message: Tell): void {
+function sendToParent(message: MemberMessage): void {
   process.send?.(message);
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { History, type Outcome } from "./history.ts";
-import { judge } from "./verdict.ts";
+import { verifyRun } from "./verdict.ts";
 
 const ok: Outcome = { kind: "ok" };
 
@@ -14,7 +14,7 @@ function appends(outcomes: Readonly<Record<string, Outcome>>): History {
 }
 
 function problemsOf(history: History, list: string): string {
-  return judge(history, { appliedIndex: 1, members: [1], values: [["list", list]] }).problems.join("\n");
+  return verifyRun(history, { appliedIndex: 1, members: [1], values: [["list", list]] }).problems.join("\n");
 }
 
 test("accepts acknowledged appends that appear once, and unknown appends either way", () => {

@@ -4,7 +4,7 @@ export type Request =
   | { readonly kind: "read"; readonly key: string; readonly consistency: "quorum" | "lease" };
 
 /** A command from the test to a member process. */
-export type Question =
+export type Command =
   | { readonly kind: "request"; readonly request: Request }
   | { readonly kind: "add"; readonly id: number; readonly address: string }
   | { readonly kind: "remove"; readonly id: number }
@@ -17,22 +17,22 @@ export interface Dump {
   readonly values: readonly (readonly [key: string, value: string])[];
 }
 
-export type Answer =
+export type Response =
   | { readonly kind: "done"; readonly result?: string; readonly dump?: Dump }
   | { readonly kind: "refused"; readonly code: string; readonly leaderId: number }
   /** The process exited or did not respond in time. */
   | { readonly kind: "lost" };
 
-export interface Ask {
+export interface CommandEnvelope {
   readonly number: number;
-  readonly question: Question;
+  readonly question: Command;
 }
 
 /** A message from a member process to the test. */
-export type Tell =
+export type MemberMessage =
   | { readonly kind: "ready" }
   | { readonly kind: "status"; readonly term: number; readonly leads: boolean; readonly leaderId: number }
-  | { readonly kind: "answer"; readonly number: number; readonly answer: Answer };
+  | { readonly kind: "answer"; readonly number: number; readonly answer: Response };
 
 /** The options of a member process, which are the same for every restart. */
 export interface MemberOptions {

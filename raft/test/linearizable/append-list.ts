@@ -1,4 +1,4 @@
-import { endOf, type Operation, quoted, tell } from "./operation.ts";
+import { formatOperation, getEndTime, type Operation, quoted } from "./operation.ts";
 
 /**
  * Checks an append-only list with distinct items. Returns a description of the violation, or undefined if the history
@@ -9,30 +9,31 @@ import { endOf, type Operation, quoted, tell } from "./operation.ts";
  * needs checking. It is invalid exactly if an operation in a later step finished before an operation in an earlier step
  * started.
  */
-export function appendListFault(operations: readonly Operation[]): string | undefined {
+export function checkAppendList(operations: readonly Operation[]): string | undefined {
   const appends = new Map<string, Operation>();
   for (const append of operations) if (append.kind === "append") appends.set(append.value, append);
   const reads = operations.filter(({ kind }) => kind === "read");
-  const longest = reads.reduce((best, read) => (seenBy(read).length > seenBy(best).length ? read : best), noRead);
-  const items = itemsOf(seenBy(longest));
+  const longest = reads.reduce((best, read) => (getResult(read).length > getResult(best).length ? read : best), noRead);
+  const items = splitItems(getResult(longest));
   const places = new Map(items.map((item, at) => [item, 2 * at + 1]));
-  const strange = items.find((item, at) => !appends.has(item) || places.get(item) !== 2 * at + 1);
-  if (strange !== undefined) {
-    const why = appends.has(strange) ? "appears in the list twice" : "was never appended";
-    return `${quoted(strange)} ${why}: ${tell(longest)}`;
+  const invalidItem = items.find((item, at) => !appends.has(item) || places.get(item) !== 2 * at + 1);
+  if (invalidItem !== undefined) {
+    const reason = appends.has(invalidItem) ? "appears in the list twice" : "was never appended";
+    return `${quoted(invalidItem)} ${reason}: ${formatOperation(longest)}`;
   }
   const lengths = prefixLengths(items);
   const steps: Step[] = [];
   for (const read of reads) {
-    const length = seenBy(longest).startsWith(seenBy(read)) ? lengths.get(seenBy(read).length) : undefined;
-    if (length === undefined) return `neither list is a prefix of the other: (${tell(read)}) and (${tell(longest)})`;
+    const length = getResult(longest).startsWith(getResult(read)) ? lengths.get(getResult(read).length) : undefined;
+    if (length === undefined)
+      return `neither list is a prefix of the other: (${formatOperation(read)}) and (${formatOperation(longest)})`;
     steps.push({ operation: read, step: 2 * length });
   }
   for (const append of appends.values()) {
     const place = places.get(append.value) ?? (append.return === undefined ? undefined : 2 * items.length + 1);
     if (place !== undefined) steps.push({ operation: append, step: place });
   }
-  return orderFault(steps);
+  return checkOrder(steps);
 }
 
 interface Step {
@@ -43,9 +44,9 @@ interface Step {
 
 const noRead: Operation = { client: 0, key: "", call: 0, return: 0, kind: "read", value: "", result: "" };
 
-function orderFault(steps: readonly Step[]): string | undefined {
+function checkOrder(steps: readonly Step[]): string | undefined {
   const ordered = steps.toSorted(
-    (left, right) => left.step - right.step || endOf(right.operation) - endOf(left.operation),
+    (left, right) => left.step - right.step || getEndTime(right.operation) - getEndTime(left.operation),
   );
   /**
    * The operation with the latest call time: `latestBefore` among earlier steps, and `latest` including the current
@@ -54,22 +55,22 @@ function orderFault(steps: readonly Step[]): string | undefined {
   let latestBefore: Step | undefined;
   let latest: Step | undefined;
   let current = -1;
-  for (const each of ordered) {
-    if (each.step !== current) latestBefore = latest;
-    current = each.step;
-    if (latestBefore !== undefined && endOf(each.operation) < latestBefore.operation.call) {
-      return `the reads order (${tell(latestBefore.operation)}) before (${tell(each.operation)}), which finished before it started`;
+  for (const item of ordered) {
+    if (item.step !== current) latestBefore = latest;
+    current = item.step;
+    if (latestBefore !== undefined && getEndTime(item.operation) < latestBefore.operation.call) {
+      return `the reads order (${formatOperation(latestBefore.operation)}) before (${formatOperation(item.operation)}), which finished before it started`;
     }
-    if (latest === undefined || each.operation.call > latest.operation.call) latest = each;
+    if (latest === undefined || item.operation.call > latest.operation.call) latest = item;
   }
   return undefined;
 }
 
-function seenBy(read: Operation): string {
+function getResult(read: Operation): string {
   return read.result ?? "";
 }
 
-function itemsOf(list: string): readonly string[] {
+function splitItems(list: string): readonly string[] {
   return list === "" ? [] : list.split(",");
 }
 

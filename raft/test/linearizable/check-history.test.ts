@@ -95,7 +95,7 @@ test("returns undecided when the search limit is reached, unless another key has
   const open = Array.from({ length: 30 }, (_, at) => `write ${at} 1-`);
   const many = history(...open, "write 1 1-2", "read x 3-4");
   expect(checkHistory(many, { maxStates: 1_000 })).toMatchObject({ kind: "undecided", key: "k" });
-  const wrong = history("read z 1-2").map((each) => ({ ...each, key: "other" }));
+  const wrong = history("read z 1-2").map((item) => ({ ...item, key: "other" }));
   expect(checkHistory([...many, ...wrong], { maxStates: 1_000 })).toMatchObject({ kind: "violation", key: "other" });
 });
 

@@ -1,6 +1,6 @@
-import { appendListFault } from "./append-list.ts";
-import { endOf, type Operation, tell } from "./operation.ts";
-import { registerFault } from "./register.ts";
+import { checkAppendList } from "./append-list.ts";
+import { formatOperation, getEndTime, type Operation } from "./operation.ts";
+import { checkRegister } from "./register.ts";
 import { searchOrder } from "./search.ts";
 
 export type HistoryVerdict =
@@ -21,28 +21,28 @@ export function checkHistory(
 ): HistoryVerdict {
   const maxStates = options.maxStates ?? 200_000;
   let undecided: HistoryVerdict | undefined;
-  for (const [key, ofKey] of Map.groupBy(operations, (operation) => operation.key)) {
-    const faultOf = faultFinder(ofKey, maxStates);
-    const fault = faultOf(ofKey);
-    if (fault?.kind === "fault") return { kind: "violation", key, explanation: explain(key, ofKey, faultOf) };
+  for (const [key, keyOperations] of Map.groupBy(operations, (operation) => operation.key)) {
+    const check = selectChecker(keyOperations, maxStates);
+    const fault = check(keyOperations);
+    if (fault?.kind === "fault") return { kind: "violation", key, explanation: explain(key, keyOperations, check) };
     if (fault?.kind === "unknown") undecided ??= { kind: "undecided", key, why: fault.why };
   }
   return undecided ?? { kind: "linearizable" };
 }
 
 type Fault = { readonly kind: "fault"; readonly text: string } | { readonly kind: "unknown"; readonly why: string };
-type FaultFinder = (operations: readonly Operation[]) => Fault | undefined;
+type Checker = (operations: readonly Operation[]) => Fault | undefined;
 
 /** Selects the fastest algorithm for a key, based on the values written to it. */
-function faultFinder(operations: readonly Operation[], maxStates: number): FaultFinder {
+function selectChecker(operations: readonly Operation[], maxStates: number): Checker {
   const written = operations.filter(({ kind }) => kind !== "read");
   const values = new Set(written.map(({ value }) => value));
   const distinct = values.size === written.length && !values.has("");
-  if (distinct && written.every(({ kind }) => kind === "write")) return exactly(registerFault);
+  if (distinct && written.every(({ kind }) => kind === "write")) return wrapExactChecker(checkRegister);
   const plain = written.every(({ kind, value }) => kind === "append" && !value.includes(","));
-  if (distinct && plain) return exactly(appendListFault);
-  return (some) => {
-    const result = searchOrder(some, { maxStates });
+  if (distinct && plain) return wrapExactChecker(checkAppendList);
+  return (subset) => {
+    const result = searchOrder(subset, { maxStates });
     if (result === "violation") return { kind: "fault", text: "an exhaustive search found no valid order" };
     return result === "undecided"
       ? { kind: "unknown", why: `search aborted after ${maxStates} configurations` }
@@ -50,10 +50,10 @@ function faultFinder(operations: readonly Operation[], maxStates: number): Fault
   };
 }
 
-function exactly(faultOf: (operations: readonly Operation[]) => string | undefined): FaultFinder {
+function wrapExactChecker(check: (operations: readonly Operation[]) => string | undefined): Checker {
   return (operations) => {
     // A read without a response proves nothing.
-    const text = faultOf(operations.filter((each) => each.kind !== "read" || each.return !== undefined));
+    const text = check(operations.filter((item) => item.kind !== "read" || item.return !== undefined));
     return text === undefined ? undefined : { kind: "fault", text };
   };
 }
@@ -61,29 +61,29 @@ function exactly(faultOf: (operations: readonly Operation[]) => string | undefin
 const shownOperations = 12;
 
 /** Describes the first operation that made the history invalid, the reason, and the preceding operations. */
-function explain(key: string, operations: readonly Operation[], faultOf: FaultFinder): string {
+function explain(key: string, operations: readonly Operation[], check: Checker): string {
   const ended = operations
-    .filter((each) => each.return !== undefined)
-    .sort((left, right) => endOf(left) - endOf(right) || left.call - right.call);
+    .filter((item) => item.return !== undefined)
+    .sort((left, right) => getEndTime(left) - getEndTime(right) || left.call - right.call);
   // If a prefix of the history fails, all longer prefixes fail too, so a binary search finds the shortest.
   let low = 1;
   let high = ended.length;
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (faultOf(beginning(operations, ended.slice(0, middle)))?.kind === "fault") high = middle;
+    if (check(getPrefix(operations, ended.slice(0, middle)))?.kind === "fault") high = middle;
     else low = middle + 1;
   }
-  const failing = beginning(operations, ended.slice(0, low));
-  const fault = faultOf(failing);
+  const failing = getPrefix(operations, ended.slice(0, low));
+  const fault = check(failing);
   const shown = failing.toSorted((left, right) => left.call - right.call).slice(-shownOperations);
   return [
     `key ${key}: no order of the operations has a place for (${ended
       .slice(low - 1, low)
-      .map(tell)
+      .map(formatOperation)
       .join()})`,
     `because ${fault?.kind === "fault" ? fault.text : "of all that follows"}`,
     `the shortest failing prefix has ${failing.length} operations and ends with:`,
-    ...shown.map((each) => `  ${tell(each)}`),
+    ...shown.map((item) => `  ${formatOperation(item)}`),
   ].join("\n");
 }
 
@@ -91,10 +91,10 @@ function explain(key: string, operations: readonly Operation[], faultOf: FaultFi
  * Returns the history prefix up to the end of the last operation in `ended`. Other operations that had started by then
  * are left open.
  */
-function beginning(operations: readonly Operation[], ended: readonly Operation[]): readonly Operation[] {
-  const over = new Set(ended);
-  const now = ended.reduce((latest, each) => Math.max(latest, endOf(each)), Number.NEGATIVE_INFINITY);
+function getPrefix(operations: readonly Operation[], ended: readonly Operation[]): readonly Operation[] {
+  const finished = new Set(ended);
+  const now = ended.reduce((latest, item) => Math.max(latest, getEndTime(item)), Number.NEGATIVE_INFINITY);
   return operations
     .filter(({ call }) => call <= now)
-    .map((each) => (over.has(each) ? each : { ...each, return: undefined }));
+    .map((item) => (finished.has(item) ? item : { ...item, return: undefined }));
 }

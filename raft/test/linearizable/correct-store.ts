@@ -12,7 +12,7 @@ export interface StoreSettings {
 }
 
 /** Generates a history of concurrent clients of a correct store, with random delays before and after each effect. */
-export function correctHistory(settings: StoreSettings): readonly Operation[] {
+export function generateValidHistory(settings: StoreSettings): readonly Operation[] {
   const { random } = settings;
   const state = new Map<string, string>();
   const history: Operation[] = [];
@@ -25,7 +25,7 @@ export function correctHistory(settings: StoreSettings): readonly Operation[] {
     while ((effects[0]?.time ?? time) < time) effects.shift()?.run();
   };
   for (let count = 1; count <= settings.operations; count += 1) {
-    const caller = clients.reduce((first, each) => (each.freeAt < first.freeAt ? each : first));
+    const caller = clients.reduce((first, item) => (item.freeAt < first.freeAt ? item : first));
     runUntil(caller.freeAt);
     const key = random.pick(keys) ?? "";
     const call = caller.freeAt;

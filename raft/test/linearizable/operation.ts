@@ -16,16 +16,16 @@ export interface Operation {
 }
 
 /** Returns the time by which the operation must have taken effect, if it ever does. */
-export function endOf(operation: Operation): number {
+export function getEndTime(operation: Operation): number {
   return operation.return ?? Number.POSITIVE_INFINITY;
 }
 
 /** Formats an operation for display. Long results are truncated at the front, where a list has its oldest items. */
-export function tell(operation: Operation): string {
+export function formatOperation(operation: Operation): string {
   const { client, kind, call, value } = operation;
   if (kind === "read" && operation.return === undefined) return `client ${client}: read, no response [${call}..]`;
-  const what = kind === "read" ? `read -> ${quoted(operation.result ?? "?")}` : `${kind} ${quoted(value)}`;
-  return `client ${client}: ${what} [${call}..${operation.return ?? "unknown"}]`;
+  const action = kind === "read" ? `read -> ${quoted(operation.result ?? "?")}` : `${kind} ${quoted(value)}`;
+  return `client ${client}: ${action} [${call}..${operation.return ?? "unknown"}]`;
 }
 
 export function quoted(text: string): string {

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { Random } from "../random.ts";
 import { checkHistory } from "./check-history.ts";
-import { correctHistory } from "./correct-store.ts";
+import { generateValidHistory } from "./correct-store.ts";
 import type { Operation } from "./operation.ts";
 import { searchOrder } from "./search.ts";
 
 function correct(seed: number, operations: number): readonly Operation[] {
   const random = new Random(seed);
-  return correctHistory({
+  return generateValidHistory({
     random,
     clients: 10,
     operations,
@@ -31,32 +31,32 @@ test("accepts the history of a correct store with the general search", () => {
   for (let seed = 1; seed <= 50; seed += 1) {
     const random = new Random(seed);
     const settings = { random, clients: 4, operations: 60, unknown: 0.03 };
-    const history = correctHistory({ ...settings, registers: ["r"], lists: [] });
+    const history = generateValidHistory({ ...settings, registers: ["r"], lists: [] });
     expect(searchOrder(history, { maxStates: 100_000 })).toBe("linearizable");
     expect(searchOrder(staleRead(history), { maxStates: 100_000 })).toBe("violation");
   }
 });
 
-type Plant = (history: readonly Operation[]) => readonly Operation[];
+type AnomalyInjector = (history: readonly Operation[]) => readonly Operation[];
 
-test.each<[string, Plant]>([
+test.each<[string, AnomalyInjector]>([
   ["stale read", staleRead],
   ["lost update", lostUpdate],
   ["read from the future", futureRead],
   ["lost append", lostAppend],
   ["reordered append", reorderedAppend],
   ["duplicated append", duplicatedAppend],
-])("detects an injected anomaly: %s", (_name, plant) => {
+])("detects an injected anomaly: %s", (_name, inject) => {
   for (let seed = 1; seed <= 100; seed += 1) {
-    const history = plant(correct(seed, 300));
+    const history = inject(correct(seed, 300));
     expect({ seed, kind: checkHistory(history).kind }).toEqual({ seed, kind: "violation" });
   }
 });
 
 /** Makes a read return an old value although a newer value was written before the read started. */
 function staleRead(history: readonly Operation[]): readonly Operation[] {
-  for (const read of history.filter((each) => each.kind === "read" && each.key.startsWith("r")).toReversed()) {
-    const writes = history.filter((each) => each.key === read.key && each.kind === "write" && ended(each) < read.call);
+  for (const read of history.filter((item) => item.kind === "read" && item.key.startsWith("r")).toReversed()) {
+    const writes = history.filter((item) => item.key === read.key && item.kind === "write" && ended(item) < read.call);
     const pair = writes.flatMap((old) => writes.filter((young) => ended(old) < young.call).map(() => old));
     const old = pair[0];
     if (read.return !== undefined && old !== undefined) return changed(history, read, { result: old.value });
@@ -66,7 +66,7 @@ function staleRead(history: readonly Operation[]): readonly Operation[] {
 
 /** Adds an acknowledged write to a register, and a later read that still returns the previous value. */
 function lostUpdate(history: readonly Operation[]): readonly Operation[] {
-  const at = 1 + Math.max(...history.map((each) => Math.max(each.call, each.return ?? 0)));
+  const at = 1 + Math.max(...history.map((item) => Math.max(item.call, item.return ?? 0)));
   const common = { client: 99, key: "r1" };
   return [
     ...history,
@@ -77,23 +77,23 @@ function lostUpdate(history: readonly Operation[]): readonly Operation[] {
 }
 
 function futureRead(history: readonly Operation[]): readonly Operation[] {
-  const write = history.findLast((each) => each.kind === "write");
-  const read = history.find((each) => each.kind === "read" && each.key === write?.key && each.return !== undefined);
+  const write = history.findLast((item) => item.kind === "write");
+  const read = history.find((item) => item.kind === "read" && item.key === write?.key && item.return !== undefined);
   if (write === undefined || read === undefined) throw new Error("no write after a read");
   return changed(history, read, { result: write.value });
 }
 
 /** Removes an acknowledged append from the results of all reads. */
 function lostAppend(history: readonly Operation[]): readonly Operation[] {
-  const append = history.find((each) => each.kind === "append" && each.return !== undefined);
+  const append = history.find((item) => item.kind === "append" && item.return !== undefined);
   return rewritten(history, append?.key, (items) => items.filter((item) => item !== append?.value));
 }
 
 function reorderedAppend(history: readonly Operation[]): readonly Operation[] {
-  const first = history.find((each) => each.kind === "append" && each.return !== undefined);
-  const later = (each: Operation): boolean =>
-    each.kind === "append" && each.key === first?.key && each.call > ended(first);
-  const second = history.find((each) => later(each) && each.return !== undefined);
+  const first = history.find((item) => item.kind === "append" && item.return !== undefined);
+  const later = (item: Operation): boolean =>
+    item.kind === "append" && item.key === first?.key && item.call > ended(first);
+  const second = history.find((item) => later(item) && item.return !== undefined);
   const swap = new Map([
     [first?.value, second?.value],
     [second?.value, first?.value],
@@ -102,7 +102,7 @@ function reorderedAppend(history: readonly Operation[]): readonly Operation[] {
 }
 
 function duplicatedAppend(history: readonly Operation[]): readonly Operation[] {
-  const read = history.findLast((each) => each.kind === "read" && each.key === "l1" && each.return !== undefined);
+  const read = history.findLast((item) => item.kind === "read" && item.key === "l1" && item.return !== undefined);
   if (read === undefined) throw new Error("l1 was never read");
   const [first = "", ...rest] = (read.result ?? "").split(",");
   return changed(history, read, { result: [first, ...rest, first].join(",") });
@@ -113,14 +113,14 @@ function rewritten(
   key: string | undefined,
   rewrite: (items: readonly string[]) => readonly string[],
 ): readonly Operation[] {
-  return history.map((each) => {
-    if (each.kind !== "read" || each.key !== key || each.result === undefined) return each;
-    return { ...each, result: rewrite(each.result.split(",")).join(",") };
+  return history.map((item) => {
+    if (item.kind !== "read" || item.key !== key || item.result === undefined) return item;
+    return { ...item, result: rewrite(item.result.split(",")).join(",") };
   });
 }
 
 function changed(history: readonly Operation[], one: Operation, to: Partial<Operation>): readonly Operation[] {
-  return history.map((each) => (each === one ? { ...each, ...to } : each));
+  return history.map((item) => (item === one ? { ...item, ...to } : item));
 }
 
 function ended(operation: Operation): number {

@@ -1,4 +1,4 @@
-import { endOf, type Operation, quoted, tell } from "./operation.ts";
+import { formatOperation, getEndTime, type Operation, quoted } from "./operation.ts";
 
 /**
  * Checks a register with distinct written values. Returns a description of the violation, or undefined if the history
@@ -10,21 +10,21 @@ import { endOf, type Operation, quoted, tell } from "./operation.ts";
  * all others in the cycle and also precede one of them. So it is enough to search for such pairs (Gibbons and Korach,
  * 1997).
  */
-export function registerFault(operations: readonly Operation[]): string | undefined {
+export function checkRegister(operations: readonly Operation[]): string | undefined {
   const groups = new Map<string, Group>([["", { value: "", write: undefined, members: [] }]]);
   for (const write of operations.filter(({ kind }) => kind === "write")) {
     groups.set(write.value, { value: write.value, write, members: [write] });
   }
   for (const read of operations.filter(({ kind }) => kind === "read")) {
     const group = groups.get(read.result ?? "");
-    if (group === undefined) return `a read returned a value that was never written: ${tell(read)}`;
-    if (group.write !== undefined && endOf(read) < group.write.call) {
-      return `a read returned a value before it was written: ${tell(read)}, but ${tell(group.write)}`;
+    if (group === undefined) return `a read returned a value that was never written: ${formatOperation(read)}`;
+    if (group.write !== undefined && getEndTime(read) < group.write.call) {
+      return `a read returned a value before it was written: ${formatOperation(read)}, but ${formatOperation(group.write)}`;
     }
     group.members.push(read);
   }
-  const zones = [...groups.values()].filter(hasEffect).map(zoneOf);
-  const pair = conflict(zones);
+  const zones = [...groups.values()].filter(hasEffect).map(toZone);
+  const pair = findConflict(zones);
   return pair && explain(pair[0], pair[1]);
 }
 
@@ -52,25 +52,25 @@ function hasEffect(group: Group): boolean {
   return group.write === undefined || group.write.return !== undefined || group.members.length > 1;
 }
 
-function zoneOf({ value, write, members }: Group): Zone {
+function toZone({ value, write, members }: Group): Zone {
   let ending: Operation | undefined;
   let beginning: Operation | undefined;
   for (const member of members) {
-    if (ending === undefined || endOf(member) < endOf(ending)) ending = member;
+    if (ending === undefined || getEndTime(member) < getEndTime(ending)) ending = member;
     if (beginning === undefined || member.call > beginning.call) beginning = member;
   }
   // The initial value precedes every operation.
-  const firstEnd = write === undefined || ending === undefined ? Number.NEGATIVE_INFINITY : endOf(ending);
+  const firstEnd = write === undefined || ending === undefined ? Number.NEGATIVE_INFINITY : getEndTime(ending);
   return { value, firstEnd, lastBegin: beginning?.call ?? Number.NEGATIVE_INFINITY, ending, beginning };
 }
 
-function conflict(zones: readonly Zone[]): readonly [Zone, Zone] | undefined {
+function findConflict(zones: readonly Zone[]): readonly [Zone, Zone] | undefined {
   const long = zones.filter(isLong).sort((left, right) => left.firstEnd - right.firstEnd);
   for (const [at, zone] of long.entries()) {
     const before = long[at - 1];
     if (before !== undefined && zone.firstEnd < before.lastBegin) return [before, zone];
   }
-  for (const zone of zones.filter((each) => !isLong(each))) {
+  for (const zone of zones.filter((item) => !isLong(item))) {
     // Long zones do not overlap, so only the last long zone that starts before this zone can contain it.
     const around = lastStartingBefore(long, zone.lastBegin);
     if (around !== undefined && zone.firstEnd < around.lastBegin) return [around, zone];
@@ -98,9 +98,9 @@ function explain(left: Zone, right: Zone): string {
 }
 
 function precedes(earlier: Zone, later: Zone): string {
-  const after = later.beginning === undefined ? "" : tell(later.beginning);
+  const after = later.beginning === undefined ? "" : formatOperation(later.beginning);
   if (earlier.firstEnd === Number.NEGATIVE_INFINITY)
     return `${quoted("")} is the initial value, so it comes before (${after})`;
-  const before = earlier.ending === undefined ? "" : tell(earlier.ending);
+  const before = earlier.ending === undefined ? "" : formatOperation(earlier.ending);
   return `${quoted(earlier.value)} comes before ${quoted(later.value)}, because (${before}) finished before (${after}) started`;
 }

@@ -1,4 +1,4 @@
-import { endOf, type Operation } from "./operation.ts";
+import { getEndTime, type Operation } from "./operation.ts";
 
 export type SearchResult = "linearizable" | "violation" | "undecided";
 
@@ -12,16 +12,16 @@ export type SearchResult = "linearizable" | "violation" | "undecided";
  * cost, so the search stops after `maxStates` configurations.
  */
 export function searchOrder(operations: readonly Operation[], options: { readonly maxStates: number }): SearchResult {
-  const relevant = operations.filter((each) => each.kind !== "read" || each.return !== undefined);
+  const relevant = operations.filter((item) => item.kind !== "read" || item.return !== undefined);
   const open = new Set<number>();
   let configurations: readonly Configuration[] = [{ state: "", done: [] }];
   let budget = options.maxStates;
-  for (const { at, begins } of eventsOf(relevant)) {
+  for (const { at, begins } of listEvents(relevant)) {
     if (begins) {
       open.add(at);
       continue;
     }
-    const reached = completing(at, { operations: relevant, open, configurations, budget });
+    const reached = completeOperation(at, { operations: relevant, open, configurations, budget });
     if (reached === undefined) return "undecided";
     if (reached.length === 0) return "violation";
     budget -= reached.length;
@@ -37,7 +37,7 @@ interface Configuration {
   readonly done: readonly number[];
 }
 
-interface Turn {
+interface SearchContext {
   readonly operations: readonly Operation[];
   readonly open: ReadonlySet<number>;
   readonly configurations: readonly Configuration[];
@@ -48,25 +48,25 @@ interface Turn {
  * Returns all configurations in which the finishing operation has taken effect, with that operation removed from
  * `done`. Returns undefined if the budget is exhausted.
  */
-function completing(ending: number, turn: Turn): readonly Configuration[] | undefined {
+function completeOperation(ending: number, context: SearchContext): readonly Configuration[] | undefined {
   const results = new Map<string, Configuration>();
   const seen = new Set<string>();
-  const waiting = [...turn.configurations];
+  const waiting = [...context.configurations];
   for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
     if (next.done.includes(ending)) {
       const without = { state: next.state, done: next.done.filter((at) => at !== ending) };
-      results.set(nameOf(without), without);
+      results.set(toKey(without), without);
       continue;
     }
-    for (const at of turn.open) {
-      const operation = turn.operations[at];
+    for (const at of context.open) {
+      const operation = context.operations[at];
       if (operation === undefined || next.done.includes(at)) continue;
       const state = stateAfter(next.state, operation);
       if (state === undefined) continue;
       const reached = { state, done: [...next.done, at].sort((left, right) => left - right) };
-      const name = nameOf(reached);
+      const name = toKey(reached);
       if (seen.has(name)) continue;
-      if (seen.size >= turn.budget) return undefined;
+      if (seen.size >= context.budget) return undefined;
       seen.add(name);
       waiting.push(reached);
     }
@@ -86,7 +86,7 @@ function stateAfter(state: string, operation: Operation): string | undefined {
   }
 }
 
-function nameOf({ state, done }: Configuration): string {
+function toKey({ state, done }: Configuration): string {
   return `${done.join(" ")}|${state}`;
 }
 
@@ -97,10 +97,10 @@ interface Event {
 }
 
 /** At equal times, calls sort before returns, because neither operation precedes the other. */
-function eventsOf(operations: readonly Operation[]): readonly Event[] {
-  const begins = operations.map((each, at): Event => ({ time: each.call, at, begins: true }));
+function listEvents(operations: readonly Operation[]): readonly Event[] {
+  const begins = operations.map((item, at): Event => ({ time: item.call, at, begins: true }));
   const ends = operations
-    .map((each, at): Event => ({ time: endOf(each), at, begins: false }))
+    .map((item, at): Event => ({ time: getEndTime(item), at, begins: false }))
     .filter(({ time }) => Number.isFinite(time));
   return [...begins, ...ends].sort(
     (left, right) => left.time - right.time || Number(right.begins) - Number(left.begins) || left.at - right.at,

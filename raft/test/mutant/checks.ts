@@ -1,14 +1,14 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { etcdScenarios } from "../scenario/etcd-scenarios.ts";
-import { playScenario } from "../scenario/play.ts";
+import { runScenario } from "../scenario/play.ts";
 import { simulate } from "../sim/simulation.ts";
 import { diskChecks } from "./disk-checks.ts";
 
 /** Where a check failed, and the first line of its message. */
 export interface Finding {
-  readonly where: string;
-  readonly words: string;
+  readonly location: string;
+  readonly message: string;
 }
 
 export type CheckName = "simulation" | "scenario" | "disk";
@@ -21,26 +21,26 @@ export interface Limits {
 export const checks: Record<CheckName, (limits: Limits) => Promise<Finding | undefined>> = {
   simulation: async ({ seeds }) => {
     for (let seed = 1; seed <= seeds; seed += 1) {
-      const words = await failureOf(() => simulate(seed));
-      if (words !== undefined) return { where: `seed ${seed}`, words };
+      const message = await captureFailure(() => simulate(seed));
+      if (message !== undefined) return { location: `seed ${seed}`, message };
     }
     return undefined;
   },
   scenario: async () => {
     for (const file of scenarioFiles()) {
-      const { differences, error } = playScenario(readFileSync(file, "utf8"));
+      const { differences, error } = runScenario(readFileSync(file, "utf8"));
       const [first] = differences;
       const name = file.replace(/^.*\//, "");
       if (first !== undefined)
-        return { where: `${name}:${first.line}`, words: differenceOf(first.expected, first.actual) };
-      if (error !== undefined) return { where: name, words: error };
+        return { location: `${name}:${first.line}`, message: describeDifference(first.expected, first.actual) };
+      if (error !== undefined) return { location: name, message: error };
     }
     return undefined;
   },
   disk: async () => {
-    for (const [where, check] of Object.entries(diskChecks)) {
-      const words = await failureOf(check);
-      if (words !== undefined) return { where, words };
+    for (const [location, check] of Object.entries(diskChecks)) {
+      const message = await captureFailure(check);
+      if (message !== undefined) return { location, message };
     }
     return undefined;
   },
@@ -48,19 +48,19 @@ export const checks: Record<CheckName, (limits: Limits) => Promise<Finding | und
 
 /** Returns this package's scenario files, followed by etcd's if they are available. */
 function scenarioFiles(): readonly string[] {
-  const folders = [
+  const directories = [
     join(import.meta.dirname, "../../scenario"),
     ...(etcdScenarios === undefined ? [] : [etcdScenarios]),
   ];
-  return folders.flatMap((folder) =>
-    readdirSync(folder)
+  return directories.flatMap((directory) =>
+    readdirSync(directory)
       .filter((name) => name.endsWith(".txt"))
       .sort()
-      .map((name) => join(folder, name)),
+      .map((name) => join(directory, name)),
   );
 }
 
-async function failureOf(run: () => unknown): Promise<string | undefined> {
+async function captureFailure(run: () => unknown): Promise<string | undefined> {
   try {
     await run();
     return undefined;
@@ -71,7 +71,7 @@ async function failureOf(run: () => unknown): Promise<string | undefined> {
 }
 
 /** Describes the first line that differs from the expected output. */
-function differenceOf(expected: readonly string[], actual: readonly string[]): string {
+function describeDifference(expected: readonly string[], actual: readonly string[]): string {
   const longer = actual.length > expected.length ? actual : expected;
   const at = longer.findIndex((_, position) => actual[position] !== expected[position]);
   return `prints "${(actual[at] ?? "nothing more").trim()}", not "${(expected[at] ?? "nothing more").trim()}"`;

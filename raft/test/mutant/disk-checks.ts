@@ -4,25 +4,25 @@ import { DiskLog } from "../../io/disk-log.ts";
 import { DamagedError } from "../../io/errors.ts";
 import { KeyRing } from "../../io/keys.ts";
 import type { Save } from "../../io/log-writer.ts";
-import type { Replayed } from "../../io/replay.ts";
+import type { ReplayedLog } from "../../io/replay.ts";
 import { Random } from "../random.ts";
 import { MemoryFiles } from "./memory-files.ts";
 
 /** Checks the guarantees of the disk log against an in-memory file system. Each check throws on a violation. */
 export const diskChecks: Record<string, () => Promise<void>> = {
-  "saves are durable": savedIsSaved,
-  "a torn write is truncated": tornEnd,
-  "corruption is rejected": damageRefused,
+  "saves are durable": checkDurability,
+  "a torn write is truncated": checkTornWrite,
+  "corruption is rejected": checkCorruption,
 };
 
-interface Opened {
+interface OpenedLog {
   readonly log: DiskLog;
-  readonly recovered: Replayed;
+  readonly recovered: ReplayedLog;
 }
 
 const directory = "/log";
 
-function open(files: MemoryFiles): Promise<Opened> {
+function open(files: MemoryFiles): Promise<OpenedLog> {
   return DiskLog.open({
     directory,
     files,
@@ -41,10 +41,10 @@ function open(files: MemoryFiles): Promise<Opened> {
 /**
  * Saves entries with random shutdowns and power failures, and checks that each restart finds exactly the saved data.
  */
-async function savedIsSaved(): Promise<void> {
+async function checkDurability(): Promise<void> {
   for (let seed = 1; seed <= 20; seed += 1) {
     const random = new Random(seed);
-    const expected = new Expected();
+    const expected = new ExpectedLog();
     let files = new MemoryFiles();
     let { log, recovered } = await open(files);
     for (let restart = 1; restart <= 6; restart += 1) {
@@ -64,7 +64,7 @@ async function savedIsSaved(): Promise<void> {
 }
 
 /** A model of the saved data, which the log must return after a restart. */
-class Expected {
+class ExpectedLog {
   hard: HardState = { term: 0, vote: 0, commit: 0 };
   entries: readonly Entry[] = [];
   mark: { readonly index: number; readonly term: number } | undefined;
@@ -89,7 +89,7 @@ class Expected {
     return { hard: undefined, mark: undefined, entries, mustSync: true };
   }
 
-  compare({ hard, mark, entries }: Replayed): void {
+  compare({ hard, mark, entries }: ReplayedLog): void {
     assert(same(hard, this.hard), `hard state is ${JSON.stringify(hard)}, expected ${JSON.stringify(this.hard)}`);
     // Compaction may remove the marker along with earlier entries, because the snapshot records its own index.
     assert(
@@ -97,9 +97,12 @@ class Expected {
       `snapshot marker is ${mark?.index}, expected ${this.mark?.index}`,
     );
     const first = entries[0]?.index ?? Number.POSITIVE_INFINITY;
-    const found = entries.map(placeOf).join();
+    const found = entries.map(formatPosition).join();
     const kept = this.entries.filter(({ index }) => index >= first);
-    assert(found === kept.map(placeOf).join(), `entries are ${found}, expected ${kept.map(placeOf).join()}`);
+    assert(
+      found === kept.map(formatPosition).join(),
+      `entries are ${found}, expected ${kept.map(formatPosition).join()}`,
+    );
     // Entries that the snapshot covers may have been removed with their segment.
     const missing = this.entries.find(({ index }) => index > (this.mark?.index ?? 0) && index < first);
     assert(missing === undefined, `entry ${missing?.index} is missing`);
@@ -107,15 +110,15 @@ class Expected {
 }
 
 /** Checks that after any torn final write, a restart recovers a prefix of that write and the log stays writable. */
-async function tornEnd(): Promise<void> {
+async function checkTornWrite(): Promise<void> {
   const files = new MemoryFiles();
   const { log } = await open(files);
-  for (let index = 1; index <= 3; index += 1) await append(log, saveOf(index, index));
+  for (let index = 1; index <= 3; index += 1) await append(log, createSave(index, index));
   const path = await newest(files);
-  const from = endOf(files.bytesOf(path));
-  await append(log, saveOf(4, 6));
+  const from = findWrittenEnd(files.bytesOf(path));
+  await append(log, createSave(4, 6));
   const bytes = files.bytesOf(path);
-  const to = endOf(bytes);
+  const to = findWrittenEnd(bytes);
   for (let at = from; at <= to; at += 11) {
     const short = Buffer.concat([bytes.subarray(0, at), Buffer.alloc(bytes.length - at)]);
     // Later sectors of a write may have reached the disk before earlier ones.
@@ -123,18 +126,21 @@ async function tornEnd(): Promise<void> {
     for (const torn of [short, holed]) {
       const copy = files.copy();
       copy.put(path, torn);
-      await goesOn(copy);
+      await checkStillWritable(copy);
     }
   }
   await log.close();
 }
 
-async function goesOn(files: MemoryFiles): Promise<void> {
+async function checkStillWritable(files: MemoryFiles): Promise<void> {
   const { log, recovered } = await open(files);
   const count = recovered.entries.length;
   const follow = recovered.entries.every(({ index, term }, at) => index === at + 1 && term === 1);
-  assert(follow && count >= 3 && count <= 6, `a torn write left entries ${recovered.entries.map(placeOf).join()}`);
-  await append(log, saveOf(count + 1, count + 1));
+  assert(
+    follow && count >= 3 && count <= 6,
+    `a torn write left entries ${recovered.entries.map(formatPosition).join()}`,
+  );
+  await append(log, createSave(count + 1, count + 1));
   await log.close();
   const again = await open(files);
   await again.log.close();
@@ -142,10 +148,10 @@ async function goesOn(files: MemoryFiles): Promise<void> {
 }
 
 /** Checks that corruption of durable data is rejected and never mistaken for a torn write. */
-async function damageRefused(): Promise<void> {
+async function checkCorruption(): Promise<void> {
   const files = new MemoryFiles();
   const { log } = await open(files);
-  for (let index = 1; index <= 80; index += 1) await append(log, saveOf(index, index));
+  for (let index = 1; index <= 80; index += 1) await append(log, createSave(index, index));
   const paths = await segmentsIn(files);
   for (const [path, offset] of [
     [paths.at(0), 300],
@@ -167,7 +173,7 @@ function append(log: DiskLog, save: Save): Promise<void> {
   return new Promise((done) => log.append({ ...save, done }));
 }
 
-function saveOf(first: number, last: number): Save {
+function createSave(first: number, last: number): Save {
   const entries = Array.from({ length: last - first + 1 }, (_, at) => entry(first + at, 1, 100));
   return { hard: undefined, mark: undefined, entries, mustSync: true };
 }
@@ -176,7 +182,7 @@ function entry(index: number, term: number, size: number): Entry {
   return { kind: "normal", index, term, data: new Uint8Array(size).fill(1 + (index % 251)) };
 }
 
-function placeOf({ index, term }: Entry): string {
+function formatPosition({ index, term }: Entry): string {
   return `${index}@${term}`;
 }
 
@@ -185,7 +191,7 @@ function same(left: unknown, right: unknown): boolean {
 }
 
 /** Returns the end offset of the written data in a preallocated file. */
-function endOf(bytes: Buffer): number {
+function findWrittenEnd(bytes: Buffer): number {
   return bytes.findLastIndex((byte) => byte !== 0) + 1;
 }
 

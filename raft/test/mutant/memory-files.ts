@@ -35,27 +35,27 @@ export class MemoryFiles implements FileLayer {
   }
 
   bytesOf(path: string): Buffer {
-    return this.#at(path).bytes;
+    return this.#getByPath(path).bytes;
   }
 
   /** Durably overwrites a file, bypassing the file API. */
   put(path: string, bytes: Buffer): void {
-    Object.assign(this.#at(path), { bytes, synced: bytes });
+    Object.assign(this.#getByPath(path), { bytes, synced: bytes });
   }
 
   async open(path: string, flags: "r" | "r+" | "w"): Promise<number> {
     if (flags === "w") this.#names.set(path, { bytes: Buffer.alloc(0), synced: Buffer.alloc(0) });
     this.#lastFile += 1;
-    this.#open.set(this.#lastFile, this.#at(path));
+    this.#open.set(this.#lastFile, this.#getByPath(path));
     return this.#lastFile;
   }
 
   async read(file: number, into: Uint8Array, position: number): Promise<number> {
-    return this.#of(file).bytes.copy(into, 0, position);
+    return this.#getByDescriptor(file).bytes.copy(into, 0, position);
   }
 
   async write(file: number, bytes: Uint8Array, position: number): Promise<number> {
-    const content = this.#of(file);
+    const content = this.#getByDescriptor(file);
     const size = Math.max(content.bytes.length, position + bytes.length);
     // Copy on write, so that an in-progress sync stores the content from when it started.
     content.bytes = Buffer.concat([content.bytes, Buffer.alloc(size - content.bytes.length)]);
@@ -64,16 +64,16 @@ export class MemoryFiles implements FileLayer {
   }
 
   async size(file: number): Promise<number> {
-    return this.#of(file).bytes.length;
+    return this.#getByDescriptor(file).bytes.length;
   }
 
   async truncate(file: number, bytes: number): Promise<void> {
-    const content = this.#of(file);
+    const content = this.#getByDescriptor(file);
     content.bytes = Buffer.from(content.bytes.subarray(0, bytes));
   }
 
   async fdatasync(file: number): Promise<void> {
-    const content = this.#of(file);
+    const content = this.#getByDescriptor(file);
     const { bytes } = content;
     // Yield like a real disk, so that the checks catch code that does not await the sync.
     await new Promise(setImmediate);
@@ -89,7 +89,7 @@ export class MemoryFiles implements FileLayer {
   }
 
   async rename(from: string, to: string): Promise<void> {
-    this.#names.set(to, this.#at(from));
+    this.#names.set(to, this.#getByPath(from));
     this.#names.delete(from);
   }
 
@@ -110,13 +110,13 @@ export class MemoryFiles implements FileLayer {
     this.#durableNames = new Map([...elsewhere, ...[...this.#names].filter(([path]) => dirname(path) === directory)]);
   }
 
-  #at(path: string): Content {
+  #getByPath(path: string): Content {
     const content = this.#names.get(path);
     assert(content !== undefined, `${path} must exist`);
     return content;
   }
 
-  #of(file: number): Content {
+  #getByDescriptor(file: number): Content {
     const content = this.#open.get(file);
     assert(content !== undefined, "the file must be open");
     return content;

@@ -2,8 +2,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { soakSize } from "../soak.ts";
-import { checksFor, examineAll, type Order } from "./examine.ts";
-import { planted } from "./mutant.ts";
+import { type MutantJob, runJobs, selectChecks } from "./examine.ts";
+import { applyMutant } from "./mutant.ts";
 import { mutants } from "./mutants.ts";
 
 /** The scenarios, disk checks and this many seeds detect every mutant. `npm run raft:mutants` tries more seeds. */
@@ -25,21 +25,21 @@ test("gives every mutant a unique name", () => {
 
 test.each(byName)("still applies to the source: %s", (_name, mutant) => {
   const source = sourceOf(mutant.file);
-  expect(planted(mutant, source)).not.toBe(source);
+  expect(applyMutant(mutant, source)).not.toBe(source);
 });
 
 test("throws when the text to replace is missing or ambiguous", () => {
   const mutant = { name: "m", story: "", file: "core/log.ts", find: "no such text", replace: "" };
-  expect(() => planted(mutant, sourceOf(mutant.file))).toThrow("occurs 0 times in core/log.ts");
-  expect(() => planted({ ...mutant, find: "this" }, sourceOf(mutant.file))).toThrow(/occurs \d+ times/);
+  expect(() => applyMutant(mutant, sourceOf(mutant.file))).toThrow("occurs 0 times in core/log.ts");
+  expect(() => applyMutant({ ...mutant, find: "this" }, sourceOf(mutant.file))).toThrow(/occurs \d+ times/);
 });
 
 test("detects every mutant and passes the unmodified sources", { timeout: 600_000 }, async () => {
-  const orders = [undefined, ...examined].map((mutant): Order => {
+  const jobs = [undefined, ...examined].map((mutant): MutantJob => {
     const limits = { seeds: mutant === undefined ? seedsWithoutBug : seedsMax };
-    return { mutant: mutant?.name, checks: checksFor(mutant), limits, untilFound: true };
+    return { mutant: mutant?.name, checks: selectChecks(mutant), limits, untilFound: true };
   });
-  const examinations = await examineAll(orders, { atOnce: 2, onExamined: () => undefined });
-  const survivors = examinations.filter(({ findings }) => findings.size === 0).map(({ mutant }) => mutant);
+  const results = await runJobs(jobs, { atOnce: 2, onExamined: () => undefined });
+  const survivors = results.filter(({ findings }) => findings.size === 0).map(({ mutant }) => mutant);
   expect(survivors).toEqual([undefined]);
 });

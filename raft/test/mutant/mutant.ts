@@ -13,7 +13,7 @@ export interface Mutant {
 }
 
 /** Returns the source with the mutant applied. */
-export function planted(mutant: Mutant, source: string): string {
+export function applyMutant(mutant: Mutant, source: string): string {
   const parts = source.split(mutant.find);
   assert(
     parts.length === 2,

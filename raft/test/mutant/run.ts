@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { checksFor, type Examination, examineAll, type Order } from "./examine.ts";
+import { type MutantJob, type MutantResult, runJobs, selectChecks } from "./examine.ts";
 import { mutants } from "./mutants.ts";
 
 /**
@@ -9,26 +9,26 @@ import { mutants } from "./mutants.ts";
 const { values } = parseArgs({ options: { seeds: { type: "string" }, only: { type: "string" } } });
 const seeds = Number(values.seeds ?? 1_000);
 const chosen = mutants.filter(({ name }) => name.includes(values.only ?? ""));
-const orders = [undefined, ...chosen].map(
-  (mutant): Order => ({
+const jobs = [undefined, ...chosen].map(
+  (mutant): MutantJob => ({
     mutant: mutant?.name,
-    checks: checksFor(mutant),
+    checks: selectChecks(mutant),
     limits: { seeds: mutant === undefined ? Math.min(seeds, 100) : seeds },
     untilFound: false,
   }),
 );
 
 print(`${"mutant".padEnd(54)} detected by\n`);
-const examinations = await examineAll(orders, { atOnce: 2, onExamined: report });
-const survivors = examinations.filter(({ mutant, findings }) => mutant !== undefined && findings.size === 0);
-const sound = examinations.every(({ mutant, findings }) => mutant !== undefined || findings.size === 0);
+const results = await runJobs(jobs, { atOnce: 2, onExamined: report });
+const survivors = results.filter(({ mutant, findings }) => mutant !== undefined && findings.size === 0);
+const isBaselineClean = results.every(({ mutant, findings }) => mutant !== undefined || findings.size === 0);
 print(`${chosen.length - survivors.length} of ${chosen.length} mutants detected, up to ${seeds} seeds\n`);
-if (!sound) print("the unmodified sources also fail, so the results above are meaningless\n");
-process.exitCode = sound && survivors.length === 0 ? 0 : 1;
+if (!isBaselineClean) print("the unmodified sources also fail, so the results above are meaningless\n");
+process.exitCode = isBaselineClean && survivors.length === 0 ? 0 : 1;
 
-function report({ mutant, findings }: Examination): void {
+function report({ mutant, findings }: MutantResult): void {
   const name = (mutant ?? "(none)").padEnd(54);
-  const lines = [...findings].map(([check, { where, words }]) => `${check}, ${where}: ${words}`);
+  const lines = [...findings].map(([check, { location: where, message: words }]) => `${check}, ${where}: ${words}`);
   const nothing = mutant === undefined ? "nothing, as expected" : "NOTHING";
   for (const [at, line] of (lines.length > 0 ? lines : [nothing]).entries()) {
     print(`${at === 0 ? name : " ".repeat(54)} ${line.slice(0, 130)}\n`);

@@ -1,6 +1,6 @@
 import type { RaftCore } from "../../core/raft-core.ts";
 import type { Entry, HardState, Ready, SnapshotMark } from "../../core/types.ts";
-import { appendThread, name, type Picture, pictureOf } from "./describe.ts";
+import { appendThread, formatMemberId, type MessageView, toView } from "./describe.ts";
 import type { Envelope, SavedEnvelope } from "./envelope.ts";
 
 export interface AppendWork {
@@ -48,13 +48,13 @@ export class AppendThread {
     if (hard === undefined && entries.length + promises.length === 0 && snapshot === undefined) return undefined;
     const { lastIndex } = this.#core;
     const unsaved = lastIndex >= this.#unsavedFrom;
-    const answers = unsaved || snapshot !== undefined;
-    const lastPromise = promises.findLast(({ to }) => to === self);
+    const needsResponse = unsaved || snapshot !== undefined;
+    const lastSelfMessage = promises.findLast(({ to }) => to === self);
     const responses = promises.map((message): Envelope => {
-      const ends = !answers && message === lastPromise;
+      const ends = !needsResponse && message === lastSelfMessage;
       return ends ? { kind: "message", message, saves: sequence } : { kind: "message", message };
     });
-    if (answers) {
+    if (needsResponse) {
       const { term } = this.#core.hard;
       const last = unsaved ? { index: lastIndex, term: this.#core.termAt(lastIndex) ?? 0 } : undefined;
       responses.push({ kind: "saved", to: self, term, last, snapshot, sequence });
@@ -65,7 +65,7 @@ export class AppendThread {
   }
 
   /** Handles a save response. */
-  answered({ term, last, snapshot, sequence }: SavedEnvelope): void {
+  handleResponse({ term, last, snapshot, sequence }: SavedEnvelope): void {
     const current = term === this.#core.hard.term;
     const same = last !== undefined && last.index >= this.#unsavedFrom && this.#core.termAt(last.index) === last.term;
     if (current && same) this.#unsavedFrom = last.index + 1;
@@ -73,10 +73,20 @@ export class AppendThread {
     if ((current && same) || snapshot !== undefined) this.#core.saved(sequence);
   }
 
-  picture(self: number, { hard, entries, snapshot, responses }: AppendWork): Picture {
+  view(self: number, { hard, entries, snapshot, responses }: AppendWork): MessageView {
     const type = "MsgStorageAppend";
     const { term = 0, vote = 0, commit = 0 } = hard ?? {};
-    const answers = responses.map(pictureOf);
-    return { from: name(self), to: appendThread, type, term, vote, commit, entries, snapshot, responses: answers };
+    const needsResponse = responses.map(toView);
+    return {
+      from: formatMemberId(self),
+      to: appendThread,
+      type,
+      term,
+      vote,
+      commit,
+      entries,
+      snapshot,
+      responses: needsResponse,
+    };
   }
 }

@@ -1,4 +1,4 @@
-import { entriesBytes } from "../../core/entry.ts";
+import { totalEntryBytes } from "../../core/entry.ts";
 import type { ConfigChange, Entry, Ready } from "../../core/types.ts";
 
 /**
@@ -7,29 +7,29 @@ import type { ConfigChange, Entry, Ready } from "../../core/types.ts";
  */
 export class ApplyLimit {
   readonly #bytesMax: number;
-  #handedOutTo: number;
+  #applyingTo: number;
   #unapplied: readonly Entry[] = [];
 
   constructor(bytesMax: number, applied: number) {
     this.#bytesMax = bytesMax;
-    this.#handedOutTo = applied;
+    this.#applyingTo = applied;
   }
 
   /** Returns the limit for a core that can apply entries up to `to`. */
   forCore(entriesFrom: (index: number) => readonly Entry[], to: number): number {
-    if (this.#bytesMax === Number.POSITIVE_INFINITY || to <= this.#handedOutTo) return this.#bytesMax;
-    const waiting = entriesFrom(this.#handedOutTo + 1).filter(({ index }) => index <= to);
+    if (this.#bytesMax === Number.POSITIVE_INFINITY || to <= this.#applyingTo) return this.#bytesMax;
+    const waiting = entriesFrom(this.#applyingTo + 1).filter(({ index }) => index <= to);
     const before = wireBytes(this.#unapplied);
     const fits = waiting.findLastIndex((_, at) => before + wireBytes(waiting.slice(0, at + 1)) <= this.#bytesMax) + 1;
     const taken = waiting.slice(0, Math.max(fits, 1));
-    const bytes = entriesBytes([...this.#unapplied, ...taken]);
+    const bytes = totalEntryBytes([...this.#unapplied, ...taken]);
     // The core pauses at its limit until entries are applied, so it must reach the limit only when etcd would.
     return before + wireBytes(taken) >= this.#bytesMax ? bytes : bytes + 1;
   }
 
-  handedOut({ committed, snapshot }: Ready): void {
+  recordReady({ committed, snapshot }: Ready): void {
     this.#unapplied = [...this.#unapplied, ...committed];
-    this.#handedOutTo = committed.at(-1)?.index ?? snapshot?.index ?? this.#handedOutTo;
+    this.#applyingTo = committed.at(-1)?.index ?? snapshot?.index ?? this.#applyingTo;
   }
 
   applied(entries: readonly Entry[]): void {

@@ -12,23 +12,23 @@ export class Arguments {
   }
 
   /** The positional arguments, in order. */
-  get words(): readonly string[] {
+  get positionals(): readonly string[] {
     return this.all.filter(({ values }) => values === undefined).map(({ key }) => key);
   }
 
-  word(at: number): string {
-    const word = this.words[at];
-    if (word === undefined) throw new ScenarioError(`"${this.#text}" is missing argument ${at + 1}`);
-    return word;
+  positional(at: number): string {
+    const positional = this.positionals[at];
+    if (positional === undefined) throw new ScenarioError(`"${this.#text}" is missing argument ${at + 1}`);
+    return positional;
   }
 
   number(at: number): number {
-    return asNumber(this.word(at));
+    return asNumber(this.positional(at));
   }
 
   /** The positional arguments, parsed as member IDs. */
   get ids(): readonly number[] {
-    return this.words.map(asNumber);
+    return this.positionals.map(asNumber);
   }
 
   values(key: string): readonly string[] {
@@ -59,19 +59,20 @@ export class Arguments {
   }
 
   /** Rejects unknown options, because a typo would silently change what the scenario tests. */
-  onlyOptions(...known: readonly string[]): void {
-    const stranger = this.all.find(({ key, values }) => values !== undefined && !known.includes(key));
-    if (stranger !== undefined) throw new ScenarioError(`"${this.#text}" has the unknown option ${stranger.key}=`);
+  allowOptions(...known: readonly string[]): void {
+    const unknownOption = this.all.find(({ key, values }) => values !== undefined && !known.includes(key));
+    if (unknownOption !== undefined)
+      throw new ScenarioError(`"${this.#text}" has the unknown option ${unknownOption.key}=`);
   }
 }
 
-function asNumber(word: string): number {
-  if (!/^\d+$/.test(word)) throw new ScenarioError(`"${word}" is not a number`);
-  return Number(word);
+function asNumber(positional: string): number {
+  if (!/^\d+$/.test(positional)) throw new ScenarioError(`"${positional}" is not a number`);
+  return Number(positional);
 }
 
-export function asBoolean(word: string): boolean {
-  if (/^(1|t|T|true|TRUE|True)$/.test(word)) return true;
-  if (/^(0|f|F|false|FALSE|False)$/.test(word)) return false;
-  throw new ScenarioError(`"${word}" is neither true nor false`);
+export function asBoolean(positional: string): boolean {
+  if (/^(1|t|T|true|TRUE|True)$/.test(positional)) return true;
+  if (/^(0|f|F|false|FALSE|False)$/.test(positional)) return false;
+  throw new ScenarioError(`"${positional}" is neither true nor false`);
 }

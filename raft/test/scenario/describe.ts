@@ -12,7 +12,7 @@ import type {
 import { type Envelope, typeOf } from "./envelope.ts";
 
 /** The printable form of a message. Fields that do not apply are omitted. */
-export interface Picture {
+export interface MessageView {
   readonly from: string;
   readonly to: string;
   readonly type: string;
@@ -23,7 +23,7 @@ export interface Picture {
   readonly vote?: number;
   readonly entries?: readonly Entry[];
   readonly snapshot?: SnapshotMark | undefined;
-  readonly responses?: readonly Picture[];
+  readonly responses?: readonly MessageView[];
 }
 
 /** A change in etcd's v1 format, which is printed with a different entry type. */
@@ -39,7 +39,7 @@ export const roleNames: Readonly<Record<Role, string>> = {
 };
 
 /** Formats a Ready as the scenario files do, with the messages that it caused. */
-export function describeReady(ready: Ready, messages: readonly Picture[]): readonly string[] {
+export function describeReady(ready: Ready, messages: readonly MessageView[]): readonly string[] {
   const lines: string[] = [];
   if (ready.soft !== undefined) lines.push(`Lead:${ready.soft.leader} State:${roleNames[ready.soft.role]}`);
   if (ready.hard !== undefined) lines.push(`HardState ${describeHard(ready.hard)}`);
@@ -47,20 +47,20 @@ export function describeReady(ready: Ready, messages: readonly Picture[]): reado
   if (ready.entries.length > 0) lines.push("Entries:", ...ready.entries.map(describeEntry));
   if (ready.snapshot !== undefined) lines.push(`Snapshot ${describeSnapshot(ready.snapshot)}`);
   if (ready.committed.length > 0) lines.push("CommittedEntries:", ...ready.committed.map(describeEntry));
-  if (messages.length > 0) lines.push("Messages:", ...messages.flatMap((picture) => describePicture(picture)));
+  if (messages.length > 0) lines.push("Messages:", ...messages.flatMap((view) => describeView(view)));
   return lines.length === 0 ? ["<empty Ready>"] : [`Ready MustSync=${ready.mustSync}:`, ...lines];
 }
 
 export function describeEnvelope(envelope: Envelope): readonly string[] {
-  return describePicture(pictureOf(envelope));
+  return describeView(toView(envelope));
 }
 
-export function describePicture(picture: Picture, indent = ""): readonly string[] {
-  const { from, to, type, term, log = { term: 0, index: 0 }, entries = [], snapshot, responses = [] } = picture;
+export function describeView(view: MessageView, indent = ""): readonly string[] {
+  const { from, to, type, term, log = { term: 0, index: 0 }, entries = [], snapshot, responses = [] } = view;
   let head = `${indent}${from}->${to} ${type} Term:${term} Log:${log.term}/${log.index}`;
-  if (picture.hint !== undefined) head += ` Rejected (Hint: ${picture.hint})`;
-  if (picture.commit !== undefined && picture.commit > 0) head += ` Commit:${picture.commit}`;
-  if (picture.vote !== undefined && picture.vote > 0) head += ` Vote:${picture.vote}`;
+  if (view.hint !== undefined) head += ` Rejected (Hint: ${view.hint})`;
+  if (view.commit !== undefined && view.commit > 0) head += ` Commit:${view.commit}`;
+  if (view.vote !== undefined && view.vote > 0) head += ` Vote:${view.vote}`;
   const lines = [head];
   const [only, ...more] = entries.map(describeEntry);
   if (more.length > 0)
@@ -72,28 +72,35 @@ export function describePicture(picture: Picture, indent = ""): readonly string[
     );
   else if (only !== undefined) appendToLast(lines, ` Entries:[${only}]`);
   if (snapshot !== undefined) lines.push(`${indent}  Snapshot: ${describeSnapshot(snapshot)}`);
-  const answers = responses.flatMap((response) => describePicture(response, `${indent}  `));
-  if (answers.length > 0) appendBlock(lines, "Responses", answers, indent);
+  const responseLines = responses.flatMap((response) => describeView(response, `${indent}  `));
+  if (responseLines.length > 0) appendBlock(lines, "Responses", responseLines, indent);
   return lines;
 }
 
-export function pictureOf(envelope: Envelope): Picture {
+export function toView(envelope: Envelope): MessageView {
   const type = typeOf(envelope);
   switch (envelope.kind) {
     case "message":
-      return pictureOfMessage(envelope.message, type);
+      return toMessageView(envelope.message, type);
     case "proposal": {
       const entries = [{ ...envelope.proposal, index: 0, term: 0 }];
-      return { from: name(envelope.from), to: name(envelope.to), type, term: 0, entries };
+      return { from: formatMemberId(envelope.from), to: formatMemberId(envelope.to), type, term: 0, entries };
     }
     case "transfer":
-      return { from: name(envelope.from), to: name(envelope.to), type, term: envelope.term };
+      return { from: formatMemberId(envelope.from), to: formatMemberId(envelope.to), type, term: envelope.term };
     case "saved": {
       const { to, term, last, snapshot } = envelope;
-      return { from: appendThread, to: name(to), type, term, ...(last === undefined ? {} : { log: last }), snapshot };
+      return {
+        from: appendThread,
+        to: formatMemberId(to),
+        type,
+        term,
+        ...(last === undefined ? {} : { log: last }),
+        snapshot,
+      };
     }
     case "applied":
-      return { from: applyThread, to: name(envelope.to), type, term: 0, entries: envelope.entries };
+      return { from: applyThread, to: formatMemberId(envelope.to), type, term: 0, entries: envelope.entries };
   }
 }
 
@@ -101,7 +108,7 @@ export const appendThread = "AppendThread";
 export const applyThread = "ApplyThread";
 
 /** Formats a member ID for a message, which is the only place where IDs are hexadecimal. */
-export function name(id: number): string {
+export function formatMemberId(id: number): string {
   return id === 0 ? "None" : id.toString(16);
 }
 
@@ -115,8 +122,8 @@ export function describeEntry(entry: Entry): string {
 
 const letters = { "add-voter": "v", "add-learner": "l", remove: "r", update: "u" } as const;
 
-function pictureOfMessage(message: Message, type: string): Picture {
-  const head = { from: name(message.from), to: name(message.to), type, term: message.term };
+function toMessageView(message: Message, type: string): MessageView {
+  const head = { from: formatMemberId(message.from), to: formatMemberId(message.to), type, term: message.term };
   switch (message.kind) {
     case "append": {
       const { previousIndex, previousTerm, commit, entries } = message;

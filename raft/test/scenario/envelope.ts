@@ -46,7 +46,7 @@ const messageNames: Readonly<Record<Message["kind"], string>> = {
   "timeout-now": "MsgTimeoutNow",
 };
 
-const shellNames: Readonly<Record<Exclude<Envelope["kind"], "message">, string>> = {
+const driverMessageNames: Readonly<Record<Exclude<Envelope["kind"], "message">, string>> = {
   proposal: "MsgProp",
   transfer: "MsgTransferLeader",
   saved: "MsgStorageAppendResp",
@@ -60,11 +60,11 @@ const neverSent = [
 ];
 
 export function isTypeName(name: string): boolean {
-  return [...Object.values(messageNames), ...Object.values(shellNames), ...neverSent].includes(name);
+  return [...Object.values(messageNames), ...Object.values(driverMessageNames), ...neverSent].includes(name);
 }
 
 export function typeOf(envelope: Envelope): string {
-  return envelope.kind === "message" ? messageNames[envelope.message.kind] : shellNames[envelope.kind];
+  return envelope.kind === "message" ? messageNames[envelope.message.kind] : driverMessageNames[envelope.kind];
 }
 
 export function recipientOf(envelope: Envelope): number {

@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 
-const folder = mkdtempSync(join(tmpdir(), "raft-scenario-"));
+const directory = mkdtempSync(join(tmpdir(), "raft-scenario-"));
 
-afterAll(() => rmSync(folder, { recursive: true }));
+afterAll(() => rmSync(directory, { recursive: true }));
 
 const setUp = "add-nodes 2 voters=(1,2) index=10\n----\nok\n\ncampaign 1\n----\nok\n\n";
 const states = "1: StateCandidate (Voter) Term:1 Lead:0\n2: StateFollower (Voter) Term:0 Lead:0\n";
@@ -57,7 +57,7 @@ test("exits with 1 and prints the file and line of a scenario error", () => {
 });
 
 test("exits with 1 when a file is missing or no file is given", () => {
-  const missing = join(folder, "missing.txt");
+  const missing = join(directory, "missing.txt");
   expect(play(missing, good)).toMatchObject({ status: 1, output: expect.stringContaining(`FAIL  ${missing}: ENOENT`) });
   expect(play()).toMatchObject({ status: 1, output: expect.stringContaining("usage:") });
 });
@@ -70,7 +70,7 @@ test("writes the actual output to the file with --rewrite", () => {
 });
 
 function write(name: string, text: string): string {
-  const file = join(folder, name);
+  const file = join(directory, name);
   writeFileSync(file, text);
   return file;
 }

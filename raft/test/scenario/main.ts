@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { lineDiff } from "./diff.ts";
 import { rewriteScenario } from "./parse.ts";
-import { type Played, playScenario } from "./play.ts";
+import { runScenario, type ScenarioResult } from "./play.ts";
 
 /*
  * Usage: node raft/test/scenario/main.ts [--rewrite] FILE…. Runs interaction scenarios, and exits with 0 only if all
@@ -17,30 +17,30 @@ if (files.length === 0) {
   print("usage: npm run raft:scenario -- [--rewrite] FILE…");
   process.exitCode = 1;
 } else {
-  const agreeing = files.filter((file) => report(file)).length;
-  print(`${agreeing} of ${files.length} scenarios agree`);
-  if (agreeing < files.length) process.exitCode = 1;
+  const passed = files.filter((file) => report(file)).length;
+  print(`${passed} of ${files.length} scenarios agree`);
+  if (passed < files.length) process.exitCode = 1;
 }
 
 /** Runs one file and prints the result. Returns true if the output matches. */
 function report(file: string): boolean {
   const text = read(file);
   if (text === undefined) return false;
-  const played = playScenario(text);
-  if (rewrite && played.error === undefined) {
-    writeFileSync(file, rewriteScenario(text, played.commands, played.outputs));
+  const result = runScenario(text);
+  if (rewrite && result.error === undefined) {
+    writeFileSync(file, rewriteScenario(text, result.commands, result.outputs));
     print(`wrote ${file}`);
     return true;
   }
-  if (played.error === undefined && played.differences.length === 0) {
-    print(`ok    ${file} (${played.commands.length} commands)`);
+  if (result.error === undefined && result.differences.length === 0) {
+    print(`ok    ${file} (${result.commands.length} commands)`);
     return true;
   }
-  printFailure(file, played);
+  printFailure(file, result);
   return false;
 }
 
-function printFailure(file: string, { differences, error }: Played): void {
+function printFailure(file: string, { differences, error }: ScenarioResult): void {
   print(`FAIL  ${file}`);
   for (const { line, command, expected, actual } of differences.slice(0, differencesShown)) {
     print(`${file}:${line}: ${command}`, ...lineDiff(expected, actual).map((text) => `    ${text}`));

@@ -2,7 +2,7 @@ import { RaftCore } from "../../core/raft-core.ts";
 import { type CoreOptions, type Entry, nobody, type Proposal, type Ready } from "../../core/types.ts";
 import { AppendThread } from "./append-thread.ts";
 import { ApplyLimit } from "./apply-limit.ts";
-import { applyThread, describePicture, describeReady, name, type Picture, pictureOf } from "./describe.ts";
+import { applyThread, describeReady, describeView, formatMemberId, type MessageView, toView } from "./describe.ts";
 import type { Envelope } from "./envelope.ts";
 import type { Network } from "./network.ts";
 import { CommandError, ScenarioError } from "./scenario-error.ts";
@@ -29,10 +29,10 @@ export class Member {
   #applyLimit: ApplyLimit;
   #applyWork: (readonly Entry[])[] = [];
   /** Requests that this member forwards to the leader without involving its core. */
-  #passedOn: readonly Envelope[] = [];
+  #forwarded: readonly Envelope[] = [];
   #ticks = 0;
   /** The election timeout set by the scenario. It applies until the core would pick a new timeout. */
-  #patience: number | undefined;
+  #randomizedTimeout: number | undefined;
 
   constructor(options: MemberOptions, storage: Storage, network: Network) {
     this.id = options.core.id;
@@ -51,8 +51,8 @@ export class Member {
   restart(): void {
     [this.#core, this.#appendThread, this.#applyLimit] = this.#start();
     this.#applyWork = [];
-    this.#passedOn = [];
-    this.#patience = undefined;
+    this.#forwarded = [];
+    this.#randomizedTimeout = undefined;
   }
 
   act<T>(call: (core: RaftCore) => T): T {
@@ -61,19 +61,20 @@ export class Member {
     const result = call(this.#core);
     const after = this.#core.soft.role;
     // A pre-vote only changes the role, so a configured timeout also applies to the next attempt.
-    if (term !== this.#core.hard.term || (role !== after && after !== "pre-candidate")) this.#patience = undefined;
+    if (term !== this.#core.hard.term || (role !== after && after !== "pre-candidate"))
+      this.#randomizedTimeout = undefined;
     return result;
   }
 
   setPatience(ticks: number): void {
-    this.#patience = ticks;
+    this.#randomizedTimeout = ticks;
     this.#core.setPatience(ticks);
   }
 
   tick(times: number): void {
     for (let tick = 0; tick < times; tick += 1) {
       this.#ticks += 1;
-      this.act((core) => core.tick(this.#patience ?? this.options.core.electionTicks));
+      this.act((core) => core.tick(this.#randomizedTimeout ?? this.options.core.electionTicks));
     }
   }
 
@@ -94,23 +95,23 @@ export class Member {
         break;
       case "not-leader":
         if (role !== "follower" || leader === nobody) throw new CommandError(dropped);
-        this.#passedOn = [...this.#passedOn, { kind: "proposal", from, to: leader, proposal }];
+        this.#forwarded = [...this.#forwarded, { kind: "proposal", from, to: leader, proposal }];
         break;
       default:
         throw new CommandError(dropped);
     }
   }
 
-  transferLeadership(heir: number): void {
+  transferLeadership(successor: number): void {
     const { leader, role } = this.#core.soft;
-    if (role === "leader") this.act((core) => core.transferLeadership(heir));
+    if (role === "leader") this.act((core) => core.transferLeadership(successor));
     if (role !== "follower" || leader === nobody) return;
     const { term } = this.#core.hard;
-    this.#passedOn = [...this.#passedOn, { kind: "transfer", from: heir, to: leader, term }];
+    this.#forwarded = [...this.#forwarded, { kind: "transfer", from: successor, to: leader, term }];
   }
 
   get busy(): boolean {
-    return this.#core.hasReady() || this.#passedOn.length > 0;
+    return this.#core.hasReady() || this.#forwarded.length > 0;
   }
 
   get appending(): boolean {
@@ -123,10 +124,10 @@ export class Member {
 
   /** Takes the core's Ready. In synchronous mode, also saves and applies its contents. */
   processReady(): readonly string[] {
-    const ready = askingAtOnce(this.#core.ready());
-    this.#applyLimit.handedOut(ready);
-    const now = [...ready.messages.map((message): Envelope => ({ kind: "message", message })), ...this.#passedOn];
-    this.#passedOn = [];
+    const ready = sendVotesImmediately(this.#core.ready());
+    this.#applyLimit.recordReady(ready);
+    const now = [...ready.messages.map((message): Envelope => ({ kind: "message", message })), ...this.#forwarded];
+    this.#forwarded = [];
     if (this.options.async) return this.#processAsync(ready, now);
     const later = ready.messagesAfterSave.map((message): Envelope => ({ kind: "message", message }));
     this.storage.save(ready);
@@ -134,7 +135,7 @@ export class Member {
     this.#network.send([...now, ...later]);
     this.act((core) => core.saved(ready.sequence));
     this.#applied(ready.committed);
-    return describeReady(ready, [...now, ...later].map(pictureOf));
+    return describeReady(ready, [...now, ...later].map(toView));
   }
 
   processAppendThread(): readonly string[] {
@@ -142,8 +143,8 @@ export class Member {
     if (work === undefined) return ["no append work to perform"];
     this.storage.save(work);
     this.#network.send(work.responses);
-    const { responses, ...request } = this.#appendThread.picture(this.id, work);
-    return processed(request, responses);
+    const { responses, ...request } = this.#appendThread.view(this.id, work);
+    return describeProcessing(request, responses);
   }
 
   processApplyThread(): readonly string[] {
@@ -151,8 +152,8 @@ export class Member {
     if (entries === undefined) return ["no apply work to perform"];
     this.#apply(entries);
     this.#network.send([{ kind: "applied", to: this.id, entries }]);
-    const { responses, ...request } = this.#applyPicture(entries);
-    return processed(request, responses);
+    const { responses, ...request } = this.#toApplyView(entries);
+    return describeProcessing(request, responses);
   }
 
   /** Delivers a message to this member. Returns the error message if the member rejects it. */
@@ -182,7 +183,7 @@ export class Member {
         if (envelope.term === this.#core.hard.term) this.transferLeadership(envelope.from);
         return undefined;
       case "saved":
-        this.act(() => this.#appendThread.answered(envelope));
+        this.act(() => this.#appendThread.handleResponse(envelope));
         return undefined;
       case "applied":
         this.#applied(envelope.entries);
@@ -192,14 +193,14 @@ export class Member {
 
   #processAsync(ready: Ready, now: readonly Envelope[]): readonly string[] {
     this.#network.send(now);
-    const pictures: Picture[] = now.map(pictureOf);
+    const views: MessageView[] = now.map(toView);
     const work = this.#appendThread.accept(this.id, ready);
-    if (work !== undefined) pictures.push(this.#appendThread.picture(this.id, work));
+    if (work !== undefined) views.push(this.#appendThread.view(this.id, work));
     if (ready.committed.length > 0) {
       this.#applyWork.push(ready.committed);
-      pictures.push(this.#applyPicture(ready.committed));
+      views.push(this.#toApplyView(ready.committed));
     }
-    return describeReady(ready, pictures);
+    return describeReady(ready, views);
   }
 
   #start(): [RaftCore, AppendThread, ApplyLimit] {
@@ -226,9 +227,9 @@ export class Member {
     this.act((core) => core.applied(entries));
   }
 
-  #applyPicture(entries: readonly Entry[]): Picture {
-    const responses = [pictureOf({ kind: "applied", to: this.id, entries })];
-    return { from: name(this.id), to: applyThread, type: "MsgStorageApply", term: 0, entries, responses };
+  #toApplyView(entries: readonly Entry[]): MessageView {
+    const responses = [toView({ kind: "applied", to: this.id, entries })];
+    return { from: formatMemberId(this.id), to: applyThread, type: "MsgStorageApply", term: 0, entries, responses };
   }
 
   #apply(entries: readonly Entry[]): void {
@@ -243,18 +244,18 @@ export class Member {
  * Our core requests votes only after saving its own vote. etcd requests them immediately, and its scenario files expect
  * that.
  */
-function askingAtOnce(ready: Ready): Ready {
-  const asking = ready.messagesAfterSave.filter(({ kind }) => kind === "vote");
-  if (asking.length === 0) return ready;
+function sendVotesImmediately(ready: Ready): Ready {
+  const voteRequests = ready.messagesAfterSave.filter(({ kind }) => kind === "vote");
+  if (voteRequests.length === 0) return ready;
   return {
     ...ready,
-    messages: [...ready.messages, ...asking],
+    messages: [...ready.messages, ...voteRequests],
     messagesAfterSave: ready.messagesAfterSave.filter(({ kind }) => kind !== "vote"),
     promises: ready.promises.filter(({ kind }) => kind !== "vote"),
   };
 }
 
-function processed(request: Picture, responses: readonly Picture[] = []): readonly string[] {
-  const answers = responses.flatMap((response) => describePicture(response));
-  return ["Processing:", ...describePicture(request), "Responses:", ...answers];
+function describeProcessing(request: MessageView, responses: readonly MessageView[] = []): readonly string[] {
+  const responseLines = responses.flatMap((response) => describeView(response));
+  return ["Processing:", ...describeView(request), "Responses:", ...responseLines];
 }

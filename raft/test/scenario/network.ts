@@ -9,19 +9,19 @@ export interface Selection {
 
 /** The in-flight messages, in send order. Only scenario commands deliver or drop them. */
 export class Network {
-  #underWay: readonly Envelope[] = [];
+  #inFlight: readonly Envelope[] = [];
 
   send(envelopes: readonly Envelope[]): void {
-    this.#underWay = [...this.#underWay, ...envelopes];
+    this.#inFlight = [...this.#inFlight, ...envelopes];
   }
 
   has(selection: Selection): boolean {
-    return this.#underWay.some((envelope) => matches(envelope, selection));
+    return this.#inFlight.some((envelope) => matches(envelope, selection));
   }
 
   take(selection: Selection): readonly Envelope[] {
-    const taken = this.#underWay.filter((envelope) => matches(envelope, selection));
-    this.#underWay = this.#underWay.filter((envelope) => !matches(envelope, selection));
+    const taken = this.#inFlight.filter((envelope) => matches(envelope, selection));
+    this.#inFlight = this.#inFlight.filter((envelope) => !matches(envelope, selection));
     return taken;
   }
 }

@@ -1,6 +1,6 @@
 import { type Command, parseScenario } from "./parse.ts";
 import { ScenarioError } from "./scenario-error.ts";
-import { unknownCommand, World } from "./world.ts";
+import { ScenarioCluster, unknownCommand } from "./world.ts";
 
 /** A command whose output differs from the file. Only lines that are compared are kept. */
 interface Difference {
@@ -10,7 +10,7 @@ interface Difference {
   readonly actual: readonly string[];
 }
 
-export interface Played {
+export interface ScenarioResult {
   readonly commands: readonly Command[];
   /** The full output of each command. */
   readonly outputs: readonly (readonly string[])[];
@@ -20,28 +20,28 @@ export interface Played {
 }
 
 /** Runs a scenario until it completes or a command cannot be executed. */
-export function playScenario(text: string): Played {
+export function runScenario(text: string): ScenarioResult {
   const outputs: (readonly string[])[] = [];
   let commands: readonly Command[] = [];
   try {
     commands = parseScenario(text);
-    const world = new World();
-    for (const command of commands) outputs.push(runAt(world, command));
+    const cluster = new ScenarioCluster();
+    for (const command of commands) outputs.push(runAt(cluster, command));
   } catch (error) {
-    return { commands, outputs, differences: differencesOf(commands, outputs), error: reasonOf(error) };
+    return { commands, outputs, differences: findDifferences(commands, outputs), error: getErrorMessage(error) };
   }
-  return { commands, outputs, differences: differencesOf(commands, outputs), error: undefined };
+  return { commands, outputs, differences: findDifferences(commands, outputs), error: undefined };
 }
 
-function runAt(world: World, command: Command): readonly string[] {
+function runAt(cluster: ScenarioCluster, command: Command): readonly string[] {
   try {
-    const output = world.run(command);
+    const output = cluster.run(command);
     if (output[0] === unknownCommand && command.expected[0] !== unknownCommand) {
       throw new ScenarioError(`${unknownCommand} "${command.name}"`);
     }
     return output;
   } catch (error) {
-    throw new ScenarioError(`${command.line}: ${reasonOf(error)}`);
+    throw new ScenarioError(`${command.line}: ${getErrorMessage(error)}`);
   }
 }
 
@@ -49,25 +49,25 @@ function runAt(world: World, command: Command): readonly string[] {
  * Returns the message of any error, including a violated core invariant, which often follows from an earlier
  * difference.
  */
-function reasonOf(error: unknown): string {
+function getErrorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-function differencesOf(commands: readonly Command[], outputs: readonly (readonly string[])[]): readonly Difference[] {
+function findDifferences(commands: readonly Command[], outputs: readonly (readonly string[])[]): readonly Difference[] {
   return outputs.flatMap((output, at) => {
     const command = commands[at];
     if (command === undefined) return [];
-    const expected = comparable(command.expected);
-    const actual = comparable(output);
+    const expected = stripLogLines(command.expected);
+    const actual = stripLogLines(output);
     if (expected.join("\n") === actual.join("\n")) return [];
     return [{ line: command.line, command: command.text, expected, actual }];
   });
 }
 
 /** Returns the lines to compare. Log messages are excluded, because they differ between implementations. */
-function comparable(lines: readonly string[]): readonly string[] {
-  const counting = lines
+function stripLogLines(lines: readonly string[]): readonly string[] {
+  const compared = lines
     .map((line) => line.trimEnd())
     .filter((line) => !/^\s*((DEBUG|INFO|WARN|ERROR|FATAL) |$)/.test(line));
-  return counting.length === 0 ? ["ok"] : counting;
+  return compared.length === 0 ? ["ok"] : compared;
 }

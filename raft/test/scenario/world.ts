@@ -13,7 +13,7 @@ import { CommandError, ScenarioError } from "./scenario-error.ts";
 import type { Storage } from "./storage.ts";
 
 /** Executes one command and writes its output to `cluster.output`. */
-export type Handler = (world: World, given: Arguments, input: string) => void;
+export type Handler = (cluster: ScenarioCluster, args: Arguments, input: string) => void;
 
 const handlers: ReadonlyMap<string, Handler> = new Map(
   Object.entries({
@@ -29,7 +29,7 @@ const handlers: ReadonlyMap<string, Handler> = new Map(
 export const unknownCommand = "unknown command";
 
 /** The members of a scenario and their in-flight messages. State changes only through scenario commands. */
-export class World {
+export class ScenarioCluster {
   readonly network = new Network();
   readonly output = new Output();
   readonly #members: Member[] = [];

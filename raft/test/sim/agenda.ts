@@ -1,4 +1,4 @@
-interface Appointment {
+interface ScheduledEvent {
   readonly at: number;
   readonly order: number;
   readonly run: () => void;
@@ -7,8 +7,8 @@ interface Appointment {
 /**
  * An event queue with virtual time in milliseconds. Events run in time order, and in insertion order at equal times.
  */
-export class Agenda {
-  readonly #heap: Appointment[] = [];
+export class EventQueue {
+  readonly #heap: ScheduledEvent[] = [];
   #order = 0;
   now = 0;
 
@@ -21,7 +21,7 @@ export class Agenda {
     while (at > 0) {
       const parent = (at - 1) >> 1;
       const above = heap[parent];
-      if (above === undefined || before(above, item)) break;
+      if (above === undefined || isEarlier(above, item)) break;
       heap[at] = above;
       at = parent;
     }
@@ -33,24 +33,24 @@ export class Agenda {
     const first = this.#heap[0];
     const last = this.#heap.pop();
     if (first === undefined || last === undefined) return false;
-    if (this.#heap.length > 0) this.#sink(last);
+    if (this.#heap.length > 0) this.#siftDown(last);
     this.now = first.at;
     first.run();
     return true;
   }
 
-  #sink(item: Appointment): void {
+  #siftDown(item: ScheduledEvent): void {
     const heap = this.#heap;
     let at = 0;
     for (;;) {
       let child = at * 2 + 1;
       let smallest = heap[child];
       const right = heap[child + 1];
-      if (right !== undefined && smallest !== undefined && before(right, smallest)) {
+      if (right !== undefined && smallest !== undefined && isEarlier(right, smallest)) {
         smallest = right;
         child += 1;
       }
-      if (smallest === undefined || before(item, smallest)) break;
+      if (smallest === undefined || isEarlier(item, smallest)) break;
       heap[at] = smallest;
       at = child;
     }
@@ -58,6 +58,6 @@ export class Agenda {
   }
 }
 
-function before(left: Appointment, right: Appointment): boolean {
+function isEarlier(left: ScheduledEvent, right: ScheduledEvent): boolean {
   return left.at < right.at || (left.at === right.at && left.order < right.order);
 }

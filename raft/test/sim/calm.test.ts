@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { type Climate, quietClimate } from "./climate.ts";
-import { followerOf, holdUp, isolate, leaderOf } from "./scene.ts";
-import { type Scene, simulate } from "./simulation.ts";
+import { createQuietProfile, type FaultProfile } from "./climate.ts";
+import { findFollower, findLeader, isolate, stallRepeatedly } from "./scene.ts";
+import { type ScriptContext, simulate } from "./simulation.ts";
 
 /**
  * With default timings (100 ms ticks, 10-tick election timeout), a cluster elects one leader at startup, and another
@@ -15,8 +15,8 @@ interface Case {
   readonly what: string;
   readonly members: number;
   readonly seeds: number;
-  readonly climate: Partial<Climate>;
-  readonly script?: (scene: Scene) => void;
+  readonly profile: Partial<FaultProfile>;
+  readonly script?: (scene: ScriptContext) => void;
   /** The expected number of elections, including the initial election. */
   readonly elections: number;
 }
@@ -26,25 +26,25 @@ const cases: readonly Case[] = [
     what: "a fifth of all messages is lost for ten minutes",
     members: 5,
     seeds: 3,
-    climate: { troubleMs: 10 * minutes, loss: 0.2, thinkMs: seconds },
+    profile: { faultPhaseMs: 10 * minutes, loss: 0.2, thinkMs: seconds },
     elections: 1,
   },
   {
     what: "syncs on the leader's disk take 50 to 500 ms for five minutes",
     members: 3,
     seeds: 5,
-    climate: { troubleMs: 5 * minutes },
-    script: (scene) => scene.after(5 * seconds, () => leaderOf(scene).disk.syncTakes({ low: 50, high: 500 })),
+    profile: { faultPhaseMs: 5 * minutes },
+    script: (scene) => scene.after(5 * seconds, () => findLeader(scene).disk.setSyncLatency({ low: 50, high: 500 })),
     elections: 1,
   },
   {
     what: "syncs on all disks take 50 to 500 ms, and a tenth of all messages is lost",
     members: 5,
     seeds: 3,
-    climate: { troubleMs: 5 * minutes, loss: 0.1 },
+    profile: { faultPhaseMs: 5 * minutes, loss: 0.1 },
     script: ({ members, after }) =>
       after(5 * seconds, () => {
-        for (const { disk } of members) disk.syncTakes({ low: 50, high: 500 });
+        for (const { disk } of members) disk.setSyncLatency({ low: 50, high: 500 });
       }),
     elections: 1,
   },
@@ -52,10 +52,10 @@ const cases: readonly Case[] = [
     what: "a member returns after an hour of partition",
     members: 3,
     seeds: 2,
-    climate: { troubleMs: 62 * minutes, thinkMs: 2 * seconds },
+    profile: { faultPhaseMs: 62 * minutes, thinkMs: 2 * seconds },
     script: (scene) => {
-      scene.after(minutes, () => isolate(scene, followerOf(scene)));
-      scene.after(61 * minutes, () => scene.network.mend());
+      scene.after(minutes, () => isolate(scene, findFollower(scene)));
+      scene.after(61 * minutes, () => scene.network.heal());
     },
     elections: 1,
   },
@@ -63,13 +63,13 @@ const cases: readonly Case[] = [
     what: "a member can send but not receive for ten minutes",
     members: 3,
     seeds: 3,
-    climate: { troubleMs: 12 * minutes, thinkMs: seconds },
+    profile: { faultPhaseMs: 12 * minutes, thinkMs: seconds },
     script: (scene) => {
       scene.after(minutes, () => {
-        const deaf = followerOf(scene).id;
+        const deaf = findFollower(scene).id;
         for (const { id } of scene.members) scene.network.cut(id, deaf);
       });
-      scene.after(11 * minutes, () => scene.network.mend());
+      scene.after(11 * minutes, () => scene.network.heal());
     },
     elections: 1,
   },
@@ -77,49 +77,49 @@ const cases: readonly Case[] = [
     what: "a member returns from a pause of a minute",
     members: 3,
     seeds: 5,
-    climate: { troubleMs: 2 * minutes },
-    script: (scene) => scene.after(5 * seconds, () => followerOf(scene).pause(minutes)),
+    profile: { faultPhaseMs: 2 * minutes },
+    script: (scene) => scene.after(5 * seconds, () => findFollower(scene).pause(minutes)),
     elections: 1,
   },
   {
     what: "every process repeatedly stalls for up to 300 ms",
     members: 5,
     seeds: 3,
-    climate: { troubleMs: 5 * minutes },
-    script: holdUp,
+    profile: { faultPhaseMs: 5 * minutes },
+    script: stallRepeatedly,
     elections: 1,
   },
   {
     what: "every process is CPU-starved for ten minutes, with mean waits of up to a second",
     members: 5,
     seeds: 5,
-    climate: { troubleMs: 10 * minutes, starvedMs: 400, thinkMs: seconds },
+    profile: { faultPhaseMs: 10 * minutes, starvedMs: 400, thinkMs: seconds },
     elections: 1,
   },
   {
     what: "a leader that pauses for a minute is replaced once and is not re-elected",
     members: 3,
     seeds: 5,
-    climate: { troubleMs: 3 * minutes },
-    script: (scene) => scene.after(5 * seconds, () => leaderOf(scene).pause(minutes)),
+    profile: { faultPhaseMs: 3 * minutes },
+    script: (scene) => scene.after(5 * seconds, () => findLeader(scene).pause(minutes)),
     elections: 2,
   },
   {
     what: "a leader that is partitioned for an hour is replaced once and is not re-elected",
     members: 3,
     seeds: 1,
-    climate: { troubleMs: 62 * minutes, thinkMs: 2 * seconds },
+    profile: { faultPhaseMs: 62 * minutes, thinkMs: 2 * seconds },
     script: (scene) => {
-      scene.after(minutes, () => isolate(scene, leaderOf(scene)));
-      scene.after(61 * minutes, () => scene.network.mend());
+      scene.after(minutes, () => isolate(scene, findLeader(scene)));
+      scene.after(61 * minutes, () => scene.network.heal());
     },
     elections: 2,
   },
 ];
 
-test.each(cases)("$what: $elections elections", ({ members, seeds, climate, script, elections }) => {
-  const world = { ...quietClimate(members), ...climate };
-  const options = { climate: world, ...(script === undefined ? {} : { script }) };
+test.each(cases)("$what: $elections elections", ({ members, seeds, profile, script, elections }) => {
+  const context = { ...createQuietProfile(members), ...profile };
+  const options = { climate: context, ...(script === undefined ? {} : { script }) };
   const counted = Array.from({ length: seeds }, (_, at) => simulate(at + 1, options).counts.elections);
   expect(counted).toEqual(counted.map(() => elections));
 });

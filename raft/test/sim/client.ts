@@ -1,7 +1,7 @@
 import type { Member } from "./member.ts";
 import type { Outcome } from "./requests.ts";
 import { encodeCommand } from "./state-machine.ts";
-import type { World } from "./world.ts";
+import type { SimContext } from "./world.ts";
 
 /** A client call in the history. `returned` is undefined while the outcome is unknown. */
 export interface Call {
@@ -17,15 +17,15 @@ export interface Call {
 /** A client that makes one call at a time and tries to follow the current leader. */
 export class Client {
   readonly #id: number;
-  readonly #world: World;
+  readonly #context: SimContext;
   readonly #members: readonly Member[];
   readonly #history: History;
-  #believed: Member | undefined;
+  #knownLeader: Member | undefined;
   #writes = 0;
 
-  constructor(id: number, world: World, members: readonly Member[], history: History) {
+  constructor(id: number, context: SimContext, members: readonly Member[], history: History) {
     this.#id = id;
-    this.#world = world;
+    this.#context = context;
     this.#members = members;
     this.#history = history;
   }
@@ -33,31 +33,31 @@ export class Client {
   /**
    * Schedules the next call after a random delay. Each completed call schedules another, until the fault phase is over.
    */
-  work(): void {
-    const { agenda, random, climate } = this.#world;
-    agenda.after(1 + random.below(climate.thinkMs * 2), () => {
-      if (!this.#world.troubled) return;
+  scheduleCall(): void {
+    const { queue, random, profile } = this.#context;
+    queue.after(1 + random.below(profile.thinkMs * 2), () => {
+      if (!this.#context.faultsEnabled) return;
       this.#call();
     });
   }
 
   #call(): void {
-    const { random, climate } = this.#world;
-    const key = 1 + random.below(climate.keys);
+    const { random, profile } = this.#context;
+    const key = 1 + random.below(profile.keys);
     // Odd keys are registers, and even keys are lists.
     const writes = key % 2 === 1 ? "write" : "append";
     const name = key % 2 === 1 ? `r${key}` : `l${key}`;
-    const kind = random.chance(climate.readShare) ? "read" : writes;
+    const kind = random.chance(profile.readShare) ? "read" : writes;
     if (kind === "read") this.#read(name);
     else this.#write(name, kind);
   }
 
   #write(key: string, kind: "write" | "append"): void {
-    const { random, climate, counts } = this.#world;
+    const { random, profile, counts } = this.#context;
     this.#writes += 1;
     const value = `c${this.#id}.${this.#writes}`;
     const call = this.#history.begin({ client: this.#id, kind, key, value });
-    const data = encodeCommand({ kind, key, value }, climate.padBytes === 0 ? 0 : random.below(climate.padBytes));
+    const data = encodeCommand({ kind, key, value }, profile.padBytes === 0 ? 0 : random.below(profile.padBytes));
     const end = this.#once((outcome) => {
       if (outcome === "ok") counts.acknowledged += 1;
       else if (outcome === "fail") counts.failedWrites += 1;
@@ -66,17 +66,17 @@ export class Client {
     });
     const member = this.#target();
     if (member?.process === undefined) end("fail");
-    else member.call((process) => process.write({ proposal: { kind: "normal", data }, value, answer: end }));
+    else member.call((process) => process.write({ proposal: { kind: "normal", data }, value, respond: end }));
   }
 
   #read(key: string): void {
-    const { random, climate } = this.#world;
+    const { random, profile } = this.#context;
     const call = this.#history.begin({ client: this.#id, kind: "read", key, value: "" });
     const end = this.#once((outcome, result) => this.#history.end(call, outcome, result));
-    const lease = climate.leaseTicks > 0 && random.chance(0.7);
+    const lease = profile.leaseTicks > 0 && random.chance(0.7);
     const member = this.#target();
     if (member?.process === undefined) end("fail");
-    else member.call((process) => process.read({ key, lease, answer: end }));
+    else member.call((process) => process.read({ key, lease, respond: end }));
   }
 
   /**
@@ -84,49 +84,49 @@ export class Client {
    * stale reads.
    */
   #target(): Member | undefined {
-    const { random } = this.#world;
-    if (this.#believed === undefined || random.chance(0.05)) this.#believed = random.pick(this.#members);
-    return this.#believed;
+    const { random } = this.#context;
+    if (this.#knownLeader === undefined || random.chance(0.05)) this.#knownLeader = random.pick(this.#members);
+    return this.#knownLeader;
   }
 
   /** Accepts the first response or times out, and then schedules the client's next call. */
   #once(end: (outcome: Outcome, result: string | undefined) => void): (outcome: Outcome, result?: unknown) => void {
     let open = true;
-    const take = (outcome: Outcome, result?: unknown): void => {
+    const complete = (outcome: Outcome, result?: unknown): void => {
       if (!open) return;
       open = false;
       end(outcome, typeof result === "string" ? result : undefined);
-      if (outcome !== "ok") this.#lookElsewhere();
-      this.work();
+      if (outcome !== "ok") this.#switchMember();
+      this.scheduleCall();
     };
-    this.#world.agenda.after(this.#world.climate.clientPatienceMs, () => take("unknown"));
-    return take;
+    this.#context.queue.after(this.#context.profile.clientTimeoutMs, () => complete("unknown"));
+    return complete;
   }
 
-  #lookElsewhere(): void {
-    const core = this.#believed?.process?.core;
+  #switchMember(): void {
+    const core = this.#knownLeader?.process?.core;
     const leader = core?.soft.role === "leader" ? 0 : (core?.soft.leader ?? 0);
-    this.#believed = this.#members.find(({ id }) => id === leader) ?? this.#world.random.pick(this.#members);
+    this.#knownLeader = this.#members.find(({ id }) => id === leader) ?? this.#context.random.pick(this.#members);
   }
 }
 
 /** The calls of all clients, in chronological order. */
 export class History {
   readonly calls: Call[] = [];
-  #moment = 0;
+  #clock = 0;
 
   begin(call: Pick<Call, "client" | "kind" | "key" | "value">): Call {
-    this.#moment += 1;
-    const begun = { ...call, called: this.#moment, returned: undefined, result: undefined };
+    this.#clock += 1;
+    const begun = { ...call, called: this.#clock, returned: undefined, result: undefined };
     this.calls.push(begun);
     return begun;
   }
 
   /** Completes a call. Failed calls and reads without a response are removed, because they had no effect. */
   end(call: Call, outcome: Outcome, result: string | undefined): void {
-    this.#moment += 1;
+    this.#clock += 1;
     if (outcome === "ok") {
-      call.returned = this.#moment;
+      call.returned = this.#clock;
       call.result = result;
       return;
     }

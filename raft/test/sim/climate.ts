@@ -1,7 +1,7 @@
 import type { Random } from "../random.ts";
 
 /** The mean time between faults of each kind, in milliseconds. Infinity disables a fault. */
-export interface Pace {
+export interface FaultIntervals {
   readonly crash: number;
   readonly blackout: number;
   readonly partition: number;
@@ -20,13 +20,13 @@ export interface Pace {
 }
 
 /** The fault profile of a seed. Some bugs need many faults, and others need long quiet periods. */
-export interface Climate {
+export interface FaultProfile {
   readonly name: string;
   readonly members: number;
-  readonly founders: readonly number[];
-  readonly foundingLearners: readonly number[];
+  readonly initialVoters: readonly number[];
+  readonly initialLearners: readonly number[];
   /** The duration of the fault phase. */
-  readonly troubleMs: number;
+  readonly faultPhaseMs: number;
   readonly preVote: boolean;
   readonly checkQuorum: boolean;
   /** 0 disables leases. Any other value is short enough for this profile's clock drift. */
@@ -36,8 +36,8 @@ export interface Climate {
   /** The maximum clock drift, as a fraction. */
   readonly drift: number;
   /** The spread of randomized election timeouts, in ticks. A small spread causes simultaneous campaigns. */
-  readonly patienceSpread: number;
-  readonly pace: Pace;
+  readonly electionTimeoutSpread: number;
+  readonly intervals: FaultIntervals;
   /** The maximum latency of a message that is not deliberately delayed. */
   readonly latencyMs: number;
   readonly loss: number;
@@ -52,12 +52,12 @@ export interface Climate {
   readonly killShare: number;
   readonly downMs: number;
   /** The probability that a new leader crashes shortly after its election, while its first entries are in flight. */
-  readonly coup: number;
+  readonly newLeaderCrashRate: number;
   /** The probability that a partition leaves the leader and a few of its followers in a minority. */
   readonly minority: number;
   readonly clients: number;
   /** The client request timeout. */
-  readonly clientPatienceMs: number;
+  readonly clientTimeoutMs: number;
   readonly thinkMs: number;
   readonly keys: number;
   readonly readShare: number;
@@ -75,7 +75,7 @@ export interface Climate {
  * Returns true if both pre-vote and check-quorum are off. Elections are then more disruptive, but safety must still
  * hold.
  */
-export function isRough({ preVote, checkQuorum }: Climate): boolean {
+export function lacksElectionGuards({ preVote, checkQuorum }: FaultProfile): boolean {
   return !preVote && !checkQuorum;
 }
 
@@ -83,15 +83,15 @@ export const tickMs = 100;
 export const electionTicks = 10;
 
 /** Picks a random profile. Most profiles mix all faults, and some focus on one kind. */
-export function climateOf(random: Random): Climate {
-  const base = mixed(random);
+export function pickProfile(random: Random): FaultProfile {
+  const base = createMixedProfile(random);
   const kind = random.next();
-  if (kind < 0.15) return rivals(base, random);
-  if (kind < 0.35) return reshuffles(base, random);
-  if (kind < 0.5) return leases(base, random);
-  if (kind < 0.7) return splits(base, random);
+  if (kind < 0.15) return createRivalsProfile(base, random);
+  if (kind < 0.35) return createMembershipProfile(base, random);
+  if (kind < 0.5) return createLeasesProfile(base, random);
+  if (kind < 0.7) return createSplitsProfile(base, random);
   if (kind < 0.75)
-    return { ...base, name: "calm", pace: { ...base.pace, crash: never, partition: never, blackout: never } };
+    return { ...base, name: "calm", intervals: { ...base.intervals, crash: never, partition: never, blackout: never } };
   if (kind < 0.8) return { ...base, name: "starved", starvedMs: 30 + random.below(300) };
   return base;
 }
@@ -99,21 +99,21 @@ export function climateOf(random: Random): Climate {
 const never = Number.POSITIVE_INFINITY;
 
 /** Returns a profile with the driver's default timings and no random faults, for scripted tests. */
-export function quietClimate(members: number): Climate {
+export function createQuietProfile(members: number): FaultProfile {
   const ids = Array.from({ length: members }, (_, at) => at + 1);
   return {
     name: "scripted",
     members,
-    founders: ids,
-    foundingLearners: [],
-    troubleMs: 60_000,
+    initialVoters: ids,
+    initialLearners: [],
+    faultPhaseMs: 60_000,
     preVote: true,
     checkQuorum: true,
     leaseTicks: 0,
     leaseMembers: ids,
     drift: 0.001,
-    patienceSpread: electionTicks / 2,
-    pace: noPace,
+    electionTimeoutSpread: electionTicks / 2,
+    intervals: noFaults,
     latencyMs: 8,
     loss: 0,
     duplicate: 0,
@@ -122,10 +122,10 @@ export function quietClimate(members: number): Climate {
     starvedMs: 0,
     killShare: 0,
     downMs: 1_000,
-    coup: 0,
+    newLeaderCrashRate: 0,
     minority: 0,
     clients: 2,
-    clientPatienceMs: 4_000,
+    clientTimeoutMs: 4_000,
     thinkMs: 100,
     keys: 2,
     readShare: 0.5,
@@ -139,7 +139,7 @@ export function quietClimate(members: number): Climate {
   };
 }
 
-const noPace: Pace = {
+const noFaults: FaultIntervals = {
   crash: never,
   blackout: never,
   partition: never,
@@ -156,7 +156,7 @@ const noPace: Pace = {
   trap: never,
 };
 
-function mixed(random: Random): Climate {
+function createMixedProfile(random: Random): FaultProfile {
   const between = (low: number, high: number): number => low * (high / low) ** random.next();
   const maybe = (low: number, high: number): number => (random.chance(0.3) ? never : between(low, high));
   const members = 1 + random.below(7);
@@ -169,16 +169,16 @@ function mixed(random: Random): Climate {
   return {
     name: "mixed",
     members,
-    founders: ids.slice(0, founding),
-    foundingLearners: ids.slice(founding, founding + learners),
-    troubleMs: 15_000 + random.below(30_000),
+    initialVoters: ids.slice(0, founding),
+    initialLearners: ids.slice(founding, founding + learners),
+    faultPhaseMs: 15_000 + random.below(30_000),
     preVote: !rough || random.chance(0.5),
     checkQuorum: !rough || lease,
-    leaseTicks: lease ? leaseFor(drift) : 0,
+    leaseTicks: lease ? getMaxLeaseTicks(drift) : 0,
     leaseMembers: random.chance(0.8) ? ids : ids.filter(() => random.chance(0.7)),
     drift,
-    patienceSpread: random.pick([2, 5, 5, 10]) ?? 5,
-    pace: {
+    electionTimeoutSpread: random.pick([2, 5, 5, 10]) ?? 5,
+    intervals: {
       crash: maybe(1_000, 20_000),
       blackout: maybe(10_000, 60_000),
       partition: maybe(2_000, 20_000),
@@ -202,10 +202,10 @@ function mixed(random: Random): Climate {
     starvedMs: 0,
     killShare: random.next(),
     downMs: between(100, 8_000),
-    coup: random.chance(0.3) ? random.next() * 0.5 : 0,
+    newLeaderCrashRate: random.chance(0.3) ? random.next() * 0.5 : 0,
     minority: 0.2,
     clients: 1 + random.below(4),
-    clientPatienceMs: random.pick([200, 1_000, 4_000]) ?? 1_000,
+    clientTimeoutMs: random.pick([200, 1_000, 4_000]) ?? 1_000,
     thinkMs: between(50, 800),
     keys: 1 + random.below(4),
     readShare: 0.2 + random.next() * 0.5,
@@ -224,41 +224,47 @@ function mixed(random: Random): Climate {
  * Returns the longest safe lease: the election timeout minus two ticks, because a follower's ticks may fire in pairs,
  * and minus clock drift.
  */
-function leaseFor(drift: number): number {
+function getMaxLeaseTicks(drift: number): number {
   return Math.floor(((electionTicks - 2) * (1 - drift)) / (1 + drift));
 }
 
 /** A profile with frequent competing campaigns and short-lived leaders. */
-function rivals(base: Climate, random: Random): Climate {
-  const gentle = random.chance(0.3);
-  const pace = { ...base.pace, crash: 1_000 + random.below(5_000), change: never, partition: never, blackout: never };
+function createRivalsProfile(base: FaultProfile, random: Random): FaultProfile {
+  const usesElectionGuards = random.chance(0.3);
+  const intervals = {
+    ...base.intervals,
+    crash: 1_000 + random.below(5_000),
+    change: never,
+    partition: never,
+    blackout: never,
+  };
   const members = random.pick([3, 3, 3, 4, 5, 5, 7]) ?? 3;
   return {
     ...base,
     name: "rivals",
     members,
-    founders: Array.from({ length: members }, (_, at) => at + 1),
-    troubleMs: 30_000 + random.below(60_000),
+    initialVoters: Array.from({ length: members }, (_, at) => at + 1),
+    faultPhaseMs: 30_000 + random.below(60_000),
     latencyMs: random.pick([8, 30, 100]) ?? 30,
     loss: random.chance(0.5) ? 0 : random.next() * 0.3,
-    foundingLearners: [],
-    preVote: gentle,
-    checkQuorum: gentle,
+    initialLearners: [],
+    preVote: usesElectionGuards,
+    checkQuorum: usesElectionGuards,
     leaseTicks: 0,
-    patienceSpread: random.pick([2, 5]) ?? 2,
+    electionTimeoutSpread: random.pick([2, 5]) ?? 2,
     downMs: random.pick([100, 300, 2_000]) ?? 300,
-    coup: 0.5 + random.next() * 0.5,
+    newLeaderCrashRate: 0.5 + random.next() * 0.5,
     messageBytes: 1,
     thinkMs: 30 + random.below(100),
-    pace,
+    intervals,
   };
 }
 
 /** A profile in which minority leaders append unreplicated entries, and then rejoin a majority with a different log. */
-function splits(base: Climate, random: Random): Climate {
+function createSplitsProfile(base: FaultProfile, random: Random): FaultProfile {
   const members = random.pick([3, 4, 5, 5, 5, 6, 7]) ?? 5;
-  const pace = {
-    ...base.pace,
+  const intervals = {
+    ...base.intervals,
     partition: 1_000 + random.below(2_000),
     mend: 1_000 + random.below(2_000),
     transfer: 1_000 + random.below(3_000),
@@ -270,43 +276,49 @@ function splits(base: Climate, random: Random): Climate {
     ...base,
     name: "splits",
     members,
-    founders: Array.from({ length: members }, (_, at) => at + 1),
-    foundingLearners: [],
+    initialVoters: Array.from({ length: members }, (_, at) => at + 1),
+    initialLearners: [],
     checkQuorum: random.chance(0.5) || base.leaseTicks > 0,
-    patienceSpread: random.pick([2, 5, 10]) ?? 5,
+    electionTimeoutSpread: random.pick([2, 5, 10]) ?? 5,
     loss: Math.min(base.loss, 0.05),
     minority: 0.8,
-    coup: random.chance(0.3) ? 0.3 : 0,
+    newLeaderCrashRate: random.chance(0.3) ? 0.3 : 0,
     clients: 4,
-    clientPatienceMs: random.pick([50, 200, 1_000]) ?? 200,
+    clientTimeoutMs: random.pick([50, 200, 1_000]) ?? 200,
     thinkMs: 20 + random.below(80),
     messageBytes: random.pick([1, 1, 200, 4_000]) ?? 1,
     readShare: 0.2,
-    pace,
+    intervals,
   };
 }
 
 /** A profile with constant membership changes, crashes and partitions. */
-function reshuffles(base: Climate, random: Random): Climate {
+function createMembershipProfile(base: FaultProfile, random: Random): FaultProfile {
   const change = 150 + random.below(500);
-  const pace = { ...base.pace, change, crash: 5_000, partition: 2_000 + random.below(4_000), mend: 2_000 };
-  return { ...base, name: "reshuffles", members: Math.max(base.members, 3), loss: Math.min(base.loss, 0.02), pace };
+  const intervals = { ...base.intervals, change, crash: 5_000, partition: 2_000 + random.below(4_000), mend: 2_000 };
+  return {
+    ...base,
+    name: "reshuffles",
+    members: Math.max(base.members, 3),
+    loss: Math.min(base.loss, 0.02),
+    intervals,
+  };
 }
 
 /** A profile with lease reads from partitioned or paused leaders, at maximum clock drift. */
-function leases(base: Climate, random: Random): Climate {
+function createLeasesProfile(base: FaultProfile, random: Random): FaultProfile {
   const drift = random.chance(0.5) ? 0.05 : 0.15;
-  const pace = {
-    ...base.pace,
-    crash: random.chance(0.7) ? never : base.pace.crash,
+  const intervals = {
+    ...base.intervals,
+    crash: random.chance(0.7) ? never : base.intervals.crash,
     blackout: never,
     partition: 8_000,
     weather: never,
-    diskSpeed: random.chance(0.7) ? never : base.pace.diskSpeed,
+    diskSpeed: random.chance(0.7) ? never : base.intervals.diskSpeed,
     diskFull: never,
     pause: 8_000,
     drift: 4_000,
-    change: random.chance(0.7) ? never : base.pace.change,
+    change: random.chance(0.7) ? never : base.intervals.change,
     trap: 4_000,
   };
   const members = random.pick([3, 3, 4, 5]) ?? 3;
@@ -314,22 +326,22 @@ function leases(base: Climate, random: Random): Climate {
     ...base,
     name: "leases",
     members,
-    founders: Array.from({ length: members }, (_, at) => at + 1),
-    foundingLearners: [],
+    initialVoters: Array.from({ length: members }, (_, at) => at + 1),
+    initialLearners: [],
     minority: 0.5,
     loss: Math.min(base.loss, 0.02),
-    coup: 0,
+    newLeaderCrashRate: 0,
     slow: random.pick([0, 0, 0.1, 0.3]) ?? 0,
     slowMs: 500 + random.below(1_500),
-    clientPatienceMs: 150,
+    clientTimeoutMs: 150,
     preVote: random.chance(0.7),
     checkQuorum: true,
-    leaseTicks: leaseFor(drift),
+    leaseTicks: getMaxLeaseTicks(drift),
     drift,
     keys: 1,
     clients: 4,
     thinkMs: 30 + random.below(100),
     readShare: 0.6,
-    pace,
+    intervals,
   };
 }

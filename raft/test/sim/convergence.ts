@@ -1,10 +1,10 @@
-import { must } from "./broken.ts";
+import { checkInvariant } from "./broken.ts";
 import { tickMs } from "./climate.ts";
 import type { Member } from "./member.ts";
 import type { Operator } from "./operator.ts";
 import type { Process } from "./process.ts";
 import { encodeCommand } from "./state-machine.ts";
-import type { World } from "./world.ts";
+import type { SimContext } from "./world.ts";
 
 /** The time limit for the cluster to converge after healing, in milliseconds. */
 const boundMs = 60_000;
@@ -15,33 +15,33 @@ const roundMs = 3 * tickMs;
  * members have the same state.
  */
 export class Convergence {
-  readonly #world: World;
+  readonly #context: SimContext;
   readonly #members: readonly Member[];
   readonly #operator: Operator;
   #writes = 0;
   #written = false;
   #readBack = false;
 
-  constructor(world: World, members: readonly Member[], operator: Operator) {
-    this.#world = world;
+  constructor(context: SimContext, members: readonly Member[], operator: Operator) {
+    this.#context = context;
     this.#members = members;
     this.#operator = operator;
   }
 
   /** Runs until the cluster has converged, and returns the elapsed milliseconds. */
   run(): number {
-    const { agenda } = this.#world;
-    const start = agenda.now;
+    const { queue } = this.#context;
+    const start = queue.now;
     let nextRound = start;
-    while (!this.#isWell()) {
-      must(agenda.now < start + boundMs, 0, () => `no progress within ${boundMs} ms after healing`);
-      if (agenda.now >= nextRound) {
-        nextRound = agenda.now + roundMs;
+    while (!this.#hasConverged()) {
+      checkInvariant(queue.now < start + boundMs, 0, () => `no progress within ${boundMs} ms after healing`);
+      if (queue.now >= nextRound) {
+        nextRound = queue.now + roundMs;
         this.#round();
       }
-      agenda.step();
+      queue.step();
     }
-    return agenda.now - start;
+    return queue.now - start;
   }
 
   /** Makes the leader leave a joint configuration, or otherwise write a value and read it back. */
@@ -58,7 +58,7 @@ export class Convergence {
     process.write({
       proposal: { kind: "normal", data },
       value,
-      answer: (outcome) => {
+      respond: (outcome) => {
         if (outcome !== "ok") return;
         this.#written = true;
         this.#read(process, value);
@@ -67,15 +67,19 @@ export class Convergence {
   }
 
   #read(process: Process, value: string): void {
-    const answer = (outcome: string, read: string | undefined): void => {
+    const respond = (outcome: string, read: string | undefined): void => {
       if (outcome !== "ok") return;
-      must(read !== undefined && written(read) >= written(value), process.id, () => `reads ${read} after ${value}`);
+      checkInvariant(
+        read !== undefined && parseWriteNumber(read) >= parseWriteNumber(value),
+        process.id,
+        () => `reads ${read} after ${value}`,
+      );
       this.#readBack = true;
     };
-    process.read({ key: "end", lease: false, answer });
+    process.read({ key: "end", lease: false, respond });
   }
 
-  #isWell(): boolean {
+  #hasConverged(): boolean {
     if (!this.#written || !this.#readBack) return false;
     const leader = this.#leader();
     if (leader === undefined || leader.core.config.outgoing.length > 0) return false;
@@ -86,7 +90,11 @@ export class Convergence {
     if (processes.some((process) => process?.core.appliedIndex !== appliedIndex)) return false;
     for (const process of processes) {
       const same = process?.state.digest === leader.state.digest;
-      must(same, process?.id ?? 0, () => `the states at ${appliedIndex} differ: ${process?.id} and ${leader.id}`);
+      checkInvariant(
+        same,
+        process?.id ?? 0,
+        () => `the states at ${appliedIndex} differ: ${process?.id} and ${leader.id}`,
+      );
     }
     return true;
   }
@@ -100,6 +108,6 @@ export class Convergence {
   }
 }
 
-function written(value: string): number {
+function parseWriteNumber(value: string): number {
   return Number(value.split(".")[1]);
 }

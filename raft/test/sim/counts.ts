@@ -46,7 +46,7 @@ export interface Counts {
   recoveryMs: number;
 }
 
-export function noCounts(): Counts {
+export function createCounts(): Counts {
   return {
     acknowledged: 0,
     failedWrites: 0,

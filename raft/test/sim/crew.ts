@@ -6,7 +6,7 @@ export type SeedResult =
   | { readonly kind: "ran"; readonly report: SimReport }
   | { readonly kind: "failed"; readonly seed: number; readonly text: string };
 
-export interface CrewOptions {
+export interface SeedPoolOptions {
   readonly from: number;
   readonly seeds: number;
   readonly workers: number;
@@ -16,7 +16,7 @@ export interface CrewOptions {
 }
 
 /** Runs seeds on a thread pool. Each seed runs on a single thread, so the results do not depend on the thread count. */
-export async function runCrew(options: CrewOptions): Promise<void> {
+export async function runSeedPool(options: SeedPoolOptions): Promise<void> {
   let next = options.from;
   const end = options.from + options.seeds;
   const take = (): number | undefined => {

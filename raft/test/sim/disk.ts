@@ -44,7 +44,7 @@ export class Disk {
   failures = 0;
   #syncMs = { low: 1, high: 5 };
 
-  syncTakes(range: { readonly low: number; readonly high: number }): void {
+  setSyncLatency(range: { readonly low: number; readonly high: number }): void {
     this.#syncMs = range;
   }
 
@@ -84,11 +84,11 @@ export class Disk {
   /**
    * Simulates a power failure, in which unsynced data only partly reaches the disk. Returns true if a write was torn.
    */
-  powerFails(random: Random): boolean {
+  failPower(random: Random): boolean {
     this.failures += 1;
-    const back = random.below(this.removed.length + 1);
+    const restoredCount = random.below(this.removed.length + 1);
     // Removals become durable oldest first, so the newest removals are undone.
-    this.files = [...this.removed.slice(this.removed.length - back), ...this.files];
+    this.files = [...this.removed.slice(this.removed.length - restoredCount), ...this.files];
     this.removed = [];
     // Directory entries also become durable in order, so losing a file loses all files created after it.
     let lost = false;

@@ -1,9 +1,9 @@
 import type { HardState } from "../../core/types.ts";
-import { FrameReader, fileHeaderBytes, frameKind, type Sealing } from "../../io/frame.ts";
-import { type LogRecord, recordsIn } from "../../io/log-records.ts";
+import { type FileContext, FrameReader, fileHeaderBytes, frameKind } from "../../io/frame.ts";
+import { decodeRecords, type LogRecord } from "../../io/log-records.ts";
 import { decodeHardState } from "../../io/log-writer.ts";
-import type { Replayed } from "../../io/replay.ts";
-import { must } from "./broken.ts";
+import type { ReplayedLog } from "../../io/replay.ts";
+import { checkInvariant } from "./broken.ts";
 
 /**
  * The part of a log that would survive a power failure, decoded from the bytes on disk. It shares no code with log
@@ -18,7 +18,7 @@ export class DurableLog {
   #at = 0;
 
   /** Starts reading a new segment. */
-  nextFile(sealing: Sealing): void {
+  nextFile(sealing: FileContext): void {
     this.#reader = new FrameReader(sealing);
     this.#at = fileHeaderBytes;
   }
@@ -27,16 +27,16 @@ export class DurableLog {
   syncedTo(bytes: Buffer, end: number, who: number): void {
     while (this.#at < end) {
       const result = this.#reader?.read(bytes, this.#at);
-      must(result?.kind === "frame", who, () => "failed to read back a frame that was just written");
+      checkInvariant(result?.kind === "frame", who, () => "failed to read back a frame that was just written");
       const { frame } = result;
-      const records = frame.kind === frameKind.batch ? recordsIn(frame.payload) : [frame];
+      const records = frame.kind === frameKind.batch ? decodeRecords(frame.payload) : [frame];
       for (const record of records) this.#take(record, who);
       this.#at = result.frame.next;
     }
   }
 
   /** Adopts the state that recovery has replayed and made durable. */
-  recovered({ hard, entries, mark }: Replayed): void {
+  recovered({ hard, entries, mark }: ReplayedLog): void {
     this.hard = hard;
     this.#terms.clear();
     for (const { index, term } of entries) this.#terms.set(index, term);
@@ -64,7 +64,11 @@ export class DurableLog {
       this.#next = index + 1;
     } else if (kind === frameKind.entry || kind === frameKind.change) {
       const next = this.#next ?? index;
-      must(index <= next, who, () => `entry ${index} follows entry ${next - 1} on disk, which recovery would reject`);
+      checkInvariant(
+        index <= next,
+        who,
+        () => `entry ${index} follows entry ${next - 1} on disk, which recovery would reject`,
+      );
       for (let gone = index; gone < next; gone += 1) this.#terms.delete(gone);
       this.#terms.set(index, term);
       this.#next = index + 1;

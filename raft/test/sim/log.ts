@@ -1,7 +1,7 @@
 import { fileHeaderBytes, saltBytes } from "../../io/frame.ts";
 import { type Key, KeyRing, keyIdOf, keyName } from "../../io/keys.ts";
-import { bytesOf, isPromise, LogWriter, type Save, segmentName } from "../../io/log-writer.ts";
-import { LogReplay, type Replayed } from "../../io/replay.ts";
+import { estimateSaveBytes, LogWriter, requiresSync, type Save, segmentName } from "../../io/log-writer.ts";
+import { LogReplay, type ReplayedLog } from "../../io/replay.ts";
 import type { Segments } from "../../io/segments.ts";
 import type { Random } from "../random.ts";
 import { type Disk, LogFile } from "./disk.ts";
@@ -17,7 +17,7 @@ export interface LogPort {
   /**
    * Runs a callback in the process. It is deferred while the process is paused, and dropped if the process has crashed.
    */
-  readonly tell: (run: () => void) => void;
+  readonly runInProcess: (run: () => void) => void;
   readonly onFull: () => void;
   readonly onSpace: () => void;
   readonly onNewFile: () => void;
@@ -41,7 +41,7 @@ export class SimLog {
   #file = new LogFile(0, 0);
   full = false;
 
-  constructor(port: LogPort, recovered: Replayed) {
+  constructor(port: LogPort, recovered: ReplayedLog) {
     this.#port = port;
     this.#segments = recovered.segments;
     this.#writer = new LogWriter(recovered);
@@ -74,16 +74,16 @@ export class SimLog {
   /** Removes segments whose entries are all at or before `index`, oldest first. */
   compact(index: number): void {
     const { disk } = this.#port;
-    const segment = this.#segments.removable(index);
+    const segment = this.#segments.findRemovable(index);
     const file = disk.files.find(({ sequence }) => sequence === segment?.sequence);
     if (file === undefined) return;
-    this.#segments.removed();
+    this.#segments.removeOldest();
     disk.remove(file);
     const { failures } = disk;
     this.#port.after(disk.drawSyncMs(this.#port.random), () => {
       if (disk.failures !== failures) return;
       disk.removedUpTo(file);
-      this.#port.tell(() => this.compact(index));
+      this.#port.runInProcess(() => this.compact(index));
     });
   }
 
@@ -92,9 +92,9 @@ export class SimLog {
     this.#busy = true;
     const batch = this.#queue;
     this.#queue = [];
-    const needed = batch.reduce((sum, save) => sum + bytesOf(save), 128);
-    const roomy = this.#file.written <= fileHeaderBytes + 256;
-    if (roomy || this.#file.written + needed <= this.#port.segmentBytes) this.#write(batch);
+    const needed = batch.reduce((sum, save) => sum + estimateSaveBytes(save), 128);
+    const isNewSegment = this.#file.written <= fileHeaderBytes + 256;
+    if (isNewSegment || this.#file.written + needed <= this.#port.segmentBytes) this.#write(batch);
     else this.#whenSpace(() => this.#rollOver(() => this.#write(batch)));
   }
 
@@ -113,15 +113,15 @@ export class SimLog {
       this.#port.onFull();
       onFull?.();
     }
-    this.#port.after(retryMs, () => this.#port.tell(() => this.#whenSpace(then)));
+    this.#port.after(retryMs, () => this.#port.runInProcess(() => this.#whenSpace(then)));
   }
 
   #write(batch: readonly QueuedSave[]): void {
     this.#writer.add(batch, this.#file.synced);
     for (const { mark, entries } of batch) {
-      if (mark !== undefined) this.#segments.marked(mark.index);
+      if (mark !== undefined) this.#segments.recordSnapshotMark(mark.index);
       const [first] = entries;
-      if (first !== undefined) this.#segments.wrote(first.index, first.index + entries.length - 1);
+      if (first !== undefined) this.#segments.recordEntries(first.index, first.index + entries.length - 1);
     }
     const done = (): void => {
       for (const save of batch) save.done();
@@ -130,8 +130,8 @@ export class SimLog {
     };
     this.#whenSpace(() => {
       this.#put(this.#writer.take());
-      if (batch.some(isPromise)) this.#sync(done);
-      else this.#port.after(1, () => this.#port.tell(done));
+      if (batch.some(requiresSync)) this.#sync(done);
+      else this.#port.after(1, () => this.#port.runInProcess(done));
     });
   }
 
@@ -146,7 +146,7 @@ export class SimLog {
 
   /** The kernel completes a started sync unless the power fails. A paused process sees the result when it resumes. */
   #sync(then: () => void): void {
-    const { disk, after, tell, random, id, onSync } = this.#port;
+    const { disk, after, runInProcess, random, id, onSync } = this.#port;
     const file = this.#file;
     const position = file.written;
     const { failures, durable } = disk;
@@ -156,7 +156,7 @@ export class SimLog {
       if (disk.failures !== failures) return;
       file.synced = Math.max(file.synced, position);
       if (disk.durable === durable) durable.syncedTo(file.bytes, position, id);
-      tell(then);
+      runInProcess(then);
     });
   }
 
@@ -167,7 +167,7 @@ export class SimLog {
 
   /** A segment is renamed only after its first bytes are durable, and is used only once the rename is durable. */
   #openSegment(then: () => void): void {
-    const { disk, segmentBytes, random, key, after, tell } = this.#port;
+    const { disk, segmentBytes, random, key, after, runInProcess } = this.#port;
     const salt = Buffer.alloc(saltBytes);
     for (let at = 0; at < saltBytes; at += 4) salt.writeUInt32LE(random.below(2 ** 32), at);
     const { sequence, bytes, sealing } = this.#writer.next({ key, salt });
@@ -181,7 +181,7 @@ export class SimLog {
       after(disk.drawSyncMs(random), () => {
         if (disk.failures !== failures) return;
         disk.syncNames();
-        tell(() => {
+        runInProcess(() => {
           this.#segments.add({ name: segmentName(sequence), sequence, keyName: keyName(keyIdOf(key)) });
           then();
         });
@@ -191,7 +191,7 @@ export class SimLog {
 }
 
 /** Replays the log after a crash with the production code, and truncates a torn write like DiskLog does. */
-export function recoverDisk(disk: Disk, options: { readonly key: Key; readonly keepFrom: number }): Replayed {
+export function recoverDisk(disk: Disk, options: { readonly key: Key; readonly keepFrom: number }): ReplayedLog {
   const replay = new LogReplay({ keys: new KeyRing(options.key), keepFrom: options.keepFrom });
   for (const file of [...disk.files]) {
     const { name, sequence, bytes } = file;

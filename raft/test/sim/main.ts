@@ -1,6 +1,6 @@
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
-import { type CrewOptions, runCrew, type SeedResult } from "./crew.ts";
+import { runSeedPool, type SeedPoolOptions, type SeedResult } from "./crew.ts";
 import { runSeed } from "./run-seed.ts";
 import { Summary } from "./summary.ts";
 
@@ -11,7 +11,7 @@ npm run sim -- --seeds N [--from K] [--minutes M] [--workers W] [--failures F]
 /** With fewer seeds, one thread finishes before a second thread has loaded its code. */
 const seedsPerWorkerMin = 50;
 
-interface Wishes {
+interface RunOptions {
   readonly from: number;
   readonly seeds: number;
   readonly minutes: number;
@@ -62,7 +62,7 @@ function replay(seed: number, trace: boolean): number {
   return 0;
 }
 
-async function runMany({ from, seeds, minutes, workers, failures }: Wishes): Promise<number> {
+async function runMany({ from, seeds, minutes, workers, failures }: RunOptions): Promise<number> {
   const summary = new Summary();
   const failed: number[] = [];
   const start = performance.now();
@@ -80,7 +80,7 @@ async function runMany({ from, seeds, minutes, workers, failures }: Wishes): Pro
     const rate = ((now - start) / (summary.seeds + failed.length)).toFixed(0);
     process.stderr.write(`\r${summary.seeds} seeds passed, ${failed.length} failed, ${rate} ms each `);
   };
-  const options: CrewOptions = {
+  const options: SeedPoolOptions = {
     from,
     seeds,
     workers,
@@ -90,7 +90,7 @@ async function runMany({ from, seeds, minutes, workers, failures }: Wishes): Pro
     },
     onResult,
   };
-  await runCrew(options);
+  await runSeedPool(options);
   process.stderr.write("\n");
   for (const line of summary.lines()) console.log(line);
   console.log(`${((performance.now() - start) / 1_000).toFixed(0)} s on ${workers} threads`);

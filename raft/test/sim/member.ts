@@ -1,13 +1,13 @@
 import type { Message } from "../../core/types.ts";
-import type { Replayed } from "../../io/replay.ts";
-import { combine, missingMark } from "../../io/startup.ts";
+import type { ReplayedLog } from "../../io/replay.ts";
+import { combineLogAndSnapshot, findMissingMark } from "../../io/startup.ts";
 import { tickMs } from "./climate.ts";
 import { Clock } from "./clock.ts";
 import { Disk, type StoredSnapshot } from "./disk.ts";
 import { DurableLog } from "./durable-log.ts";
 import { recoverDisk, SimLog } from "./log.ts";
 import { Process } from "./process.ts";
-import type { World } from "./world.ts";
+import type { SimContext } from "./world.ts";
 
 const key = Buffer.alloc(32, 7);
 
@@ -20,18 +20,18 @@ export class Member {
   /** True if a process is running or starting on this host. */
   up = false;
   #run = 0;
-  #doomed = false;
+  #failsAtNextSync = false;
   #paused = false;
   #pauses = 0;
   /** Callbacks deferred until the process resumes. The ticker's callback is randomly placed first or last. */
   #waiting: (() => void)[] = [];
-  readonly #world: World;
+  readonly #context: SimContext;
   /** Called to trigger a power failure during a sync. Set by the fault injector. */
   onPowerLoss: () => void = () => undefined;
 
-  constructor(id: number, world: World, snapshot: StoredSnapshot | undefined) {
+  constructor(id: number, context: SimContext, snapshot: StoredSnapshot | undefined) {
     this.id = id;
-    this.#world = world;
+    this.#context = context;
     this.disk.snapshot = snapshot;
   }
 
@@ -44,25 +44,25 @@ export class Member {
     if (this.up) return;
     this.up = true;
     this.#run += 1;
-    this.#world.note("starts", this.id);
-    this.#afterOf(this.#run, this.#syncMs(), () => this.#recover());
+    this.#context.note("starts", this.id);
+    this.#scheduleInRun(this.#run, this.#syncMs(), () => this.#recover());
   }
 
   /** Kills the process. If the power also fails, unsynced data may be lost. */
   crash(power: boolean): void {
     if (!this.up) return;
     this.up = false;
-    this.#doomed = false;
+    this.#failsAtNextSync = false;
     this.#run += 1;
     this.#paused = false;
     this.#waiting = [];
     const { process } = this;
     this.process = undefined;
-    process?.die();
-    this.#world.note(power ? "loses power" : "is killed", this.id);
-    if (power && this.disk.powerFails(this.#world.random)) {
-      this.#world.counts.tornWrites += 1;
-      this.#world.note("has a torn write", this.id);
+    process?.handleCrash();
+    this.#context.note(power ? "loses power" : "is killed", this.id);
+    if (power && this.disk.failPower(this.#context.random)) {
+      this.#context.counts.tornWrites += 1;
+      this.#context.note("has a torn write", this.id);
     }
   }
 
@@ -72,8 +72,8 @@ export class Member {
     this.#paused = true;
     this.#pauses += 1;
     const pause = this.#pauses;
-    this.#world.note("pauses", this.id, ms);
-    this.#world.agenda.after(ms, () => {
+    this.#context.note("pauses", this.id, ms);
+    this.#context.queue.after(ms, () => {
       if (pause === this.#pauses) this.resume();
     });
   }
@@ -81,9 +81,9 @@ export class Member {
   resume(): void {
     if (!this.#paused) return;
     this.#paused = false;
-    this.#world.note("resumes", this.id);
+    this.#context.note("resumes", this.id);
     // A client read may be the first thing that the process handles, before it processes the missed ticks.
-    this.#world.judgeLeases();
+    this.#context.checkLeases();
     const waiting = this.#waiting;
     this.#waiting = [];
     for (const run of waiting) run();
@@ -103,21 +103,21 @@ export class Member {
   }
 
   /** Delivers a client call. The call is deferred while the process is paused, and lost if the process crashes. */
-  call(take: (process: Process) => void): void {
+  call(action: (process: Process) => void): void {
     this.#deliver(this.#run, () => {
-      if (this.process !== undefined) take(this.process);
+      if (this.process !== undefined) action(this.process);
     });
   }
 
   #recover(): void {
-    const { climate, random, agenda } = this.#world;
+    const { profile, random, queue } = this.#context;
     const { disk } = this;
     const run = this.#run;
-    const secret = climate.encrypted ? key : undefined;
-    const keepFrom = (disk.snapshot?.mark.index ?? 0) - climate.keepEntries;
+    const secret = profile.encrypted ? key : undefined;
+    const keepFrom = (disk.snapshot?.mark.index ?? 0) - profile.keepEntries;
     const recovered = recoverDisk(disk, { key: secret, keepFrom });
     const tail = disk.files.at(-1);
-    this.#afterOf(run, tail === undefined ? 1 : this.#syncMs(), () => {
+    this.#scheduleInRun(run, tail === undefined ? 1 : this.#syncMs(), () => {
       if (tail !== undefined) tail.synced = tail.written;
       disk.durable = new DurableLog();
       disk.durable.recovered(recovered);
@@ -126,57 +126,57 @@ export class Member {
           id: this.id,
           disk,
           random,
-          segmentBytes: climate.segmentBytes,
+          segmentBytes: profile.segmentBytes,
           key: secret,
-          after: (ms, then) => agenda.after(ms, then),
-          tell: (then) => this.#deliver(run, then),
+          after: (ms, then) => queue.after(ms, then),
+          runInProcess: (then) => this.#deliver(run, then),
           onFull: () => this.process?.diskFull(),
           onSpace: () => this.process?.diskHasSpace(),
           onNewFile: () => {
-            this.#world.counts.rollOvers += 1;
+            this.#context.counts.rollOvers += 1;
           },
           onSync: (durationMs) => this.#maybeFail(run, durationMs),
         },
         recovered,
       );
-      log.open(() => this.#live(run, log, recovered));
+      log.open(() => this.#startProcess(run, log, recovered));
     });
   }
 
   /** Schedules a power failure during the next sync, which is when writes can be torn. */
   failAtNextSync(): void {
-    this.#doomed = true;
+    this.#failsAtNextSync = true;
   }
 
   #maybeFail(run: number, durationMs: number): void {
-    if (!this.#doomed) return;
-    this.#doomed = false;
-    this.#world.agenda.after(this.#world.random.below(durationMs), () => {
+    if (!this.#failsAtNextSync) return;
+    this.#failsAtNextSync = false;
+    this.#context.queue.after(this.#context.random.below(durationMs), () => {
       if (run === this.#run) this.onPowerLoss();
     });
   }
 
-  #live(run: number, log: SimLog, recovered: Replayed): void {
-    const { climate, agenda, counts } = this.#world;
+  #startProcess(run: number, log: SimLog, recovered: ReplayedLog): void {
+    const { profile, queue, counts } = this.#context;
     const { snapshot } = this.disk;
     const file = snapshot && { header: { ...snapshot.mark, addresses: new Map<number, string>() }, path: "" };
-    const saved = combine(recovered, file, { directory: "simulated", keepEntries: climate.keepEntries });
-    const ticks = (): number => this.clock.read(agenda.now) / tickMs;
-    const after = (ms: number, then: () => void): void => this.#afterOf(run, ms, then);
-    const mark = missingMark(recovered, saved);
+    const saved = combineLogAndSnapshot(recovered, file, { directory: "simulated", keepEntries: profile.keepEntries });
+    const ticks = (): number => this.clock.read(queue.now) / tickMs;
+    const after = (ms: number, then: () => void): void => this.#scheduleInRun(run, ms, then);
+    const mark = findMissingMark(recovered, saved);
     if (mark !== undefined) log.append({ hard: undefined, mark, entries: [], mustSync: true, done: () => undefined });
     counts.restarts += 1;
-    this.process = new Process({ id: this.id, run, world: this.#world, disk: this.disk, log, ticks, after }, saved);
+    this.process = new Process({ id: this.id, run, world: this.#context, disk: this.disk, log, ticks, after }, saved);
     this.#startTicker(run);
   }
 
   /** Ticks like the real Ticker: it makes up for one missed tick, but drops several. */
   #startTicker(run: number): void {
-    const { agenda, random } = this.#world;
+    const { queue, random } = this.#context;
     const { clock } = this;
-    let due = clock.read(agenda.now) + tickMs;
+    let due = clock.read(queue.now) + tickMs;
     const fire = (): void => {
-      const now = clock.read(agenda.now);
+      const now = clock.read(queue.now);
       const missed = Math.floor((now - due) / tickMs);
       this.process?.tick();
       due = missed > 1 ? now + tickMs : due + tickMs;
@@ -187,23 +187,23 @@ export class Member {
       plan();
     };
     // Timers fire a little late.
-    const plan = (): void => agenda.after(clock.trueMs(tickMs + random.below(3)), () => this.#deliver(run, fire, true));
-    agenda.after(clock.trueMs(tickMs), () => this.#deliver(run, fire, true));
+    const plan = (): void => queue.after(clock.trueMs(tickMs + random.below(3)), () => this.#deliver(run, fire, true));
+    queue.after(clock.trueMs(tickMs), () => this.#deliver(run, fire, true));
   }
 
-  #afterOf(run: number, ms: number, then: () => void): void {
-    this.#world.agenda.after(ms, () => this.#deliver(run, then));
+  #scheduleInRun(run: number, ms: number, then: () => void): void {
+    this.#context.queue.after(ms, () => this.#deliver(run, then));
   }
 
   /** Runs a callback now, or when the process resumes. Drops the callback if the process has been replaced. */
   #deliver(run: number, then: () => void, first = false): void {
     if (run !== this.#run || !this.up) return;
     if (!this.#paused) then();
-    else if (first && this.#world.random.chance(0.5)) this.#waiting.unshift(() => this.#deliver(run, then));
+    else if (first && this.#context.random.chance(0.5)) this.#waiting.unshift(() => this.#deliver(run, then));
     else this.#waiting.push(() => this.#deliver(run, then));
   }
 
   #syncMs(): number {
-    return this.disk.drawSyncMs(this.#world.random);
+    return this.disk.drawSyncMs(this.#context.random);
   }
 }

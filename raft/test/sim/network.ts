@@ -1,9 +1,9 @@
 import type { Message } from "../../core/types.ts";
 import type { Member } from "./member.ts";
-import type { Shipment, World } from "./world.ts";
+import type { SimContext, SnapshotTransfer } from "./world.ts";
 
 /** The current latency and error rates of the network. */
-export interface Weather {
+export interface NetworkConditions {
   readonly latencyMs: number;
   readonly loss: number;
   readonly duplicate: number;
@@ -11,59 +11,59 @@ export interface Weather {
   readonly slowMs: number;
 }
 
-const clear: Weather = { latencyMs: 8, loss: 0, duplicate: 0, slow: 0, slowMs: 0 };
+const idealConditions: NetworkConditions = { latencyMs: 8, loss: 0, duplicate: 0, slow: 0, slowMs: 0 };
 
 /** A simulated network that drops, duplicates, delays and reorders messages, and supports one-way partitions. */
 export class Network {
-  readonly #world: World;
+  readonly #context: SimContext;
   readonly #members: ReadonlyMap<number, Member>;
   #cut = new Set<number>();
-  weather: Weather = clear;
+  conditions: NetworkConditions = idealConditions;
 
-  constructor(world: World, members: ReadonlyMap<number, Member>) {
-    this.#world = world;
+  constructor(context: SimContext, members: ReadonlyMap<number, Member>) {
+    this.#context = context;
     this.#members = members;
   }
 
   /** Blocks all messages in one direction between two members. */
   cut(from: number, to: number): void {
-    this.#cut.add(linkOf(from, to));
+    this.#cut.add(toLinkKey(from, to));
   }
 
-  mend(): void {
+  heal(): void {
     this.#cut = new Set();
   }
 
-  calmDown(): void {
-    this.weather = clear;
+  resetConditions(): void {
+    this.conditions = idealConditions;
   }
 
   send(message: Message): void {
-    const { random, counts, agenda } = this.#world;
-    const { weather } = this;
+    const { random, counts, queue } = this.#context;
+    const { conditions } = this;
     counts.messages += 1;
-    const copies = weather.duplicate > 0 && random.chance(weather.duplicate) ? 2 : 1;
+    const copies = conditions.duplicate > 0 && random.chance(conditions.duplicate) ? 2 : 1;
     counts.duplicated += copies - 1;
     for (let copy = 0; copy < copies; copy += 1) {
-      if (weather.loss > 0 && random.chance(weather.loss)) {
+      if (conditions.loss > 0 && random.chance(conditions.loss)) {
         counts.lost += 1;
-        this.#world.note("loses", message.from, message);
+        this.#context.note("loses", message.from, message);
         continue;
       }
-      agenda.after(this.#delayMs(), () => this.#arrive(message));
+      queue.after(this.#delayMs(), () => this.#arrive(message));
     }
   }
 
-  ship({ message, snapshot, ended }: Shipment): void {
-    const { random, counts, agenda } = this.#world;
+  sendSnapshot({ message, snapshot, ended }: SnapshotTransfer): void {
+    const { random, counts, queue } = this.#context;
     counts.snapshotsSent += 1;
-    this.#world.note("ships", message.from, message);
+    this.#context.note("ships", message.from, message);
     const report = (delivered: boolean): void => {
       if (!delivered) counts.snapshotsLost += 1;
-      agenda.after(1 + random.below(50), () => ended(delivered));
+      queue.after(1 + random.below(50), () => ended(delivered));
     };
-    const lost = random.chance(this.weather.loss * 2);
-    agenda.after(this.#delayMs() + random.below(200), () => {
+    const lost = random.chance(this.conditions.loss * 2);
+    queue.after(this.#delayMs() + random.below(200), () => {
       const receiver = this.#members.get(message.to);
       if (lost || receiver === undefined || this.#isCut(message.from, message.to)) {
         report(false);
@@ -76,7 +76,7 @@ export class Network {
       });
       // The receiver is down or unresponsive, so the sender's call times out.
       if (!taken) {
-        agenda.after(1_000, () => {
+        queue.after(1_000, () => {
           if (!taken) report(false);
           taken = true;
         });
@@ -86,17 +86,17 @@ export class Network {
 
   #arrive(message: Message): void {
     if (this.#isCut(message.from, message.to)) return;
-    this.#world.note("gets", message.to, message);
+    this.#context.note("gets", message.to, message);
     this.#members.get(message.to)?.receive(message);
   }
 
   #isCut(from: number, to: number): boolean {
-    return this.#cut.size > 0 && this.#cut.has(linkOf(from, to));
+    return this.#cut.size > 0 && this.#cut.has(toLinkKey(from, to));
   }
 
   #delayMs(): number {
-    const { random, counts } = this.#world;
-    const { slow, slowMs, latencyMs } = this.weather;
+    const { random, counts } = this.#context;
+    const { slow, slowMs, latencyMs } = this.conditions;
     if (slow > 0 && random.chance(slow)) {
       counts.delayed += 1;
       return 1 + random.below(slowMs);
@@ -105,6 +105,6 @@ export class Network {
   }
 }
 
-function linkOf(from: number, to: number): number {
+function toLinkKey(from: number, to: number): number {
   return from * 64 + to;
 }

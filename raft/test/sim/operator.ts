@@ -1,42 +1,42 @@
 import type { RaftCore } from "../../core/raft-core.ts";
 import type { ConfigChange, MemberChange } from "../../core/types.ts";
-import type { Pace } from "./climate.ts";
+import type { FaultIntervals } from "./climate.ts";
 import type { Member } from "./member.ts";
 import type { Process } from "./process.ts";
 import { leaveJoint } from "./requests.ts";
-import type { World } from "./world.ts";
+import type { SimContext } from "./world.ts";
 
 /**
  * Simulates an operator who changes membership, transfers leadership and takes snapshots. Also injects spurious
  * connection failure reports.
  */
 export class Operator {
-  readonly #world: World;
+  readonly #context: SimContext;
   readonly #members: readonly Member[];
 
-  constructor(world: World, members: readonly Member[]) {
-    this.#world = world;
+  constructor(context: SimContext, members: readonly Member[]) {
+    this.#context = context;
     this.#members = members;
   }
 
   begin(): void {
-    this.#nowAndThen("change", (process) => this.change(process));
-    this.#nowAndThen("transfer", (process) => this.#transfer(process));
-    this.#nowAndThen("snapshot", (process) => process.takeSnapshotIfDue(1));
-    this.#nowAndThen("rumour", (process) => this.#rumour(process));
+    this.#schedulePeriodically("change", (process) => this.change(process));
+    this.#schedulePeriodically("transfer", (process) => this.#transfer(process));
+    this.#schedulePeriodically("snapshot", (process) => process.takeSnapshotIfDue(1));
+    this.#schedulePeriodically("rumour", (process) => this.#reportSpuriousFailure(process));
   }
 
   /** Proposes a random membership change, or leaves a joint configuration. */
   change(process: Process): void {
     const { core } = process;
-    const { counts } = this.#world;
+    const { counts } = this.#context;
     if (core.soft.role !== "leader") return;
     const change = core.config.outgoing.length > 0 ? leaveJoint : this.#drawChange(core);
     counts.changesProposed += 1;
     process.write({
       proposal: { kind: "change", change },
       value: "",
-      answer: (outcome) => {
+      respond: (outcome) => {
         if (outcome !== "ok") return;
         counts.changesApplied += 1;
         if (change.transition !== "auto" || change.changes.length > 1) counts.jointChanges += 1;
@@ -46,37 +46,37 @@ export class Operator {
   }
 
   #drawChange(core: RaftCore): ConfigChange {
-    const { random } = this.#world;
+    const { random } = this.#context;
     const count = random.chance(0.4) ? 2 + random.below(2) : 1;
     const changes = Array.from({ length: count }, () => this.#drawSingle(core));
     return { transition: random.pick(["auto", "auto", "implicit", "explicit"] as const) ?? "auto", changes };
   }
 
   #drawSingle(core: RaftCore): MemberChange {
-    const { random } = this.#world;
+    const { random } = this.#context;
     const id = 1 + random.below(this.#members.length);
     const kinds = ["add-voter", "add-voter", "add-learner", "remove"] as const;
     const kind = random.pick(kinds) ?? "add-voter";
     // Keep enough voters, or the cluster would spend the run without a quorum.
-    const scarce = core.config.voters.length <= 2 && core.config.voters.includes(id);
-    return { kind: scarce && random.chance(0.8) ? "add-voter" : kind, id, address: "" };
+    const hasFewVoters = core.config.voters.length <= 2 && core.config.voters.includes(id);
+    return { kind: hasFewVoters && random.chance(0.8) ? "add-voter" : kind, id, address: "" };
   }
 
   #transfer(process: Process): void {
-    const { random, counts } = this.#world;
+    const { random, counts } = this.#context;
     if (process.core.soft.role !== "leader") return;
     const to = 1 + random.below(this.#members.length);
     counts.transfers += 1;
-    this.#world.note("transfers leadership to", process.id, to);
+    this.#context.note("transfers leadership to", process.id, to);
     process.input(() => process.core.transferLeadership(to));
   }
 
   /** Reports a broken connection to a member, as its transport would, or makes the member campaign. */
-  #rumour(process: Process): void {
-    const { random, counts } = this.#world;
-    const about = 1 + random.below(this.#members.length);
+  #reportSpuriousFailure(process: Process): void {
+    const { random, counts } = this.#context;
+    const peerId = 1 + random.below(this.#members.length);
     if (process.core.soft.role === "leader") {
-      process.input(() => process.core.reportUnreachable(about));
+      process.input(() => process.core.reportUnreachable(peerId));
     } else if (random.chance(0.2)) {
       process.input(() => process.core.campaign());
     } else if (random.chance(0.3)) {
@@ -85,13 +85,13 @@ export class Operator {
     }
   }
 
-  #nowAndThen(kind: keyof Pace, act: (process: Process) => void): void {
-    const { agenda, climate, random } = this.#world;
-    const mean = climate.pace[kind];
+  #schedulePeriodically(kind: keyof FaultIntervals, act: (process: Process) => void): void {
+    const { queue, profile, random } = this.#context;
+    const mean = profile.intervals[kind];
     if (!Number.isFinite(mean)) return;
     const next = (): void =>
-      agenda.after(1 + random.below(mean * 2), () => {
-        if (!this.#world.troubled) return;
+      queue.after(1 + random.below(mean * 2), () => {
+        if (!this.#context.faultsEnabled) return;
         // Prefer leaders, because followers would reject most of these actions.
         const running = this.#members.filter(({ process, paused }) => process !== undefined && !paused);
         const leaders = running.filter(({ process }) => process?.core.soft.role === "leader");

@@ -1,20 +1,20 @@
-import { promisesNothing } from "../../core/election.ts";
+import { isNonBinding } from "../../core/election.ts";
 import { RaftCore } from "../../core/raft-core.ts";
 import type { ConfigChange, CoreOptions, Entry, Message, Ready, SavedState, SnapshotMark } from "../../core/types.ts";
 import { slownessMax } from "../../io/settings.ts";
-import { must } from "./broken.ts";
-import { electionTicks, isRough } from "./climate.ts";
+import { checkInvariant } from "./broken.ts";
+import { electionTicks, lacksElectionGuards } from "./climate.ts";
 import type { Disk, StoredSnapshot } from "./disk.ts";
 import type { SimLog } from "./log.ts";
 import { type ReadRequest, Requests, type WriteRequest } from "./requests.ts";
 import { emptyImage, StateMachine } from "./state-machine.ts";
-import type { World } from "./world.ts";
+import type { SimContext } from "./world.ts";
 
 /** The host resources that a process uses. */
 export interface Machine {
   readonly id: number;
   readonly run: number;
-  readonly world: World;
+  readonly world: SimContext;
   readonly disk: Disk;
   readonly log: SimLog;
   /** The local monotonic clock, in ticks. */
@@ -25,7 +25,7 @@ export interface Machine {
   readonly after: (delayMs: number, run: () => void) => void;
 }
 
-interface Saving {
+interface PendingSave {
   readonly ready: Ready;
   /** The received snapshot, if the core has accepted it. */
   readonly received: StoredSnapshot | undefined;
@@ -40,7 +40,7 @@ export class Process {
   readonly id: number;
   readonly run: number;
   readonly #machine: Machine;
-  readonly #world: World;
+  readonly #context: SimContext;
   readonly #requests = new Requests();
   readonly #reads = new Map<number, ReadRequest & { readonly before: number }>();
   #confirmed: { readonly point: number; readonly read: ReadRequest & { readonly before: number } }[] = [];
@@ -48,28 +48,28 @@ export class Process {
   /**
    * The ID of the last read by `canServeLeaseRead`. It counts down, so that it never collides with a client's read ID.
    */
-  #inspection = 0;
-  #answeredAlone = false;
+  #probeReadId = 0;
+  #servedProbeRead = false;
   #appliedTo: number;
   #woken = false;
   #received: StoredSnapshot | undefined;
   /** Readys that are held back until an earlier snapshot is installed, each with its own snapshot, if any. */
-  #held: Saving[] | undefined;
+  #held: PendingSave[] | undefined;
   readonly #sending = new Map<number, number>();
   #taking = false;
 
   constructor(machine: Machine, saved: SavedState) {
-    const { id, run, world, disk } = machine;
+    const { id, run, world: context, disk } = machine;
     this.#machine = machine;
-    this.#world = world;
+    this.#context = context;
     this.id = id;
     this.run = run;
     this.state = new StateMachine(disk.snapshot?.image ?? emptyImage);
     this.#appliedTo = saved.applied;
-    this.core = new RaftCore(coreOptions(id, world), saved);
-    world.checks.starts(this, saved);
+    this.core = new RaftCore(coreOptions(id, context), saved);
+    context.checks.checkStart(this, saved);
     if (machine.log.full) this.core.setElectable(false);
-    this.turn();
+    this.runIteration();
   }
 
   get disk(): Disk {
@@ -77,9 +77,9 @@ export class Process {
   }
 
   tick(): void {
-    const { climate, random } = this.#world;
-    const patience = electionTicks + 1 + random.below(climate.patienceSpread);
-    this.input(() => this.core.tick(patience, this.#machine.ticks()));
+    const { profile, random } = this.#context;
+    const randomizedTimeout = electionTicks + 1 + random.below(profile.electionTimeoutSpread);
+    this.input(() => this.core.tick(randomizedTimeout, this.#machine.ticks()));
   }
 
   receive(message: Message): void {
@@ -89,14 +89,14 @@ export class Process {
   /** Handles a fully received snapshot. The core decides whether to install it. */
   receiveSnapshot(message: Message, snapshot: StoredSnapshot): void {
     this.#received = snapshot;
-    this.#take(() => this.core.step(message));
-    this.turn();
+    this.#callCore(() => this.core.step(message));
+    this.runIteration();
     this.#received = undefined;
   }
 
   write(request: WriteRequest): void {
     if (this.core.soft.role !== "leader") {
-      request.answer("fail", 0);
+      request.respond("fail", 0);
       return;
     }
     this.#requests.add(request);
@@ -106,48 +106,48 @@ export class Process {
   read(request: ReadRequest): void {
     this.#lastRead += 1;
     const id = this.#lastRead;
-    this.#reads.set(id, { ...request, before: this.#world.checks.acknowledgements.highest });
+    this.#reads.set(id, { ...request, before: this.#context.checks.acknowledgements.highest });
     let leads = false;
-    this.#take(() => {
+    this.#callCore(() => {
       leads = this.core.read(id, request.lease ? { lease: true, now: this.#machine.ticks() } : undefined);
     });
     if (!leads) {
       this.#reads.delete(id);
-      request.answer("fail", undefined);
+      request.respond("fail", undefined);
       return;
     }
     if (!request.lease) {
       this.#wake();
       return;
     }
-    this.turn();
-    if (!this.#reads.has(id) && this.core.config.voters.length > 1) this.#world.counts.leaseReads += 1;
+    this.runIteration();
+    if (!this.#reads.has(id) && this.core.config.voters.length > 1) this.#context.counts.leaseReads += 1;
   }
 
   /** Returns true if this process would serve a lease read right now, without contacting other members. */
-  answersAlone(): boolean {
-    this.#inspection -= 1;
-    this.#answeredAlone = false;
-    this.#take(() => this.core.read(this.#inspection, { lease: true, now: this.#machine.ticks() }));
-    this.turn();
-    return this.#answeredAlone && this.core.config.voters.length > 1;
+  canServeLeaseRead(): boolean {
+    this.#probeReadId -= 1;
+    this.#servedProbeRead = false;
+    this.#callCore(() => this.core.read(this.#probeReadId, { lease: true, now: this.#machine.ticks() }));
+    this.runIteration();
+    return this.#servedProbeRead && this.core.config.voters.length > 1;
   }
 
   /** Calls the core and schedules an iteration to perform the effects. */
-  input(take: () => void): void {
-    this.#take(take);
+  input(action: () => void): void {
+    this.#callCore(action);
     this.#wake();
   }
 
   /** Called when the process is killed. All pending calls complete with an unknown outcome. */
-  die(): void {
-    this.#requests.gone();
-    for (const read of this.#reads.values()) read.answer("unknown", undefined);
-    for (const { read } of this.#confirmed) read.answer("unknown", undefined);
+  handleCrash(): void {
+    this.#requests.abandonAll();
+    for (const read of this.#reads.values()) read.respond("unknown", undefined);
+    for (const { read } of this.#confirmed) read.respond("unknown", undefined);
   }
 
   diskFull(): void {
-    if (this.core.soft.role === "leader") this.#world.counts.stepDowns += 1;
+    if (this.core.soft.role === "leader") this.#context.counts.stepDowns += 1;
     this.input(() => this.core.setElectable(false));
   }
 
@@ -156,13 +156,13 @@ export class Process {
   }
 
   /** Runs one iteration: submits queued requests to the core and performs all effects. */
-  turn(): void {
+  runIteration(): void {
     this.#submit();
     while (this.core.hasReady()) {
-      this.#carryOut(this.core.ready());
+      this.#processReady(this.core.ready());
       this.#submit();
     }
-    this.takeSnapshotIfDue(this.#world.climate.snapshotEntries);
+    this.takeSnapshotIfDue(this.#context.profile.snapshotEntries);
   }
 
   takeSnapshotIfDue(entries: number): void {
@@ -174,21 +174,21 @@ export class Process {
       return;
     const snapshot = { mark: { index, term, config: core.config }, image: this.state.image() };
     this.#taking = true;
-    this.#machine.after(disk.drawSyncMs(this.#world.random), () => {
+    this.#machine.after(disk.drawSyncMs(this.#context.random), () => {
       this.#taking = false;
-      if ((disk.snapshot?.mark.index ?? 0) < index) this.#published(snapshot);
+      if ((disk.snapshot?.mark.index ?? 0) < index) this.#publishSnapshot(snapshot);
     });
   }
 
-  #published(snapshot: StoredSnapshot): void {
-    const { climate, counts } = this.#world;
+  #publishSnapshot(snapshot: StoredSnapshot): void {
+    const { profile, counts } = this.#context;
     const { index } = snapshot.mark;
     this.disk.snapshot = snapshot;
-    this.#world.note("took a snapshot at", this.id, index);
-    this.#world.checks.snapshot(this.id, snapshot.mark);
+    this.#context.note("took a snapshot at", this.id, index);
+    this.#context.checks.checkSnapshot(this.id, snapshot.mark);
     counts.snapshotsTaken += 1;
-    const compactTo = Math.max(0, Math.min(index - climate.keepEntries, ...this.#sending.values()));
-    this.#take(() => {
+    const compactTo = Math.max(0, Math.min(index - profile.keepEntries, ...this.#sending.values()));
+    this.#callCore(() => {
       this.core.snapshotTaken(snapshot.mark);
       this.core.compact(compactTo);
     });
@@ -197,23 +197,23 @@ export class Process {
   }
 
   /** Calls the core and then checks the invariants. */
-  #take(take: () => void): void {
-    take();
-    this.#world.checks.observe(this);
+  #callCore(action: () => void): void {
+    action();
+    this.#context.checks.observe(this);
   }
 
   #wake(): void {
     if (this.#woken) return;
-    const { random } = this.#world;
+    const { random } = this.#context;
     // Run immediately, or after a few milliseconds along with other input, as in a busy event loop.
     if (random.chance(0.6)) {
-      this.turn();
+      this.runIteration();
       return;
     }
     this.#woken = true;
     this.#machine.after(1 + random.below(3), () => {
       this.#woken = false;
-      this.turn();
+      this.runIteration();
     });
   }
 
@@ -221,20 +221,20 @@ export class Process {
     for (let next = this.#requests.first; next !== undefined; next = this.#requests.first) {
       const { proposal } = next;
       const result = this.core.propose([proposal]);
-      this.#world.checks.observe(this);
+      this.#context.checks.observe(this);
       if (result.kind === "appended") {
         this.#requests.appended(result.firstIndex, this.core.hard.term);
         continue;
       }
       // The request stays queued until the core accepts it or the leader changes.
       if (result.refusal === "transferring" || result.refusal === "full") return;
-      if (result.refusal === "not-leader" || result.refusal === "not-member") this.#requests.refuseQueued();
-      else this.#requests.refused();
+      if (result.refusal === "not-leader" || result.refusal === "not-member") this.#requests.rejectQueued();
+      else this.#requests.rejectFirst();
     }
   }
 
-  #carryOut(ready: Ready): void {
-    this.#world.checks.enters(this, ready.entries);
+  #processReady(ready: Ready): void {
+    this.#context.checks.checkAppend(this, ready.entries);
     for (const message of ready.messages) this.#send(message, undefined);
     this.#saveInOrder({
       ready,
@@ -245,30 +245,30 @@ export class Process {
     });
     if (ready.committed.length > 0) this.#apply(ready.committed);
     for (const { id, index } of ready.reads) this.#confirm(id, index);
-    this.#answerReads();
+    this.#completeReads();
     if (ready.soft === undefined) return;
-    this.#world.note(ready.soft.role, this.id, ready.soft.leader);
+    this.#context.note(ready.soft.role, this.id, ready.soft.leader);
     if (ready.soft.role === "leader") return;
-    this.#requests.lostLeadership();
-    for (const read of this.#reads.values()) read.answer("fail", undefined);
-    for (const { read } of this.#confirmed) read.answer("fail", undefined);
+    this.#requests.handleLeadershipLoss();
+    for (const read of this.#reads.values()) read.respond("fail", undefined);
+    for (const { read } of this.#confirmed) read.respond("fail", undefined);
     this.#reads.clear();
     this.#confirmed = [];
   }
 
-  #saveInOrder(saving: Saving): void {
+  #saveInOrder(saving: PendingSave): void {
     const { ready } = saving;
     if (this.#held !== undefined) this.#held.push(saving);
     else if (ready.snapshot !== undefined) this.#install(saving, ready.snapshot);
     else this.#save(saving, undefined);
   }
 
-  #save({ ready, lastTerms }: Saving, mark: SnapshotMark | undefined): void {
+  #save({ ready, lastTerms }: PendingSave, mark: SnapshotMark | undefined): void {
     const { hard, entries, mustSync, sequence, messagesAfterSave } = ready;
-    for (const message of messagesAfterSave) if (promisesNothing(message)) this.#send(message, undefined);
+    for (const message of messagesAfterSave) if (isNonBinding(message)) this.#send(message, undefined);
     const done = (): void => {
       for (const [at, message] of messagesAfterSave.entries()) {
-        if (!promisesNothing(message)) this.#send(message, lastTerms[at]);
+        if (!isNonBinding(message)) this.#send(message, lastTerms[at]);
       }
       this.input(() => this.core.saved(sequence));
     };
@@ -276,21 +276,21 @@ export class Process {
   }
 
   /** Stores and restores a received snapshot. Later Readys wait until that is complete. */
-  #install(saving: Saving, mark: SnapshotMark): void {
+  #install(saving: PendingSave, mark: SnapshotMark): void {
     const { received } = saving;
-    must(
+    checkInvariant(
       received?.mark.index === mark.index,
       this.id,
       () => "a snapshot that the core accepts must have been received",
     );
     this.#held = [];
-    this.#machine.after(this.disk.drawSyncMs(this.#world.random), () => {
+    this.#machine.after(this.disk.drawSyncMs(this.#context.random), () => {
       this.disk.snapshot = received;
       this.state.restore(received.image);
       this.#appliedTo = mark.index;
-      this.#world.note("installed a snapshot at", this.id, mark.index);
-      this.#world.counts.snapshotsInstalled += 1;
-      this.#world.checks.snapshot(this.id, mark);
+      this.#context.note("installed a snapshot at", this.id, mark.index);
+      this.#context.counts.snapshotsInstalled += 1;
+      this.#context.checks.checkSnapshot(this.id, mark);
       const held = this.#held ?? [];
       this.#held = undefined;
       this.#save(saving, mark);
@@ -300,64 +300,68 @@ export class Process {
   }
 
   #apply(committed: readonly Entry[]): void {
-    const { checks } = this.#world;
+    const { checks } = this.#context;
     for (const entry of committed) {
-      must(entry.index === this.#appliedTo + 1, this.id, () => `applies ${entry.index} after ${this.#appliedTo}`);
+      checkInvariant(
+        entry.index === this.#appliedTo + 1,
+        this.id,
+        () => `applies ${entry.index} after ${this.#appliedTo}`,
+      );
       this.#appliedTo = entry.index;
-      checks.applies(this, entry);
+      checks.checkApply(this, entry);
       if (entry.kind === "change") this.#applyChange(entry.index, entry.change);
       else if (entry.data.byteLength > 0) this.state.apply(entry.index, entry.data);
     }
-    this.#take(() => this.core.applied(committed));
+    this.#callCore(() => this.core.applied(committed));
     for (const entry of committed) {
       const request = this.#requests.applied(entry.index, entry.term);
       if (request === undefined) continue;
-      if (request.value !== "") checks.acknowledgements.acknowledged(this.id, request.value, entry.index);
-      request.answer("ok", entry.index);
+      if (request.value !== "") checks.acknowledgements.recordAcknowledgement(this.id, request.value, entry.index);
+      request.respond("ok", entry.index);
     }
   }
 
   #applyChange(index: number, change: ConfigChange): void {
-    const { checks } = this.#world;
-    this.#take(() => checks.configs.applies(this.id, index, this.core.applyChange(change)));
+    const { checks } = this.#context;
+    this.#callCore(() => checks.configs.checkApply(this.id, index, this.core.applyChange(change)));
     if (this.core.soft.role === "leader" && !this.core.config.voters.includes(this.id)) {
-      this.#world.counts.leadersRemoved += 1;
+      this.#context.counts.leadersRemoved += 1;
     }
   }
 
   #confirm(id: number, point: number): void {
-    if (id === this.#inspection) this.#answeredAlone = true;
+    if (id === this.#probeReadId) this.#servedProbeRead = true;
     const read = this.#reads.get(id);
     if (read === undefined) return;
     this.#reads.delete(id);
     this.#confirmed.push({ point, read });
   }
 
-  #answerReads(): void {
+  #completeReads(): void {
     if (this.#confirmed.length === 0) return;
     const applied = this.core.appliedIndex;
     const due = this.#confirmed.filter(({ point }) => point <= applied);
     this.#confirmed = this.#confirmed.filter(({ point }) => point > applied);
     for (const { point, read } of due) {
-      this.#world.checks.acknowledgements.read(this.id, { point, applied: this.#appliedTo }, read.before);
-      if (!read.lease) this.#world.counts.quorumReads += 1;
-      read.answer("ok", this.state.read(read.key));
+      this.#context.checks.acknowledgements.checkRead(this.id, { point, applied: this.#appliedTo }, read.before);
+      if (!read.lease) this.#context.counts.quorumReads += 1;
+      read.respond("ok", this.state.read(read.key));
     }
   }
 
   #send(message: Message, lastTerm: number | undefined): void {
-    this.#world.checks.promises.leaves(message, this.disk, lastTerm);
-    if (message.kind === "snapshot") this.#ship(message);
-    else this.#world.send(message);
+    this.#context.checks.promises.checkSend(message, this.disk, lastTerm);
+    if (message.kind === "snapshot") this.#sendSnapshot(message);
+    else this.#context.send(message);
   }
 
   /** Sends this member's newest snapshot, which may be newer than the snapshot that the core requested. */
-  #ship(message: Message & { readonly kind: "snapshot" }): void {
+  #sendSnapshot(message: Message & { readonly kind: "snapshot" }): void {
     const { snapshot } = this.disk;
     if (snapshot === undefined) return;
     const { to } = message;
     this.#sending.set(to, snapshot.mark.index);
-    this.#world.ship({
+    this.#context.sendSnapshot({
       message: { ...message, snapshot: snapshot.mark },
       snapshot,
       ended: (delivered) =>
@@ -374,21 +378,21 @@ export class Process {
  * If its campaign reaches only non-members, it may ignore its leader forever. That is safe but prevents convergence, so
  * both options are enabled after healing.
  */
-function coreOptions(id: number, { climate, troubled }: World): CoreOptions {
-  const mended = !troubled && isRough(climate);
+function coreOptions(id: number, { profile, faultsEnabled }: SimContext): CoreOptions {
+  const forceElectionGuards = !faultsEnabled && lacksElectionGuards(profile);
   return {
     id,
     electionTicks,
     heartbeatTicks: 1,
     slownessMax,
-    preVote: climate.preVote || mended,
-    checkQuorum: climate.checkQuorum || mended,
-    leaseTicks: climate.leaseMembers.includes(id) ? climate.leaseTicks : 0,
+    preVote: profile.preVote || forceElectionGuards,
+    checkQuorum: profile.checkQuorum || forceElectionGuards,
+    leaseTicks: profile.leaseMembers.includes(id) ? profile.leaseTicks : 0,
     stepDownOnRemoval: "after-handover",
     checkChanges: true,
     applyUnsaved: false,
-    maxMessageBytes: climate.messageBytes,
-    maxInflight: climate.inflight,
+    maxMessageBytes: profile.messageBytes,
+    maxInflight: profile.inflight,
     maxInflightBytes: 4_000,
     maxUncommittedBytes: 8_000,
     maxProposalBytes: 2_000,

@@ -7,13 +7,13 @@ export interface WriteRequest {
   readonly proposal: Proposal;
   /** The written value, which identifies the write; empty for a configuration change. */
   readonly value: string;
-  readonly answer: (outcome: Outcome, index: number) => void;
+  readonly respond: (outcome: Outcome, index: number) => void;
 }
 
 export interface ReadRequest {
   readonly key: string;
   readonly lease: boolean;
-  readonly answer: (outcome: Outcome, value: string | undefined) => void;
+  readonly respond: (outcome: Outcome, value: string | undefined) => void;
 }
 
 /** A process's pending writes. They are queued until they are appended, and then tracked by index. */
@@ -35,8 +35,8 @@ export class Requests {
     if (request !== undefined) this.#appended.set(index, { term, request });
   }
 
-  refused(): void {
-    this.#queue.shift()?.answer("fail", 0);
+  rejectFirst(): void {
+    this.#queue.shift()?.respond("fail", 0);
   }
 
   applied(index: number, term: number): WriteRequest | undefined {
@@ -44,30 +44,30 @@ export class Requests {
     if (found === undefined) return undefined;
     this.#appended.delete(index);
     if (found.term === term) return found.request;
-    found.request.answer("unknown", 0);
+    found.request.respond("unknown", 0);
     return undefined;
   }
 
   /** Appended writes have an unknown outcome, because another leader may still commit them. Queued writes fail. */
-  lostLeadership(): void {
+  handleLeadershipLoss(): void {
     const appended = [...this.#appended.values()];
     this.#appended.clear();
-    for (const { request } of appended) request.answer("unknown", 0);
-    this.refuseQueued();
+    for (const { request } of appended) request.respond("unknown", 0);
+    this.rejectQueued();
   }
 
-  refuseQueued(): void {
+  rejectQueued(): void {
     const queue = this.#queue;
     this.#queue = [];
-    for (const request of queue) request.answer("fail", 0);
+    for (const request of queue) request.respond("fail", 0);
   }
 
   /** Called when the process is killed. All pending writes complete with an unknown outcome. */
-  gone(): void {
+  abandonAll(): void {
     const all = [...[...this.#appended.values()].map(({ request }) => request), ...this.#queue];
     this.#appended.clear();
     this.#queue = [];
-    for (const request of all) request.answer("unknown", 0);
+    for (const request of all) request.respond("unknown", 0);
   }
 }
 

@@ -1,19 +1,19 @@
-import { must } from "./broken.ts";
+import { checkInvariant } from "./broken.ts";
 import type { Member } from "./member.ts";
-import type { Scene } from "./simulation.ts";
+import type { ScriptContext } from "./simulation.ts";
 
 /** Returns the current leader. */
-export function leaderOf(scene: Scene): Member {
+export function findLeader(scene: ScriptContext): Member {
   return find(scene, (member) => member.process?.core.soft.role === "leader");
 }
 
 /** Returns the first follower. */
-export function followerOf(scene: Scene): Member {
+export function findFollower(scene: ScriptContext): Member {
   return find(scene, (member) => member.process?.core.soft.role === "follower");
 }
 
 /** Partitions a member from all other members, in both directions. */
-export function isolate({ members, network }: Scene, { id }: Member): void {
+export function isolate({ members, network }: ScriptContext, { id }: Member): void {
   for (const other of members) {
     network.cut(id, other.id);
     network.cut(other.id, id);
@@ -21,17 +21,17 @@ export function isolate({ members, network }: Scene, { id }: Member): void {
 }
 
 /** Keeps pausing one process after another for short periods, as on a busy host. */
-export function holdUp(scene: Scene, at = 0): void {
+export function stallRepeatedly(scene: ScriptContext, at = 0): void {
   const { members, after } = scene;
   after(40, () => {
     // Use a deterministic sequence with a long period instead of random numbers.
     members[(at * 7) % members.length]?.pause(1 + ((at * 61) % 300));
-    holdUp(scene, at + 1);
+    stallRepeatedly(scene, at + 1);
   });
 }
 
-function find({ members }: Scene, wanted: (member: Member) => boolean): Member {
-  const found = members.find(wanted);
-  must(found !== undefined, 0, () => "no member matches the script's condition");
+function find({ members }: ScriptContext, predicate: (member: Member) => boolean): Member {
+  const found = members.find(predicate);
+  checkInvariant(found !== undefined, 0, () => "no member matches the script's condition");
   return found;
 }

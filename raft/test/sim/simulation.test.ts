@@ -18,7 +18,7 @@ const chunks = Array.from({ length: seeds / seedsPerTest }, (_, at) => ({
 }));
 
 /** The minimum count of each event over 500 seeds, because a simulation in which nothing happens proves nothing. */
-const least: Omit<Record<keyof Counts, number>, "simulatedMs" | "recoveryMs"> = {
+const minimumCounts: Omit<Record<keyof Counts, number>, "simulatedMs" | "recoveryMs"> = {
   acknowledged: 20_000,
   failedWrites: 5_000,
   unknownWrites: 500,
@@ -73,15 +73,15 @@ describe(`${seeds} seeds`, () => {
   );
 
   test("exercises every kind of event often enough", () => {
-    const scarce = Object.entries(least).filter(
+    const tooRare = Object.entries(minimumCounts).filter(
       ([name, count]) => summary.counts[name as keyof Counts] < count * share,
     );
-    expect(scarce).toEqual([]);
+    expect(tooRare).toEqual([]);
     expect([...summary.sizes.keys()].sort()).toEqual([1, 2, 3, 4, 5, 6, 7]);
   });
 
   afterAll(() => {
-    expect(summary.climates.size).toBe(7);
+    expect(summary.profiles.size).toBe(7);
   });
 });
 

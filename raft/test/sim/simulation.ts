@@ -1,28 +1,28 @@
 import { emptyConfigState } from "../../core/config.ts";
 import type { Message } from "../../core/types.ts";
 import { Random } from "../random.ts";
-import { Agenda } from "./agenda.ts";
-import { Broken, must } from "./broken.ts";
+import { EventQueue } from "./agenda.ts";
+import { checkInvariant, InvariantViolation } from "./broken.ts";
 import { Checks } from "./checks/checks.ts";
 import { Client, History } from "./client.ts";
-import { type Climate, climateOf } from "./climate.ts";
+import { type FaultProfile, pickProfile } from "./climate.ts";
 import { Convergence } from "./convergence.ts";
-import { type Counts, noCounts } from "./counts.ts";
+import { type Counts, createCounts } from "./counts.ts";
 import type { StoredSnapshot } from "./disk.ts";
-import { Faults } from "./faults.ts";
-import { judgeHistory } from "./judge-history.ts";
+import { FaultInjector } from "./faults.ts";
+import { assertLinearizable } from "./judge-history.ts";
 import { Member } from "./member.ts";
 import { Network } from "./network.ts";
 import { Operator } from "./operator.ts";
 import type { Process } from "./process.ts";
 import { emptyImage } from "./state-machine.ts";
 import { Trace } from "./trace.ts";
-import type { Shipment, World } from "./world.ts";
+import type { SimContext, SnapshotTransfer } from "./world.ts";
 
 /** The result of one seed. `hash` is a fingerprint of all events in their order. */
 export interface SimReport {
   readonly seed: number;
-  readonly climate: string;
+  readonly profile: string;
   readonly members: number;
   readonly hash: number;
   readonly events: number;
@@ -31,9 +31,9 @@ export interface SimReport {
 
 export interface SimOptions {
   /** Overrides the seed's random profile. */
-  readonly climate?: Climate;
+  readonly profile?: FaultProfile;
   /** Called at the start, to schedule events in addition to the profile's random faults. */
-  readonly script?: (scene: Scene) => void;
+  readonly script?: (scene: ScriptContext) => void;
   /** Receives every event as a line of text. */
   readonly onEvent?: (line: string) => void;
 }
@@ -42,7 +42,7 @@ export interface SimOptions {
 const eventsMax = 3_000_000;
 
 /** The parts of the simulation that a script may use. */
-export interface Scene {
+export interface ScriptContext {
   readonly members: readonly Member[];
   readonly network: Network;
   readonly after: (delayMs: number, run: () => void) => void;
@@ -69,38 +69,38 @@ export function simulate(seed: number, options: SimOptions = {}): SimReport {
   }
 }
 
-class Simulation implements World {
+class Simulation implements SimContext {
   readonly random: Random;
-  readonly climate: Climate;
-  readonly agenda = new Agenda();
+  readonly profile: FaultProfile;
+  readonly queue = new EventQueue();
   readonly trace: Trace;
-  readonly counts = noCounts();
+  readonly counts = createCounts();
   readonly checks: Checks;
-  troubled = true;
+  faultsEnabled = true;
   readonly #seed: number;
   readonly #members = new Map<number, Member>();
   readonly #network: Network;
   readonly #history = new History();
-  readonly #faults: Faults;
-  readonly #script: ((scene: Scene) => void) | undefined;
+  readonly #faults: FaultInjector;
+  readonly #script: ((scene: ScriptContext) => void) | undefined;
   #lastLeader = 0;
 
   constructor(seed: number, options: SimOptions) {
     this.#seed = seed;
     this.#script = options.script;
     this.random = new Random(seed);
-    this.climate = options.climate ?? climateOf(this.random);
+    this.profile = options.profile ?? pickProfile(this.random);
     this.trace = new Trace(options.onEvent);
     this.#network = new Network(this, this.#members);
-    this.#faults = new Faults(this, this.#members, this.#network);
+    this.#faults = new FaultInjector(this, this.#members, this.#network);
     this.checks = new Checks({
       processes: () => this.#processes(),
       hasOnDisk: (id, index, term) => this.#members.get(id)?.disk.has(index, term) === true,
       termOnDisk: (id) => this.#members.get(id)?.disk.term ?? 0,
       onLeader: (process) => this.#onLeader(process),
-      onRivals: () => this.agenda.after(0, () => this.judgeLeases()),
+      onRivals: () => this.queue.after(0, () => this.checkLeases()),
     });
-    this.#found();
+    this.#createMembers();
   }
 
   run(): SimReport {
@@ -109,44 +109,44 @@ class Simulation implements World {
     for (const member of members) member.start();
     this.#faults.begin();
     operator.begin();
-    this.#script?.({ members, network: this.#network, after: (ms, run) => this.agenda.after(ms, run) });
-    for (let id = 1; id <= this.climate.clients; id += 1) new Client(id, this, members, this.#history).work();
-    while (this.agenda.now < this.climate.troubleMs && this.agenda.step());
-    this.troubled = false;
+    this.#script?.({ members, network: this.#network, after: (ms, run) => this.queue.after(ms, run) });
+    for (let id = 1; id <= this.profile.clients; id += 1) new Client(id, this, members, this.#history).scheduleCall();
+    while (this.queue.now < this.profile.faultPhaseMs && this.queue.step());
+    this.faultsEnabled = false;
     this.note("heals", 0);
     this.#faults.heal();
     this.counts.recoveryMs = new Convergence(this, members, operator).run();
-    this.checks.ends();
-    this.counts.simulatedMs = this.agenda.now;
-    judgeHistory(this.#history.calls);
+    this.checks.checkFinalState();
+    this.counts.simulatedMs = this.queue.now;
+    assertLinearizable(this.#history.calls);
     const { hash, count } = this.trace;
-    const { name } = this.climate;
-    return { seed: this.#seed, climate: name, members: members.length, hash, events: count, counts: this.counts };
+    const { name } = this.profile;
+    return { seed: this.#seed, profile: name, members: members.length, hash, events: count, counts: this.counts };
   }
 
-  note(what: string, who: number, detail?: string | number | Message): void {
-    must(
+  note(event: string, who: number, detail?: string | number | Message): void {
+    checkInvariant(
       this.trace.count < eventsMax,
       who,
       () => `more than ${eventsMax} events: the simulation is probably in a livelock`,
     );
-    this.trace.note(this.agenda.now, what, who, detail);
+    this.trace.note(this.queue.now, event, who, detail);
   }
 
   send(message: Message): void {
     this.#network.send(message);
   }
 
-  ship(shipment: Shipment): void {
-    this.#network.ship(shipment);
+  sendSnapshot(shipment: SnapshotTransfer): void {
+    this.#network.sendSnapshot(shipment);
   }
 
   describe(error: unknown): string {
-    const who = error instanceof Broken ? error.who : 0;
-    const what = error instanceof Error ? error.message : String(error);
-    const at = error instanceof Error && !(error instanceof Broken) ? `\n${error.stack}` : "";
+    const who = error instanceof InvariantViolation ? error.who : 0;
+    const event = error instanceof Error ? error.message : String(error);
+    const at = error instanceof Error && !(error instanceof InvariantViolation) ? `\n${error.stack}` : "";
     return [
-      `seed ${this.#seed} (${this.climate.name}) at ${this.agenda.now} ms: ${who === 0 ? "" : `member ${who}: `}${what}`,
+      `seed ${this.#seed} (${this.profile.name}) at ${this.queue.now} ms: ${who === 0 ? "" : `member ${who}: `}${event}`,
       ...[...this.#members.values()].map((member) => `  ${describeMember(member)}`),
       "most recent events:",
       ...this.trace.last().map((line) => `  ${line}`),
@@ -155,15 +155,15 @@ class Simulation implements World {
   }
 
   /** Creates the members. Initial members share a snapshot, and the others stay empty until a leader contacts them. */
-  #found(): void {
-    const { members, founders, foundingLearners } = this.climate;
+  #createMembers(): void {
+    const { members, initialVoters: founders, initialLearners: foundingLearners } = this.profile;
     const config = { ...emptyConfigState, voters: founders, learners: foundingLearners };
-    const founding: StoredSnapshot = { mark: { index: 1, term: 1, config }, image: emptyImage };
-    this.checks.commits.given(1, 1);
-    this.checks.configs.applies(0, 1, config);
+    const initialSnapshot: StoredSnapshot = { mark: { index: 1, term: 1, config }, image: emptyImage };
+    this.checks.commits.addInitialEntry(1, 1);
+    this.checks.configs.checkApply(0, 1, config);
     for (let id = 1; id <= members; id += 1) {
-      const knows = founders.includes(id) || foundingLearners.includes(id);
-      this.#members.set(id, new Member(id, this, knows ? founding : undefined));
+      const isInitialMember = founders.includes(id) || foundingLearners.includes(id);
+      this.#members.set(id, new Member(id, this, isInitialMember ? initialSnapshot : undefined));
     }
   }
 
@@ -171,10 +171,10 @@ class Simulation implements World {
     return [...this.#members.values()].flatMap(({ process }) => process ?? []);
   }
 
-  judgeLeases(): void {
-    if (this.climate.leaseTicks === 0) return;
+  checkLeases(): void {
+    if (this.profile.leaseTicks === 0) return;
     for (const { process, paused } of this.#members.values()) {
-      if (process !== undefined && !paused) this.checks.judgeLease(process);
+      if (process !== undefined && !paused) this.checks.checkLease(process);
     }
   }
 

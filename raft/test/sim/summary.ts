@@ -1,10 +1,10 @@
-import { addCounts, type Counts, noCounts } from "./counts.ts";
+import { addCounts, type Counts, createCounts } from "./counts.ts";
 import type { SimReport } from "./simulation.ts";
 
 /** The aggregated results of many seeds. */
 export class Summary {
-  readonly counts: Counts = noCounts();
-  readonly climates = new Map<string, number>();
+  readonly counts: Counts = createCounts();
+  readonly profiles = new Map<string, number>();
   readonly sizes = new Map<number, number>();
   seeds = 0;
   events = 0;
@@ -16,7 +16,7 @@ export class Summary {
     this.events += report.events;
     this.fingerprint = (this.fingerprint + Math.imul(report.hash ^ report.seed, 0x9e3779b1)) >>> 0;
     addCounts(this.counts, report.counts);
-    this.climates.set(report.climate, (this.climates.get(report.climate) ?? 0) + 1);
+    this.profiles.set(report.profile, (this.profiles.get(report.profile) ?? 0) + 1);
     this.sizes.set(report.members, (this.sizes.get(report.members) ?? 0) + 1);
   }
 
@@ -29,14 +29,16 @@ export class Summary {
         .join(", ");
     return [
       `${this.seeds} seeds, ${this.events} events in ${(simulatedMs / 3_600_000).toFixed(1)} simulated hours`,
-      `profiles: ${table(this.climates)}; members: ${table(this.sizes)}`,
-      ...Object.entries(rest).map(([name, count]) => `  ${words(name).padEnd(22)}${String(count).padStart(10)}`),
+      `profiles: ${table(this.profiles)}; members: ${table(this.sizes)}`,
+      ...Object.entries(rest).map(
+        ([name, count]) => `  ${splitCamelCase(name).padEnd(22)}${String(count).padStart(10)}`,
+      ),
       `slowest recovery after healing: ${recoveryMs} ms`,
       `fingerprint of all runs: ${this.fingerprint.toString(16).padStart(8, "0")}`,
     ];
   }
 }
 
-function words(name: string): string {
+function splitCamelCase(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 }

@@ -1,7 +1,7 @@
 import type { Message } from "../../core/types.ts";
 
 /** A recorded event. It is formatted lazily. */
-interface Happening {
+interface TraceEvent {
   readonly at: number;
   readonly what: string;
   readonly who: number;
@@ -10,11 +10,11 @@ interface Happening {
 
 type Detail = string | number | Message | undefined;
 
-const keptCount = 40;
+const recentCount = 40;
 
 /** Records the most recent events of a run for debugging, and a hash of all events. */
 export class Trace {
-  readonly #kept: Happening[] = [];
+  readonly #recent: TraceEvent[] = [];
   readonly #sink: ((line: string) => void) | undefined;
   readonly #codes = new Map<string, number>();
   #count = 0;
@@ -25,15 +25,15 @@ export class Trace {
   }
 
   note(at: number, what: string, who: number, detail?: Detail): void {
-    const happening = { at, what, who, detail };
-    this.#kept[this.#count % keptCount] = happening;
+    const event = { at, what, who, detail };
+    this.#recent[this.#count % recentCount] = event;
     this.#count += 1;
     this.#mix(at);
     this.#mix(this.#code(what));
     this.#mix(who);
     if (typeof detail === "number") this.#mix(detail);
     else if (typeof detail === "object") this.#mixMessage(detail);
-    this.#sink?.(lineOf(happening));
+    this.#sink?.(formatEvent(event));
   }
 
   /** Equal for two runs with the same events. */
@@ -46,9 +46,10 @@ export class Trace {
   }
 
   last(): readonly string[] {
-    const split = this.#count % keptCount;
-    const inOrder = this.#count < keptCount ? this.#kept : [...this.#kept.slice(split), ...this.#kept.slice(0, split)];
-    return inOrder.map(lineOf);
+    const split = this.#count % recentCount;
+    const inOrder =
+      this.#count < recentCount ? this.#recent : [...this.#recent.slice(split), ...this.#recent.slice(0, split)];
+    return inOrder.map(formatEvent);
   }
 
   #mixMessage(message: Message): void {
@@ -79,14 +80,14 @@ export class Trace {
   }
 }
 
-function lineOf({ at, what, who, detail }: Happening): string {
+function formatEvent({ at, what, who, detail }: TraceEvent): string {
   const where = `${String(at).padStart(7)} ms  ${who === 0 ? "-" : who}  ${what}`;
   if (detail === undefined) return where;
-  return `${where} ${typeof detail === "object" ? textOf(detail) : detail}`;
+  return `${where} ${typeof detail === "object" ? formatMessage(detail) : detail}`;
 }
 
 /** Formats a message as one line. */
-function textOf(message: Message): string {
+function formatMessage(message: Message): string {
   const head = `${message.from}->${message.to} ${message.kind} t${message.term}`;
   switch (message.kind) {
     case "append": {

@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { assertPresent } from "../../../base/assert.ts";
 import { until } from "../../../deploy/tools/until.ts";
 import { Worker } from "../../../raft/bench/ipc.ts";
-import type { Workshop } from "../../../raft/test/workshop.ts";
+import type { RunScope } from "../../../raft/test/workshop.ts";
 import { freePort } from "../../cluster/harness/cluster.ts";
 import { Rest } from "../rest.ts";
 import type { ManagerCalls, ManagerSetup } from "./manager.ts";
@@ -37,7 +37,7 @@ const crewMax = 450;
 
 /** Three manager processes with Raft logs on disk, plus several processes that host the workers. */
 export class Cluster {
-  readonly #workshop: Workshop;
+  readonly #workshop: RunScope;
   readonly #folder: string;
   readonly #memory: string;
   readonly #managers: BenchManager[] = [];
@@ -46,9 +46,9 @@ export class Cluster {
   /** The node IDs in the first worker process, which are a tenth of all workers. */
   #doomed: ReadonlySet<string> = new Set();
 
-  constructor(workshop: Workshop) {
+  constructor(workshop: RunScope) {
     this.#workshop = workshop;
-    this.#folder = mkdtempSync(join(workshop.folder, "cluster-"));
+    this.#folder = mkdtempSync(join(workshop.directory, "cluster-"));
     this.#memory = mkdtempSync(join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "skein-bench-control-"));
     process.once("exit", this.#forget);
   }

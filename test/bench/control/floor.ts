@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { fileURLToPath } from "node:url";
-import { type Certificate, makeCertificate, readCertificate } from "../../../raft/bench/certificate.ts";
+import { type Certificate, createCertificate, readCertificate } from "../../../raft/bench/certificate.ts";
 import { dial, put } from "../../../raft/bench/put.ts";
 import { RaftSystem } from "../../../raft/bench/raft-system.ts";
-import type { Workshop } from "../../../raft/test/workshop.ts";
+import type { RunScope } from "../../../raft/test/workshop.ts";
 import { Rest } from "../rest.ts";
 import { socketOf } from "./floor-front.ts";
 import { createsPerSecond } from "./measures.ts";
@@ -17,11 +17,11 @@ const connectionsPerJoin = 2;
  * Measures the baseline without a control plane: the same clients send the same requests, and three Raft members commit
  * them to disk. This separates the control plane's cost from that of the host, HTTP, gRPC, TLS and Raft.
  */
-export async function measureFloor(workshop: Workshop, add: (line: Line) => void): Promise<void> {
-  const certificate = makeCertificate(workshop.folder);
+export async function measureFloor(workshop: RunScope, add: (line: Line) => void): Promise<void> {
+  const certificate = createCertificate(workshop.directory);
   const front = fileURLToPath(new URL("./floor-front.ts", import.meta.url));
   const system = await RaftSystem.start({ name: "floor", encrypted: true, workshop, certificate, front });
-  const { setup } = await system.leadingMember();
+  const { setup } = await system.waitForLeader();
   const rest = new Rest(socketOf(setup.directory), clients);
   await createsPerSecond({ rest }, clients, 4_000);
   const { perSecond } = await createsPerSecond({ rest }, clients, 8_000);

@@ -5,7 +5,7 @@ import { createContainerKeeper, createWorkerStarter, describe } from "../../../d
 import { type Api, createApi } from "../../../manager/api/api.ts";
 import { createLogger } from "../../../node/log.ts";
 import { SwarmNode } from "../../../node/swarm/local-node.ts";
-import { serve, setupOf } from "../../../raft/bench/ipc.ts";
+import { readSetup, serve } from "../../../raft/bench/ipc.ts";
 import { noopDataPlane } from "../../../worker/data-plane.ts";
 import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
 import { profilerCalls } from "./profiler.ts";
@@ -26,7 +26,7 @@ export interface ManagerSetup {
 
 export type ManagerCalls = typeof calls;
 
-const setup = setupOf<ManagerSetup>();
+const setup = readSetup<ManagerSetup>();
 const calls = {
   ...profilerCalls,
   /** Resolves once the manager's API is listening. */

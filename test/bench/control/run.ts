@@ -2,7 +2,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { getErrorMessage } from "../../../base/error.ts";
 import { describeMachine } from "../../../raft/bench/machine.ts";
-import { exitOnSignals, Workshop } from "../../../raft/test/workshop.ts";
+import { exitOnSignals, RunScope } from "../../../raft/test/workshop.ts";
 import { Cluster } from "./cluster.ts";
 import { measureFloor } from "./floor.ts";
 import { Phases } from "./phases.ts";
@@ -43,7 +43,7 @@ const profiles = words.includes("profile") ? join(process.cwd(), ".cache/bench-c
 if (profiles !== undefined) mkdirSync(profiles, { recursive: true });
 
 exitOnSignals();
-const workshop = new Workshop("skein-bench-");
+const workshop = new RunScope("skein-bench-");
 process.stdout.write(`${describeMachine(workshop)}\n`);
 let failed = false;
 if (only?.includes("floor") ?? true) await printFloor();

@@ -1,5 +1,5 @@
 import { setPriority } from "node:os";
-import { serve, setupOf } from "../../../raft/bench/ipc.ts";
+import { readSetup, serve } from "../../../raft/bench/ipc.ts";
 import { toNodeDescription } from "../../../worker/engine/description.ts";
 import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
 import { Commons } from "./commons.ts";
@@ -27,7 +27,7 @@ export interface JoinOrder {
 
 export type WorkersCalls = typeof calls;
 
-const setup = setupOf<WorkersSetup>();
+const setup = readSetup<WorkersSetup>();
 const commons = new Commons();
 let joined = 0;
 const calls = {

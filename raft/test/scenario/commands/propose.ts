@@ -2,26 +2,26 @@ import type { ConfigChange, MemberChange, Transition } from "../../../core/types
 import { type Arguments, asBoolean } from "../arguments.ts";
 import type { LegacyChange } from "../describe.ts";
 import { CommandError, ScenarioError } from "../scenario-error.ts";
-import type { Handler, World } from "../world.ts";
+import type { Handler, ScenarioCluster } from "../world.ts";
 
 /** Commands that propose entries and configuration changes. */
 export const proposeCommands: Readonly<Record<string, Handler>> = {
-  propose: (world, given) => {
-    if (given.all.length !== 2) throw new ScenarioError("propose requires a member ID and one value");
-    const data = new TextEncoder().encode(given.word(1));
-    world.member(given.number(0)).propose({ kind: "normal", data });
+  propose: (cluster, args) => {
+    if (args.all.length !== 2) throw new ScenarioError("propose requires a member ID and one value");
+    const data = new TextEncoder().encode(args.positional(1));
+    cluster.member(args.number(0)).propose({ kind: "normal", data });
   },
   "propose-conf-change": proposeChange,
 };
 
-function proposeChange(world: World, given: Arguments, input: string): void {
-  const stranger = given.all.find(
+function proposeChange(cluster: ScenarioCluster, args: Arguments, input: string): void {
+  const unknownOption = args.all.find(
     ({ key, values }) => values !== undefined && !["v1", "transition", "strict"].includes(key),
   );
-  if (stranger !== undefined) throw new CommandError(`unknown command ${stranger.key}`);
-  const change = changeOf(given, input);
-  const member = world.member(given.number(0));
-  if (!given.flag("strict")) {
+  if (unknownOption !== undefined) throw new CommandError(`unknown command ${unknownOption.key}`);
+  const change = changeOf(args, input);
+  const member = cluster.member(args.number(0));
+  if (!args.flag("strict")) {
     member.propose({ kind: "change", change });
     return;
   }
@@ -29,10 +29,10 @@ function proposeChange(world: World, given: Arguments, input: string): void {
   if (result.kind === "refused") throw new CommandError(`refused: ${result.refusal}: ${result.detail}`);
 }
 
-function changeOf(given: Arguments, input: string): ConfigChange | LegacyChange {
-  const transition = transitionOf(given.value("transition") ?? "auto");
+function changeOf(args: Arguments, input: string): ConfigChange | LegacyChange {
+  const transition = transitionOf(args.value("transition") ?? "auto");
   const changes = changesOf(input);
-  if (!asBoolean(given.value("v1") ?? "false")) return { transition, changes };
+  if (!asBoolean(args.value("v1") ?? "false")) return { transition, changes };
   if (changes.length !== 1 || transition !== "auto") {
     throw new CommandError("v1 conf change can only have one operation and no transition");
   }

@@ -1,19 +1,19 @@
 import { describeEntry, roleNames } from "../describe.ts";
 import type { Member } from "../member.ts";
-import type { Handler, World } from "../world.ts";
+import type { Handler, ScenarioCluster } from "../world.ts";
 
 /** Commands that only show the state of members. */
 export const showCommands: Readonly<Record<string, Handler>> = {
-  "raft-log": (world, given) => showLog(world, world.member(given.number(0))),
-  "raft-state": (world) => world.output.print(...world.members.map(describeState)),
-  status: (world, given) => world.output.print(...describeProgress(world.member(given.number(0)))),
+  "raft-log": (cluster, args) => showLog(cluster, cluster.member(args.number(0))),
+  "raft-state": (cluster) => cluster.output.print(...cluster.members.map(describeState)),
+  status: (cluster, args) => cluster.output.print(...describeProgress(cluster.member(args.number(0)))),
 };
 
 /** Prints the member's saved log. */
-export function showLog(world: World, { storage }: Member): void {
+export function showLog(cluster: ScenarioCluster, { storage }: Member): void {
   const { firstIndex, lastIndex, entries } = storage;
-  if (entries.length > 0) world.output.print(...entries.map(describeEntry));
-  else world.output.print(`log is empty: first index=${firstIndex}, last index=${lastIndex}`);
+  if (entries.length > 0) cluster.output.print(...entries.map(describeEntry));
+  else cluster.output.print(`log is empty: first index=${firstIndex}, last index=${lastIndex}`);
 }
 
 function describeState({ id, core }: Member): string {

@@ -3,17 +3,17 @@ import type { Handler } from "../world.ts";
 
 /** Commands that advance time. */
 export const timeCommands: Readonly<Record<string, Handler>> = {
-  "tick-election": (world, given) => {
-    const member = world.member(given.number(0));
+  "tick-election": (cluster, args) => {
+    const member = cluster.member(args.number(0));
     member.tick(member.options.core.electionTicks);
   },
-  "tick-heartbeat": (world, given) => {
-    const member = world.member(given.number(0));
+  "tick-heartbeat": (cluster, args) => {
+    const member = cluster.member(args.number(0));
     member.tick(member.options.core.heartbeatTicks);
   },
-  "set-randomized-election-timeout": (world, given) => {
-    const ticks = given.requiredNumber("timeout");
+  "set-randomized-election-timeout": (cluster, args) => {
+    const ticks = args.requiredNumber("timeout");
     if (ticks === 0) throw new ScenarioError("timeout= must be at least 1");
-    world.member(given.number(0)).setPatience(ticks);
+    cluster.member(args.number(0)).setPatience(ticks);
   },
 };

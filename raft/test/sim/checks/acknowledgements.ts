@@ -1,4 +1,4 @@
-import { must } from "../broken.ts";
+import { checkInvariant } from "../broken.ts";
 
 /** Checks that no acknowledged write is lost, and that a read sees every write acknowledged before it started. */
 export class AcknowledgementCheck {
@@ -6,30 +6,30 @@ export class AcknowledgementCheck {
   /** The highest index of any acknowledged write. */
   highest = 0;
 
-  acknowledged(id: number, value: string, index: number): void {
-    must(!this.#acknowledged.has(value), id, () => `${value} was acknowledged twice`);
+  recordAcknowledgement(id: number, value: string, index: number): void {
+    checkInvariant(!this.#acknowledged.has(value), id, () => `${value} was acknowledged twice`);
     this.#acknowledged.set(value, index);
     this.highest = Math.max(this.highest, index);
   }
 
   /** `before` is the highest acknowledged index at the time the read started. */
-  read(id: number, read: { readonly point: number; readonly applied: number }, before: number): void {
-    must(
-      read.point >= before,
+  checkRead(id: number, checkRead: { readonly point: number; readonly applied: number }, before: number): void {
+    checkInvariant(
+      checkRead.point >= before,
       id,
-      () => `stale read: ${id} reads at index ${read.point}, but index ${before} was already acknowledged`,
+      () => `stale read: ${id} reads at index ${checkRead.point}, but index ${before} was already acknowledged`,
     );
-    must(
-      read.applied >= read.point,
+    checkInvariant(
+      checkRead.applied >= checkRead.point,
       id,
-      () => `${id} reads at index ${read.point}, but has only applied up to ${read.applied}`,
+      () => `${id} reads at index ${checkRead.point}, but has only applied up to ${checkRead.applied}`,
     );
   }
 
   /** Final check that every acknowledged value is still at its acknowledged index. */
-  allAmong(valueAt: (index: number) => string | undefined): void {
+  checkNoneLost(valueAt: (index: number) => string | undefined): void {
     for (const [value, index] of this.#acknowledged) {
-      must(
+      checkInvariant(
         valueAt(index) === value,
         0,
         () => `acknowledged value ${value} is lost: index ${index} holds ${valueAt(index)}`,

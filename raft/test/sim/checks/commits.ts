@@ -1,7 +1,7 @@
 import type { Entry } from "../../../core/types.ts";
-import { must } from "../broken.ts";
+import { checkInvariant } from "../broken.ts";
 
-interface Committed {
+interface CommittedEntry {
   readonly term: number;
   /** The term in which the entry was committed. Leaders of later terms must have the entry. */
   readonly by: number;
@@ -23,39 +23,43 @@ export interface Committer {
  */
 export class CommitCheck {
   /** Indexed by log index. Index 1 may be in a shared snapshot, so leading holes are normal. */
-  readonly #committed: (Committed | undefined)[] = [];
+  readonly #committed: (CommittedEntry | undefined)[] = [];
 
   termAt(index: number): number | undefined {
     return this.#committed[index]?.term;
   }
 
   /** Records an entry that was committed before the check started, such as the last entry of the bootstrap snapshot. */
-  given(index: number, term: number): void {
+  addInitialEntry(index: number, term: number): void {
     this.#committed[index] = { term, by: term };
   }
 
   /** Checks a member whose commit index has advanced. `rivals` are the other current leaders. */
-  advances(member: Committer, from: number, to: number, rivals: readonly Committer[]): void {
+  checkCommit(member: Committer, from: number, to: number, rivals: readonly Committer[]): void {
     for (let index = from + 1; index <= to; index += 1) {
       const term = member.termAt(index);
       const known = this.#committed[index];
       // The entry was replaced by a snapshot, and only a snapshot's last entry can be checked.
       if (term === undefined) continue;
       if (known !== undefined) {
-        must(
+        checkInvariant(
           known.term === term,
           member.id,
           () => `committed entry ${index}@${known.term} is overwritten by ${index}@${term}`,
         );
         continue;
       }
-      must(member.leads, member.id, () => `${member.id} marked ${index}@${term} as committed before any leader did`);
+      checkInvariant(
+        member.leads,
+        member.id,
+        () => `${member.id} marked ${index}@${term} as committed before any leader did`,
+      );
       this.#committed[index] = { term, by: member.term };
-      this.#judgeRivals(index, term, member, rivals);
+      this.#checkRivals(index, term, member, rivals);
     }
     if (!member.leads) return;
     const term = member.termAt(to) ?? 0;
-    must(
+    checkInvariant(
       member.durableOnQuorum(to, term),
       member.id,
       () => `leader ${member.id} commits ${to}@${term}, which no quorum has on disk`,
@@ -63,11 +67,11 @@ export class CommitCheck {
   }
 
   /** Leader completeness: a new leader has every entry that was committed in earlier terms. */
-  elected(leader: Committer, firstIndex: number): void {
+  checkNewLeader(leader: Committer, firstIndex: number): void {
     for (let index = firstIndex; index < this.#committed.length; index += 1) {
       const known = this.#committed[index];
       if (known === undefined || known.by >= leader.term) continue;
-      must(
+      checkInvariant(
         leader.termAt(index) === known.term,
         leader.id,
         () =>
@@ -77,19 +81,19 @@ export class CommitCheck {
   }
 
   /** State machine safety: a member applies only committed entries. */
-  applies(id: number, entry: Entry): void {
+  checkApply(id: number, entry: Entry): void {
     const known = this.#committed[entry.index];
-    must(
+    checkInvariant(
       known?.term === entry.term,
       id,
       () => `${id} applies ${entry.index}@${entry.term}, but ${known?.term ?? "nothing"} is committed there`,
     );
   }
 
-  #judgeRivals(index: number, term: number, by: Committer, rivals: readonly Committer[]): void {
+  #checkRivals(index: number, term: number, by: Committer, rivals: readonly Committer[]): void {
     for (const rival of rivals) {
       if (rival.term <= by.term) continue;
-      must(
+      checkInvariant(
         rival.termAt(index) === term,
         rival.id,
         () =>

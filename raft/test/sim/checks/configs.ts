@@ -1,7 +1,7 @@
 import type { ConfigState } from "../../../core/types.ts";
-import { must } from "../broken.ts";
+import { checkInvariant } from "../broken.ts";
 
-interface Known {
+interface KnownConfig {
   readonly index: number;
   readonly text: string;
 }
@@ -11,16 +11,16 @@ interface Known {
  * configurations overlap.
  */
 export class ConfigCheck {
-  readonly #known: Known[] = [];
+  readonly #known: KnownConfig[] = [];
   #newest: ConfigState | undefined;
 
   /** Checks the configuration that a member has after it applied a change. */
-  applies(id: number, index: number, config: ConfigState): void {
+  checkApply(id: number, index: number, config: ConfigState): void {
     const text = JSON.stringify(config);
     const last = this.#known.at(-1);
     if (last !== undefined && last.index >= index) {
       const known = this.#known.find((other) => other.index === index);
-      must(
+      checkInvariant(
         known?.text === text,
         id,
         () => `at index ${index}, ${id} has configuration ${text}, but other members have ${known?.text}`,
@@ -28,8 +28,8 @@ export class ConfigCheck {
       return;
     }
     const before = this.#newest;
-    must(
-      before === undefined || before.voters.length === 0 || quorumsMeet(before, config),
+    checkInvariant(
+      before === undefined || before.voters.length === 0 || quorumsIntersect(before, config),
       id,
       () => `disjoint quorums: ${last?.text} is followed by ${text}`,
     );
@@ -38,20 +38,24 @@ export class ConfigCheck {
   }
 
   /** Checks that a snapshot has the newest configuration up to its index. */
-  inSnapshot(id: number, index: number, config: ConfigState): void {
+  checkSnapshot(id: number, index: number, config: ConfigState): void {
     const known = this.#known.findLast((other) => other.index <= index);
     const text = JSON.stringify(config);
-    must(known?.text === text, id, () => `the snapshot at ${index} has configuration ${text}, not ${known?.text}`);
+    checkInvariant(
+      known?.text === text,
+      id,
+      () => `the snapshot at ${index} has configuration ${text}, not ${known?.text}`,
+    );
   }
 }
 
 /** Returns true if every quorum of one configuration intersects every quorum of the other. */
-function quorumsMeet(left: ConfigState, right: ConfigState): boolean {
-  const everybody = [...new Set([left, right].flatMap(({ voters, outgoing }) => [...voters, ...outgoing]))];
-  for (let chosen = 0; chosen < 2 ** everybody.length; chosen += 1) {
-    const some = new Set(everybody.filter((_, at) => (chosen & (1 << at)) !== 0));
-    const others = new Set(everybody.filter((id) => !some.has(id)));
-    if (isQuorum(left, some) && isQuorum(right, others)) return false;
+function quorumsIntersect(left: ConfigState, right: ConfigState): boolean {
+  const allVoters = [...new Set([left, right].flatMap(({ voters, outgoing }) => [...voters, ...outgoing]))];
+  for (let chosen = 0; chosen < 2 ** allVoters.length; chosen += 1) {
+    const subset = new Set(allVoters.filter((_, at) => (chosen & (1 << at)) !== 0));
+    const complement = new Set(allVoters.filter((id) => !subset.has(id)));
+    if (isQuorum(left, subset) && isQuorum(right, complement)) return false;
   }
   return true;
 }

@@ -1,4 +1,4 @@
-import { must } from "../broken.ts";
+import { checkInvariant } from "../broken.ts";
 
 /** Checks election safety: a term has at most one leader, and a restarted member never leads the same term again. */
 export class ElectionCheck {
@@ -7,15 +7,19 @@ export class ElectionCheck {
   #newestTerm = 0;
 
   /** Returns true if the term had no leader before. */
-  leads(id: number, run: number, term: number): boolean {
+  recordLeader(id: number, run: number, term: number): boolean {
     const known = this.#leaders.get(term);
     if (known === undefined) {
       this.#leaders.set(term, { id, run });
       this.#newestTerm = Math.max(this.#newestTerm, term);
       return true;
     }
-    must(known.id === id, id, () => `election safety: term ${term} has two leaders, ${known.id} and ${id}`);
-    must(known.run === run, id, () => `election safety: ${id} is leader of term ${term} again after a restart`);
+    checkInvariant(known.id === id, id, () => `election safety: term ${term} has two leaders, ${known.id} and ${id}`);
+    checkInvariant(
+      known.run === run,
+      id,
+      () => `election safety: ${id} is leader of term ${term} again after a restart`,
+    );
     return false;
   }
 

@@ -1,7 +1,7 @@
 import type { Entry } from "../../../core/types.ts";
-import { must } from "../broken.ts";
+import { checkInvariant } from "../broken.ts";
 
-interface Known {
+interface KnownEntry {
   readonly entry: Entry;
   readonly previousTerm: number;
 }
@@ -11,36 +11,44 @@ interface Known {
  * it holds for whole prefixes by induction.
  */
 export class LogCheck {
-  readonly #known = new Map<number, Known>();
+  readonly #known = new Map<number, KnownEntry>();
 
-  enters(id: number, entries: readonly Entry[], termBefore: number | undefined): void {
+  checkAppend(id: number, entries: readonly Entry[], termBefore: number | undefined): void {
     let previousTerm = termBefore;
     for (const entry of entries) {
-      if (previousTerm !== undefined) this.#enter(id, entry, previousTerm);
+      if (previousTerm !== undefined) this.#checkEntry(id, entry, previousTerm);
       previousTerm = entry.term;
     }
   }
 
   /** Checks that a recovered or applied entry was previously appended to some log. */
-  isKnown(id: number, entry: Entry): void {
-    const known = this.#known.get(keyOf(entry));
-    must(known !== undefined, id, () => `log matching: ${describe(entry)} was never appended`);
-    must(same(known.entry, entry), id, () => `log matching: ${describe(entry)} differs from ${describe(known.entry)}`);
+  checkKnown(id: number, entry: Entry): void {
+    const known = this.#known.get(toKey(entry));
+    checkInvariant(known !== undefined, id, () => `log matching: ${describe(entry)} was never appended`);
+    checkInvariant(
+      isSameEntry(known.entry, entry),
+      id,
+      () => `log matching: ${describe(entry)} differs from ${describe(known.entry)}`,
+    );
   }
 
   at(index: number, term: number): Entry | undefined {
-    return this.#known.get(keyOf({ index, term }))?.entry;
+    return this.#known.get(toKey({ index, term }))?.entry;
   }
 
-  #enter(id: number, entry: Entry, previousTerm: number): void {
-    const key = keyOf(entry);
+  #checkEntry(id: number, entry: Entry, previousTerm: number): void {
+    const key = toKey(entry);
     const known = this.#known.get(key);
     if (known === undefined) {
       this.#known.set(key, { entry, previousTerm });
       return;
     }
-    must(same(known.entry, entry), id, () => `log matching: ${describe(entry)} differs from ${describe(known.entry)}`);
-    must(
+    checkInvariant(
+      isSameEntry(known.entry, entry),
+      id,
+      () => `log matching: ${describe(entry)} differs from ${describe(known.entry)}`,
+    );
+    checkInvariant(
       known.previousTerm === previousTerm,
       id,
       () => `log matching: ${describe(entry)} follows terms ${known.previousTerm} and ${previousTerm}`,
@@ -48,17 +56,17 @@ export class LogCheck {
   }
 }
 
-function keyOf({ index, term }: { readonly index: number; readonly term: number }): number {
+function toKey({ index, term }: { readonly index: number; readonly term: number }): number {
   return index * 0x10_0000 + term;
 }
 
-function same(left: Entry, right: Entry): boolean {
+function isSameEntry(left: Entry, right: Entry): boolean {
   if (left === right) return true;
   if (left.kind === "normal" && right.kind === "normal") return Buffer.compare(left.data, right.data) === 0;
   return left.kind === right.kind && describe(left) === describe(right);
 }
 
 function describe(entry: Entry): string {
-  const what = entry.kind === "normal" ? Buffer.from(entry.data).toString("latin1") : JSON.stringify(entry.change);
-  return `${entry.index}@${entry.term} (${what.trim()})`;
+  const content = entry.kind === "normal" ? Buffer.from(entry.data).toString("latin1") : JSON.stringify(entry.change);
+  return `${entry.index}@${entry.term} (${content.trim()})`;
 }

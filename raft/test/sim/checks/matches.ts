@@ -1,4 +1,4 @@
-import { must } from "../broken.ts";
+import { checkInvariant } from "../broken.ts";
 import type { Process } from "../process.ts";
 
 /**
@@ -19,7 +19,7 @@ export class MatchCheck {
     this.#termOnDisk = disks.term;
   }
 
-  leads(process: Process, term: number): void {
+  checkLeader(process: Process, term: number): void {
     const { core } = process;
     let seen = this.#seen.get(process);
     if (seen?.term !== term) {
@@ -33,7 +33,7 @@ export class MatchCheck {
       if (id === process.id) continue;
       const entryTerm = core.termAt(match);
       if (entryTerm === undefined) continue;
-      must(
+      checkInvariant(
         this.#onDisk(id, match, entryTerm) || this.#termOnDisk(id) > term,
         process.id,
         () => `leader ${process.id} has match ${match}@${entryTerm} for ${id}, but that entry is not on its disk`,
