@@ -1,12 +1,7 @@
 import { SkeinError } from "../../base/error.ts";
-import { validateAffinity } from "../../model/labels/affinity.ts";
-import { validateAutoscale } from "../../model/labels/autoscale.ts";
-import { validateSchedule } from "../../model/labels/schedule.ts";
-import { validateMinAvailable } from "../../model/labels/update-order.ts";
-import { validateVolumeAffinity } from "../../model/labels/volume-affinity.ts";
 import { validateServiceSpec } from "../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
-import { validateTaskCount } from "../../model/service/task-count.ts";
+import { validateSchedulingSettings } from "../../model/service/scheduling-check.ts";
 import { parseConstraints } from "../../scheduler/constraint.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import type { Path } from "./place.ts";
@@ -22,13 +17,7 @@ export function refusalOf(sent: ServiceSpec): Refusal | undefined {
   try {
     const spec = parseServiceSpec(sent);
     validateServiceSpec(spec);
-    parseConstraints(spec.TaskTemplate.Placement?.Constraints ?? []);
-    validateTaskCount(spec);
-    validateSchedule(spec.Labels, spec.Mode.ReplicatedJob !== undefined || spec.Mode.GlobalJob !== undefined);
-    validateVolumeAffinity(spec);
-    validateAffinity(spec);
-    validateMinAvailable(spec);
-    validateAutoscale(spec);
+    validateSchedulingSettings(spec, parseConstraints);
     return undefined;
   } catch (error) {
     if (!(error instanceof SkeinError)) throw error;

@@ -4,12 +4,8 @@ import { maxOf } from "../../../base/extremes.ts";
 import { omit } from "../../../base/omit.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
-import { validateAffinity } from "../../../model/labels/affinity.ts";
-import { applyRequestedReplicas, keepCurrentReplicas, validateAutoscale } from "../../../model/labels/autoscale.ts";
-import { validateSchedule } from "../../../model/labels/schedule.ts";
+import { applyRequestedReplicas, keepCurrentReplicas } from "../../../model/labels/autoscale.ts";
 import { getStartedAt } from "../../../model/labels/stopped.ts";
-import { validateMinAvailable } from "../../../model/labels/update-order.ts";
-import { validateVolumeAffinity } from "../../../model/labels/volume-affinity.ts";
 import { isExclusive, lacksLocalNetworks } from "../../../model/network/local.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { hasSameTasks, isSameSpec } from "../../../model/service/canonical-spec.ts";
@@ -21,9 +17,9 @@ import {
   reviseForRollback,
   reviseForUpdate,
 } from "../../../model/service/revision.ts";
+import { validateSchedulingSettings } from "../../../model/service/scheduling-check.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
-import { validateTaskCount } from "../../../model/service/task-count.ts";
 import { isTerminal } from "../../../model/task/task.ts";
 import { parseConstraints } from "../../../scheduler/constraint.ts";
 import type { Draft } from "../../store/draft.ts";
@@ -192,13 +188,7 @@ export function getRollbackStatus({ spec }: Service, message: string, now: Insta
 
 /** Validates a spec against the cluster state and returns it in stored form, with network IDs. */
 export function validateAndResolveSpec(draft: Draft, spec: ServiceSpec, service: Service | undefined): ServiceSpec {
-  parseConstraints(spec.TaskTemplate.Placement?.Constraints ?? []);
-  validateTaskCount(spec);
-  validateSchedule(spec.Labels, isJob(spec));
-  validateVolumeAffinity(spec);
-  validateAffinity(spec);
-  validateMinAvailable(spec);
-  validateAutoscale(spec);
+  validateSchedulingSettings(spec, parseConstraints);
   const resolved = resolvedSpec(draft, spec, service);
   rejectExclusiveNetworkConflicts(draft, resolved);
   rejectBridgePortsOnOlderNodes(draft, resolved);

@@ -1,0 +1,27 @@
+import { validateAffinity } from "../labels/affinity.ts";
+import { validateAutoscale } from "../labels/autoscale.ts";
+import { validateSchedule } from "../labels/schedule.ts";
+import { validateMinAvailable } from "../labels/update-order.ts";
+import { validateVolumeAffinity } from "../labels/volume-affinity.ts";
+import type { ServiceSpec } from "./spec.ts";
+import { validateTaskCount } from "./task-count.ts";
+
+/**
+ * Validates the settings that control how many tasks a service has, and where and when they run. Throws SkeinError for
+ * the first invalid setting. Managers and the compose loader both call this function after `validateServiceSpec`, so
+ * that they report the same error. Unlike `validateServiceSpec`, it also applies to the spec that a rollback restores.
+ *
+ * The caller passes the scheduler's `parseConstraints`, because `model` must not import the scheduler.
+ */
+export function validateSchedulingSettings(
+  spec: ServiceSpec,
+  parseConstraints: (constraints: readonly string[]) => unknown,
+): void {
+  parseConstraints(spec.TaskTemplate.Placement?.Constraints ?? []);
+  validateTaskCount(spec);
+  validateSchedule(spec.Labels, spec.Mode.ReplicatedJob !== undefined || spec.Mode.GlobalJob !== undefined);
+  validateVolumeAffinity(spec);
+  validateAffinity(spec);
+  validateMinAvailable(spec);
+  validateAutoscale(spec);
+}
