@@ -4,7 +4,7 @@ import { wait } from "../base/io/wait.ts";
 import type { Logger } from "../node/log.ts";
 import { statePaths } from "../node/state/identity.ts";
 import { memoryDirectory } from "../node/state/memory-directory.ts";
-import { createDataPlane } from "../overlay-net/io/dataplane.ts";
+import { createDataPlane } from "../overlay-net/io/data-plane.ts";
 import { DockerEngine } from "../worker/engine/docker/client.ts";
 import { removeContainers } from "../worker/io/executor/remove-containers.ts";
 import type { Settings } from "./flags.ts";

@@ -1,6 +1,6 @@
 import { setFlagsFromString } from "node:v8";
 import { createLoadMeter } from "../base/io/load.ts";
-import { trimHeap } from "../overlay-net/io/kernel/foreign.ts";
+import { trimHeap } from "../overlay-net/io/kernel/ffi.ts";
 
 export interface MemoryControl {
   /** The fraction of time that the process was busy since the previous call. */

@@ -4,8 +4,8 @@ import type { NodeEncryption } from "../model/network/encryption.ts";
 import { type NodeDescription, pathMtuMax } from "../model/node/node.ts";
 import type { MeshReachability } from "../model/node/reachability.ts";
 import type { Assignments, TaskItem } from "../model/task/assignment.ts";
-import { createDataPlane, type DataPlane, type DataPlaneOptions } from "../overlay-net/io/dataplane.ts";
-import { getAddressBehindNat } from "../overlay-net/io/host-links.ts";
+import { createDataPlane, type DataPlane, type DataPlaneOptions } from "../overlay-net/io/data-plane.ts";
+import { getAddressBehindNat } from "../overlay-net/io/host/links.ts";
 
 /**
  * A data plane that is torn down and replaced when the node leaves a swarm. The engine needs a network driver at all

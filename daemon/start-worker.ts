@@ -9,9 +9,9 @@ import type { KeepContainers, StartWorker } from "../node/member/worker-handle.t
 import { type PublicIdentity, statePaths } from "../node/state/identity.ts";
 import { memoryDirectory } from "../node/state/memory-directory.ts";
 import { moveWorkerDirectory } from "../node/state/worker-directory.ts";
-import { kernelHasIpv6 } from "../overlay-net/io/forward6.ts";
+import { readSandbox } from "../overlay-net/io/driver/sandbox-state.ts";
+import { kernelHasIpv6 } from "../overlay-net/io/host/ipv6-forwarding.ts";
 import { listTcpListeners } from "../overlay-net/io/kernel/listeners.ts";
-import { readSandbox } from "../overlay-net/io/sandbox-state.ts";
 import type { DataPlane } from "../worker/data-plane.ts";
 import { toNodeDescription } from "../worker/engine/description.ts";
 import type { Engine } from "../worker/engine/engine.ts";

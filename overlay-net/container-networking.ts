@@ -6,8 +6,8 @@ import type { ContainerNetworking, EngineAttachment, EngineNetwork } from "../mo
 import { getVni } from "../model/network/encryption.ts";
 import type { Assignments, NetworkItem, SelfItem, TaskItem } from "../model/task/assignment.ts";
 import type { NetworkAttachment } from "../model/task/task.ts";
-import { createIpv6Mapper } from "./dual-stack.ts";
-import { getNodeGateway, getNodeSubnet } from "./slice.ts";
+import { createIpv6Mapper } from "./ipam/dual-stack.ts";
+import { getNodeGateway, getNodeSubnet } from "./ipam/node-index.ts";
 
 /** The name of Skein's Docker network driver, and of its IPAM driver. */
 export const driverName = "skein";

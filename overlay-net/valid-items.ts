@@ -4,10 +4,10 @@ import { parseSubnet } from "../base/ip/ipv4.ts";
 import { getVni, isWireguardKey } from "../model/network/encryption.ts";
 import { type AssignmentItem, type Assignments, getItemKey, type NamedTask } from "../model/task/assignment.ts";
 import { mtuOption } from "./container-networking.ts";
-import { createIpv6Mapper } from "./dual-stack.ts";
-import { familyKeywords } from "./family-words.ts";
-import { token } from "./script.ts";
-import { validateNodeIndex } from "./slice.ts";
+import { createIpv6Mapper } from "./ipam/dual-stack.ts";
+import { validateNodeIndex } from "./ipam/node-index.ts";
+import { familyKeywords } from "./nft/family-words.ts";
+import { token } from "./nft/script.ts";
 
 /** Called with a message that names the skipped part and the reason. */
 export type ReportInvalid = (message: string) => void;

@@ -4,7 +4,7 @@ import type { Command } from "../../model/cluster/command.ts";
 import { parseAutoscale } from "../../model/labels/autoscale.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import type { PortConfig, ServiceSpec } from "../../model/service/spec.ts";
-import { dynamicPorts } from "../../overlay-net/published-port.ts";
+import { dynamicPorts } from "../../overlay-net/ipam/published-port.ts";
 import type { Draft } from "../store/draft.ts";
 import { jsonBytes, textBytes } from "../store/entry-size.ts";
 import { networksOf, portKey } from "../store/index.ts";

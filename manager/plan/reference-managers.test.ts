@@ -4,8 +4,8 @@ import { asId, type NodeId } from "../../base/id.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { MeshReachability } from "../../model/node/reachability.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
-import { computeDesiredState } from "../../overlay-net/desired.ts";
-import { MeshReachabilityMonitor } from "../../overlay-net/io/mesh-reach.ts";
+import { computeDesiredState } from "../../overlay-net/desired-state.ts";
+import { MeshReachabilityMonitor } from "../../overlay-net/io/mesh/reachability.ts";
 import { Assigner } from "../assign/assigner.ts";
 import { joining, nodeStatus, World } from "./scenario/world.ts";
 

@@ -8,7 +8,7 @@ export interface Pool {
 }
 
 export interface Ipv6Pool extends Pool {
-  /** The IPv6 address that maps to the lowest address of the first IPv4 subnet. See overlay-net/dual-stack.ts. */
+  /** The IPv6 address that maps to the lowest address of the first IPv4 subnet. See overlay-net/ipam/dual-stack.ts. */
   readonly first: string;
 }
 

@@ -4,7 +4,7 @@ import { hostname } from "node:os";
 import type { NodeBackend } from "../../manager/api/backend.ts";
 import type { Authenticator } from "../../manager/api/http/server.ts";
 import type { Caller } from "../../model/cluster/access.ts";
-import { getPeerCredentials } from "../../overlay-net/io/kernel/foreign.ts";
+import { getPeerCredentials } from "../../overlay-net/io/kernel/ffi.ts";
 
 type LocalNode = Pick<NodeBackend, "state" | "appliedRows">;
 

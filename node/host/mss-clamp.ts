@@ -1,7 +1,7 @@
 import type { Server } from "node:net";
 import { getHost } from "../../model/network/host-port.ts";
-import { setMaxSegmentSize } from "../../overlay-net/io/kernel/foreign.ts";
-import { pathMtuMin } from "../../overlay-net/path-mtu.ts";
+import { setMaxSegmentSize } from "../../overlay-net/io/kernel/ffi.ts";
+import { pathMtuMin } from "../../overlay-net/mtu/discovery.ts";
 import { isLoopback } from "../api/hosts.ts";
 import { descriptorOf } from "../api/local-authenticator.ts";
 

@@ -1,6 +1,6 @@
 import { networkInterfaces } from "node:os";
 import { bareAddress, formatSubnet, parseInterface } from "../../base/ip/ipv4.ts";
-import { linkNames } from "../../overlay-net/link-name.ts";
+import { linkNames } from "../../overlay-net/links/names.ts";
 
 /** Interfaces created by container engines and by Skein. Tasks need no access to their networks. */
 const containerInterfaces = new RegExp(`^(docker|br-[0-9a-f]{12}$|veth|${linkNames.mesh}$|${linkNames.gateway("")})`);

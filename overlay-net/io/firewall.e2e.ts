@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { Lab } from "../../deploy/lab/lab.ts";
 import { until } from "../../deploy/tools/until.ts";
-import { hosts, LabCluster, type Plan } from "./test/world.ts";
+import { hosts, LabCluster, type Plan } from "./test/lab-cluster.ts";
 
 /* Tests the data plane together with the host's firewall as an administrator adds, flushes and reloads rules. */
 

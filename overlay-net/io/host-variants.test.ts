@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { prepareOlderNftables } from "../../deploy/setup/older-nftables.ts";
 import { probeFailures } from "../../model/network/doctor.ts";
-import { getNextHop6 } from "../dual-stack.ts";
+import { getNextHop6 } from "../ipam/dual-stack.ts";
 import { clientAddress, NamespaceCluster, virtualIp } from "./test/namespace-cluster.ts";
 
 const isRoot = process.getuid?.() === 0;

@@ -2,8 +2,8 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { Lab } from "../../deploy/lab/lab.ts";
 import type { PeerItem } from "../../model/task/assignment.ts";
-import { resolverPorts } from "../resolver-rules.ts";
-import { hosts, LabCluster, type Plan, type PlannedTask } from "./test/world.ts";
+import { resolverPorts } from "../nft/resolver-rules.ts";
+import { hosts, LabCluster, type Plan, type PlannedTask } from "./test/lab-cluster.ts";
 
 /*
  * Uses real packets to test which senders a node accepts VXLAN traffic from. The lab's client is on the same network as

@@ -1,5 +1,5 @@
 import { familyOf, type IpFamily } from "../../base/ip/address.ts";
-import type { UdpFlow } from "../udp-flow.ts";
+import type { UdpFlow } from "../nft/udp-flow.ts";
 import { decodeAddress, kernelFamily } from "./address.ts";
 import { encodeMessage, parseAttributes, toDataView } from "./wire.ts";
 

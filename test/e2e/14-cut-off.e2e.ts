@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from "vitest";
-import { meshVni } from "../../overlay-net/vni.ts";
+import { meshVni } from "../../overlay-net/ipam/vni.ts";
 import { docker, eventually, healthy, lab } from "./world.ts";
 
 beforeAll(healthy);

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { router } from "../../deploy/lab/plan.ts";
 import { run } from "../../deploy/tools/command.ts";
-import { parseDump, type WireguardConfig } from "../../overlay-net/wireguard-config.ts";
+import { parseDump, type WireguardConfig } from "../../overlay-net/wireguard/config.ts";
 import { onCable } from "./cable.ts";
 import {
   converged,

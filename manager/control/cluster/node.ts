@@ -9,7 +9,12 @@ import { newMeta } from "../../../model/cluster/meta.ts";
 import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
 import { markOrphaned } from "../../../model/task/orphaned-task.ts";
 import { compareStates } from "../../../model/task/task.ts";
-import { allocateNodeIndex, findConflictingBlocks, getBlocksInUse, getMeshBlock } from "../../../overlay-net/slice.ts";
+import {
+  allocateNodeIndex,
+  findConflictingBlocks,
+  getBlocksInUse,
+  getMeshBlock,
+} from "../../../overlay-net/ipam/node-index.ts";
 import type { Draft } from "../../store/draft.ts";
 import { EntrySize } from "../../store/entry-size.ts";
 import {

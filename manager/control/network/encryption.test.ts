@@ -6,7 +6,7 @@ import { getVni, type NodeEncryption } from "../../../model/network/encryption.t
 import type { Network } from "../../../model/network/network.ts";
 import { parseDescription } from "../../../model/parse/node-message.ts";
 import { isDesiredAlive } from "../../../model/task/task.ts";
-import { token } from "../../../overlay-net/script.ts";
+import { token } from "../../../overlay-net/nft/script.ts";
 import { Assigner } from "../../assign/assigner.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
 import { joining, World } from "../../plan/scenario/world.ts";

@@ -6,7 +6,7 @@ import { isSame } from "../../../model/service/spec-equality.ts";
 import type { TaskReport } from "../../../model/task/assignment.ts";
 import type { PortBinding } from "../../../model/task/standalone.ts";
 import { isTerminal, type Task } from "../../../model/task/task.ts";
-import { dynamicPorts } from "../../../overlay-net/published-port.ts";
+import { dynamicPorts } from "../../../overlay-net/ipam/published-port.ts";
 import { hostPortsOf } from "../../../scheduler/load.ts";
 import type { Draft } from "../../store/draft.ts";
 import { portKey } from "../../store/index.ts";

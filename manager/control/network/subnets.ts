@@ -12,9 +12,9 @@ import {
 import type { Network, NetworkSpec } from "../../../model/network/network.ts";
 import { getHostname, getHostSubnets } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
-import { getBlocksInUse } from "../../../overlay-net/slice.ts";
-import { allocateSubnet, chooseGateway } from "../../../overlay-net/subnet.ts";
-import { allocateIpv6Pool } from "../../../overlay-net/subnet6.ts";
+import { getBlocksInUse } from "../../../overlay-net/ipam/node-index.ts";
+import { allocateSubnet, chooseGateway } from "../../../overlay-net/ipam/subnet.ts";
+import { allocateIpv6Pool } from "../../../overlay-net/ipam/subnet6.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getCluster, getNetworkSubnets, listActiveNetworks, listHostNetworks, precondition } from "../check.ts";
 

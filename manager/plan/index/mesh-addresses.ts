@@ -1,5 +1,5 @@
 import { isTerminal, type Task } from "../../../model/task/task.ts";
-import { findFreeMeshHost, getNodeGateway } from "../../../overlay-net/slice.ts";
+import { findFreeMeshHost, getNodeGateway } from "../../../overlay-net/ipam/node-index.ts";
 
 /** Tracks the mesh addresses of one node's tasks by their last byte. */
 export class MeshAddresses {

@@ -4,7 +4,7 @@ import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
 import { getNetworkRequirements } from "../../../model/network/requirements.ts";
 import type { GenericResource, PortConfig } from "../../../model/service/spec.ts";
 import type { Task } from "../../../model/task/task.ts";
-import { allocatePort } from "../../../overlay-net/published-port.ts";
+import { allocatePort } from "../../../overlay-net/ipam/published-port.ts";
 import { type Explanation, noAddressLeft } from "../../../scheduler/filter.ts";
 import { claimGeneric, nameOf } from "../../../scheduler/generic.ts";
 import type { Host } from "../../../scheduler/host.ts";

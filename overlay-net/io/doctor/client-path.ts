@@ -1,12 +1,12 @@
 import { isIpv4 } from "../../../base/ip/address.ts";
 import type { Destination } from "../../../model/network/doctor.ts";
 import type { PeerItem, SelfItem } from "../../../model/task/assignment.ts";
-import { linkNames } from "../../link-name.ts";
-import { getProbeAddress } from "../../reachability.ts";
-import { joinScripts, script, token } from "../../script.ts";
-import { getNodeGateway } from "../../slice.ts";
+import { getNodeGateway } from "../../ipam/node-index.ts";
+import { linkNames } from "../../links/names.ts";
+import { getProbeAddress } from "../../mesh/liveness.ts";
+import { joinScripts, script, token } from "../../nft/script.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
-import { createProcessTable } from "../process-table.ts";
+import { createProcessTable } from "../nft/process-table.ts";
 import { getTestEndpoint } from "./test-endpoint.ts";
 
 /*

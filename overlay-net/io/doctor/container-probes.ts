@@ -1,7 +1,7 @@
 import { randomInt } from "node:crypto";
 import type { ProbeResult } from "../../../model/network/doctor.ts";
-import type { DesiredDataPlane } from "../../desired.ts";
-import type { AttachmentStore } from "../attachment-store.ts";
+import type { DesiredDataPlane } from "../../desired-state.ts";
+import type { AttachmentStore } from "../driver/attachment-store.ts";
 import { checkReachable, countAddresses, runProbe } from "./probes.ts";
 
 const containersMax = 20;

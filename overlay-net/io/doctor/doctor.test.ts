@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
-import type { DesiredDataPlane, DesiredNetwork } from "../../desired.ts";
+import type { DesiredDataPlane, DesiredNetwork } from "../../desired-state.ts";
 import { findOversizedNetworks } from "./doctor.ts";
 
 const ipv6 = { addressing: { subnet: "10.0.1.0/24", gateway: "10.0.1.1" }, isRouted: true };

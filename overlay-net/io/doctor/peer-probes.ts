@@ -1,7 +1,7 @@
 import { type Destination, type ProbeResult, probeFailures } from "../../../model/network/doctor.ts";
 import { getEncryption } from "../../../model/network/encryption.ts";
 import type { PeerItem, SelfItem } from "../../../model/task/assignment.ts";
-import { getTunnelAddress, getVxlanSource, type VxlanSender } from "../../wireguard.ts";
+import { getTunnelAddress, getVxlanSource, type VxlanSender } from "../../wireguard/tunnel.ts";
 import { getPublishedEndpoint } from "./client-path.ts";
 import { checkReachable, connectTo, exchange, runProbe } from "./probes.ts";
 import { getTestEndpoint, type TestEndpoint } from "./test-endpoint.ts";

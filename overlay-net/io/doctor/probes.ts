@@ -3,8 +3,8 @@ import { createSocket, type Socket as Datagrams } from "node:dgram";
 import { Socket } from "node:net";
 import { getErrorMessage } from "../../../base/error.ts";
 import { type Destination, type ProbeResult, probeFailures } from "../../../model/network/doctor.ts";
-import { headerBytes, recordTypes } from "../../dns-message.ts";
-import { openBoundSocket, runInNamespace } from "../kernel/foreign.ts";
+import { headerBytes, recordTypes } from "../../dns/message.ts";
+import { openBoundSocket, runInNamespace } from "../kernel/ffi.ts";
 
 /* Individual probes that send real packets, either from the host or over IPv4 from a given network namespace. */
 

@@ -2,13 +2,13 @@ import { createServer } from "node:net";
 import { bareAddress } from "../../../base/ip/ipv4.ts";
 import type { Destination } from "../../../model/network/doctor.ts";
 import type { SelfItem } from "../../../model/task/assignment.ts";
-import { planGatewayEndpoint } from "../../endpoint-links.ts";
-import { getGatewayMac, linkNames } from "../../link-name.ts";
-import { getNodeGateway, getNodeSubnet } from "../../slice.ts";
-import { openBoundSocket, openNamespace, runInNamespace } from "../kernel/foreign.ts";
+import { getNodeGateway, getNodeSubnet } from "../../ipam/node-index.ts";
+import { planGatewayEndpoint } from "../../links/endpoint.ts";
+import { getGatewayMac, linkNames } from "../../links/names.ts";
+import { ensureNamespace, removeNamespace } from "../host/namespace.ts";
+import { getTaskLinkSysctls, setSysctls } from "../host/sysctl.ts";
+import { openBoundSocket, openNamespace, runInNamespace } from "../kernel/ffi.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
-import { ensureNamespace, removeNamespace } from "../namespace.ts";
-import { getTaskLinkSysctls, setSysctls } from "../sysctl.ts";
 import { openUdpSocket } from "./probes.ts";
 
 /**

@@ -3,9 +3,9 @@ import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { isIpv4 } from "../../../base/ip/address.ts";
 import { type Destination, probeFailures } from "../../../model/network/doctor.ts";
-import { type Script, script, token } from "../../script.ts";
+import { type Script, script, token } from "../../nft/script.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
-import { createProcessTable } from "../process-table.ts";
+import { createProcessTable } from "../nft/process-table.ts";
 
 /*
  * VXLAN and WireGuard do not respond to probes. Instead, nftables rules on the receiver record the senders of marked

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { script } from "../../script.ts";
+import { script } from "../../nft/script.ts";
 import { run } from "../command.ts";
 import { ChangeWatch } from "./change-watch.ts";
 import { NetworkStack } from "./network-stack.ts";

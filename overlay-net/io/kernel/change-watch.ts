@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from "node:fs";
-import { isMtuChange, isRpFilterChange, mayAffectDataPlane, notificationGroups } from "../../netlink/host-news.ts";
 import { buildEntriesRequest, buildInfoRequest, withoutCounters } from "../../netlink/legacy-table.ts";
+import { isMtuChange, isRpFilterChange, mayAffectDataPlane, notificationGroups } from "../../netlink/notifications.ts";
 import type { Link } from "../../netlink/observed.ts";
 import { type Message, parseMessages } from "../../netlink/wire.ts";
-import { closeSocket, openNetlinkSocket, queryLegacyTable, receive, runInNamespace, subscribe } from "./foreign.ts";
+import { closeSocket, openNetlinkSocket, queryLegacyTable, receive, runInNamespace, subscribe } from "./ffi.ts";
 import type { NetworkStack } from "./network-stack.ts";
 
 export interface HostChanges {

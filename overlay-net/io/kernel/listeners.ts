@@ -1,6 +1,6 @@
 import { type Listener, listenerRequests, parseListener } from "../../netlink/listener.ts";
-import { requestSync } from "./ask-at-once.ts";
-import { closeSocket, openNetlinkSocket, runInNamespace } from "./foreign.ts";
+import { closeSocket, openNetlinkSocket, runInNamespace } from "./ffi.ts";
+import { requestSync } from "./sync-request.ts";
 
 /**
  * Lists the listening TCP sockets in a network namespace (by default, this process's). Returns undefined if the

@@ -1,9 +1,9 @@
 import { execFileSync } from "node:child_process";
 import { readlinkSync } from "node:fs";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { observePeerTable } from "../../peer-table.ts";
-import { script } from "../../script.ts";
-import { buildNatRules, diffNatRules } from "../../uplink.ts";
+import { observePeerTable } from "../../links/peer-table.ts";
+import { buildNatRules, diffNatRules } from "../../links/uplink.ts";
+import { script } from "../../nft/script.ts";
 import { NetworkStack } from "./network-stack.ts";
 
 /* Uses two network namespaces, and verifies the results with the output of iproute2 and nft. */

@@ -1,5 +1,6 @@
 import { getSystemErrorName } from "node:util";
 import type { IpFamily } from "../../../base/ip/address.ts";
+import type { ObservedPeers } from "../../links/peer-table.ts";
 import { kernelFamily } from "../../netlink/address.ts";
 import { encodeChange, getRequiredLinks, type KernelChange } from "../../netlink/change.ts";
 import {
@@ -25,10 +26,8 @@ import {
 import { buildGenerationRequest, parseGeneration } from "../../netlink/rule-generation.ts";
 import { SequenceNumbers } from "../../netlink/sequence-numbers.ts";
 import { concatBytes, type Message, parseError, parseMessages } from "../../netlink/wire.ts";
-import type { ObservedPeers } from "../../peer-table.ts";
-import type { Script } from "../../script.ts";
+import type { Script } from "../../nft/script.ts";
 import { SerialQueue } from "../serial-queue.ts";
-import { requestSync } from "./ask-at-once.ts";
 import {
   closeAsync,
   createNft,
@@ -42,7 +41,8 @@ import {
   runInNamespace,
   runNft,
   send,
-} from "./foreign.ts";
+} from "./ffi.ts";
+import { requestSync } from "./sync-request.ts";
 
 /** The kernel rejected a change. `code` is an errno name such as "EEXIST". */
 class KernelError extends Error {

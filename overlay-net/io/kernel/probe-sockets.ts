@@ -2,7 +2,7 @@ import { familyOf } from "../../../base/ip/address.ts";
 import { parseAddress } from "../../../base/ip/ipv4.ts";
 import { encodeAddress, kernelFamily } from "../../netlink/address.ts";
 import { bigEndian16, concatBytes, encodeString, encodeUint32 } from "../../netlink/wire.ts";
-import { checkResult, closeSocket, libc } from "./foreign.ts";
+import { checkResult, closeSocket, libc } from "./ffi.ts";
 
 /** SOCK_DGRAM, SOCK_NONBLOCK and SOCK_CLOEXEC. */
 const datagram = 2 | 0o4000 | 0o2000000;

@@ -2,7 +2,7 @@ import { createInterface } from "node:readline";
 import { getErrorMessage } from "../../../base/error.ts";
 import type { DoctorStep, ProbeResult } from "../../../model/network/doctor.ts";
 import { type AssignmentItem, getItemKey } from "../../../model/task/assignment.ts";
-import { createDataPlane } from "../dataplane.ts";
+import { createDataPlane } from "../data-plane.ts";
 
 /*
  * Runs only the data plane, as a process on a lab host. It reads JSON commands from stdin, one per line, and writes one

@@ -1,5 +1,5 @@
 import { until } from "../../../deploy/tools/until.ts";
-import type { LabCluster } from "./world.ts";
+import type { LabCluster } from "./lab-cluster.ts";
 
 /** Starts a UDP server on a task's port 53 that responds with the task's name and the sender's address. */
 export async function startUdpEcho(cluster: LabCluster, task: string): Promise<void> {

@@ -4,8 +4,8 @@ import { json } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { limits } from "../../../base/limit.ts";
 import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
-import { dynamicPorts } from "../../../overlay-net/published-port.ts";
-import { allocateNodeIndex, findFreeMeshHost } from "../../../overlay-net/slice.ts";
+import { allocateNodeIndex, findFreeMeshHost } from "../../../overlay-net/ipam/node-index.ts";
+import { dynamicPorts } from "../../../overlay-net/ipam/published-port.ts";
 import { TestCluster, type TestNode } from "../harness/cluster.ts";
 
 /* Sends input beyond each limit of docs/reference/limits.md to a real manager. */

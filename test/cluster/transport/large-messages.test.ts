@@ -18,7 +18,7 @@ import { post } from "../../../manager/io/webhook.ts";
 import { parsePastUsage } from "../../../model/parse/usage-message.ts";
 import { minuteMs, seriesMax, UsageHistory } from "../../../model/usage/history.ts";
 import { buildUsage } from "../../../model/usage/track.ts";
-import { listenAsPlugin } from "../../../overlay-net/io/plugin-server.ts";
+import { listenAsPlugin } from "../../../overlay-net/io/driver/plugin-server.ts";
 import { fromServiceError } from "../../../proto/grpc-error.ts";
 import { authority } from "../../../proto/rpc.ts";
 import { jsonLines } from "../../../worker/engine/docker/json-lines.ts";

@@ -1,0 +1,159 @@
+import type { NetworkId, TaskId } from "../base/id.ts";
+import { familyOf } from "../base/ip/address.ts";
+import { bareAddress } from "../base/ip/ipv4.ts";
+import type { Addressing } from "../model/network/addressing.ts";
+import { getVni, isEncrypted } from "../model/network/encryption.ts";
+import type {
+  AssignmentItem,
+  Assignments,
+  EndpointItem,
+  NetworkItem,
+  PeerItem,
+  PortItem,
+  SelfItem,
+  ServiceItem,
+  TaskItem,
+} from "../model/task/assignment.ts";
+import { mtuOption } from "./container-networking.ts";
+import { getSelfRecord, type SelfRecord } from "./dns/self-record.ts";
+import { createIpv6Mapper, raiseMtuForIpv6 } from "./ipam/dual-stack.ts";
+import { filterValidItems, type ReportInvalid } from "./valid-items.ts";
+import { getOverlayMtu, getTunnelAddress, type VxlanSender } from "./wireguard/tunnel.ts";
+
+/** The desired state of this node's kernel and resolver, computed only from the assignments. */
+export interface DesiredDataPlane {
+  readonly self: VxlanSender;
+  readonly peers: readonly PeerItem[];
+  readonly networks: ReadonlyMap<NetworkId, DesiredNetwork>;
+  readonly ports: readonly PortItem[];
+  readonly tasks: readonly LocalTask[];
+  /** The port on which the resolver listens on the host. The data plane adds it once the socket is bound. */
+  readonly resolverPort?: number;
+}
+
+export interface DesiredNetwork {
+  readonly id: NetworkId;
+  readonly name: string;
+  readonly vni: number;
+  readonly isEncrypted?: boolean;
+  readonly mtu: number;
+  readonly remotes: readonly RemoteEndpoint[];
+  readonly services: readonly ServiceItem[];
+  /** Set for a dual-stack network. The host routes its traffic unless the network is internal. */
+  readonly ipv6?: { readonly addressing: Addressing; readonly isRouted: boolean };
+}
+
+/** A task on another node, and the underlay address to which its frames are sent. */
+export interface RemoteEndpoint {
+  readonly address: string;
+  readonly ipv6Address?: string;
+  readonly dataPathAddress: string;
+}
+
+/** The fields of a local task's assignment that the data plane needs. */
+interface LocalTask {
+  readonly id: TaskId;
+  readonly gatewayAddress: string;
+  readonly networks: readonly NetworkId[];
+  /**
+   * All of the task's networks are internal. The task may serve published ports and resolve names, but cannot open
+   * outbound connections.
+   */
+  readonly confined: boolean;
+  /** The task is also on a network with a built-in engine driver, which adds its own routes. */
+  readonly hasOtherRoutes?: true;
+  /** The service configures custom DNS servers for external names. */
+  readonly hasNameservers: boolean;
+  readonly ownRecord?: SelfRecord | undefined;
+}
+
+/** VXLAN overhead in bytes, by underlay address family. */
+const vxlanOverhead = { 4: 50, 6: 70 } as const;
+
+/**
+ * Computes the desired state from the assignments. Returns undefined until they include this node's data path address.
+ * `underlayMtu` is the MTU of the interface with that address. Invalid items are skipped and passed to `reportInvalid`.
+ */
+export function computeDesiredState(
+  assignments: Assignments,
+  underlayMtu: number,
+  reportInvalid: ReportInvalid = () => {},
+): DesiredDataPlane | undefined {
+  const items = filterValidItems(assignments, reportInvalid);
+  const self = items.find((item) => item.kind === "self");
+  if (self === undefined) return undefined;
+  const networkItems = filterByKind(items, "network").filter((item) => item.vni !== 0);
+  const endpoints = getEndpoints(items).filter((item) => item.nodeId !== self.nodeId);
+  const services = filterByKind(items, "service");
+  const inner = getInnerMtu(underlayMtu, self);
+  const networks = networkItems.map((item) => [item.id, toDesiredNetwork(item, inner, endpoints, services)] as const);
+  return {
+    self,
+    peers: filterByKind(items, "peer").filter((item) => item.nodeId !== self.nodeId),
+    networks: new Map(networks),
+    ports: filterByKind(items, "port"),
+    tasks: filterByKind(items, "task").map((task) => toLocalTask(task, networkItems)),
+  };
+}
+
+/** Returns the MTU inside the VXLAN. It applies to the mesh and to overlay networks without an MTU option. */
+export function getInnerMtu(underlayMtu: number, self: Pick<SelfItem, "dataPathAddress">): number {
+  return underlayMtu - vxlanOverhead[familyOf(self.dataPathAddress)];
+}
+
+/** Returns the endpoint items. Endpoints on encrypted networks use their node's WireGuard tunnel address. */
+function getEndpoints(items: readonly AssignmentItem[]): readonly EndpointItem[] {
+  const encrypted = new Set(filterByKind(items, "network").flatMap((item) => (isEncrypted(item) ? item.id : [])));
+  if (encrypted.size === 0) return filterByKind(items, "endpoint");
+  const tunnelAddresses = new Map(
+    filterByKind(items, "peer").map(({ nodeId, slice }) => [nodeId, getTunnelAddress(slice)]),
+  );
+  return filterByKind(items, "endpoint").flatMap((item) => {
+    const dataPathAddress = encrypted.has(item.networkId) ? tunnelAddresses.get(item.nodeId) : item.dataPathAddress;
+    return dataPathAddress === undefined ? [] : { ...item, dataPathAddress };
+  });
+}
+
+function toDesiredNetwork(
+  item: NetworkItem,
+  inner: number,
+  endpoints: readonly EndpointItem[],
+  services: readonly ServiceItem[],
+): DesiredNetwork {
+  const requestedMtu = Number(item.options[mtuOption]);
+  const remotes = endpoints.filter((endpoint) => endpoint.networkId === item.id);
+  const counterpart = createIpv6Mapper(item);
+  return {
+    id: item.id,
+    name: item.name,
+    vni: getVni(item),
+    ...(isEncrypted(item) && { isEncrypted: true }),
+    mtu: requestedMtu > 0 ? requestedMtu : raiseMtuForIpv6(item, getOverlayMtu(inner, isEncrypted(item))),
+    remotes: remotes.map(({ address, dataPathAddress }) => {
+      const ipv6Address = counterpart(address);
+      return { address: bareAddress(address), dataPathAddress, ...(ipv6Address !== undefined && { ipv6Address }) };
+    }),
+    ...(item.ipv6 !== undefined && { ipv6: { addressing: item, isRouted: !item.internal } }),
+    services: services.filter((service) => service.networkId === item.id),
+  };
+}
+
+function toLocalTask(task: TaskItem, networks: readonly NetworkItem[]): LocalTask {
+  const taskNetworks = networks.filter((network) => task.attachments.some(({ networkId }) => networkId === network.id));
+  return {
+    id: task.id,
+    gatewayAddress: bareAddress(task.gatewayAddress),
+    networks: task.attachments.map(({ networkId }) => networkId),
+    confined: taskNetworks.length > 0 && taskNetworks.every((network) => network.internal),
+    ...(taskNetworks.length < task.attachments.length && { hasOtherRoutes: true }),
+    hasNameservers: (task.spec.ContainerSpec.DNSConfig?.Nameservers ?? []).length > 0,
+    ownRecord: getSelfRecord(task),
+  };
+}
+
+function filterByKind<Kind extends AssignmentItem["kind"]>(
+  items: readonly AssignmentItem[],
+  kind: Kind,
+): readonly Extract<AssignmentItem, { kind: Kind }>[] {
+  return items.filter((item): item is Extract<AssignmentItem, { kind: Kind }> => item.kind === kind);
+}

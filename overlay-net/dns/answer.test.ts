@@ -1,0 +1,117 @@
+import { type DecodedPacket, decode, encode, type OptAnswer } from "dns-packet";
+import { describe, expect, test } from "vitest";
+import { assertPresent } from "../../base/assert.ts";
+import { asId } from "../../base/id.ts";
+import { encodeResponse, getForwardingDenial, type ResponseOptions, resolveClusterName } from "./answer.ts";
+import { parseQuery } from "./message.ts";
+import type { Zone } from "./zone.ts";
+
+const app = asId<"network">("n-app");
+const many = Array.from({ length: 10_000 }, (_, index) => `10.1.${index >> 8}.${index & 255}`);
+const addresses = new Map([
+  ["web", ["10.0.1.100"]],
+  ["tasks.web", ["10.0.1.10", "10.0.1.11"]],
+  ["some", many.slice(0, 31)], // One more address than fits in a UDP response for this name.
+  ["many", many],
+]);
+const pointers = new Map([["10.0.1.100", "web.app"]]);
+const ipv6 = {
+  name: "app",
+  addresses: new Map([["some", Array.from({ length: 18 }, (_, index) => `fd00::${index + 1}`)]]),
+  pointers: new Map([["fd00::1a", "web.app"]]),
+};
+const task = { id: asId<"task">("t1"), networks: [app], confined: false, hasNameservers: false };
+const zone: Zone = {
+  self: "10.200.1.1",
+  tasks: new Map([
+    ["10.200.1.10", { ...task, gatewayAddress: "10.200.1.10" }],
+    ["10.200.1.11", { ...task, gatewayAddress: "10.200.1.11", confined: true }],
+    ["10.200.1.12", { ...task, gatewayAddress: "10.200.1.12", hasNameservers: true }],
+  ]),
+  networks: new Map([[app, { name: "app", addresses, pointers, ipv6 }]]),
+};
+
+describe("DNS responses", () => {
+  test("rotate the address order", () => {
+    const first = (rotation: number) => respond("tasks.web", "A", { protocol: "udp", rotation }).answers?.[0];
+    expect([first(0), first(1)]).toMatchObject([{ data: "10.0.1.10" }, { data: "10.0.1.11", ttl: 5 }]);
+  });
+
+  test("account for the larger IPv6 records and support IPv6 reverse lookups", () => {
+    expect(respond("some", "AAAA")).toMatchObject({ flag_tc: true, answers: { length: 17 } });
+    const { answers = [] } = respond("some.app", "AAAA", { protocol: "tcp", rotation: 0 });
+    expect([answers.length, answers[0]]).toMatchObject([18, { type: "AAAA", data: "fd00::1" }]);
+    expect(respond(`A.1.${"0.".repeat(28)}d.f.ip6.arpa`, "PTR").answers).toMatchObject([{ data: "web.app" }]);
+  });
+
+  test("echo the question and are empty for other record types", () => {
+    expect(respond("100.1.0.10.in-addr.arpa", "PTR").answers).toMatchObject([{ type: "PTR", data: "web.app", ttl: 5 }]);
+    const empty = respond("Web", "AAAA");
+    expect(empty).toMatchObject({ id: 7, type: "response", answers: [], questions: [{ name: "Web", type: "AAAA" }] });
+    expect(empty).toMatchObject({ rcode: "NOERROR", flag_aa: true, flag_tc: false });
+  });
+
+  test.each([
+    [undefined, 30],
+    [1_232, 75],
+    [65_535, 254],
+  ])("have the TC flag and the records that fit when the EDNS size is %s", (udpPayloadSize, length) => {
+    const edns = { type: "OPT", name: ".", udpPayloadSize } as OptAnswer;
+    const additionals = udpPayloadSize === undefined ? [] : [edns];
+    const question = assertPresent(
+      parseQuery(encode({ questions: [{ name: "many", type: "A" }], additionals })),
+      "a query",
+    );
+    const answer = assertPresent(resolveClusterName(zone, "10.200.1.10", question), "an answer");
+    const message = encodeResponse(question, answer, { protocol: "udp", rotation: 0 });
+    expect(message.length).toBeLessThanOrEqual(udpPayloadSize ?? 512);
+    expect(decode(Buffer.from(message))).toMatchObject({ flag_tc: true, answers: { length } });
+  });
+
+  test.each([1, 2])("return different subsets to a client that sends one in every %d queries", (stride) => {
+    const answers = Array.from({ length: 50 }, (_, at) =>
+      respond("many", "A", { protocol: "udp", rotation: at * stride }),
+    );
+    expect(new Set(answers.flatMap(({ answers = [] }) => answers.map((one) => JSON.stringify(one)))).size).toBe(1_500);
+  });
+
+  test("contain as many records as fit in a TCP message", () => {
+    const sizes = (["some", "many"] as const).map(
+      (name) => respond(name, "A", { protocol: "tcp", rotation: 0 }).answers?.length,
+    );
+    expect(sizes).toEqual([31, 4_094]);
+  });
+});
+
+describe("external names", () => {
+  test.each([
+    ["a task is asked for outside", "10.200.1.10", undefined],
+    ["the node itself, too", "10.200.1.1", undefined],
+    ["for a task with nameservers of its own its engine asks those", "10.200.1.12", "refused"],
+    ["out of internal networks nothing is asked", "10.200.1.11", "unknownName"],
+    ["for others neither", "10.200.1.99", "refused"],
+    ["nor for the network that the machine is on", "192.0.2.1", "refused"],
+  ])("%s", (_, client, code) => {
+    expect(resolveClusterName(zone, client, { name: "example.org", type: 1 })).toBeUndefined();
+    expect(getForwardingDenial(zone, client, () => false)?.code).toBe(code);
+  });
+
+  test("forwards queries from a container on an internal network that is also on the default bridge", () => {
+    expect(getForwardingDenial(zone, "10.200.1.11", (client) => client === "10.200.1.11")).toBeUndefined();
+  });
+
+  test("resolves cluster names but no external names on internal networks", () => {
+    const ask = (client: string) => resolveClusterName(zone, client, { name: "web", type: 1 });
+    expect([ask("10.200.1.11")?.addresses, ask("10.200.1.99")]).toEqual([["10.0.1.100"], undefined]);
+  });
+});
+
+function respond(
+  name: string,
+  type: "A" | "AAAA" | "PTR",
+  options: ResponseOptions = { protocol: "udp", rotation: 0 },
+): DecodedPacket {
+  const question = assertPresent(parseQuery(encode({ id: 7, questions: [{ name, type }] })), "a question");
+  const answer = assertPresent(resolveClusterName(zone, "10.200.1.10", question), name);
+  return decode(Buffer.from(encodeResponse(question, answer, options)));
+}

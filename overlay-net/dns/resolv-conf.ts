@@ -1,0 +1,85 @@
+import { isIpAddress, isIpv4 } from "../../base/ip/address.ts";
+
+/** The nameserver settings in a resolv.conf file. */
+export interface ResolvConf {
+  /** IPv4 and IPv6 addresses. IPv6 addresses may include a zone, such as "fe80::1%eth0". */
+  readonly nameservers: readonly string[];
+  /** Whether queries are distributed across the nameservers. */
+  readonly rotate: boolean;
+  /** The number of attempts per nameserver, and the delay between attempts. */
+  readonly attempts: number;
+  readonly timeoutMs: number;
+}
+
+/** The C library and Docker use at most three nameservers. */
+const serversMax = 3;
+/** The C library retries after five seconds, but the engine has already timed out by then. */
+const defaults = { attempts: 2, timeoutMs: 1_500 } as const;
+const bounds = { attempts: 5, timeoutS: 30 } as const;
+const systemdStub = "127.0.0.53";
+
+/** Docker's default nameservers for containers when the host has none. */
+export const dockerFallback = ["8.8.8.8", "8.8.4.4"] as const;
+
+/** Accepts any syntax that the C library or Docker accepts, including trailing comments and arbitrary whitespace. */
+export function parseResolvConf(text: string): ResolvConf {
+  const lines = text.split("\n").map((line) =>
+    line
+      .replace(/[#;].*/s, "")
+      .trim()
+      .split(/\s+/),
+  );
+  const getValues = (keyword: string): readonly string[][] =>
+    lines.flatMap(([first, ...values]) => (first === keyword ? [values] : []));
+  const options = getValues("options").flat();
+  const getNumericOption = (name: string): number | undefined => {
+    const value = options.findLast((option) => option.startsWith(`${name}:`))?.slice(name.length + 1) ?? "";
+    return /^\d+$/.test(value) ? Math.max(1, Number(value)) : undefined;
+  };
+  const timeoutS = getNumericOption("timeout");
+  return {
+    nameservers: getValues("nameserver").flatMap(([address = ""]) => normalizeAddress(address) ?? []),
+    rotate: options.includes("rotate"),
+    attempts: Math.min(getNumericOption("attempts") ?? defaults.attempts, bounds.attempts),
+    timeoutMs: timeoutS === undefined ? defaults.timeoutMs : Math.min(timeoutS, bounds.timeoutS) * 1_000,
+  };
+}
+
+/**
+ * Returns whether the only nameserver is systemd-resolved's stub, whose upstream servers are listed in a separate file.
+ */
+export function isSystemdStub({ nameservers }: ResolvConf): boolean {
+  return nameservers.length === 1 && nameservers[0] === systemdStub;
+}
+
+export interface NameserverChoice {
+  readonly host: ResolvConf;
+  /** systemd-resolved's upstream file, if `host` lists only the stub. */
+  readonly systemd?: ResolvConf | undefined;
+  /** Whether an IPv4 address belongs to Skein's own resolvers, which would forward the query back. */
+  readonly isSkeinResolver: (address: string) => boolean;
+  /** Used if the host's file lists no nameservers. */
+  readonly fallback: readonly string[];
+}
+
+/** Returns the nameservers to query, in order. */
+export function selectNameservers({ host, systemd, isSkeinResolver, fallback }: NameserverChoice): readonly string[] {
+  const usable = ({ nameservers }: ResolvConf): readonly string[] =>
+    [...new Set(nameservers)].filter((address) => !(isIpv4(address) && isSkeinResolver(address))).slice(0, serversMax);
+  if (host.nameservers.length === 0) return fallback;
+  // As in Docker, the stub's upstream servers come first, because the stub refuses single-label names and serves the
+  // host's /etc/hosts, where the hostname maps to a loopback address. The stub is kept as the last resort because only
+  // it can route VPN names.
+  return systemd === undefined ? usable(host) : [...new Set([...usable(systemd), ...usable(host)])];
+}
+
+/**
+ * Normalizes an address for use with sockets. Returns undefined for anything else, which a socket would try to resolve
+ * as a hostname.
+ */
+function normalizeAddress(text: string): string | undefined {
+  const [, address = "", zone = ""] = /^([^%]*)(%[^%/]{1,15})?$/.exec(text) ?? [];
+  if (!isIpAddress(address) || (zone !== "" && isIpv4(address))) return undefined;
+  const mapped = /^::ffff:([\d.]+)$/i.exec(address)?.[1] ?? "";
+  return isIpv4(mapped) ? mapped : address + zone;
+}

@@ -1,0 +1,40 @@
+import type { NetworkId, ServiceId } from "../../base/id.ts";
+import type { IpFamily } from "../../base/ip/address.ts";
+import { bareAddress } from "../../base/ip/ipv4.ts";
+import type { TaskItem } from "../../model/task/assignment.ts";
+import type { DesiredNetwork } from "../desired-state.ts";
+import { createIpv6Mapper } from "../ipam/dual-stack.ts";
+
+/*
+ * A task's DNS record is distributed by the leader, so it arrives shortly after the container starts. Applications that
+ * resolve `tasks.NAME` at startup would find no address, and many would exit. A query from a task proves that the task
+ * has started, so the resolver adds the task's own address to the response.
+ */
+
+export interface SelfRecord {
+  readonly serviceId: ServiceId;
+  readonly addresses: Readonly<Record<NetworkId, string>>;
+}
+
+/** Returns undefined if the task is stopping, must pass a health check first, or represents a standalone container. */
+export function getSelfRecord({ serviceId, spec, desiredState, attachments }: TaskItem): SelfRecord | undefined {
+  const [test = "NONE"] = spec.ContainerSpec.Healthcheck?.Test ?? [];
+  const isStarting = desiredState === "running" || desiredState === "complete";
+  if (!isStarting || test !== "NONE" || spec.Runtime === "attachment") return undefined;
+  const addresses = attachments.map(({ networkId, address }) => [networkId, bareAddress(address)] as const);
+  return { serviceId, addresses: Object.fromEntries(addresses) };
+}
+
+/** The task's address on the network, if `name` resolves to the tasks of its service there. */
+export function findOwnAddress(
+  { serviceId, addresses }: SelfRecord,
+  network: DesiredNetwork,
+  { name, family }: { readonly name: string; readonly family: IpFamily },
+): string | undefined {
+  const service = network.services.find((candidate) => candidate.serviceId === serviceId);
+  const resolvesToTasks = (serviceName: string): boolean =>
+    name === `tasks.${serviceName}` || (name === serviceName && service?.virtualIp === undefined);
+  const address = addresses[network.id];
+  if (address === undefined || service?.names.some(resolvesToTasks) !== true) return undefined;
+  return family === 4 ? address : network.ipv6 && createIpv6Mapper(network.ipv6.addressing)(address);
+}

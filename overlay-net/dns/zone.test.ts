@@ -1,0 +1,33 @@
+import { expect, test } from "vitest";
+import { asId } from "../../base/id.ts";
+import { lookUpAddresses, type Zone } from "./zone.ts";
+
+/** Builds a zone with a client on two networks, on which the name `db` has the given addresses. */
+function buildTestZone(...addresses: readonly [first: string[], second: string[]]): Zone {
+  const networks = addresses.map((list, index) => {
+    const names = { name: `net${index}`, addresses: new Map([["db", list]]), pointers: new Map() };
+    return [asId<"network">(names.name), names] as const;
+  });
+  const client = {
+    id: asId<"task">("t1"),
+    gatewayAddress: "client",
+    networks: networks.map(([id]) => id),
+    confined: false,
+    hasNameservers: false,
+  };
+  return { self: "10.200.1.1", tasks: new Map([["client", client]]), networks: new Map(networks) };
+}
+
+test("prefers the client's first network when a name exists on both networks", () => {
+  expect(lookUpAddresses(buildTestZone(["10.0.1.2"], ["10.0.2.2"]), "client", "db")).toEqual(["10.0.1.2"]);
+});
+
+test("falls back to another network when the name has no running tasks on the first", () => {
+  const zone = buildTestZone([], ["10.0.2.2"]);
+  expect(lookUpAddresses(zone, "client", "db")).toEqual(["10.0.2.2"]);
+  expect(lookUpAddresses(zone, "client", "db.net0")).toEqual([]);
+});
+
+test("returns an empty answer when a name has no running tasks on any network", () => {
+  expect(lookUpAddresses(buildTestZone([], []), "client", "db")).toEqual([]);
+});

@@ -1,0 +1,127 @@
+import type { NetworkId } from "../../base/id.ts";
+import type { IpFamily } from "../../base/ip/address.ts";
+import { formatAddress6 } from "../../base/ip/ipv6.ts";
+import type { NamedTask, ServiceItem } from "../../model/task/assignment.ts";
+import type { DesiredDataPlane, DesiredNetwork } from "../desired-state.ts";
+import { getIpv6Services } from "../ipam/ipv6-services.ts";
+import { getNodeGateway } from "../ipam/node-index.ts";
+import { findOwnAddress } from "./self-record.ts";
+
+/** The DNS names that this node can resolve, by network, and the networks of each local task. */
+export interface Zone {
+  /** The source address of the node's own queries. */
+  readonly self: string;
+  /** The local tasks by mesh address, which is the source address of their queries. */
+  readonly tasks: ReadonlyMap<string, DesiredDataPlane["tasks"][number]>;
+  readonly networks: ReadonlyMap<NetworkId, NetworkNames>;
+}
+
+interface NetworkNames {
+  readonly name: string;
+  /** Lower-case name → addresses. */
+  readonly addresses: ReadonlyMap<string, readonly string[]>;
+  /** Address → full name. */
+  readonly pointers: ReadonlyMap<string, string>;
+  /** The same names with their IPv6 addresses, on a dual-stack network. */
+  readonly ipv6?: NetworkNames;
+  /** The network that these names were built from. */
+  readonly source?: DesiredNetwork;
+}
+
+export function buildZone({ self, tasks, networks }: DesiredDataPlane): Zone {
+  return {
+    self: getNodeGateway(self.meshPool, self.slice),
+    tasks: new Map(tasks.map((task) => [task.gatewayAddress, task])),
+    networks: new Map([...networks].map(([id, network]) => [id, buildDualStackNames(network)])),
+  };
+}
+
+/**
+ * Resolves a name for `client`. Returns [] for a known name without started tasks, and undefined for an unknown name.
+ */
+export function lookUpAddresses(
+  zone: Zone,
+  client: string,
+  queryName: string,
+  family: IpFamily = 4,
+): readonly string[] | undefined {
+  const name = queryName.toLowerCase().replace(/\.$/, "");
+  const visible = getVisibleNetworks(zone, client);
+  const addressesOn = (network: NetworkNames, key: string, version: IpFamily): readonly string[] => {
+    const listed = (version === 6 ? network.ipv6 : network)?.addresses.get(key) ?? [];
+    const record = zone.tasks.get(client)?.ownRecord;
+    const own = record && network.source && findOwnAddress(record, network.source, { name: key, family: version });
+    return own === undefined || listed.includes(own) ? listed : [...listed, own];
+  };
+  // Docker also resolves the NAME.NETWORK form.
+  const qualified = visible.filter((network) => name.endsWith(`.${network.name.toLowerCase()}`));
+  const candidates = [
+    ...visible.map((network) => ({ network, key: name })),
+    ...qualified.map((network) => ({ network, key: name.slice(0, -network.name.length - 1) })),
+  ].filter(({ network, key }) => network.addresses.has(key));
+  // Both address families are resolved from the same network, because the name may refer to a different service on
+  // another network. As in Docker, a service without running tasks does not shadow that other service.
+  const chosen = candidates.find(({ network, key }) => addressesOn(network, key, 4).length > 0) ?? candidates[0];
+  return chosen && addressesOn(chosen.network, chosen.key, family);
+}
+
+/** Resolves a reverse lookup (in-addr.arpa or ip6.arpa) for `client`. */
+export function lookUpPointer(zone: Zone, client: string, queryName: string): string | undefined {
+  const address = parseReverseName(queryName);
+  if (address === undefined) return undefined;
+  return getVisibleNetworks(zone, client)
+    .map((network) => network.pointers.get(address) ?? network.ipv6?.pointers.get(address))
+    .find((name) => name !== undefined);
+}
+
+function parseReverseName(name: string): string | undefined {
+  if (/^(?:\d+\.){4}in-addr\.arpa\.?$/i.test(name)) return name.split(".", 4).reverse().join(".");
+  if (!/^(?:[\da-f]\.){32}ip6\.arpa\.?$/i.test(name)) return undefined;
+  return formatAddress6(BigInt(`0x${name.split(".", 32).reverse().join("")}`));
+}
+
+function getVisibleNetworks(zone: Zone, client: string): readonly NetworkNames[] {
+  return (zone.tasks.get(client)?.networks ?? []).flatMap((id) => zone.networks.get(id) ?? []);
+}
+
+function buildDualStackNames(network: DesiredNetwork): NetworkNames {
+  const names = { ...buildNames(network), source: network };
+  return network.ipv6 === undefined
+    ? names
+    : { ...names, ipv6: buildNames({ ...network, services: getIpv6Services(network) }) };
+}
+
+function buildNames({ name, services }: DesiredNetwork): NetworkNames {
+  const records = new Map<string, Set<string>>();
+  const pointers = new Map<string, string>();
+  // Services may share an alias, and tasks may share a hostname. Such a name resolves to all their addresses.
+  const add = (key: string, values: readonly string[]): void => {
+    const addresses = records.get(key.toLowerCase()) ?? new Set();
+    for (const value of values) addresses.add(value);
+    records.set(key.toLowerCase(), addresses);
+  };
+  for (const service of services) {
+    const tasks = getStartedTasks(service);
+    const started = tasks.map((task) => task.address);
+    for (const own of service.names) {
+      add(own, service.virtualIp === undefined ? started : [service.virtualIp]);
+      add(`tasks.${own}`, started);
+    }
+    for (const task of tasks) for (const own of task.names) add(own, [task.address]);
+    for (const [address, own] of getPointers(service)) pointers.set(address, `${own}.${name}`);
+  }
+  return { name, addresses: new Map([...records].map(([key, addresses]) => [key, [...addresses]])), pointers };
+}
+
+function getStartedTasks({ backends, starting = [] }: ServiceItem): readonly NamedTask[] {
+  return [...backends, ...starting];
+}
+
+function getPointers(service: ServiceItem): readonly (readonly [string, string])[] {
+  const [name] = service.names;
+  const own = service.virtualIp === undefined || name === undefined ? [] : [[service.virtualIp, name] as const];
+  const tasks = getStartedTasks(service).flatMap(({ address, names: [first] }) =>
+    first === undefined ? [] : [[address, first] as const],
+  );
+  return [...own, ...tasks];
+}

@@ -1,0 +1,247 @@
+import { createSocket, type Socket } from "node:dgram";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { connect, type Socket as Stream } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { decode, encode, type Packet } from "dns-packet";
+import fc from "fast-check";
+import { afterAll, afterEach, beforeEach, describe, expect, test } from "vitest";
+import { asId } from "../../../base/id.ts";
+import { limits } from "../../../base/limit.ts";
+import { FrameReader, frameMessage } from "../../dns/frames.ts";
+import type { Zone } from "../../dns/zone.ts";
+import { run } from "../command.ts";
+import { Resolver } from "./resolver.ts";
+
+/*
+ * Tests the resolver with real sockets on the loopback interface, where each task has its own address. The upstream
+ * nameserver is a mock.
+ */
+
+const isRoot = process.getuid?.() === 0;
+const directory = mkdtempSync(join(tmpdir(), "skein-resolver-"));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+const [own, upstream] = ["127.0.0.61", "127.0.0.62"];
+const [task, neighbour, confined, stranger] = ["127.0.0.63", "127.0.0.64", "127.0.0.65", "127.0.0.66"];
+const app = asId<"network">("n-app");
+const makeTask = (gatewayAddress: string) => ({
+  id: asId<"task">(gatewayAddress),
+  gatewayAddress,
+  networks: [app],
+  confined: gatewayAddress === confined,
+  hasNameservers: false,
+});
+const many = Array.from({ length: 1_000 }, (_, index) => `10.0.${index >> 8}.${index & 255}`);
+const addresses = new Map([
+  ["web", ["10.0.1.100"]],
+  ["tasks.web", many],
+]);
+const zone: Zone = {
+  self: own,
+  tasks: new Map([task, neighbour, confined].map((address) => [address, makeTask(address)])),
+  networks: new Map([[app, { name: "app", addresses, pointers: new Map() }]]),
+};
+
+let resolver: Resolver;
+let assigned: PromiseWithResolvers<Zone>;
+let server: Socket;
+let clients: (Socket | Stream)[];
+
+beforeEach(async () => {
+  if (!isRoot) return;
+  clients = [];
+  assigned = Promise.withResolvers();
+  const resolvConf = join(directory, "resolv.conf");
+  writeFileSync(resolvConf, `nameserver ${upstream}\n`);
+  const nothing = { isSkeinResolver: () => false, ready: () => Promise.resolve(), hasOtherEgress: () => false };
+  resolver = new Resolver({ resolvConf, zone: () => assigned.promise, ...nothing });
+  await resolver.listen(own, [53]);
+  server = await udp(upstream);
+});
+afterEach(async () => {
+  if (!isRoot) return;
+  for (const client of clients) "destroy" in client ? client.destroy() : client.close();
+  await resolver.close();
+});
+
+describe.runIf(isRoot)("name resolution", () => {
+  test("forwards external queries only for tasks and the node itself", async () => {
+    assigned.resolve(zone);
+    const asked: string[] = [];
+    server.on("message", (message, { port, address }) => {
+      asked.push(nameIn(message));
+      server.send(encode({ ...decode(message), type: "response" }), port, address);
+    });
+    const codes = [task, own, confined, stranger].map(async (from, index) => {
+      const client = await udp(from);
+      return [await queryResponseCode(client, `x${index}.example`), await queryResponseCode(client, "web")];
+    });
+    expect(await Promise.all(codes)).toEqual([
+      ["NOERROR", "NOERROR"],
+      ["NOERROR", "NOERROR"],
+      ["NXDOMAIN", "NOERROR"],
+      ["REFUSED", "REFUSED"],
+    ]);
+    expect(asked.sort()).toEqual(["web", "x0.example", "x1.example"]);
+  });
+
+  test("holds a query until the first assignments arrive", async () => {
+    const asked = queryResponseCode(await udp(task), "web");
+    const complaint = await udp(neighbour);
+    complaint.send(Buffer.alloc(12), 53, own);
+    await once(complaint, "message"); // Both queries have arrived.
+    assigned.resolve(zone);
+    expect(await asked).toBe("NOERROR");
+  });
+});
+
+describe.runIf(isRoot)("with an unresponsive nameserver", () => {
+  test("refuses a task's queries over the per-task limit and still forwards another task's queries", async () => {
+    assigned.resolve(zone);
+    const client = await udp(task);
+    const asked: string[] = [];
+    const responses: string[] = [];
+    let arrived = Promise.withResolvers<void>();
+    const note = (names: string[]) => (message: Buffer) => {
+      names.push(nameIn(message));
+      arrived.resolve();
+    };
+    server.on("message", note(asked));
+    client.on("message", note(responses));
+    // Sends queries one at a time, because a burst of datagrams could be dropped.
+    for (let count = 0; responses.length < 20; count += 1) {
+      arrived = Promise.withResolvers();
+      client.send(sendQuery(`x${count}.example`), 53, own);
+      await arrived.promise;
+    }
+    const sockets = process.getActiveResourcesInfo().filter((name) => name === "UDPWrap");
+    expect(sockets.length).toBeLessThanOrEqual(limits.nameQuestionsPerTaskMax + 5);
+    const beside = await udp(neighbour);
+    beside.send(sendQuery("beside.example"), 53, own);
+    while (asked.at(-1) !== "beside.example") await once(server, "message");
+    expect(await queryResponseCode(beside, "web")).toBe("NOERROR");
+  });
+
+  test("aborts in-flight queries on close", async () => {
+    assigned.resolve(zone);
+    const client = await udp(task);
+    client.send(sendQuery("x.example"), 53, own);
+    await once(server, "message");
+    await resolver.close();
+    await resolver.listen(own, [53]);
+    expect(await queryResponseCode(client, "web")).toBe("NOERROR");
+  });
+});
+
+describe.runIf(isRoot)("over TCP", () => {
+  test("stops reading from a client that does not read its responses", async () => {
+    assigned.resolve(zone);
+    const question = frameMessage(sendQuery("tasks.web"));
+    const questions = Buffer.concat(Array<Uint8Array>(200_000).fill(question)); // The responses would total 3 GB.
+    const before = process.memoryUsage().rss;
+    const streams = [await tcp(task), await tcp(task), await tcp(task)];
+    for (const stream of streams) stream.write(questions);
+    const beside = await udp(neighbour);
+    for (let count = 0; count < 2_000; count += 1) await queryResponseCode(beside, "web"); // Long enough for the resolver to stop reading.
+    expect(process.memoryUsage().rss - before).toBeLessThan(100_000_000);
+    for (const stream of streams) {
+      const sizes: number[] = [];
+      for await (const chunk of stream as AsyncIterable<Buffer>) sizes.push(chunk.length);
+      const sum = sizes.reduce((total, size) => total + size);
+      expect(sum).toBeGreaterThan(limits.nameConnectionBytesMax); // Every response that was sent is received.
+      expect(sum).toBeLessThan(limits.nameConnectionBytesMax + 20_000);
+    }
+  });
+
+  test("responds to all queries in order, even after the client half-closes", async () => {
+    assigned.resolve(zone);
+    const stream = await tcp(task);
+    const names = Array.from({ length: 50 }, (_, index) => (index % 2 === 0 ? "web" : "tasks.web"));
+    stream.end(Buffer.concat(names.map((name) => frameMessage(sendQuery(name)))));
+    const frames = new FrameReader();
+    const answers: Packet[] = [];
+    for await (const chunk of stream as AsyncIterable<Buffer>) {
+      for (const answer of frames.push(chunk)) answers.push(decode(Buffer.from(answer)));
+    }
+    expect(answers.map(({ answers: records }) => records?.length)).toEqual(
+      names.map((name) => (name === "web" ? 1 : 1_000)),
+    );
+  });
+
+  test("closes a task's connections over the per-task limit and still accepts another task's connections", async () => {
+    assigned.resolve(zone);
+    for (let count = 0; count < limits.nameConnectionsPerTaskMax; count += 1) await tcp(task);
+    const next = await tcp(task);
+    next.resume();
+    await once(next, "end");
+    const beside = await tcp(neighbour);
+    beside.write(frameMessage(sendQuery("web")));
+    expect(await once(beside, "data")).toBeDefined();
+  });
+});
+
+describe.runIf(isRoot)("malformed input", () => {
+  test("keeps serving queries after arbitrary input over UDP or TCP", async () => {
+    assigned.resolve(zone);
+    const client = await udp(confined);
+    const broken = fc.array(fc.uint8Array({ minLength: 1, maxLength: 100 }), { minLength: 1, maxLength: 5 });
+    await fc.assert(
+      fc.asyncProperty(broken, async (messages) => {
+        const stream = await tcp(confined);
+        for (const message of messages) {
+          client.send(message, 53, own);
+          stream.write(frameMessage(message));
+        }
+        stream.end();
+        stream.resume();
+        await once(stream, "close");
+        expect(await queryResponseCode(client, "web")).toBe("NOERROR");
+      }),
+    );
+  });
+
+  test("survives a query from source port 0, which cannot receive a response", async () => {
+    assigned.resolve(zone);
+    // Perl can send raw packets and is installed on every Debian system. This is a UDP header from port 0 to port 53,
+    // without a checksum.
+    const script = `use Socket; socket(my $s, PF_INET, SOCK_RAW, 17) or die $!;
+      bind($s, sockaddr_in(0, inet_aton("${task}"))) or die $!; my $m = pack("H*", "${sendQuery("web").toString("hex")}");
+      send($s, pack("n4", 0, 53, 8 + length($m), 0) . $m, 0, sockaddr_in(0, inet_aton("${own}"))) or die $!;`;
+    await run(["perl", "-e", script]);
+    expect(await queryResponseCode(await udp(task), "web")).toBe("NOERROR");
+  });
+});
+
+async function udp(address: string): Promise<Socket> {
+  const socket = createSocket("udp4").bind(address === upstream ? 53 : 0, address);
+  await once(socket, "listening");
+  clients.push(socket);
+  return socket;
+}
+
+async function tcp(localAddress: string): Promise<Stream> {
+  const stream = connect({ host: own, port: 53, localAddress, allowHalfOpen: true });
+  clients.push(stream);
+  stream.on("error", () => {}); // The resolver eventually destroys the connection.
+  await once(stream, "connect");
+  return stream;
+}
+
+function sendQuery(name: string): Buffer {
+  return encode({ type: "query", id: 7, questions: [{ name, type: "A" }] });
+}
+
+function nameIn(message: Buffer): string {
+  return decode(message).questions?.[0]?.name ?? "";
+}
+
+/** Sends a query and returns its response code, skipping responses to other queries. */
+async function queryResponseCode(client: Socket, name: string): Promise<unknown> {
+  client.send(sendQuery(name), 53, own);
+  for (;;) {
+    const [message] = (await once(client, "message")) as [Buffer];
+    if (message.length > 12 && nameIn(message) === name) return (decode(message) as { rcode?: string }).rcode;
+  }
+}

@@ -1,0 +1,249 @@
+import { createSocket, type RemoteInfo, type Socket } from "node:dgram";
+import { createServer, type Server, type Socket as Stream } from "node:net";
+import { abortable } from "../../../base/io/abortable.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import { limits } from "../../../base/limit.ts";
+import {
+  type DnsAnswer,
+  encodeFormatError,
+  encodeResponse,
+  getForwardingDenial,
+  resolveClusterName,
+} from "../../dns/answer.ts";
+import { FairLimiter } from "../../dns/fair-limiter.ts";
+import { type DnsQuery, parseQuery } from "../../dns/message.ts";
+import type { Zone } from "../../dns/zone.ts";
+import { resolverPorts } from "../../nft/resolver-rules.ts";
+import { openBoundSocket, runInNamespace } from "../kernel/ffi.ts";
+import { serveStream } from "./tcp-stream.ts";
+import { type DnsRequest, queryUpstream, type UpstreamOptions } from "./upstream.ts";
+
+/** How long a query waits for the first assignments. */
+const zoneTimeoutMs = 4_000;
+/** How long a query waits for the nftables rules of a starting container. */
+const rulesTimeoutMs = 2_000;
+
+export interface ResolverOptions extends UpstreamOptions {
+  /** Resolves once the first assignments arrive, so that queries received during startup can wait. */
+  readonly zone: () => Promise<Zone>;
+  /** Resolves when the client's nftables rules are in place, so that it can connect to a virtual IP. */
+  readonly ready: (client: string) => Promise<void>;
+  /** Returns whether the client's container also has egress through a non-Skein network. */
+  readonly hasOtherEgress: (client: string) => boolean;
+}
+
+export interface Listener {
+  close(): Promise<void>;
+}
+
+/** The DNS server for this node's tasks. The client's address determines which networks' names it can resolve. */
+export class Resolver {
+  readonly #options: ResolverOptions;
+  readonly #queries = new FairLimiter({
+    perClientMax: limits.nameQuestionsPerTaskMax,
+    totalMax: limits.nameQuestionsMax,
+  });
+  readonly #connections = new FairLimiter({
+    perClientMax: limits.nameConnectionsPerTaskMax,
+    totalMax: limits.nameConnectionsMax,
+  });
+  /** Aborted when the first assignments have arrived. */
+  readonly #assigned = new AbortController();
+  #rotation = 0;
+  #host: { readonly address: string; readonly port: number; readonly listener: Listener } | undefined;
+  readonly #listeners = new Set<Listener>();
+
+  constructor(options: ResolverOptions) {
+    this.#options = options;
+    options.zone().then(
+      () => this.#assigned.abort(),
+      () => {}, // No assignments will arrive.
+    );
+  }
+
+  /**
+   * Listens on the first free port of the host address, replacing any listener on another address. Resolves to the
+   * port, or rejects if all ports are in use.
+   */
+  async listen(address: string, ports: readonly number[] = resolverPorts): Promise<number> {
+    if (this.#host?.address === address) return this.#host.port;
+    await this.#host?.listener.close();
+    this.#host = undefined;
+    for (const port of ports) {
+      try {
+        this.#host = { address, port, listener: await this.#serveAt({ address, port }, (client) => client) };
+        return port;
+      } catch (error) {
+        if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
+      }
+    }
+    throw new Error(`failed to start the DNS resolver: ports ${ports.join(", ")} are all in use; free one of them`);
+  }
+
+  /**
+   * Serves DNS on port 53 of all addresses in a network namespace until the listener is closed. The callback maps a
+   * sender's address to the client's mesh address.
+   */
+  async listenIn(namespace: string, getClient: (sender: string) => string | undefined): Promise<Listener> {
+    const [datagrams, streams] = runInNamespace(namespace, () => [
+      openBoundSocket("datagram", 53),
+      openBoundSocket("stream", 53),
+    ]);
+    return await this.#serveAt({ datagrams, streams }, (sender) => getClient(sender) ?? sender);
+  }
+
+  async close(): Promise<void> {
+    this.#host = undefined;
+    this.#connections.clear();
+    this.#queries.clear();
+    await Promise.all([...this.#listeners].map((listener) => listener.close()));
+  }
+
+  async #serveAt(target: BindTarget, getClient: (sender: string) => string): Promise<Listener> {
+    const socket = createSocket("udp4");
+    const server = createServer({ allowHalfOpen: true }, (stream) => this.#serve(stream, getClient));
+    socket.on("message", (message, sender) => {
+      this.#handleQuery(message, getClient(sender.address), "udp").then(
+        (reply) => reply !== undefined && send(socket, reply, sender),
+        () => {}, // The handler never rejects.
+      );
+    });
+    try {
+      await bindSocket(socket, target);
+      await startListening(server, target);
+    } catch (error) {
+      socket.close();
+      server.close();
+      throw error;
+    }
+    socket.on("error", () => {}); // If a response cannot be delivered, the client retries.
+    server.on("error", () => {}); // If a connection cannot be accepted, the client reconnects.
+    const listener = {
+      close: async (): Promise<void> => {
+        if (!this.#listeners.delete(listener)) return;
+        await Promise.all([
+          new Promise<void>((resolve) => socket.close(resolve)),
+          new Promise<void>((resolve) => server.close(() => resolve())),
+        ]);
+      },
+    };
+    this.#listeners.add(listener);
+    return listener;
+  }
+
+  /** Returns undefined if no response should be sent. Never rejects. */
+  async #handleQuery(
+    message: Uint8Array,
+    client: string,
+    protocol: DnsRequest["protocol"],
+  ): Promise<Uint8Array | undefined> {
+    const query = parseQuery(message);
+    if (query === undefined) return encodeFormatError(message);
+    this.#rotation += 1;
+    const options = { protocol, rotation: this.#rotation };
+    const eviction = new AbortController();
+    const release = this.#queries.acquire(client, () => eviction.abort());
+    if (release === undefined) return encodeResponse(query, { code: "refused" }, options);
+    try {
+      const answer = await this.#resolve({ query, message, protocol }, client, eviction.signal);
+      return answer instanceof Uint8Array ? answer : encodeResponse(query, answer, options);
+    } catch {
+      // The query was evicted in favor of another client's query, or the resolver is closing.
+      return encodeResponse(query, { code: "serverFailure" }, options);
+    } finally {
+      release();
+    }
+  }
+
+  /**
+   * Resolves to an answer for a cluster name, or to the raw response of an upstream nameserver. Rejects when the signal
+   * aborts.
+   */
+  async #resolve(
+    request: DnsRequest & { readonly query: DnsQuery },
+    client: string,
+    signal: AbortSignal,
+  ): Promise<DnsAnswer | Uint8Array> {
+    const zone = await this.#waitForZone(signal);
+    if (zone === undefined) return { code: "serverFailure" };
+    const clusterAnswer = resolveClusterName(zone, client, request.query);
+    if (clusterAnswer !== undefined) {
+      if (hasRecords(clusterAnswer)) await this.#waitForRules(client, signal);
+      return clusterAnswer;
+    }
+    const denial = getForwardingDenial(zone, client, this.#options.hasOtherEgress);
+    return denial ?? (await queryUpstream(request, this.#options, signal)) ?? { code: "serverFailure" };
+  }
+
+  /** Undefined if the first assignments do not arrive in time. */
+  async #waitForZone(signal: AbortSignal): Promise<Zone | undefined> {
+    const assigned = this.#assigned.signal;
+    if (!assigned.aborted) await withTimeout(zoneTimeoutMs, signal, (deadline) => waitForAnyAbort(assigned, deadline));
+    return assigned.aborted ? this.#options.zone() : undefined;
+  }
+
+  /** Waits for the task's nftables rules, without which it could not connect to the virtual IP in the response. */
+  async #waitForRules(client: string, signal: AbortSignal): Promise<void> {
+    const ready = this.#options.ready(client);
+    // On timeout the response is sent anyway, because the rules may be in place by the time the task connects.
+    await withTimeout(rulesTimeoutMs, signal, (deadline) => abortable(ready, deadline)).catch(() => {});
+  }
+
+  #serve(stream: Stream, getClient: (sender: string) => string): void {
+    const client = getClient(stream.remoteAddress ?? ""); // remoteAddress is undefined if the client has disconnected.
+    const release = this.#connections.acquire(client, () => stream.destroy());
+    if (release === undefined) {
+      stream.destroy();
+      return;
+    }
+    stream.on("close", release);
+    void serveStream(stream, (message) => this.#handleQuery(message, client, "tcp"));
+  }
+}
+
+function hasRecords({ addresses = [], pointer }: DnsAnswer): boolean {
+  return addresses.length > 0 || pointer !== undefined;
+}
+
+function send(socket: Socket, reply: Uint8Array, { port, address }: RemoteInfo): void {
+  try {
+    socket.send(reply, port, address, () => {}); // Ignores send errors, because the client may have disconnected.
+  } catch {
+    // The resolver was closed concurrently, or the query came from port 0.
+  }
+}
+
+/** Resolves when any of the signals aborts. Unlike Promise.race, this removes its listeners from the other signals. */
+async function waitForAnyAbort(...signals: readonly AbortSignal[]): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const end = (): void => resolve();
+  for (const signal of signals) signal.addEventListener("abort", end);
+  if (signals.some(({ aborted }) => aborted)) end();
+  await promise;
+  for (const signal of signals) signal.removeEventListener("abort", end);
+}
+
+/** Either a host address to bind, or sockets that are already bound. */
+type BindTarget =
+  | { readonly address: string; readonly port: number }
+  | { readonly datagrams: number; readonly streams: number };
+
+function bindSocket(socket: Socket, target: BindTarget): Promise<void> {
+  return new Promise((resolve, reject) => {
+    socket.once("error", reject);
+    socket.bind("address" in target ? target : { fd: target.datagrams }, () => {
+      socket.off("error", reject);
+      resolve();
+    });
+  });
+}
+
+function startListening(server: Server, target: BindTarget): Promise<void> {
+  return new Promise((resolve, reject) => {
+    server.once("error", reject);
+    server.listen("address" in target ? { host: target.address, port: target.port } : { fd: target.streams }, () => {
+      server.off("error", reject);
+      resolve();
+    });
+  });
+}

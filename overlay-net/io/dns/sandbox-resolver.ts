@@ -1,0 +1,171 @@
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { type AddressInfo, createServer, Socket } from "node:net";
+import { abortable } from "../../../base/io/abortable.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import { limits } from "../../../base/limit.ts";
+import { type DnsAnswer, encodeFormatError, encodeResponse } from "../../dns/answer.ts";
+import { FrameReader, frameMessage } from "../../dns/frames.ts";
+import { type DnsQuery, parseQuery, toDataView } from "../../dns/message.ts";
+import { joinScripts, type Script, script, token } from "../../nft/script.ts";
+import { buildVipRules, deleteVipTable6 } from "../../nft/vip-rules.ts";
+import { openBoundSocket, runInNamespace } from "../kernel/ffi.ts";
+import { NetworkStack } from "../kernel/network-stack.ts";
+import { createProcessTable } from "../nft/process-table.ts";
+import { deleteFlows } from "../nft/udp-flows.ts";
+import { serveStream } from "./tcp-stream.ts";
+
+/** The in-container addresses of the engine's resolver and of this resolver. */
+const [engineAddress, resolverAddress] = ["127.0.0.11", "127.0.0.12"];
+/** The engine allows four seconds for each of up to three nameservers. */
+const queryTimeoutMs = 13_000;
+
+/** Resolves to undefined for a name that is not a cluster name. */
+type Lookup = (query: DnsQuery) => Promise<DnsAnswer | undefined>;
+
+/**
+ * Resolves cluster names inside a single container. A container's DNS servers are fixed at creation, so this resolver
+ * intercepts queries to the engine's resolver and forwards all non-cluster queries to it.
+ */
+export class SandboxResolver {
+  readonly #sandbox: string;
+  readonly #lookup: Lookup;
+  readonly #stack: NetworkStack;
+  readonly #closed = new AbortController();
+  readonly #streams = new Set<Socket>();
+  #pendingQueries = 0;
+
+  private constructor(sandbox: string, lookup: Lookup) {
+    this.#sandbox = sandbox;
+    this.#lookup = lookup;
+    this.#stack = new NetworkStack(sandbox);
+  }
+
+  static async start(sandbox: string, lookup: Lookup): Promise<SandboxResolver> {
+    const resolver = new SandboxResolver(sandbox, lookup);
+    try {
+      const ports = { udp: await resolver.#serveDatagrams(), tcp: await resolver.#serveStreams() };
+      await createProcessTable(resolver.#stack, table, [buildRedirectChain(ports)]);
+      await resolver.#deleteDnsFlows();
+      return resolver;
+    } catch (error) {
+      await resolver.#release();
+      throw error;
+    }
+  }
+
+  /**
+   * If the container `hasLeft` its last overlay, its virtual IP rules are removed too, because those addresses may be
+   * reused.
+   */
+  async close({ hasLeft }: { readonly hasLeft: boolean }): Promise<void> {
+    try {
+      await this.#stack.nft(script`delete table ${table}`);
+      await this.#deleteDnsFlows();
+      if (hasLeft) await this.#stack.nft(joinScripts([buildVipRules([]), deleteVipTable6], "\n"));
+    } finally {
+      await this.#release();
+    }
+  }
+
+  async #release(): Promise<void> {
+    this.#closed.abort();
+    for (const stream of this.#streams) stream.destroy();
+    await this.#stack.close();
+  }
+
+  /**
+   * Otherwise a client that reuses its socket, such as nginx, would stay pinned to the previous resolver by conntrack.
+   */
+  #deleteDnsFlows(): Promise<void> {
+    return deleteFlows(this.#stack, ({ address }) => address === engineAddress);
+  }
+
+  async #serveDatagrams(): Promise<number> {
+    const { signal } = this.#closed;
+    const socket = createSocket({ type: "udp4", signal }, (message, { port, address }) => {
+      this.#handleQuery(message, "udp")
+        .then((reply) => reply !== undefined && socket.send(reply, port, address))
+        .catch(() => {}); // The resolver was closed concurrently.
+    });
+    const listening = once(
+      socket.on("error", () => {}),
+      "listening",
+    ); // If a response is lost, the client retries.
+    socket.bind({ fd: this.#socket("datagram") });
+    await listening;
+    return socket.address().port;
+  }
+
+  async #serveStreams(): Promise<number> {
+    const server = createServer({ allowHalfOpen: true }, (stream) => {
+      this.#streams.add(stream.on("close", () => this.#streams.delete(stream)));
+      void serveStream(stream, (message) => this.#handleQuery(message, "tcp"));
+    });
+    server.maxConnections = limits.nameConnectionsPerTaskMax;
+    server.on("error", () => {}); // If a connection cannot be accepted, the client reconnects.
+    this.#closed.signal.addEventListener("abort", () => server.close());
+    await once(server.listen({ fd: this.#socket("stream") }), "listening");
+    return (server.address() as AddressInfo).port; // A TCP server's address is always an AddressInfo.
+  }
+
+  async #handleQuery(message: Uint8Array, protocol: "udp" | "tcp"): Promise<Uint8Array | undefined> {
+    const query = parseQuery(message);
+    if (query === undefined) return encodeFormatError(message);
+    // Uses the random query id to choose which address comes first.
+    const respond = (answer: DnsAnswer): Uint8Array =>
+      encodeResponse(query, answer, { protocol, rotation: toDataView(message).getUint16(0) });
+    if (this.#pendingQueries >= limits.nameQuestionsPerTaskMax) return respond({ code: "refused" });
+    this.#pendingQueries += 1;
+    try {
+      return await withTimeout(queryTimeoutMs, this.#closed.signal, async (signal) => {
+        const answer = await abortable(this.#lookup(query), signal);
+        if (answer !== undefined) return respond(answer);
+        return await (protocol === "udp"
+          ? this.#forwardOverUdp(message, signal)
+          : this.#forwardOverTcp(message, signal));
+      });
+    } catch {
+      return respond({ code: "serverFailure" });
+    } finally {
+      this.#pendingQueries -= 1;
+    }
+  }
+
+  async #forwardOverUdp(message: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+    const socket = createSocket("udp4");
+    try {
+      socket.bind({ fd: this.#socket("datagram") }).send(message, 53, engineAddress);
+      const [reply] = await once(socket, "message", { signal });
+      return reply;
+    } finally {
+      socket.close();
+    }
+  }
+
+  async #forwardOverTcp(message: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+    // Node.js would otherwise start reading before the socket is connected.
+    const options = { fd: this.#socket("stream"), signal, pauseOnCreate: true };
+    const socket = new Socket(options).connect(53, engineAddress);
+    socket.write(frameMessage(message));
+    const frames = new FrameReader();
+    for await (const chunk of socket as AsyncIterable<Buffer>) for (const reply of frames.push(chunk)) return reply;
+    throw new Error("the engine's resolver closed the connection without a response");
+  }
+
+  #socket(kind: "datagram" | "stream"): number {
+    return runInNamespace(this.#sandbox, () => openBoundSocket(kind, 0, resolverAddress.split(".").map(Number)));
+  }
+}
+
+const table = script`ip skein-names`;
+
+/** The table is removed when this process exits, so that queries go to the engine's resolver again. */
+function buildRedirectChain(ports: Readonly<Record<"udp" | "tcp", number>>): Script {
+  const match = script`ip saddr != ${token.address(resolverAddress)} ip daddr ${token.address(engineAddress)}`;
+  const rules = (["udp", "tcp"] as const).map(
+    (protocol) =>
+      script`${match} ${token.protocol(protocol)} dport 53 dnat to ${token.address(resolverAddress)}:${token.port(ports[protocol])};`,
+  );
+  return script`chain questions { type nat hook output priority -110; ${joinScripts(rules, " ")} }`;
+}

@@ -1,0 +1,86 @@
+import { asId } from "../../../base/id.ts";
+import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
+import { type DnsAnswer, resolveClusterName } from "../../dns/answer.ts";
+import type { DnsQuery } from "../../dns/message.ts";
+import type { Zone } from "../../dns/zone.ts";
+import type { AttachmentStore, EndpointRecord } from "../driver/attachment-store.ts";
+import { isNamespace } from "../host/namespace.ts";
+import type { SandboxResolver } from "./sandbox-resolver.ts";
+
+interface Options {
+  readonly store: AttachmentStore;
+  readonly zone: () => Promise<Zone>;
+  readonly log: (message: string, error?: unknown) => void;
+}
+
+/** Runs a resolver in each running container that was attached to an overlay with `docker network connect`. */
+export class SandboxResolvers {
+  readonly #options: Options;
+  readonly #open = new Map<string, SandboxResolver>();
+  readonly #job = new CoalescedJob(() => this.#reconcile());
+  #isClosed = false;
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  isNeededIn(sandbox: string): boolean {
+    return this.#getEndpoints(sandbox).some(({ isConnected }) => isConnected);
+  }
+
+  /**
+   * Starts the resolver once the namespace is `ready`. Waits only if the namespace exists, because the engine creates a
+   * starting container's namespace later.
+   */
+  async expect(sandbox: string, ready: Promise<void>): Promise<void> {
+    const applied = ready.then(() => this.apply());
+    if (isNamespace(sandbox)) await applied;
+  }
+
+  /** Never rejects, because one container must not fail the node's data plane. The next call retries. */
+  apply(): Promise<void> {
+    return this.#job.request();
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true;
+    return this.apply();
+  }
+
+  async #reconcile(): Promise<void> {
+    const { store, log } = this.#options;
+    const endpoints = this.#isClosed ? [] : [...store.endpoints.values()];
+    const needed = new Set(endpoints.flatMap(({ isConnected, sandbox }) => (isConnected && sandbox) || []));
+    for (const sandbox of new Set([...this.#open.keys(), ...needed])) {
+      try {
+        if (!needed.has(sandbox)) await this.#stopIn(sandbox);
+        else if (!this.#open.has(sandbox) && isNamespace(sandbox)) await this.#startIn(sandbox);
+      } catch (error) {
+        if (isNamespace(sandbox)) log(`failed to configure DNS in the container at ${sandbox}`, error);
+      }
+    }
+  }
+
+  async #startIn(sandbox: string): Promise<void> {
+    const { SandboxResolver } = await import("./sandbox-resolver.ts");
+    this.#open.set(sandbox, await SandboxResolver.start(sandbox, (query) => this.#resolve(sandbox, query)));
+  }
+
+  async #stopIn(sandbox: string): Promise<void> {
+    const resolver = this.#open.get(sandbox);
+    this.#open.delete(sandbox);
+    await resolver?.close({ hasLeft: this.#getEndpoints(sandbox).length === 0 });
+  }
+
+  async #resolve(sandbox: string, query: DnsQuery): Promise<DnsAnswer | undefined> {
+    const { store, zone } = this.#options;
+    const records = this.#getEndpoints(sandbox).map(({ network }) => store.network(network));
+    const networks = records.flatMap((record) => (record?.kind === "overlay" ? [record.network] : []));
+    const client = { id: asId<"task">(""), gatewayAddress: "", networks, confined: false, hasNameservers: false };
+    return resolveClusterName({ ...(await zone()), tasks: new Map([[sandbox, client]]) }, sandbox, query);
+  }
+
+  #getEndpoints(sandbox: string): readonly EndpointRecord[] {
+    return [...this.#options.store.endpoints.values()].filter((endpoint) => endpoint.sandbox === sandbox);
+  }
+}

@@ -1,0 +1,49 @@
+import type { Socket as Stream } from "node:net";
+import { setImmediate as turn } from "node:timers/promises";
+import { limits } from "../../../base/limit.ts";
+import { FrameReader, frameMessage } from "../../dns/frames.ts";
+
+/** The idle timeout for TCP clients. */
+const idleMs = 10_000;
+
+type QueryHandler = (message: Uint8Array) => Promise<Uint8Array | undefined>;
+
+/**
+ * Serves a client's DNS queries over TCP sequentially: the next query is read only after the previous response is
+ * written. If the handler returns undefined, the message is not DNS and the connection is closed. Never rejects.
+ */
+export async function serveStream(stream: Stream, handleQuery: QueryHandler): Promise<void> {
+  stream.setTimeout(idleMs, () => stream.destroy());
+  stream.on("error", () => {}); // The client disconnected.
+  try {
+    await serveQueries(stream, handleQuery);
+    // The client may still be reading. Further queries are drained, because closing a socket with unread data would
+    // discard responses in flight.
+    stream.end();
+    stream.resume();
+  } catch {
+    stream.destroy(); // The client disconnected or sent something other than DNS.
+  }
+}
+
+/** Returns when the client closes its side or the connection reaches its byte limit. */
+async function serveQueries(stream: Stream, handleQuery: QueryHandler): Promise<void> {
+  const frames = new FrameReader();
+  let bytes = 0;
+  for await (const chunk of stream.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
+    for (const message of frames.push(chunk)) {
+      const reply = await handleQuery(message);
+      if (reply === undefined) throw new Error("received a message that is not a DNS query");
+      await writeAll(stream, frameMessage(reply));
+      bytes += reply.length;
+      if (bytes > limits.nameConnectionBytesMax) return;
+      await turn(); // Yields to other clients, because one chunk can contain thousands of queries.
+    }
+  }
+}
+
+function writeAll(stream: Stream, bytes: Uint8Array): Promise<void> {
+  return new Promise((resolve, reject) => {
+    stream.write(bytes, (error) => (error == null ? resolve() : reject(error)));
+  });
+}

@@ -1,0 +1,205 @@
+import { createSocket, type RemoteInfo, type Socket } from "node:dgram";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { afterAll, describe, expect, test } from "vitest";
+import { frameMessage } from "../../dns/frames.ts";
+import { parseQuery } from "../../dns/message.ts";
+import { NameserverHealth } from "../../dns/nameserver-order.ts";
+import { run } from "../command.ts";
+import { type DnsRequest, queryUpstream, type UpstreamOptions } from "./upstream.ts";
+
+const isRoot = process.getuid?.() === 0;
+const directory = mkdtempSync(join(tmpdir(), "skein-upstream-"));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+const message = Buffer.from("00010100000100000000000001610000010001", "hex");
+const response = Buffer.from("00018180000100000000000001610000010001", "hex");
+const both = ["127.0.0.53", "127.0.0.9"];
+const mismatchedResponses = [
+  Buffer.from("00028180000100000000000001610000010001", "hex"), // A different id.
+  Buffer.from("00018180000100000000000001620000010001", "hex"), // A different name.
+  Buffer.from("0001", "hex"),
+  message, // A query instead of a response.
+];
+
+describe.runIf(isRoot)("in an isolated network namespace", () => {
+  test.each([
+    ["a nameserver to which there is no way does not answer", "true", "nameserver 127.0.0.1", [], "nobody"],
+    ["an IPv6 nameserver", "ip link set lo up", "nameserver ::1", ["::1"], "::1"],
+    [
+      "one with a zone",
+      "ip link set lo up && ip address add fe80::1/64 dev lo nodad",
+      "nameserver fe80::1%lo",
+      ["fe80::1%lo"],
+      "fe80::1%lo",
+    ],
+    ["those of systemd-resolved come before its stub", "ip link set lo up", "nameserver 127.0.0.53", both, "127.0.0.9"],
+    [
+      "the stub itself, if they do not answer",
+      "ip link set lo up",
+      "nameserver 127.0.0.53",
+      both.slice(0, 1),
+      "127.0.0.53",
+    ],
+  ])("%s", async (_, setup, host, answering, from) => {
+    const [resolvConf, systemd] = [join(directory, "host.conf"), join(directory, "systemd.conf")];
+    writeFileSync(resolvConf, host);
+    writeFileSync(systemd, "nameserver 127.0.0.9");
+    const program = [
+      process.execPath,
+      fileURLToPath(new URL("test/lone-host.ts", import.meta.url)),
+      resolvConf,
+      systemd,
+      ...answering,
+    ];
+    expect(await run(["unshare", "--net", "sh", "-c", `${setup} && exec "$@"`, "sh", ...program])).toBe(from);
+  });
+});
+
+describe.runIf(isRoot)("with multiple nameservers", () => {
+  test.each([
+    ["refuses", 5],
+    ["fails", 2],
+    ["does not know the name", 3],
+    ["cannot read the query", 1],
+  ])("tries the next nameserver when the first %s", async (_, code) => {
+    const [first, second] = [
+      await nameserver("127.0.0.76", () => errorResponse(code)),
+      await nameserver("127.0.0.77", () => response),
+    ];
+    expect(await ask(["127.0.0.76", "127.0.0.77"], "udp")).toEqual(response);
+    expect(await ask(["127.0.0.76"], "udp")).toEqual(errorResponse(code)); // The client receives this response if there is no better one.
+    for (const socket of [first, second]) socket.close();
+  });
+
+  test("moves a nameserver to the end once it is known to be unresponsive", async () => {
+    const asked: string[] = [];
+    const noted = (address: string, reply?: Buffer) =>
+      nameserver(address, () => {
+        asked.push(address);
+        return reply;
+      });
+    const sockets = [await noted("127.0.0.76"), await noted("127.0.0.77", response)];
+    const memory = new NameserverHealth();
+    for (let count = 0; count < 4; count += 1) {
+      expect(await ask(["127.0.0.76", "127.0.0.77"], "udp", { health: memory })).toBeDefined();
+    }
+    expect(asked).toEqual([...Array(3).fill(["127.0.0.76", "127.0.0.77"]).flat(), "127.0.0.77"]);
+    for (const socket of sockets) socket.close();
+  });
+
+  test("rereads resolv.conf for every query", async () => {
+    const sockets = [
+      await nameserver("127.0.0.76", () => errorResponse(5)),
+      await nameserver("127.0.0.77", () => response),
+    ];
+    const memory = new NameserverHealth();
+    expect(await ask(["127.0.0.76"], "udp", { health: memory })).toEqual(errorResponse(5));
+    expect(await ask(["127.0.0.77"], "udp", { health: memory })).toEqual(response);
+    for (const socket of sockets) socket.close();
+  });
+});
+
+test.runIf(isRoot)("resends a lost datagram", async () => {
+  let count = 0;
+  const socket = await nameserver("127.0.0.78", () => (++count === 2 ? response : undefined));
+  expect(await ask("127.0.0.78", "udp")).toEqual(response);
+  socket.close();
+});
+
+test.runIf(isRoot)("falls back to UDP when a nameserver does not support TCP", async () => {
+  const socket = await nameserver("127.0.0.79", () => response);
+  expect(await ask("127.0.0.79", "tcp")).toEqual(response);
+  socket.close();
+});
+
+test.runIf(isRoot)("ignores responses that do not match the query or come from another sender", async () => {
+  const [server, other] = [await listen("127.0.0.71"), await listen("127.0.0.72")];
+  server.on("message", (_, { port, address }: RemoteInfo) => {
+    other.send(response, port, address, () => {
+      for (const reply of [...mismatchedResponses, Buffer.concat([response, Buffer.from("own")])])
+        server.send(reply, port, address);
+    });
+  });
+  expect(Buffer.from((await ask("127.0.0.71", "udp")) ?? []).subarray(response.length)).toEqual(Buffer.from("own"));
+  for (const socket of [server, other]) socket.close();
+});
+
+test.runIf(isRoot)(
+  "ignores mismatched TCP responses regardless of chunking, and closes the connection afterwards",
+  async () => {
+    const server = createServer({ noDelay: true }, (stream) => {
+      stream.on("close", () => server.close());
+      stream.once("data", () => {
+        for (const byte of Buffer.concat([...mismatchedResponses, response].map(frameMessage)))
+          stream.write(Uint8Array.of(byte));
+      });
+    });
+    server.listen(53, "127.0.0.73");
+    await once(server, "listening");
+    const closed = once(server, "close");
+    expect(Buffer.from((await ask("127.0.0.73", "tcp")) ?? [])).toEqual(response);
+    await closed;
+  },
+);
+
+test.runIf(isRoot).each(["udp", "tcp"] as const)(
+  "stops waiting and closes its sockets when aborted (%s)",
+  async (how) => {
+    const silent = await listen("127.0.0.74");
+    const server = createServer().listen(53, "127.0.0.74");
+    await once(server, "listening");
+    const given = new AbortController();
+    const asked = ask("127.0.0.74", how, { signal: given.signal });
+    await (how === "udp" ? once(silent, "message") : once(server, "connection"));
+    given.abort(new Error("given up"));
+    await expect(asked).rejects.toThrow("given up");
+    silent.close();
+    server.close();
+    await Promise.all([once(silent, "close"), once(server, "close")]); // The server does not close while a connection is open.
+  },
+);
+
+function ask(
+  servers: string | readonly string[],
+  protocol: DnsRequest["protocol"],
+  { signal = new AbortController().signal, ...more }: Partial<UpstreamOptions> & { signal?: AbortSignal } = {},
+) {
+  const resolvConf = join(directory, "resolv.conf");
+  writeFileSync(
+    resolvConf,
+    [servers]
+      .flat()
+      .map((server) => `nameserver ${server}\n`)
+      .join(""),
+  );
+  const query = parseQuery(message);
+  if (query === undefined) throw new Error("failed to parse the test query");
+  return queryUpstream({ query, message, protocol }, { resolvConf, isSkeinResolver: () => false, ...more }, signal);
+}
+
+/** Returns a response with the given error code and no records. */
+function errorResponse(code: number): Buffer {
+  const reply = Buffer.from(response);
+  reply[3] = 0x80 | code;
+  return reply;
+}
+
+async function nameserver(address: string, reply: () => Buffer | undefined): Promise<Socket> {
+  const socket = await listen(address);
+  socket.on("message", (_, client: RemoteInfo) => {
+    const sent = reply();
+    if (sent !== undefined) socket.send(sent, client.port, client.address);
+  });
+  return socket;
+}
+
+async function listen(address: string): Promise<Socket> {
+  const socket = createSocket("udp4").bind(53, address);
+  await once(socket, "listening");
+  return socket;
+}

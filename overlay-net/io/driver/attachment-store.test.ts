@@ -1,0 +1,74 @@
+import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { asId } from "../../../base/id.ts";
+import type { SelfItem } from "../../../model/task/assignment.ts";
+import { AttachmentStore, type NetworkRecord } from "./attachment-store.ts";
+
+const self: SelfItem = {
+  kind: "self",
+  nodeId: asId("n1"),
+  hostname: "n1",
+  slice: 1,
+  dataPathAddress: "192.0.2.1",
+  meshPool: "10.200.0.0/16",
+  dataPathPort: 4_789,
+  wantedRole: "worker",
+};
+const app: NetworkRecord = { kind: "overlay", network: asId("n-app"), vni: 4_097 };
+const endpoint = { network: "engine-app", address: "10.0.1.10" };
+
+let directory = "";
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "skein-attachments-"));
+});
+afterEach(() => rmSync(directory, { recursive: true }));
+
+test("may lose endpoints on power loss, but never the networks that the engine announces only once", async () => {
+  const store = new AttachmentStore(directory);
+  await store.setSelf(self);
+  await store.setNetwork("engine-app", app);
+  store.setEndpoint("e1", endpoint);
+  expect(new AttachmentStore(directory).getEndpointWithNetwork("e1")).toEqual({ endpoint: endpoint, network: app });
+  truncateSync(join(directory, "attachments.json")); // After a power loss, a file that was renamed but not synced can look like this.
+  const after = new AttachmentStore(directory);
+  expect([after.self, after.network("engine-app"), after.endpoints.size]).toEqual([self, app, 0]);
+});
+
+test("keeps everything in the one file that older versions read, and honors their writes to it", async () => {
+  const file = join(directory, "attachments.json");
+  const store = new AttachmentStore(directory);
+  await store.setSelf(self);
+  await store.setNetwork("engine-app", app);
+  store.setEndpoint("e1", endpoint);
+  const content = { self, networks: { "engine-app": app }, endpoints: { e1: endpoint } };
+  expect(JSON.parse(readFileSync(file, "utf8"))).toEqual(content);
+  const other: NetworkRecord = { ...app, vni: 4_098 };
+  const later = { self: { ...self, slice: 2 }, networks: { "engine-other": other }, endpoints: { e2: endpoint } };
+  writeFileSync(file, JSON.stringify(later));
+  const after = new AttachmentStore(directory);
+  expect([after.self, after.network("engine-other"), [...after.endpoints.keys()]]).toEqual([later.self, other, ["e2"]]);
+});
+
+test("does not write the file just to remove an endpoint, because stale endpoints are detected after a crash", async () => {
+  const file = join(directory, "attachments.json");
+  const written = (): unknown => JSON.parse(readFileSync(file, "utf8")).endpoints;
+  const store = new AttachmentStore(directory);
+  store.setEndpoint("e1", { ...endpoint, sandbox: "/run/docker/netns/1" });
+  const before = written();
+  store.leaveSandbox("e1");
+  expect(store.endpoint("e1")).toEqual(endpoint);
+  store.dropEndpoint("e1");
+  expect([store.endpoints.size, written()]).toEqual([0, before]);
+  store.close();
+  expect(written()).toEqual({});
+});
+
+test("stores that the mesh is encrypted without storing the swarm's secret", async () => {
+  const encryption = { covers: "mesh", port: 4_790, generation: 0, secret: "open sesame" } as const;
+  await new AttachmentStore(directory).setSelf({ ...self, encryption });
+  expect(new AttachmentStore(directory).self?.encryption?.covers).toBe("mesh");
+  for (const name of ["attachments.json", "networks.json"])
+    expect(readFileSync(join(directory, name), "utf8")).not.toContain("sesame");
+});

@@ -1,0 +1,215 @@
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import type { NetworkId } from "../../../base/id.ts";
+import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
+import { replaceFile } from "../../../base/io/replace-file.ts";
+import { withoutSecret } from "../../../model/network/encryption.ts";
+import type { SelfItem } from "../../../model/task/assignment.ts";
+
+/** Maps an engine network to a swarm network or to the node's gateway network. */
+export type NetworkRecord =
+  | { readonly kind: "gateway"; readonly slice: number; readonly gateway: string }
+  | OverlayRecord;
+
+export interface OverlayRecord {
+  readonly kind: "overlay";
+  readonly network: NetworkId;
+  readonly vni: number;
+  readonly isEncrypted?: boolean;
+  readonly mtu?: number;
+  /** The gateway address with its prefix length. Older versions did not store it. */
+  readonly gateway?: string;
+  /** The gateways of the additional IPv4 subnets and the IPv6 subnet, with prefix lengths. */
+  readonly moreGateways?: readonly string[];
+  readonly ipv6?: { readonly gateway: string };
+}
+
+/** One container's attachment to one network. */
+export interface EndpointRecord {
+  /** The engine's network id. */
+  readonly network: string;
+  /** Without prefix length. */
+  readonly address: string;
+  readonly ipv6Address?: string;
+  /** The container's mesh address. Set only on the overlay that provides the default route. */
+  readonly mesh?: string;
+  /**
+   * Set if the container's default route is on another network, so this endpoint is used only to reach Skein's
+   * resolver.
+   */
+  readonly isAside?: boolean;
+  /** Set for a gateway endpoint that overrides the container's default route over the engine's bridge. */
+  readonly isOverride?: boolean;
+  /** Set if the endpoint was added after the container was created. */
+  readonly isConnected?: boolean;
+  /** Set if the endpoint replaces a running task's lost endpoint. */
+  readonly isReconnected?: boolean;
+  /** The interface name prefix inside the container. Defaults to "eth". */
+  readonly prefix?: string;
+  /** The path of the container's network namespace; set while the container runs. */
+  readonly sandbox?: string;
+}
+
+type Table<Value> = Readonly<Record<string, Value>>;
+
+interface Content {
+  readonly self?: SelfItem;
+  readonly networks?: Table<NetworkRecord>;
+  readonly endpoints?: Table<EndpointRecord>;
+}
+
+/**
+ * Persists the networks and endpoints that the engine announces to the network driver. The engine announces them only
+ * once and expects the driver to remember them across restarts. Files are replaced atomically.
+ *
+ * attachments.json contains everything but is not fsynced, because endpoints change often and end with their
+ * containers. After a crash it may list stale endpoints, which are detected by their missing interfaces. Engine
+ * networks survive a power loss, so they are also written to networks.json, which is fsynced. Older versions use only
+ * attachments.json and may have written it last.
+ */
+export class AttachmentStore {
+  readonly #directory: string;
+  readonly #networksWriter = new CoalescedJob(() => this.#writeNetworks());
+  #self: SelfItem | undefined;
+  #networks: Table<NetworkRecord>;
+  readonly #endpoints: Map<string, EndpointRecord>;
+  /** Set when the file still lists endpoints that have been removed. */
+  #isDirty = false;
+
+  constructor(directory: string) {
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    this.#directory = directory;
+    const synced = readStateFile(`${directory}/networks.json`) ?? {};
+    const { self = synced.self, networks, endpoints = {} } = readStateFile(`${directory}/attachments.json`) ?? {};
+    this.#self = self;
+    // This may restore a network that the engine has removed. That is harmless, because the engine never refers to it
+    // again.
+    this.#networks = { ...synced.networks, ...networks };
+    this.#endpoints = new Map(Object.entries(endpoints));
+  }
+
+  /** The most recently assigned SelfItem. It allows containers to be connected before a manager is reachable. */
+  get self(): SelfItem | undefined {
+    return this.#self;
+  }
+
+  get endpoints(): ReadonlyMap<string, EndpointRecord> {
+    return this.#endpoints;
+  }
+
+  /** Whether any container is attached to an encrypted network. */
+  get hasEncrypted(): boolean {
+    const networks = [...this.#endpoints.values()].map(({ network }) => this.network(network));
+    return networks.some((network) => network?.kind === "overlay" && network.isEncrypted === true);
+  }
+
+  network(id: string): NetworkRecord | undefined {
+    return this.#networks[id];
+  }
+
+  /** Returns the id of the overlay that an engine network represents. */
+  getOverlayId(id: string): NetworkId | undefined {
+    const network = this.network(id);
+    return network?.kind === "overlay" ? network.network : undefined;
+  }
+
+  /** The network namespaces of all running containers. */
+  get sandboxes(): readonly string[] {
+    return [...new Set([...this.#endpoints.values()].flatMap(({ sandbox }) => sandbox ?? []))];
+  }
+
+  /** The network namespace of the running container that has this mesh address. */
+  findSandbox(meshAddress: string): string | undefined {
+    for (const { address, mesh = address, sandbox } of this.#endpoints.values())
+      if (mesh === meshAddress && sandbox !== undefined) return sandbox;
+    return undefined;
+  }
+
+  endpoint(id: string): EndpointRecord | undefined {
+    return this.#endpoints.get(id);
+  }
+
+  /** Returns an endpoint's record together with its network's record. */
+  getEndpointWithNetwork(
+    id: string,
+  ): { readonly endpoint: EndpointRecord; readonly network: NetworkRecord } | undefined {
+    const endpoint = this.endpoint(id);
+    const network = endpoint === undefined ? undefined : this.network(endpoint.network);
+    return endpoint === undefined || network === undefined ? undefined : { endpoint, network };
+  }
+
+  /** Resolves when the change is synced to disk. */
+  async setSelf(assigned: SelfItem): Promise<void> {
+    const self = withoutSecret(assigned);
+    if (JSON.stringify(self) === JSON.stringify(this.#self)) return;
+    this.#self = self;
+    this.#write();
+    await this.#networksWriter.request();
+  }
+
+  /** Stores a network's record, or deletes it if `record` is undefined. Resolves when the change is synced to disk. */
+  async setNetwork(id: string, record: NetworkRecord | undefined): Promise<void> {
+    this.#networks = withEntry(this.#networks, id, record);
+    this.#write();
+    await this.#networksWriter.request();
+  }
+
+  /** Stores an endpoint's record. */
+  setEndpoint(id: string, record: EndpointRecord): void {
+    this.#endpoints.set(id, record);
+    this.#write();
+  }
+
+  /** Records that the container left the network. The file is updated with the next write. */
+  leaveSandbox(id: string): void {
+    const endpoint = this.#endpoints.get(id);
+    if (endpoint?.sandbox === undefined) return;
+    const { sandbox: _, ...rest } = endpoint;
+    this.#endpoints.set(id, rest);
+    this.#isDirty = true;
+  }
+
+  /** Deletes an endpoint's record. The file is updated with the next write. */
+  dropEndpoint(id: string): void {
+    if (this.#endpoints.delete(id)) this.#isDirty = true;
+  }
+
+  /** Flushes pending changes. Call this on shutdown. */
+  close(): void {
+    try {
+      if (this.#isDirty) this.#write();
+    } catch {
+      // The disk may be full. Stale endpoints in the file are detected at the next start, as after a crash.
+    }
+  }
+
+  #write(): void {
+    const path = `${this.#directory}/attachments.json`;
+    const endpoints = Object.fromEntries(this.#endpoints);
+    writeFileSync(`${path}.new`, JSON.stringify({ self: this.#self, networks: this.#networks, endpoints }), {
+      mode: 0o600,
+    });
+    renameSync(`${path}.new`, path);
+    this.#isDirty = false;
+  }
+
+  #writeNetworks(): Promise<void> {
+    return replaceFile(
+      `${this.#directory}/networks.json`,
+      JSON.stringify({ self: this.#self, networks: this.#networks }),
+    );
+  }
+}
+
+function withEntry<Value>(table: Table<Value>, key: string, value: Value | undefined): Table<Value> {
+  const { [key]: _, ...rest } = table;
+  return value === undefined ? rest : { ...rest, [key]: value };
+}
+
+/** Undefined if the file does not exist, or if a power loss left it empty. */
+function readStateFile(path: string): Content | undefined {
+  try {
+    return JSON.parse(readFileSync(path, "utf8")) as Content; // Only this class writes the files.
+  } catch {
+    return undefined;
+  }
+}

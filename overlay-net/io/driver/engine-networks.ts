@@ -1,0 +1,86 @@
+import { isEngineError } from "../../../base/docker/error.ts";
+import { DockerHttp, type HttpRequest } from "../../../base/io/docker-client.ts";
+import { managedLabel } from "../../../model/labels/attachment.ts";
+import { driverName, networkOption } from "../../container-networking.ts";
+
+/** A network as the Engine API shows it. `Containers` has the running ones by id. */
+interface EngineNetworkRow {
+  readonly Id: string;
+  readonly Options?: Readonly<Record<string, string>>;
+  readonly IPAM?: { readonly Config?: readonly { readonly Subnet?: string; readonly Gateway?: string }[] };
+  readonly Containers?: Readonly<
+    Record<string, { readonly EndpointID: string; readonly IPv4Address: string; readonly IPv6Address?: string }>
+  >;
+}
+
+const timeoutMs = 20_000;
+const ofDriver = { driver: [driverName] };
+/** Also finds the swarm's macvlan, ipvlan and bridge networks. */
+const ofSwarm = { label: [managedLabel, networkOption.network] };
+
+/** The engine's networks that pass the filter; without one, those of driver `skein`. For one that is being removed, only the id may be set. */
+export async function* engineNetworks(socketPath: string, filter: object = ofDriver): AsyncGenerator<EngineNetworkRow> {
+  using engine = connect(socketPath);
+  const query = { filters: JSON.stringify(filter) };
+  const rows = (await engine.call({ path: "/networks", query })) as readonly EngineNetworkRow[]; // Engine API schema.
+  for (const { Id } of rows) {
+    yield { ...((await engine.call({ path: `/networks/${Id}` })) as EngineNetworkRow), Id }; // Engine API schema.
+  }
+}
+
+/** A running container as the engine shows it. */
+export interface EngineContainer {
+  /** The path of its network namespace. */
+  readonly sandbox: string;
+  /** The driver options of its connections, by endpoint. */
+  readonly options: ReadonlyMap<string, Readonly<Record<string, unknown>>>;
+}
+
+/** Undefined for a container that has ended. */
+export async function engineContainer(socketPath: string, containerId: string): Promise<EngineContainer | undefined> {
+  using engine = connect(socketPath);
+  const { NetworkSettings } = (await engine.call({ path: `/containers/${containerId}/json` })) as ContainerAnswer;
+  const sandbox = NetworkSettings?.SandboxKey ?? "";
+  if (sandbox === "") return undefined;
+  const networks = Object.values(NetworkSettings?.Networks ?? {});
+  return { sandbox, options: new Map(networks.map(({ EndpointID, DriverOpts }) => [EndpointID, DriverOpts ?? {}])) };
+}
+
+interface ContainerAnswer {
+  readonly NetworkSettings?: {
+    readonly SandboxKey: string;
+    readonly Networks?: Readonly<
+      Record<string, { readonly EndpointID: string; readonly DriverOpts?: Readonly<Record<string, unknown>> | null }>
+    >;
+  };
+}
+
+/** Removes all of Skein's networks from the engine, after it has disconnected their containers. */
+export async function removeEngineNetworks(socketPath: string): Promise<void> {
+  using engine = connect(socketPath);
+  for (const filter of [ofDriver, ofSwarm]) {
+    for await (const { Id, Containers = {} } of engineNetworks(socketPath, filter)) {
+      for (const Container of Object.keys(Containers)) {
+        await engine.call({ method: "POST", path: `/networks/${Id}/disconnect`, body: { Container, Force: true } });
+      }
+      await engine.call({ method: "DELETE", path: `/networks/${Id}` });
+    }
+  }
+}
+
+interface EngineConnection extends Disposable {
+  /** Returns an empty object when the network or container has already been removed. */
+  call(request: HttpRequest): Promise<unknown>;
+}
+
+function connect(socketPath: string): EngineConnection {
+  const client = new DockerHttp(socketPath, { pingMs: timeoutMs, callMs: timeoutMs });
+  return {
+    call: (request) =>
+      client.call(request).catch((error: unknown) => {
+        if (isEngineError(error, "absent")) return {};
+        throw error;
+      }),
+    [Symbol.dispose]: () => client.close(),
+  };
+}

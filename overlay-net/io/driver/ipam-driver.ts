@@ -1,0 +1,58 @@
+import { SkeinError } from "../../../base/error.ts";
+import { familyOf } from "../../../base/ip/address.ts";
+import { parseInterface } from "../../../base/ip/ipv4.ts";
+import { parseInterface6 } from "../../../base/ip/ipv6.ts";
+import type { PluginMethod } from "./plugin-server.ts";
+
+const addressSpace = "skein";
+
+/**
+ * The Docker IPAM driver for Skein's networks. It grants every requested pool and address, because the managers already
+ * allocated them. It is stateless, so subnets may overlap with each other and with other drivers' networks. `isMesh`
+ * identifies mesh addresses.
+ */
+export function createIpamDriver(isMesh: (address: string) => boolean): Readonly<Record<string, PluginMethod>> {
+  return { ...methods, "/IpamDriver.RequestAddress": (request) => requestAddress(request, isMesh) };
+}
+
+const methods: Readonly<Record<string, PluginMethod>> = {
+  "/IpamDriver.GetCapabilities": () => ({ RequiresMACAddress: false }),
+  "/IpamDriver.GetDefaultAddressSpaces": () => ({
+    LocalDefaultAddressSpace: addressSpace,
+    GlobalDefaultAddressSpace: addressSpace,
+  }),
+  "/IpamDriver.RequestPool": ({ Pool }) => {
+    const pool = asString(Pool);
+    if (pool === "") throw badRequest("a network with the skein driver requires the subnet of its swarm network");
+    parsePrefix(pool);
+    return { PoolID: `${addressSpace}/${pool}`, Pool: pool, Data: {} };
+  },
+};
+
+function requestAddress(
+  { PoolID, Address, Options }: Parameters<PluginMethod>[0],
+  isMesh: (address: string) => boolean,
+) {
+  const prefix = parsePrefix(asString(PoolID).slice(addressSpace.length + 1));
+  const address = asString(Address);
+  if (address === "")
+    throw badRequest("no address was allocated; use docker run --network to attach a container to a swarm network");
+  const options = Options as { readonly RequestAddressType?: string } | null; // The options format that libnetwork sends.
+  const forGateway = options?.RequestAddressType !== undefined;
+  // Mesh addresses get a /32 because they are routed. On the gateway network, a task can reach only its own node
+  // directly.
+  return { Address: `${address}/${familyOf(address) === 4 && isMesh(address) && !forGateway ? 32 : prefix}`, Data: {} };
+}
+
+/** Throws INVALID if the string is not a subnet. */
+function parsePrefix(pool: string): number {
+  return (familyOf(pool) === 4 ? parseInterface(pool) : parseInterface6(pool)).prefix;
+}
+
+function asString(value: unknown): string {
+  return typeof value === "string" ? value : "";
+}
+
+function badRequest(reason: string): SkeinError {
+  return new SkeinError("BAD_REQUEST", { reason });
+}

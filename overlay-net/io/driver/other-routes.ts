@@ -1,0 +1,18 @@
+import type { DesiredDataPlane } from "../../desired-state.ts";
+import type { AttachmentStore } from "./attachment-store.ts";
+
+/**
+ * Marks containers that users connected directly to an engine network. The managers are unaware of these connections.
+ */
+export function withOtherRoutes(desired: DesiredDataPlane, { endpoints }: AttachmentStore): DesiredDataPlane {
+  const secondaryAddresses = new Set(
+    [...endpoints.values()].flatMap(({ isAside, address, mesh = address }) => (isAside ? [mesh] : [])),
+  );
+  if (secondaryAddresses.size === 0) return desired;
+  return {
+    ...desired,
+    tasks: desired.tasks.map((task) =>
+      secondaryAddresses.has(task.gatewayAddress) ? { ...task, hasOtherRoutes: true } : task,
+    ),
+  };
+}

@@ -1,0 +1,42 @@
+import { bareAddress } from "../../../base/ip/ipv4.ts";
+import { linkNames } from "../../links/names.ts";
+import type { AttachmentStore } from "./attachment-store.ts";
+import { engineContainer, engineNetworks } from "./engine-networks.ts";
+import { buildNetworkRecord, groupPoolsByFamily, parseEndpointOptions } from "./network-driver.ts";
+
+/**
+ * Restores lost records of running containers from the engine, such as after an old backup is restored. Without a
+ * record, a container's virtual IPs would never be updated and it would lose egress. The engine is queried only if an
+ * interface in `links` belongs to no known endpoint. Returns whether any record was restored.
+ */
+export async function recoverEndpoints(
+  store: AttachmentStore,
+  engineSocket: string,
+  links: readonly string[],
+): Promise<boolean> {
+  const kinds = [linkNames.gateway, linkNames.port];
+  const known = new Set([...store.endpoints.keys()].flatMap((id) => kinds.map((toLinkName) => toLinkName(id))));
+  if (!links.some((link) => kinds.some((toLinkName) => link.startsWith(toLinkName(""))) && !known.has(link)))
+    return false;
+  let found = false;
+  for await (const { Id, Options = {}, IPAM, Containers = {} } of engineNetworks(engineSocket)) {
+    const pools = (IPAM?.Config ?? []).map(({ Subnet: subnet = "", Gateway: gateway = "" }) => ({ subnet, gateway }));
+    for (const [containerId, { EndpointID, IPv4Address, IPv6Address }] of Object.entries(Containers)) {
+      if (store.endpoint(EndpointID) !== undefined) continue;
+      const container = await engineContainer(engineSocket, containerId);
+      if (container === undefined) continue;
+      if (store.network(Id) === undefined)
+        await store.setNetwork(Id, buildNetworkRecord({ options: Options, ...groupPoolsByFamily(pools) }));
+      const endpointOptions = parseEndpointOptions(container.options.get(EndpointID) ?? {});
+      store.setEndpoint(EndpointID, {
+        network: Id,
+        address: bareAddress(IPv4Address),
+        ...(IPv6Address && { ipv6Address: bareAddress(IPv6Address) }),
+        ...endpointOptions,
+        sandbox: container.sandbox,
+      });
+      found = true;
+    }
+  }
+  return found;
+}

@@ -1,0 +1,60 @@
+import { existsSync } from "node:fs";
+import { linkNames } from "../../links/names.ts";
+import { CommandError, run } from "../command.ts";
+
+/*
+ * firewalld's table rejects all forwarded packets, except packets that this host DNATed and packets from a zone that
+ * accepts them. That would reject requests DNATed by another node, and all outbound task traffic.
+ */
+
+/** Skein's interfaces on the host. In firewalld, a trailing "+" is a wildcard. */
+const interfaces: readonly string[] = [linkNames.mesh, linkNames.gateway("+"), "sku+"];
+/** Zones that accept all traffic: the zone that the engine creates for its bridges, and a built-in fallback. */
+const [dockerZone, trustedZone] = ["docker", "trusted"];
+
+/**
+ * Adds Skein's interfaces to a zone that forwards their packets, in firewalld's runtime configuration. Interfaces that
+ * are already in a zone stay there.
+ */
+export async function joinFirewalldZone(): Promise<void> {
+  const zones = await getActiveZones();
+  if (zones === undefined) return;
+  const bound = [...zones.values()].flat();
+  await changeZone(
+    zones.has(dockerZone) ? dockerZone : trustedZone,
+    "add",
+    interfaces.filter((name) => !bound.includes(name)),
+  );
+}
+
+export async function leaveFirewalldZone(): Promise<void> {
+  const zones = await getActiveZones();
+  for (const zone of [dockerZone, trustedZone])
+    await changeZone(
+      zone,
+      "remove",
+      interfaces.filter((name) => zones?.get(zone)?.includes(name)),
+    );
+}
+
+async function changeZone(zone: string, verb: "add" | "remove", names: readonly string[]): Promise<void> {
+  if (names.length > 0)
+    await run(["firewall-cmd", `--zone=${zone}`, ...names.map((name) => `--${verb}-interface=${name}`)]);
+}
+
+/**
+ * Returns the interfaces in each zone, or undefined if firewalld is not running. Spawns no process if firewalld has not
+ * run since boot.
+ */
+async function getActiveZones(): Promise<ReadonlyMap<string, readonly string[]> | undefined> {
+  if (!existsSync("/run/firewalld")) return undefined;
+  try {
+    const zones = (await run(["env", "LC_ALL=C", "firewall-cmd", "--get-active-zones"])).matchAll(
+      /^(\S+).*\n +interfaces: (.*)$/gm,
+    );
+    return new Map([...zones].map(([, zone = "", names = ""]) => [zone, names.split(" ")]));
+  } catch (error) {
+    if (error instanceof CommandError && error.stderr.includes("not running")) return undefined;
+    throw error;
+  }
+}

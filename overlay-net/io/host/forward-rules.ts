@@ -1,0 +1,67 @@
+import { existsSync, readFileSync } from "node:fs";
+import type { IpFamily } from "../../../base/ip/address.ts";
+import { planForwardRules, planForwardRulesRemoval } from "../../nft/forward-rules.ts";
+import { CommandError, run } from "../command.ts";
+
+/** The number of attempts, in case another process changes the same chain concurrently. */
+const attemptsMax = 3;
+
+/**
+ * Makes the iptables FORWARD chain accept Skein's packets, unless the administrator drops them in DOCKER-USER. Call
+ * this again whenever firewall rules change. Runs the same `iptables` or `ip6tables` that Docker uses.
+ */
+export async function allowForwarding(family: IpFamily = 4): Promise<void> {
+  await updateAllBackends(family, (lines) => planForwardRules(lines, family));
+}
+
+export async function disallowForwarding(family: IpFamily = 4): Promise<void> {
+  await updateAllBackends(family, planForwardRulesRemoval);
+}
+
+async function updateAllBackends(
+  family: IpFamily,
+  planChange: (listRules: readonly string[]) => string | undefined,
+): Promise<void> {
+  const ip = family === 4 ? "ip" : "ip6";
+  const both = isLegacyUsed(ip) ? [await rules(`${ip}tables-legacy`), await rules(`${ip}tables-nft`)] : [];
+  const tables = both.some((table) => table !== undefined) ? both : [await rules(`${ip}tables`)];
+  for (const table of tables) if (table !== undefined) await updateTable(table, planChange);
+}
+
+async function updateTable(
+  { program, lines }: Table,
+  planChange: (listRules: readonly string[]) => string | undefined,
+): Promise<void> {
+  let currentLines: readonly string[] | undefined = lines;
+  for (let attempt = 0; attempt < attemptsMax && currentLines !== undefined; attempt += 1) {
+    const input = planChange(currentLines);
+    if (input === undefined) return;
+    await run([`${program}-restore`, "-w", "--noflush"], input);
+    currentLines = (await rules(program))?.lines;
+  }
+}
+
+interface Table {
+  readonly program: string;
+  readonly lines: readonly string[];
+}
+
+/** Returns the rules of the filter table, or undefined if the command or the table does not exist. */
+async function rules(program: string): Promise<Table | undefined> {
+  try {
+    return { program, lines: (await run([program, "-w", "-S"])).split("\n") };
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException; // spawn fails with this error type.
+    if (error instanceof CommandError || code === "ENOENT") return undefined;
+    throw error;
+  }
+}
+
+/**
+ * Returns whether iptables-legacy is in use, in which case packets traverse both backends. Reads /proc, because running
+ * iptables-legacy would create its table.
+ */
+function isLegacyUsed(ip: "ip" | "ip6"): boolean {
+  const path = `/proc/net/${ip}_tables_names`;
+  return existsSync(path) && readFileSync(path, "utf8").split("\n").includes("filter");
+}

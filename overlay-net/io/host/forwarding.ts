@@ -1,0 +1,64 @@
+import type { HostChanges } from "../kernel/change-watch.ts";
+import { joinFirewalldZone } from "./firewalld.ts";
+import { allowForwarding } from "./forward-rules.ts";
+import { enableForwarding } from "./ip-forward.ts";
+
+export interface ForwardingBackend {
+  /** Enables forwarding in the kernel. Cheap enough to call on every check. */
+  readonly enable: () => void;
+  /** Allows the packets in iptables. Spawns a process. */
+  readonly allow: () => Promise<void>;
+}
+
+/**
+ * The real host implementation. A firewalld error is only logged, because the administrator's own rules may already
+ * allow the traffic.
+ */
+export function createHostForwarding(log: (message: string, error: unknown) => void): ForwardingBackend {
+  return {
+    enable: enableForwarding,
+    allow: async () => {
+      await allowForwarding();
+      await joinFirewalldZone().catch((error: unknown) =>
+        log("failed to add interfaces to a firewalld zone; firewalld may reject task traffic", error),
+      );
+    },
+  };
+}
+
+/** Keeps the host forwarding cluster traffic. Runs `iptables` only after firewall rules have changed. */
+export class Forwarding {
+  readonly #backend: ForwardingBackend;
+  /** True once the rules are verified. Reset when another process may have changed them. */
+  #isAllowed = false;
+  #hasOwnChanges = false;
+
+  constructor(backend: ForwardingBackend) {
+    this.#backend = backend;
+  }
+
+  /** Call this with every detected change. */
+  recordChanges({ rules, anyRules }: Pick<HostChanges, "rules" | "anyRules">): void {
+    if (rules) this.#isAllowed = false;
+    this.#hasOwnChanges ||= anyRules;
+  }
+
+  /** Enables forwarding unless it is already known to be enabled. */
+  async ensure(): Promise<void> {
+    if (this.#isAllowed) return;
+    this.#backend.enable();
+    await this.#backend.allow();
+    this.#isAllowed = true;
+  }
+
+  /**
+   * Like `ensure`, but also re-verifies after Skein's own rule changes, because they could have masked a change by
+   * another process.
+   */
+  async check(): Promise<void> {
+    this.#backend.enable();
+    if (this.#hasOwnChanges) this.#isAllowed = false;
+    this.#hasOwnChanges = false;
+    await this.ensure();
+  }
+}

@@ -1,0 +1,77 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { networkInterfaces } from "node:os";
+import { isIpv4, isMachineAddress } from "../../../base/ip/address.ts";
+
+/** The names of all interfaces in the host's namespace. */
+export function listHostLinks(): readonly string[] {
+  return readdirSync("/sys/class/net");
+}
+
+const defaultMtu = 1_500;
+
+/** The interface that this node uses to reach other nodes. */
+export class UnderlayLink {
+  #address: string | undefined;
+  #name = "";
+  #mtu = defaultMtu;
+
+  /** The interface's last known name and MTU. */
+  get last(): { readonly name: string; readonly mtu: number } {
+    return { name: this.#name, mtu: this.#mtu };
+  }
+
+  /**
+   * Returns the MTU of the interface with this address. Falls back to the last known MTU if the interface is missing or
+   * has no carrier.
+   */
+  getMtu(address: string): number {
+    // Cached, because listing all interfaces takes milliseconds and this runs on every change.
+    if (this.#address !== address) {
+      const name = findLinkByAddress(address);
+      if (name === undefined) return this.#name === "" ? getMtuBehindNat() : this.#mtu;
+      [this.#address, this.#name] = [address, name];
+    }
+    try {
+      this.#mtu = Number(readFileSync(`/sys/class/net/${this.#name}/mtu`, "utf8"));
+    } catch {
+      this.invalidate(); // The interface was removed.
+    }
+    return this.#mtu;
+  }
+
+  /** Call this when interfaces or addresses have changed. */
+  invalidate(): void {
+    this.#address = undefined;
+  }
+}
+
+/** The IPv4 address of the default route's interface, if no interface has the data path address. */
+export function getAddressBehindNat(dataPathAddress: string): string | undefined {
+  if (!isIpv4(dataPathAddress) || findLinkByAddress(dataPathAddress) !== undefined) return undefined;
+  const rows = networkInterfaces()[getDefaultRouteLink() ?? ""] ?? [];
+  return rows.find(({ address }) => isIpv4(address) && isMachineAddress(address))?.address;
+}
+
+/** Capped at 1500, because cloud NAT gateways do not carry jumbo frames even if the interface does. */
+function getMtuBehindNat(): number {
+  const name = getDefaultRouteLink();
+  try {
+    return Math.min(defaultMtu, Number(readFileSync(`/sys/class/net/${name}/mtu`, "utf8")));
+  } catch {
+    return defaultMtu; // There is no default route.
+  }
+}
+
+/** The kernel lists the default route with the lowest metric first. */
+function getDefaultRouteLink(): string | undefined {
+  const rows = readFileSync("/proc/net/route", "utf8")
+    .split("\n")
+    .map((line) => line.split("\t"));
+  return rows.find((row) => row[1] === "00000000" && row[7] === "00000000")?.[0];
+}
+
+function findLinkByAddress(address: string): string | undefined {
+  const interfaces = Object.entries(networkInterfaces());
+  // An alias is listed as "eth0:1".
+  return interfaces.find(([, rows]) => rows?.some((row) => row.address === address))?.[0].split(":")[0];
+}

@@ -1,0 +1,43 @@
+import { closeSync, existsSync, mkdirSync, openSync, readdirSync, rmSync, statfsSync } from "node:fs";
+import { createNamespace, unmount } from "../kernel/ffi.ts";
+import { setSysctls } from "./sysctl.ts";
+
+const nsfs = 0x6e736673;
+
+/** Whether a network namespace is mounted at the path. */
+export function isNamespace(path: string): boolean {
+  try {
+    return statfsSync(path).type === nsfs;
+  } catch {
+    return false; // The path does not exist.
+  }
+}
+
+/** Sysctls for a new overlay namespace: bridged packets bypass the firewall, and the bridge sends no IPv6 packets. */
+export const overlayNamespaceSettings = {
+  "net/bridge/bridge-nf-call-arptables": "0",
+  "net/bridge/bridge-nf-call-iptables": "0",
+  "net/bridge/bridge-nf-call-ip6tables": "0",
+  "net/ipv6/conf/default/disable_ipv6": "1",
+};
+
+/** Creates and mounts a named network namespace in the directory unless it exists. Returns its path. */
+export async function ensureNamespace(directory: string, name: string): Promise<string> {
+  const path = `${directory}/${name}`;
+  if (isNamespace(path)) return path;
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  closeSync(openSync(path, "a"));
+  createNamespace(path, () => setSysctls(overlayNamespaceSettings));
+  return path;
+}
+
+/** Unmounts a namespace, which removes everything in it. */
+export async function removeNamespace(path: string): Promise<void> {
+  if (isNamespace(path)) unmount(path);
+  rmSync(path, { force: true });
+}
+
+/** Lists the namespaces in a directory, including files that a power loss left unmounted. */
+export function listNamespaces(directory: string): readonly string[] {
+  return existsSync(directory) ? readdirSync(directory) : [];
+}

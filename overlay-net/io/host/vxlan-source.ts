@@ -1,0 +1,43 @@
+import { familyOf } from "../../../base/ip/address.ts";
+import type { NetworkStack } from "../kernel/network-stack.ts";
+
+const localTable = 255;
+
+/**
+ * Detects whether the data path address is assigned to this host. Behind 1:1 NAT it is not, and Linux would drop every
+ * packet with that source address. VXLANs and probes then let the routing table choose the source.
+ */
+export class VxlanSource {
+  readonly #host: Pick<NetworkStack, "routes">;
+  #cached: { readonly address: string; readonly isBehindNat: boolean } | undefined;
+
+  constructor(host: Pick<NetworkStack, "routes">) {
+    this.#host = host;
+  }
+
+  async isBehindNat(address: string): Promise<boolean> {
+    if (this.#cached?.address !== address) this.#cached = { address, isBehindNat: !(await this.#hasAddress(address)) };
+    return this.#cached.isBehindNat;
+  }
+
+  /**
+   * Returns whether the address was assigned to the host since the last call, such as by DHCP after boot. Losing the
+   * address is ignored, so that a brief interface outage does not recreate every VXLAN twice.
+   */
+  async hasAppeared(): Promise<boolean> {
+    const cached = this.#cached;
+    if (cached?.isBehindNat !== true || !(await this.#hasAddress(cached.address))) return false;
+    this.#cached = { ...cached, isBehindNat: false };
+    return true;
+  }
+
+  /**
+   * Checks the local routing table, because os.networkInterfaces() omits interfaces without a carrier and bind()
+   * accepts any address with `ip_nonlocal_bind`.
+   */
+  async #hasAddress(address: string): Promise<boolean> {
+    const family = familyOf(address);
+    const hostRoute = `${address}/${family === 4 ? 32 : 128}`;
+    return (await this.#host.routes(family)).some(({ table, to }) => table === localTable && to === hostRoute);
+  }
+}

@@ -1,0 +1,112 @@
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { formatAddress6 } from "../../../base/ip/ipv6.ts";
+import type { DesiredDataPlane } from "../../desired-state.ts";
+import { linkNames } from "../../links/names.ts";
+import { getDirectIpv6Ports, getNodeAddress6, planMeshRemoval6, planMeshSetup6, routesIpv6 } from "../../mesh/ipv6.ts";
+import { observeMesh } from "../../mesh/links.ts";
+import { deleteTable } from "../../nft/builders.ts";
+import { buildHostRules6, hostTable6 } from "../../nft/host-rules6.ts";
+import { joinScripts } from "../../nft/script.ts";
+import { isStaleOnHost6 } from "../../nft/udp-flow.ts";
+import { allowForwarding, disallowForwarding } from "../host/forward-rules.ts";
+import { Ipv6Forwarding } from "../host/ipv6-forwarding.ts";
+import { getIpv6Sysctls, setSysctls } from "../host/sysctl.ts";
+import type { NetworkStack } from "../kernel/network-stack.ts";
+import { deleteFlows } from "../nft/udp-flows.ts";
+
+/** Routes IPv6 between external networks, the mesh and local tasks while any task or port needs it. */
+export class Ipv6Router {
+  readonly #host: NetworkStack;
+  readonly #forwarding: Ipv6Forwarding;
+  /** A file that exists while the kernel may hold IPv6 state, so that the state can be cleaned up after a restart. */
+  readonly #marker: string;
+  #isUsed: boolean;
+  #bridges: readonly number[] = [];
+  /** The last applied value of each part. Undefined forces the next call to reapply that part. */
+  #links: string | undefined;
+  #rules: string | undefined;
+  #udpPorts: string | undefined;
+  #isAllowed = false;
+
+  constructor(host: NetworkStack, stateDir: string) {
+    this.#host = host;
+    this.#forwarding = new Ipv6Forwarding(`${stateDir}/ipv6-forwarding`);
+    this.#marker = `${stateDir}/ipv6-routing`;
+    this.#isUsed = existsSync(this.#marker);
+  }
+
+  /** mesh0 must exist. */
+  async apply(desired: DesiredDataPlane): Promise<void> {
+    if (!routesIpv6(desired)) return this.remove();
+    if (!this.#isUsed) writeFileSync(this.#marker, "");
+    this.#isUsed = true;
+    await this.#applyLinks(desired);
+    const rules = buildHostRules6(
+      desired,
+      this.#forwarding.isEnabledOnlyBySkein ? { bridges: this.#bridges } : undefined,
+    );
+    if (rules !== this.#rules) await this.#host.nft(rules);
+    this.#rules = rules;
+    this.#forwarding.enable(); // Enabled only after the rules are in place, because they stop the host from forwarding arbitrary traffic.
+    if (!this.#isAllowed) await allowForwarding(6);
+    this.#isAllowed = true;
+    const udp = getDirectIpv6Ports(desired.ports).filter(({ protocol }) => protocol === "udp");
+    if (this.#udpPorts === JSON.stringify(udp)) return;
+    await deleteFlows(this.#host, isStaleOnHost6(udp, new Set(listHostAddresses6())), 6);
+    this.#udpPorts = JSON.stringify(udp);
+  }
+
+  /** Makes the next apply() repair changes made by other processes. `rules` indicates that firewall rules changed. */
+  async invalidate(rules: boolean): Promise<void> {
+    this.#links = undefined;
+    if (rules) this.#isAllowed = false;
+    if (!this.#isUsed || (await this.#host.hasTables([hostTable6]))) return;
+    this.#rules = undefined;
+    this.#udpPorts = undefined;
+  }
+
+  async remove(): Promise<void> {
+    if (!this.#isUsed) return;
+    this.#forwarding.release();
+    await this.#host.nft(joinScripts(deleteTable(hostTable6), "\n"));
+    await this.invalidate(true);
+    await deleteFlows(this.#host, isStaleOnHost6([], new Set()), 6);
+    setSysctls(getIpv6Sysctls(linkNames.mesh, false));
+    await this.#host.applyIgnoringMissing(planMeshRemoval6(await this.#host.rules(6)));
+    await disallowForwarding(6);
+    rmSync(this.#marker, { force: true });
+    this.#isUsed = false;
+  }
+
+  async #applyLinks(desired: DesiredDataPlane): Promise<void> {
+    const host = this.#host;
+    // The interface index reveals whether mesh0 was recreated.
+    const index = readFileSync(`/sys/class/net/${linkNames.mesh}/ifindex`, "utf8");
+    const inputs = JSON.stringify([desired.self, desired.peers, index]);
+    if (this.#links === inputs) return;
+    setSysctls({ ...getIpv6Sysctls(linkNames.mesh, true), "net/ipv6/fwmark_reflect": "1" });
+    const links = await host.links();
+    const observed = observeMesh(links, await host.routes(6), await host.rules(6));
+    const hasAddress = listHostAddresses6().includes(getNodeAddress6(desired.self));
+    await host.change(planMeshSetup6(desired, { ...observed, hasAddress, neighbours: await host.neighbours() }));
+    this.#bridges = links.filter(({ kind }) => kind === "bridge").map((link) => link.index);
+    this.#links = inputs;
+  }
+}
+
+const linkLocal = "20";
+const tentative = 0x40;
+
+/**
+ * Returns the host's usable IPv6 addresses, excluding link-local addresses. Unlike os.networkInterfaces(), this
+ * includes interfaces without a carrier.
+ */
+export function listHostAddresses6(): readonly string[] {
+  return readFileSync("/proc/net/if_inet6", "utf8")
+    .split("\n")
+    .flatMap((line) => {
+      const [digits = "", , , scope, flags = ""] = line.split(" ");
+      const isUsable = digits !== "" && scope !== linkLocal && (Number.parseInt(flags, 16) & tentative) === 0;
+      return isUsable ? [formatAddress6(BigInt(`0x${digits}`))] : [];
+    });
+}

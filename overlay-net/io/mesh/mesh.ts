@@ -1,0 +1,208 @@
+import { networkInterfaces } from "node:os";
+import { familyOf } from "../../../base/ip/address.ts";
+import { isMeshEncrypted } from "../../../model/network/encryption.ts";
+import type { DesiredDataPlane } from "../../desired-state.ts";
+import { linkNames } from "../../links/names.ts";
+import { diffPeerTable, observePeerTable } from "../../links/peer-table.ts";
+import { routesIpv6 } from "../../mesh/ipv6.ts";
+import { legacyMac, legacyTable, planLegacyRoutingRemoval } from "../../mesh/legacy-reply-path.ts";
+import {
+  getMeshPeers,
+  meshLinks,
+  type ObservedMesh,
+  observeMesh,
+  planMeshRemoval,
+  planMeshSetup,
+} from "../../mesh/links.ts";
+import { deleteTable } from "../../nft/builders.ts";
+import {
+  buildFixedHostRules,
+  buildHostRules,
+  deleteHostTables,
+  diffPortRules,
+  diffTaskSets,
+  hostTables,
+} from "../../nft/host-rules.ts";
+import { joinScripts } from "../../nft/script.ts";
+import { buildEarlyTunnelRules, isOverIpv6, type Tunnels } from "../../nft/tunnel-rules.ts";
+import { isStaleOnHost } from "../../nft/udp-flow.ts";
+import { enableForwarding } from "../host/ip-forward.ts";
+import { kernelHasIpv6 } from "../host/ipv6-forwarding.ts";
+import { getIpv6Sysctls, meshSysctls, setSysctls } from "../host/sysctl.ts";
+import type { NetworkStack } from "../kernel/network-stack.ts";
+import { deleteFlows } from "../nft/udp-flows.ts";
+import { SerialQueue } from "../serial-queue.ts";
+
+export interface MeshOptions {
+  readonly host: NetworkStack;
+  /** Returns WireGuard's namespace. */
+  readonly wireguard: () => Promise<NetworkStack>;
+  /** Returns the current value of `Tunnels.attached`. */
+  readonly attached: () => Tunnels["attached"];
+}
+
+/**
+ * Manages this node's part of the routing mesh: the mesh0 VXLAN, the routes to other nodes, and the rules for published
+ * ports.
+ */
+export class Mesh {
+  readonly #options: MeshOptions;
+  /**
+   * Serializes nft scripts. Each script is built just before it runs, so that it includes the previous script's
+   * changes.
+   */
+  readonly #scripts = new SerialQueue();
+  #senderFilter: string | undefined;
+  #links: string | undefined;
+  #applied: { readonly desired: DesiredDataPlane; readonly mtu: number } | undefined;
+  /** The applied rules: the desired state that they were built from, and its `buildFixedHostRules`. */
+  #rules: { readonly desired: DesiredDataPlane; readonly fixedRules: string } | undefined;
+  /** The serialized inputs of `#rules`. */
+  #inputs: string | undefined;
+  /** The published UDP ports for which stale conntrack entries were last removed. */
+  #udpPorts: string | undefined;
+  #isLegacyPathRemoved = false;
+
+  constructor(options: MeshOptions) {
+    this.#options = options;
+  }
+
+  /** Restricts the VXLANs to packets from the cluster's nodes. Must resolve before a VXLAN is created or a new node is added to one. */
+  async guard(tunnels: Omit<Tunnels, "attached">): Promise<void> {
+    await this.#scripts.run(async () => {
+      const senderFilter = buildEarlyTunnelRules({ ...tunnels, attached: this.#options.attached() });
+      if (this.#senderFilter === senderFilter) return;
+      await this.#options.host.nft(senderFilter);
+      this.#senderFilter = senderFilter;
+    });
+  }
+
+  /**
+   * Applies the desired state. Parts that have not changed since the last call are skipped. `listen` starts the resolver, which needs the
+   * address of mesh0, and resolves to its port.
+   */
+  async apply(desired: DesiredDataPlane, mtu: number, listen: () => Promise<number>): Promise<void> {
+    await this.#applyLinks(desired, mtu);
+    await this.#applyRules({ ...desired, resolverPort: await listen() });
+  }
+
+  /** Removes the reply path of older versions. The routes and nftables rules of both families must have been applied. */
+  async removeLegacyReplyPath(meshPool: string | undefined): Promise<void> {
+    if (this.#isLegacyPathRemoved) return;
+    const { host } = this.#options;
+    for (const family of kernelHasIpv6() ? ([4, 6] as const) : ([4] as const))
+      await host.applyIgnoringMissing(planLegacyRoutingRemoval(await host.rules(family), meshPool, family));
+    if (await host.hasTables([legacyTable])) await host.nft(joinScripts(deleteTable(legacyTable), "\n"));
+    this.#isLegacyPathRemoved = true;
+  }
+
+  /**
+   * Returns false if another process removed Skein's rules or routes, such as a firewall that runs "flush ruleset" or a
+   * restarted network manager.
+   */
+  async isIntact(): Promise<boolean> {
+    if (this.#rules !== undefined && !(await this.#options.host.hasTables(hostTables))) return false;
+    if (this.#links === undefined || this.#applied === undefined) return true;
+    const { desired, mtu } = this.#applied;
+    if (isOverIpv6(desired) && !(await this.#options.host.hasTables(["ip6 skein"]))) return false;
+    return planMeshSetup(desired, mtu, await this.#observe()).length === 0;
+  }
+
+  /** Makes the next apply() check everything again. */
+  invalidate(): void {
+    this.#senderFilter = undefined;
+    this.#links = undefined;
+    this.#rules = undefined;
+    this.#udpPorts = undefined;
+  }
+
+  async remove(meshPool: string | undefined): Promise<void> {
+    this.invalidate();
+    await this.removeLegacyReplyPath(meshPool);
+    await this.#options.host.nft(deleteHostTables);
+    await this.#options.host.applyIgnoringMissing(planMeshRemoval(await this.#observe(), meshPool));
+  }
+
+  async #applyLinks(desired: DesiredDataPlane, mtu: number): Promise<void> {
+    const inputs = JSON.stringify([desired.self, desired.peers, mtu]);
+    if (this.#links === inputs) return;
+    this.#links = undefined;
+    const { host } = this.#options;
+    await this.#setUp(desired, mtu);
+    enableForwarding();
+    setSysctls({ ...meshSysctls, ...getIpv6Sysctls(linkNames.mesh, routesIpv6(desired)) });
+    const found = await host.peers();
+    // IPv6 neighbours are managed by Ipv6Router.
+    const neighbours = found.neighbours.filter(({ address = "", mac }) => familyOf(address) === 4 && mac !== legacyMac);
+    await host.change(
+      diffPeerTable(observePeerTable({ ...found, neighbours }, meshLinks), getMeshPeers(desired), meshLinks),
+    );
+    this.#links = inputs;
+    this.#applied = { desired, mtu };
+  }
+
+  async #setUp(desired: DesiredDataPlane, mtu: number): Promise<void> {
+    const { host, wireguard } = this.#options;
+    const changes = planMeshSetup(desired, mtu, await this.#observe());
+    const vxlan = changes.find((change) => change.do === "addVxlan");
+    if (vxlan === undefined || !isMeshEncrypted(desired.self)) return await host.change(changes);
+    const at = changes.indexOf(vxlan);
+    await host.change(changes.slice(0, at));
+    await (await wireguard()).change([{ ...vxlan, namespace: "/proc/self/ns/net" }]);
+    await host.change(changes.slice(at + 1));
+  }
+
+  async #applyRules(desired: DesiredDataPlane): Promise<void> {
+    await this.#scripts.run(async () => {
+      const attached = this.#options.attached();
+      const { self, peers, ports, tasks, networks, resolverPort } = desired;
+      const vnis = [...networks.values()].map(({ id, vni }) => [id, vni]);
+      const inputs = JSON.stringify([self, peers, ports, tasks, vnis, attached, resolverPort]);
+      // Most changes affect only a network's services, which do not appear in the host's rules.
+      if (this.#rules !== undefined && this.#inputs === inputs) return;
+      const fixedRules = buildFixedHostRules(desired, attached);
+      const before = this.#rules;
+      const isChanged = before?.fixedRules === fixedRules && (await this.#changeRules(before.desired, desired));
+      // The cache may have been invalidated concurrently.
+      if (!isChanged || this.#rules !== before) {
+        this.#rules = undefined;
+        await this.#options.host.nft(buildHostRules(desired, attached));
+        this.#senderFilter = buildEarlyTunnelRules({ ...desired, attached });
+      }
+      this.#rules = { desired, fixedRules };
+      this.#inputs = inputs;
+    });
+    const udpPorts = JSON.stringify(desired.ports.filter((port) => port.protocol === "udp"));
+    if (this.#udpPorts === udpPorts) return;
+    await deleteFlows(this.#options.host, isStaleOnHost(desired, listHostAddresses()));
+    this.#udpPorts = udpPorts;
+  }
+
+  /**
+   * Updates the rules incrementally. Returns false if the tables must be replaced instead, such as when another process
+   * has just removed them.
+   */
+  async #changeRules(before: DesiredDataPlane, next: DesiredDataPlane): Promise<boolean> {
+    const ports = diffPortRules(before.ports, next.ports);
+    if (ports === undefined) return false;
+    const change = joinScripts(
+      [ports, diffTaskSets(before, next)].filter((part) => part !== ""),
+      "\n",
+    );
+    try {
+      if (change !== "") await this.#options.host.nft(change);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  async #observe(): Promise<ObservedMesh> {
+    const { host } = this.#options;
+    return observeMesh(await host.links(), await host.routes(), await host.rules());
+  }
+}
+
+function listHostAddresses(): ReadonlySet<string> {
+  return new Set(Object.values(networkInterfaces()).flatMap((rows = []) => rows.map(({ address }) => address)));
+}

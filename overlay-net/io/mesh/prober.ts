@@ -1,0 +1,123 @@
+import { connect, type Socket } from "node:net";
+import { realClock } from "../../../base/io/real.ts";
+import type { PeerItem } from "../../../model/task/assignment.ts";
+import type { DesiredDataPlane } from "../../desired-state.ts";
+import { getNodeGateway } from "../../ipam/node-index.ts";
+import { getBackendNodeIndexes, getProbeAddress, LivenessTracker, withoutUnresponsive } from "../../mesh/liveness.ts";
+
+export interface ProberOptions {
+  readonly log: (message: string) => void;
+  /** Called when a node becomes unresponsive or recovers, which changes the filtered desired state. */
+  readonly onChange: () => void;
+}
+
+/** The probe timeout. */
+const probeTimeoutMs = 500;
+/** Any port works, because the peer rejects every connection to the probe address. */
+const port = 9;
+
+/**
+ * Sends liveness probes over the routing mesh to the nodes that host this node's backends. This lets traffic avoid
+ * failed nodes even when there is no leader to update the assignments.
+ */
+export class Prober {
+  readonly #options: ProberOptions;
+  readonly #nodes = new LivenessTracker();
+  readonly #open = new Set<Socket>();
+  #desired: DesiredDataPlane | undefined;
+  #unresponsive: ReadonlySet<number> = new Set();
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(options: ProberOptions) {
+    this.#options = options;
+  }
+
+  /** Starts probing the nodes in `desired`, and returns the desired state without the tasks on unresponsive nodes. */
+  filterUnresponsive(desired: DesiredDataPlane): DesiredDataPlane {
+    this.#desired = desired;
+    this.#nodes.watch(getBackendNodeIndexes(desired), realClock.monotonic());
+    this.#unresponsive = this.#nodes.silent;
+    this.#schedule();
+    return withoutUnresponsive(desired, this.#unresponsive);
+  }
+
+  /** Probes one peer once. */
+  responds({ meshPool, slice }: DesiredDataPlane["self"], peer: PeerItem): Promise<boolean> {
+    const addresses = { from: getNodeGateway(meshPool, slice), to: getProbeAddress(meshPool, peer.slice) };
+    return new Promise((resolve) => this.#connect(addresses, (result) => resolve(result === "answered")));
+  }
+
+  stop(): void {
+    this.#desired = undefined;
+    clearTimeout(this.#timer);
+    for (const socket of this.#open) socket.destroy();
+  }
+
+  #schedule(): void {
+    clearTimeout(this.#timer);
+    const at = this.#nodes.wakeAt;
+    if (this.#desired === undefined || at === undefined) return;
+    this.#timer = setTimeout(() => this.#sendProbes(), Math.max(0, at - realClock.monotonic()));
+  }
+
+  #sendProbes(): void {
+    const self = this.#desired?.self;
+    if (self === undefined) return;
+    for (const slice of this.#nodes.takeDueProbes(realClock.monotonic())) {
+      const from = getNodeGateway(self.meshPool, self.slice);
+      this.#connect({ from, to: getProbeAddress(self.meshPool, slice) }, (result) => {
+        this.#nodes[result](slice, realClock.monotonic());
+        this.#reportChanges();
+        this.#schedule();
+      });
+    }
+    this.#schedule();
+  }
+
+  /** Uses TCP because the kernel rate-limits ICMP errors but not TCP resets. */
+  #connect(
+    { from, to }: { readonly from: string; readonly to: string },
+    done: (result: "answered" | "missed" | "failed") => void,
+  ): void {
+    // Binds to the node's mesh address, so that no other host is probed while the mesh is missing.
+    const socket = connect({ host: to, port, localAddress: from });
+    this.#open.add(socket);
+    let result: "answered" | "missed" | "failed" = "failed";
+    // After an event loop stall, timers fire before pending I/O. setImmediate lets a response be read first.
+    const timer = setTimeout(() => {
+      setImmediate(() => {
+        if (!socket.destroyed) result = "missed";
+        socket.destroy();
+      });
+    }, probeTimeoutMs);
+    socket.on("connect", () => {
+      result = "answered";
+      socket.destroy();
+    });
+    socket.on("error", ({ code }: NodeJS.ErrnoException) => {
+      if (code === "ECONNREFUSED" || code === "ECONNRESET") result = "answered";
+    });
+    socket.on("close", () => {
+      clearTimeout(timer);
+      this.#open.delete(socket);
+      done(result);
+    });
+  }
+
+  #reportChanges(): void {
+    const { silent } = this.#nodes;
+    const failed = [...silent].filter((slice) => !this.#unresponsive.has(slice));
+    const recovered = [...this.#unresponsive].filter((slice) => !silent.has(slice));
+    if (failed.length + recovered.length === 0) return;
+    this.#unresponsive = silent;
+    for (const slice of failed)
+      this.#logNode(slice, "is not responding on the routing mesh; sending requests to tasks on other nodes");
+    for (const slice of recovered) this.#logNode(slice, "is responding on the routing mesh again");
+    this.#options.onChange();
+  }
+
+  #logNode(slice: number, event: string): void {
+    const peer = this.#desired?.peers.find((candidate) => candidate.slice === slice);
+    if (peer !== undefined) this.#options.log(`node ${peer.nodeId} (${peer.dataPathAddress}) ${event}`);
+  }
+}

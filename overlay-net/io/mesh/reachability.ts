@@ -1,0 +1,93 @@
+import type { MeshReachability } from "../../../model/node/reachability.ts";
+import type { PeerItem } from "../../../model/task/assignment.ts";
+import type { DesiredDataPlane } from "../../desired-state.ts";
+
+export interface MeshReachabilityOptions {
+  /** Resolves to whether the peer responds over the routing mesh. */
+  readonly probe: (self: DesiredDataPlane["self"], peer: PeerItem) => Promise<boolean>;
+  readonly now: () => number;
+  readonly log: (message: string) => void;
+}
+
+/** The probe interval while a manager responds. Otherwise, every check sends probes. */
+const healthyIntervalMs = 20_000;
+/**
+ * The number of consecutive failed rounds before a failure is reported. Peers need a moment to learn about a new node.
+ */
+const failedRoundsMax = 5;
+const workersPerRound = 16;
+
+/**
+ * Probes whether this node can reach the cluster over the data plane, so that the leader does not place tasks on an
+ * unreachable node.
+ */
+export class MeshReachabilityMonitor {
+  readonly #options: MeshReachabilityOptions;
+  #reach: MeshReachability = "probing";
+  #failedRounds = 0;
+  #hasWorkerResponded = false;
+  #nextWorker = 0;
+  #dueAt = 0;
+  #managers = "";
+  #round: Promise<void> | undefined;
+  #listener: (reach: MeshReachability) => void = () => {};
+
+  constructor(options: MeshReachabilityOptions) {
+    this.#options = options;
+  }
+
+  get reach(): MeshReachability {
+    return this.#reach;
+  }
+
+  onChange(listener: (reach: MeshReachability) => void): void {
+    this.#listener = listener;
+  }
+
+  /** Starts a round of probes if one is due. Resolves when the current round finishes. */
+  check(desired: Pick<DesiredDataPlane, "self" | "peers">): Promise<void> {
+    const managers = desired.peers.filter(({ isManager }) => isManager);
+    const ids = managers.map(({ nodeId }) => nodeId).join();
+    if (this.#round === undefined && (ids !== this.#managers || this.#options.now() >= this.#dueAt)) {
+      this.#managers = ids;
+      this.#round = this.#probe(desired, managers).finally(() => {
+        this.#round = undefined;
+      });
+    }
+    return this.#round ?? Promise.resolve();
+  }
+
+  async #probe(
+    { self, peers }: Pick<DesiredDataPlane, "self" | "peers">,
+    managers: readonly PeerItem[],
+  ): Promise<void> {
+    const anyResponds = async (nodes: readonly PeerItem[]): Promise<boolean> =>
+      (await Promise.all(nodes.map((peer) => this.#options.probe(self, peer)))).includes(true);
+    // A sole manager always counts as reachable. If no node responds to it, the other nodes may all be down.
+    if (managers.length === 0 || (await anyResponds(managers))) {
+      [this.#failedRounds, this.#hasWorkerResponded, this.#dueAt] = [0, false, this.#options.now() + healthyIntervalMs];
+      return this.#report("managers");
+    }
+    this.#dueAt = 0;
+    this.#hasWorkerResponded ||= await anyResponds(this.#nextWorkerBatch(peers));
+    this.#failedRounds += 1;
+    if (this.#failedRounds < failedRoundsMax) return;
+    this.#report(this.#hasWorkerResponded ? "workers" : "none");
+    [this.#failedRounds, this.#hasWorkerResponded] = [0, false];
+  }
+
+  #nextWorkerBatch(peers: readonly PeerItem[]): readonly PeerItem[] {
+    const workers = peers.filter(({ isManager }) => !isManager);
+    const from = this.#nextWorker < workers.length ? this.#nextWorker : 0;
+    this.#nextWorker = from + workersPerRound;
+    return workers.slice(from, this.#nextWorker);
+  }
+
+  #report(reach: MeshReachability): void {
+    if (reach === this.#reach) return;
+    if (reach !== "managers")
+      this.#options.log(`no ${reach === "none" ? "node" : "manager"} responds on the routing mesh; run skein doctor`);
+    this.#reach = reach;
+    this.#listener(reach);
+  }
+}

@@ -1,0 +1,133 @@
+import type { SelfItem } from "../../../model/task/assignment.ts";
+import { type DesiredDataPlane, getInnerMtu } from "../../desired-state.ts";
+import { raiseMtuForIpv6 } from "../../ipam/dual-stack.ts";
+import { linkNames } from "../../links/names.ts";
+import type { Link } from "../../netlink/observed.ts";
+import { getMeshMtu, getOverlayMtu } from "../../wireguard/tunnel.ts";
+import type { AttachmentStore, NetworkRecord } from "../driver/attachment-store.ts";
+import { isNamespace } from "../host/namespace.ts";
+import { getTaskLinkSysctls, setSysctls } from "../host/sysctl.ts";
+import { NetworkStack } from "../kernel/network-stack.ts";
+import type { Overlays } from "../overlay/overlays.ts";
+import type { Underlay } from "./underlay.ts";
+
+/** A container's veth pair and its desired MTU. */
+interface SizedEndpoint {
+  readonly id: string;
+  readonly mtu: number;
+  /** The container's namespace; undefined until it joins. */
+  readonly sandbox: string | undefined;
+  /** The overlay's namespace; undefined for a gateway endpoint, whose outer end is on the host. */
+  readonly overlay: string | undefined;
+}
+
+/** Updates the interfaces of running containers when the MTU of their network changes. */
+export class EndpointMtus {
+  readonly #store: AttachmentStore;
+  readonly #overlays: Overlays;
+  readonly #underlay: Underlay;
+  /** The last known MTU of each endpoint. */
+  readonly #knownMtus = new Map<string, number>();
+  /** The desired state for which all endpoint MTUs were last verified. */
+  #lastVerified: DesiredDataPlane | undefined;
+
+  constructor(store: AttachmentStore, overlays: Overlays, underlay: Underlay) {
+    this.#store = store;
+    this.#overlays = overlays;
+    this.#underlay = underlay;
+  }
+
+  /** Returns the interface MTU for the network. */
+  getMtu(network: NetworkRecord, self: SelfItem, pathMtu = this.#underlay.getTunnelMtu(self.dataPathAddress)): number {
+    const inner = getInnerMtu(pathMtu, self);
+    if (network.kind === "gateway") return getMeshMtu(self, inner);
+    return network.mtu ?? raiseMtuForIpv6(network, getOverlayMtu(inner, network.isEncrypted));
+  }
+
+  /** Returns and records the MTU for an endpoint that the caller is about to create. */
+  recordNewEndpoint(id: string, network: NetworkRecord, self: SelfItem): number {
+    const mtu = this.getMtu(network, self);
+    this.#knownMtus.set(id, mtu);
+    this.#lastVerified = undefined;
+    return mtu;
+  }
+
+  /**
+   * Does nothing if the desired state is unchanged. Queries the kernel only for endpoints whose MTU may be outdated.
+   */
+  async check(desired: DesiredDataPlane): Promise<void> {
+    if (this.#lastVerified === desired) return;
+    this.#lastVerified = undefined;
+    for (const id of this.#knownMtus.keys()) if (!this.#store.endpoints.has(id)) this.#knownMtus.delete(id);
+    let isComplete = true;
+    for (const [overlay, group] of Map.groupBy(this.#findOutdated(desired.self), (endpoint) => endpoint.overlay)) {
+      await inNamespace(overlay, async (stack, links) => {
+        for (const endpoint of group) {
+          if (await resize(endpoint, stack, links)) this.#knownMtus.set(endpoint.id, endpoint.mtu);
+          else isComplete = false;
+        }
+      });
+    }
+    if (isComplete) this.#lastVerified = desired;
+  }
+
+  #findOutdated(self: SelfItem): readonly SizedEndpoint[] {
+    const pathMtu = this.#underlay.getTunnelMtu(self.dataPathAddress);
+    return [...this.#store.endpoints].flatMap(([id, { network: networkId, sandbox }]) => {
+      const network = this.#store.network(networkId);
+      if (network === undefined || (sandbox === undefined && !this.#knownMtus.has(id))) return [];
+      const mtu = this.getMtu(network, self, pathMtu);
+      if (this.#knownMtus.get(id) === mtu) return [];
+      return {
+        id,
+        mtu,
+        sandbox,
+        overlay: network.kind === "overlay" ? this.#overlays.get(network.network).path : undefined,
+      };
+    });
+  }
+}
+
+/**
+ * Returns false if the engine has not moved the interface into the container yet. The outer end is changed last,
+ * because its MTU marks the pair as done.
+ */
+async function resize(
+  { id, mtu, sandbox, overlay }: SizedEndpoint,
+  outerStack: NetworkStack,
+  links: readonly Link[],
+): Promise<boolean> {
+  if (sandbox === undefined) return false;
+  const link = overlay === undefined ? linkNames.gateway(id) : linkNames.port(id);
+  const outer = links.find(({ name }) => name === link);
+  if (outer === undefined || outer.mtu === mtu) return true;
+  const isDone = await inNamespace(sandbox, async (stack, inside) => {
+    // Skips an interface that still has its initial name, because the engine is about to rename it.
+    const inner = inside.find(
+      ({ index, peer, name }) => index === outer.peer && peer === outer.index && name !== linkNames.container(id),
+    );
+    if (inner !== undefined) await stack.applyIgnoringMissing([{ do: "setMtu", link: inner.name, mtu }]);
+    return inner !== undefined;
+  });
+  if (isDone !== true) return false;
+  await outerStack.applyIgnoringMissing([{ do: "setMtu", link, mtu }]);
+  // Raising the MTU from below 1280 re-enables IPv6 on the interface with default settings.
+  if (overlay === undefined) setSysctls(getTaskLinkSysctls(link));
+  return true;
+}
+
+/** Runs the job in the namespace. Returns undefined if the namespace does not exist. */
+async function inNamespace<Result>(
+  namespace: string | undefined,
+  job: (stack: NetworkStack, links: readonly Link[]) => Promise<Result>,
+): Promise<Result | undefined> {
+  const stack = new NetworkStack(namespace);
+  try {
+    return await job(stack, await stack.links());
+  } catch (error) {
+    if (namespace === undefined || isNamespace(namespace)) throw error;
+    return undefined;
+  } finally {
+    await stack.close();
+  }
+}

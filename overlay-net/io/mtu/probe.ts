@@ -1,0 +1,116 @@
+import { randomInt } from "node:crypto";
+import { wait } from "../../../base/io/wait.ts";
+import { isMeshEncrypted } from "../../../model/network/encryption.ts";
+import type { PeerItem } from "../../../model/task/assignment.ts";
+import { getInnerMtu } from "../../desired-state.ts";
+import { linkNames } from "../../links/names.ts";
+import { getProbeAddress } from "../../mesh/liveness.ts";
+import { searchMtu } from "../../mtu/discovery.ts";
+import { encodeProbe, parseProbeResponse } from "../../mtu/probe.ts";
+import { getVxlanEndpoint, getVxlanSource, type VxlanSender } from "../../wireguard/tunnel.ts";
+import { closeAsync, closeSocket, receive, runInNamespace } from "../kernel/ffi.ts";
+import { openCaptureSocket, openDontFragmentSocket, sendDatagram } from "../kernel/probe-sockets.ts";
+
+export interface ProbeRequest {
+  readonly self: VxlanSender;
+  readonly peers: readonly PeerItem[];
+  /** The MTU of this node's interface. */
+  readonly interfaceMtu: number;
+  /** Previous results by node index. Confirming an unchanged result takes a single burst. */
+  readonly before?: ReadonlyMap<number, number>;
+  /** The node's network namespace. Defaults to this process's namespace. */
+  readonly namespace?: string;
+  /** The WireGuard namespace. Required to get responses in an encrypted swarm. */
+  readonly tunnel?: string | undefined;
+}
+
+/** WireGuard overhead: the IPv4, UDP and WireGuard headers. Padding can make results up to 15 bytes too low. */
+const wireguardBytes = 60;
+/** The delays between polls for a burst's responses, about half a second in total. */
+const pollDelaysMs = [10, 20, 40, 80, 160, 200] as const;
+
+/** Measures the path MTU to each responding peer, keyed by node index. Rejects if this node has no mesh yet. */
+export async function probePathMtus(request: ProbeRequest, signal: AbortSignal): Promise<ReadonlyMap<number, number>> {
+  const responses = new ProbeResponses(request);
+  const found = new Map<number, number>();
+  const searches = request.peers.map(async (peer) => {
+    const mtu = await search(peer, request, responses, signal);
+    if (mtu !== undefined) found.set(peer.slice, mtu);
+  });
+  await Promise.allSettled(searches); // All searches must finish before the socket is closed.
+  await responses.close();
+  await Promise.all(searches);
+  return found;
+}
+
+async function search(
+  peer: PeerItem,
+  request: ProbeRequest,
+  responses: ProbeResponses,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const { self, interfaceMtu, before, namespace, tunnel } = request;
+  const isEncrypted = tunnel !== undefined && isMeshEncrypted(self);
+  const { slice } = peer;
+  // Uses one socket per peer, because packets to a dead peer stay in the socket's send buffer.
+  const socket = runInNamespace(isEncrypted ? tunnel : namespace, () =>
+    openDontFragmentSocket(getVxlanSource(self, isEncrypted)),
+  );
+  try {
+    const bursts = searchMtu(interfaceMtu, before?.get(slice));
+    let burst = bursts.next();
+    while (burst.done !== true) {
+      for (const size of burst.value) {
+        const innerSize = getInnerMtu(size, self) - (isEncrypted ? wireguardBytes : 0);
+        const packet = encodeProbe(self, { slice, size, nonce: responses.nonce }, innerSize);
+        sendDatagram(socket, packet, getVxlanEndpoint(peer, isEncrypted), self.dataPathPort);
+      }
+      burst = bursts.next(await responses.collect(slice, Math.min(...burst.value), signal));
+    }
+    return burst.value;
+  } finally {
+    closeSocket(socket);
+  }
+}
+
+/** Collects the TCP resets that return over the mesh. */
+class ProbeResponses {
+  readonly nonce = randomInt(2 ** 31);
+  readonly #socket: number;
+  readonly #buffer = new Uint8Array(64);
+  readonly #sizes: ReadonlyMap<number, number[]>;
+
+  constructor({ self, peers, namespace }: ProbeRequest) {
+    this.#sizes = new Map(peers.map(({ slice }) => [slice, []]));
+    this.#socket = runInNamespace(namespace, () =>
+      openCaptureSocket(linkNames.mesh, getProbeAddress(self.meshPool, self.slice)),
+    );
+  }
+
+  /**
+   * Returns the probe sizes that a peer has acknowledged since the last call. Waits until `last` is acknowledged or the
+   * timeout expires.
+   */
+  async collect(slice: number, last: number, signal: AbortSignal): Promise<readonly number[]> {
+    const sizes = this.#sizes.get(slice) ?? [];
+    for (const delayMs of pollDelaysMs) {
+      await wait(delayMs, signal);
+      this.#read();
+      if (sizes.includes(last)) break;
+    }
+    return sizes.splice(0);
+  }
+
+  close(): Promise<void> {
+    return closeAsync(this.#socket);
+  }
+
+  #read(): void {
+    for (;;) {
+      const packet = receive(this.#socket, this.#buffer);
+      if (packet === undefined || packet === "lost") return;
+      const probe = parseProbeResponse(packet);
+      if (probe?.nonce === this.nonce) this.#sizes.get(probe.slice)?.push(probe.size);
+    }
+  }
+}

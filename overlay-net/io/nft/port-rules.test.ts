@@ -1,0 +1,106 @@
+import { execFileSync } from "node:child_process";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { asId } from "../../../base/id.ts";
+import type { PortItem, SelfItem } from "../../../model/task/assignment.ts";
+import type { DesiredDataPlane, DesiredNetwork } from "../../desired-state.ts";
+import { buildFixedHostRules, buildHostRules, diffPortRules, diffTaskSets } from "../../nft/host-rules.ts";
+import { script } from "../../nft/script.ts";
+import { NetworkStack } from "../kernel/network-stack.ts";
+
+const name = `skein-port-rules-${process.pid}`;
+const on = (line: string): string =>
+  execFileSync("ip", ["netns", "exec", name, "sh", "-ec", line], { encoding: "utf8" });
+
+// The rules read no other fields.
+const self = { slice: 1, dataPathAddress: "10.99.0.1", meshPool: "10.200.0.0/16", dataPathPort: 4_789 } as SelfItem;
+const buildDesired = (ports: readonly PortItem[]) =>
+  buildHostRules({ self, peers: [], networks: new Map(), ports, tasks: [] });
+
+function port(publishedPort: number, tasks: readonly number[], more: Partial<PortItem> = {}): PortItem {
+  const backends = tasks.map((task) => ({ taskId: asId<"task">(`t${task}`), address: `10.200.2.${task}`, port: 80 }));
+  return { kind: "port", protocol: "tcp", publishedPort, serviceId: asId("s"), backends, ...more };
+}
+
+/** Lists the kernel's chains, sets and maps, independent of creation order. */
+function listRuleset(): readonly string[] {
+  const blocks = on("nft list table ip skein").match(/^\t\w.*?^\t}/gms) ?? [];
+  return blocks.toSorted();
+}
+
+const only = { on: ["10.99.0.0/24"] };
+
+test("generates no change when the ports are unchanged", () => {
+  expect(diffPortRules([port(80, [2, 3]), port(81, [])], [port(80, [2, 3])])).toBe("");
+});
+
+test("replaces the tables when a port's address restriction is removed", () => {
+  expect(diffPortRules([port(80, [2], only)], [port(80, [2])])).toBeUndefined();
+});
+
+describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
+  const stack = new NetworkStack(`/run/netns/${name}`);
+  beforeAll(() => {
+    execFileSync("ip", ["netns", "add", name]);
+    on("ip link add mesh0 type veth peer name other");
+  });
+  afterAll(async () => {
+    await stack.close();
+    execFileSync("ip", ["netns", "delete", name]);
+  });
+
+  test.each([
+    ["a first task", [port(80, []), port(81, [4])], [port(80, [2]), port(81, [4])]],
+    ["fewer ports", [port(80, [2]), port(81, [3, 4], only)], [port(80, [2])]],
+    ["no task", [port(80, [2, 3])], [port(80, [])]],
+    ["more tasks", [port(80, [2])], [port(80, [2, 3, 4])]],
+    ["fewer tasks", [port(80, [2, 3, 4])], [port(80, [3, 4])]],
+    ["sticky clients", [port(80, [2, 3])], [port(80, [2, 3], { isSticky: true })]],
+    ["the other protocol", [port(80, [2])], [port(80, [2]), port(80, [3, 4], { protocol: "udp" })]],
+    ["a first task on some addresses", [], [port(80, [2], only)]],
+    ["other tasks on other addresses", [port(80, [2], only)], [port(80, [3, 4], { on: ["10.98.0.1/32"] })]],
+  ])("an incremental change to %s matches a full table replacement", async (_, before, next) => {
+    await stack.nft(buildDesired(next));
+    const wanted = listRuleset();
+    await stack.nft(buildDesired(before));
+    expect(listRuleset()).not.toEqual(wanted);
+    await stack.nft(diffPortRules(before, next) ?? script`no change`);
+    expect(listRuleset()).toEqual(wanted);
+  });
+
+  test("changes only set elements when local tasks are replaced", async () => {
+    const network: DesiredNetwork = {
+      id: asId("blue"),
+      name: "blue",
+      vni: 4_097,
+      mtu: 1_450,
+      remotes: [],
+      services: [],
+    };
+    const withTasks = (...hosts: readonly number[]): DesiredDataPlane => {
+      const common = { id: asId<"task">("t"), networks: [network.id], confined: true, hasNameservers: false };
+      const tasks = hosts.map((host) => ({ ...common, gatewayAddress: `10.200.1.${host}` }));
+      return { self, peers: [], networks: new Map([[network.id, network]]), ports: [], tasks };
+    };
+    const [before, next] = [withTasks(2, 3), withTasks(3, 4, 5)];
+    expect(buildFixedHostRules(before, [])).toBe(buildFixedHostRules(next, []));
+    const words = (): readonly string[] =>
+      listRuleset()
+        .join()
+        .split(/[\s,]+/)
+        .sort(); // Sets have no order.
+    await stack.nft(buildHostRules(next));
+    const wanted = words();
+    await stack.nft(buildHostRules(before));
+    await stack.nft(diffTaskSets(before, next));
+    expect(words()).toEqual(wanted);
+  });
+
+  test.each([[[]], [[port(80, [2])]]])(
+    "fails an incremental change after a flush without leaving a partial table",
+    async (before) => {
+      on("nft flush ruleset");
+      await expect(stack.nft(diffPortRules(before, [port(80, [2, 3])]) ?? script``)).rejects.toThrow("refused");
+      expect(on("nft list tables")).toBe("");
+    },
+  );
+});

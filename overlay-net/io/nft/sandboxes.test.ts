@@ -1,0 +1,57 @@
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import type { VirtualService } from "../../nft/vip-rules.ts";
+import { NetworkStack } from "../kernel/network-stack.ts";
+import { Sandboxes } from "./sandboxes.ts";
+
+/** An existing namespace that the test does not modify. */
+const sandbox = "/proc/self/ns/net";
+
+let nft: ReturnType<typeof vi.spyOn<NetworkStack, "nft">>;
+beforeEach(() => {
+  vi.useFakeTimers();
+  nft = vi.spyOn(NetworkStack.prototype, "nft").mockResolvedValue();
+  vi.spyOn(NetworkStack.prototype, "udpFlows").mockResolvedValue([]);
+});
+afterEach(() => {
+  vi.useRealTimers();
+  vi.restoreAllMocks();
+});
+
+test("applies added tasks with increasing delays, and removed tasks immediately", async () => {
+  let services: readonly VirtualService[] = [];
+  const serve = async (count: number): Promise<number> => {
+    const backends = Array.from({ length: count }, (_, index) => ({ address: `10.0.1.${index + 10}` }));
+    services = [{ address: "10.0.1.2", backends }];
+    await sandboxes.apply([sandbox]);
+    return nft.mock.calls.length;
+  };
+  const sandboxes = new Sandboxes({ getServices: () => services, log: () => undefined });
+  await sandboxes.start();
+  expect(await serve(1)).toBe(1);
+  for (let count = 2; count <= 50; count += 1) {
+    await serve(count);
+    await vi.advanceTimersByTimeAsync(100);
+  }
+  expect(nft).toHaveBeenCalledTimes(5); // Five seconds, with delays of 250 ms, 500 ms, 1 s and 2 s.
+  await vi.advanceTimersByTimeAsync(2_000);
+  expect(nft).toHaveBeenCalledTimes(6);
+  expect(await serve(50)).toBe(6);
+  expect(await serve(49)).toBe(7);
+  await sandboxes.stop();
+});
+
+test("batches more new tasks per update when the node has more containers", async () => {
+  const ten = Array.from({ length: 10 }, (_, index) => sandbox.replace("/self", `${"/.".repeat(index)}/self`));
+  let services: readonly VirtualService[] = [];
+  const sandboxes = new Sandboxes({ getServices: () => services, log: () => undefined });
+  for (let count = 1; count <= 40; count += 1) {
+    const backends = Array.from({ length: count }, (_, index) => ({ address: `10.0.1.${index + 10}` }));
+    services = [{ address: "10.0.1.2", backends }];
+    await sandboxes.apply(ten);
+    await vi.advanceTimersByTimeAsync(100);
+  }
+  await vi.advanceTimersByTimeAsync(100);
+  expect(nft).toHaveBeenCalledTimes(3 * ten.length); // Immediately, and after two and four seconds.
+  expect(nft.mock.lastCall?.[0]).toContain("10.0.1.49");
+  await sandboxes.stop();
+});

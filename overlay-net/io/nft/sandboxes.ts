@@ -1,0 +1,253 @@
+import { mkdirSync, watch } from "node:fs";
+import { basename, dirname } from "node:path";
+import { AdaptiveDebounce } from "../../../base/adaptive-debounce.ts";
+import { wait } from "../../../base/io/wait.ts";
+import { isStaleInContainer, onlyAddsBackends, removesBackend } from "../../nft/udp-flow.ts";
+import { deleteVipTable6, getFamilies, type VirtualService, vipTable6 } from "../../nft/vip-rules.ts";
+import { isNamespace } from "../host/namespace.ts";
+import { NetworkStack } from "../kernel/network-stack.ts";
+import { runInParallel } from "../parallel.ts";
+import { SerialQueue } from "../serial-queue.ts";
+import { detectVipTableSupport, VipScripts } from "./vip-scripts.ts";
+
+/** The maximum number of namespaces updated concurrently. */
+const parallelMax = 4;
+/** The debounce delay for adding new tasks to the rules. */
+const debounceMs = { firstMs: 250, mostMs: 2_000 } as const;
+/**
+ * The minimum debounce delay per local container, capped at the maximum delay, because each container's rules are
+ * written separately.
+ */
+const debounceMsPerSandbox = 200;
+/** The timeout between the driver's Join call and the creation of the container's namespace. */
+const namespaceTimeoutMs = 60_000;
+
+/** The services that were last written to a namespace. */
+interface AppliedRules {
+  readonly services: readonly VirtualService[];
+  /** The namespace has no table yet. */
+  readonly isNew?: true;
+}
+
+interface Comparison {
+  readonly before: readonly VirtualService[];
+  readonly after: readonly VirtualService[];
+  readonly onlyGains: boolean;
+  readonly losesBackend: boolean;
+}
+
+export interface SandboxesOptions {
+  /**
+   * Returns the services that the container in this namespace can reach, or undefined if they are not known yet.
+   * Containers with the same services get the same array.
+   */
+  readonly getServices: (sandbox: string) => readonly VirtualService[] | undefined;
+  readonly log: (message: string, error?: unknown) => void;
+}
+
+/** Maintains the nftables rules in the network namespaces of this node's containers. */
+export class Sandboxes {
+  readonly #options: SandboxesOptions;
+  readonly #applied = new Map<string, AppliedRules>();
+  readonly #queues = new Map<string, SerialQueue>();
+  /** Kept open while the container runs, because closing a connection is slow after rules were deleted. */
+  readonly #stacks = new Map<string, NetworkStack>();
+  readonly #starting = new Map<string, Promise<void>>();
+  readonly #stopped = new AbortController();
+  #debounceTimer: NodeJS.Timeout | undefined;
+  readonly #debounce = new AdaptiveDebounce(debounceMs);
+  #lastComparison: Comparison | undefined;
+  #scripts = new VipScripts(false);
+
+  constructor(options: SandboxesOptions) {
+    this.#options = options;
+  }
+
+  /** Chooses the table's layout. Must resolve before any rules are written. */
+  async start(): Promise<void> {
+    this.#scripts = new VipScripts(await detectVipTableSupport());
+  }
+
+  /**
+   * Updates the rules in these namespaces, skipping namespaces that do not exist. Updates that only add backends are
+   * debounced, because otherwise every starting task would trigger an update in every other container.
+   */
+  async apply(sandboxes: readonly string[]): Promise<void> {
+    this.keepOnly(sandboxes);
+    const outdated = sandboxes.filter((sandbox) => !this.#skipIfUnchanged(sandbox));
+    const urgent = outdated.filter((sandbox) => !this.#canWait(sandbox));
+    if (urgent.length < outdated.length) this.#scheduleUpdate();
+    await runInParallel(urgent, parallelMax, (sandbox) => this.#refresh(sandbox));
+  }
+
+  /** Releases the namespaces of all other containers, because an open handle keeps a namespace alive. */
+  keepOnly(sandboxes: readonly string[]): void {
+    const kept = new Set(sandboxes);
+    for (const known of this.#applied.keys()) if (!kept.has(known)) this.#release(known);
+  }
+
+  /**
+   * Returns true if the rules need no change. The namespace then adopts the current services array, so that it shares
+   * the next cached script.
+   */
+  #skipIfUnchanged(sandbox: string): boolean {
+    const [before, services] = [this.#applied.get(sandbox), this.#options.getServices(sandbox)];
+    // An update in progress may be about to write older services.
+    if (before === undefined || before.isNew || this.#queues.get(sandbox)?.isIdle === false) return false;
+    if (services === undefined || this.#scripts.change(before.services, services) !== "") return false;
+    this.#applied.set(sandbox, { services });
+    return true;
+  }
+
+  #canWait(sandbox: string): boolean {
+    const before = this.#applied.get(sandbox);
+    const services = this.#options.getServices(sandbox);
+    if (before === undefined || before.isNew || this.#queues.get(sandbox)?.isIdle === false) return false;
+    return services !== undefined && this.#compare(before.services, services).onlyGains;
+  }
+
+  /** Caches the last result, because containers on the same networks are compared consecutively. */
+  #compare(before: readonly VirtualService[], after: readonly VirtualService[]): Comparison {
+    if (this.#lastComparison?.before !== before || this.#lastComparison.after !== after)
+      this.#lastComparison = {
+        before,
+        after,
+        onlyGains: onlyAddsBackends(before, after),
+        losesBackend: removesBackend(before, after),
+      };
+    return this.#lastComparison;
+  }
+
+  #scheduleUpdate(): void {
+    this.#debounceTimer ??= setTimeout(() => {
+      this.#debounceTimer = undefined;
+      runInParallel([...this.#applied.keys()], parallelMax, (sandbox) => this.#refresh(sandbox)).catch(
+        (error: unknown) => {
+          this.#options.log("failed to add new tasks to the load balancing rules of some containers; retrying", error);
+          if (!this.#stopped.signal.aborted) this.#scheduleUpdate();
+        },
+      );
+    }, this.#getDebounceMs());
+  }
+
+  #getDebounceMs(): number {
+    const minimumMs = Math.min(this.#applied.size * debounceMsPerSandbox, debounceMs.mostMs);
+    return Math.max(this.#debounce.begin(performance.now()), minimumMs);
+  }
+
+  /**
+   * Writes the rules as soon as the namespace exists. The engine creates it after the driver's Join call without
+   * notifying the driver. The container's process starts about 100 ms later, and writing the rules takes about 10 ms.
+   */
+  expect(sandbox: string, mayHaveRules = false): void {
+    if (!mayHaveRules && !this.#applied.has(sandbox)) this.#applied.set(sandbox, { services: [], isNew: true });
+    const before = this.#starting.get(sandbox) ?? Promise.resolve();
+    const started: Promise<void> = before
+      .then(() =>
+        waitForNamespace(sandbox, AbortSignal.any([this.#stopped.signal, AbortSignal.timeout(namespaceTimeoutMs)])),
+      )
+      .then(() => this.#refresh(sandbox))
+      .catch((error: unknown) => {
+        if (!this.#stopped.signal.aborted)
+          this.#options.log(`failed to write load balancing rules for the container at ${sandbox}`, error);
+      })
+      .finally(() => {
+        if (this.#starting.get(sandbox) === started) this.#starting.delete(sandbox);
+      });
+    this.#starting.set(sandbox, started);
+  }
+
+  /** Resolves when the rules of a starting container are in place. Resolves immediately for other containers. */
+  async ready(sandbox: string): Promise<void> {
+    await this.#starting.get(sandbox);
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped.abort();
+    clearTimeout(this.#debounceTimer);
+    await Promise.all(this.#starting.values());
+    await Promise.all([...this.#stacks.values()].map((stack) => stack.close()));
+  }
+
+  #refresh(sandbox: string): Promise<void> {
+    const queue = this.#queues.get(sandbox) ?? new SerialQueue();
+    this.#queues.set(sandbox, queue);
+    return queue.run(async () => {
+      const services = this.#options.getServices(sandbox);
+      if (services === undefined || !isNamespace(sandbox)) return;
+      const before = this.#applied.get(sandbox);
+      const stack = this.#stacks.get(sandbox) ?? new NetworkStack(sandbox);
+      this.#stacks.set(sandbox, stack);
+      try {
+        await this.#write(stack, before, services);
+        // After a restart the previous services are unknown, so any backend may have been removed.
+        if (before === undefined || this.#compare(before.services, services).losesBackend)
+          await deleteStaleFlows(stack, services);
+        this.#applied.set(sandbox, { services });
+      } catch (error) {
+        this.#applied.delete(sandbox);
+        this.#close(sandbox);
+        // If the namespace is gone, the container exited before the rules were written.
+        if (isNamespace(sandbox)) throw error;
+      }
+    });
+  }
+
+  async #write(
+    stack: NetworkStack,
+    before: AppliedRules | undefined,
+    services: readonly VirtualService[],
+  ): Promise<void> {
+    const change = before === undefined || before.isNew ? undefined : this.#scripts.change(before.services, services);
+    if (change === "") return;
+    try {
+      if (change !== undefined) return await stack.nft(change);
+    } catch {
+      // A process in the container changed or flushed the table, so the whole table is rewritten.
+    }
+    await stack.nft(this.#scripts.write(services, before?.isNew === true));
+    const hadIpv6 =
+      before === undefined ? await stack.hasTables([vipTable6]) : getFamilies(before.services).includes(6);
+    if (hadIpv6 && !getFamilies(services).includes(6)) await stack.nft(deleteVipTable6);
+  }
+
+  #release(sandbox: string): void {
+    this.#applied.delete(sandbox);
+    this.#queues.delete(sandbox);
+    this.#close(sandbox);
+  }
+
+  #close(sandbox: string): void {
+    void this.#stacks.get(sandbox)?.close(); // No caller needs to wait for the close.
+    this.#stacks.delete(sandbox);
+  }
+}
+
+async function deleteStaleFlows(stack: NetworkStack, services: readonly VirtualService[]): Promise<void> {
+  for (const family of getFamilies(services)) {
+    const flows = await stack.udpFlows(family);
+    if (flows.length > 0) for (const flow of flows.filter(isStaleInContainer(services))) await stack.deleteFlow(flow);
+  }
+}
+
+/** Resolves when a network namespace is mounted at the path; rejects with the signal's reason. */
+async function waitForNamespace(path: string, signal: AbortSignal): Promise<void> {
+  const directory = dirname(path);
+  mkdirSync(directory, { recursive: true }); // The engine does not create this directory until its first container starts.
+  const events = watch(directory);
+  try {
+    const created = new Promise<void>((resolve, reject) => {
+      events.on("change", (_, name) => {
+        if (name === basename(path)) resolve();
+      });
+      events.on("error", reject);
+      signal.addEventListener("abort", () => reject(signal.reason), { once: true });
+    });
+    created.catch(() => {}); // This promise is never awaited if the namespace already exists.
+    if (!isNamespace(path)) await created;
+    // Polls, because the mount follows the file's creation and raises no event.
+    while (!isNamespace(path)) await wait(1, signal);
+  } finally {
+    events.close();
+  }
+}

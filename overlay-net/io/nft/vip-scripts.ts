@@ -1,0 +1,53 @@
+import type { Script } from "../../nft/script.ts";
+import { buildVipRules, type VirtualService } from "../../nft/vip-rules.ts";
+import { buildVipTable, diffVipTable, supportsVipTable, type VipTable, writeVipTable } from "../../nft/vip-table.ts";
+import { run } from "../command.ts";
+
+type Services = readonly VirtualService[];
+
+/** Whether this host's nftables supports the layout of VipTable. */
+export async function detectVipTableSupport(): Promise<boolean> {
+  return supportsVipTable(await run(["nft", "--version"]).catch(() => "")); // The other layout works with every version.
+}
+
+/**
+ * Builds the nft scripts for containers. Containers on the same networks pass the same services array, so each script
+ * is built once and cached.
+ */
+export class VipScripts {
+  readonly #isIncremental: boolean;
+  readonly #tables = new WeakMap<Services, VipTable>();
+  readonly #changes = new WeakMap<Services, WeakMap<Services, Script | undefined>>();
+  readonly #fullScripts = { fresh: new WeakMap<Services, Script>(), replacing: new WeakMap<Services, Script>() };
+
+  /** Without `isIncremental`, every change rewrites the table. */
+  constructor(isIncremental: boolean) {
+    this.#isIncremental = isIncremental;
+  }
+
+  /** Returns the script that writes the whole table. See vipRules for `isNew`. */
+  write(services: Services, isNew: boolean): Script {
+    return getOrCreate(this.#fullScripts[isNew ? "fresh" : "replacing"], services, () =>
+      this.#isIncremental ? writeVipTable(this.#getTable(services), isNew) : buildVipRules(services, isNew),
+    );
+  }
+
+  /** The script that updates the table; empty if nothing differs, and undefined if the whole table must be written. */
+  change(before: Services, after: Services): Script | undefined {
+    const changes = getOrCreate(this.#changes, before, () => new WeakMap());
+    return getOrCreate(changes, after, () => {
+      const previous = this.#getTable(before);
+      const change = diffVipTable(previous, this.#getTable(after, previous));
+      return this.#isIncremental || change === "" ? change : undefined;
+    });
+  }
+
+  #getTable(services: Services, previous?: VipTable): VipTable {
+    return getOrCreate(this.#tables, services, () => buildVipTable(services, previous));
+  }
+}
+
+function getOrCreate<Value>(cache: WeakMap<Services, Value>, key: Services, make: () => Value): Value {
+  if (!cache.has(key)) cache.set(key, make());
+  return cache.get(key) as Value; // The key has just been set.
+}

@@ -1,0 +1,196 @@
+import type { SelfItem } from "../../../model/task/assignment.ts";
+import type { RemoteEndpoint } from "../../desired-state.ts";
+import { type Endpoint, planOverlayEndpoint } from "../../links/endpoint.ts";
+import { linkNames } from "../../links/names.ts";
+import { getOverlayPeers, overlayLinks, planOverlaySetup } from "../../links/overlay.ts";
+import { buildPeerTable, diffPeerTable, observePeerTable, type PeerTable } from "../../links/peer-table.ts";
+import { buildNotrackRules } from "../../links/subnet-routes.ts";
+import type { AddressMapping, UplinkNetwork } from "../../links/uplink.ts";
+import { ensureNamespace, isNamespace, removeNamespace } from "../host/namespace.ts";
+import { getIpv6Sysctls, setSysctls } from "../host/sysctl.ts";
+import type { VxlanSource } from "../host/vxlan-source.ts";
+import { NetworkStack } from "../kernel/network-stack.ts";
+import { SerialQueue } from "../serial-queue.ts";
+import { forwardingSysctls, Uplink, type UplinkOptions } from "./uplink.ts";
+
+export interface OverlaySettings {
+  readonly vni: number;
+  readonly mtu: number;
+  readonly isEncrypted?: boolean;
+  /** Set for a dual-stack network. */
+  readonly ipv6?: object;
+}
+
+/** Dependencies shared by all overlays on a node. */
+export interface OverlayContext extends Pick<UplinkOptions, "host" | "listen"> {
+  /** Returns WireGuard's namespace. */
+  readonly wireguard: () => Promise<NetworkStack>;
+  readonly source: Pick<VxlanSource, "isBehindNat">;
+}
+
+/** One overlay network on this node: a network namespace with a bridge and a VXLAN. Each local task has a port on the bridge. */
+export class Overlay {
+  readonly #directory: string;
+  readonly #name: string;
+  readonly #context: OverlayContext;
+  readonly #serial = new SerialQueue();
+  #stack: NetworkStack | undefined;
+  #uplink: Uplink | undefined;
+  /** The arguments of the last setMappings() call. */
+  #mappings: Parameters<Uplink["set"]> | undefined;
+  /** The kernel state after the last successful change. Undefined if the kernel must be read again. */
+  #appliedSettings: string | undefined;
+  #table: PeerTable | undefined;
+  /** The serialized input of `#table`. */
+  #remotes: string | undefined;
+  /** The gateways for which routing is known to be enabled. */
+  #routedGateways: string | undefined;
+
+  constructor(directory: string, name: string, context: OverlayContext) {
+    this.#directory = directory;
+    this.#name = name;
+    this.#context = context;
+  }
+
+  get path(): string {
+    return `${this.#directory}/${this.#name}`;
+  }
+
+  get isIdle(): boolean {
+    return this.#serial.isIdle;
+  }
+
+  /** Creates or repairs the namespace, so that ports can be added. */
+  ensure(settings: OverlaySettings, self: SelfItem): Promise<void> {
+    return this.#serial.run(() => this.#ensure(settings, self));
+  }
+
+  /** Creates the interfaces of a local task's endpoint. The namespace must exist. */
+  addEndpoint(endpoint: Endpoint): Promise<void> {
+    return this.#serial.run(async () => {
+      const links = planOverlayEndpoint(endpoint, this.path);
+      await this.#context.host.change(links.host);
+      await this.#open().change(links.namespace);
+    });
+  }
+
+  async removeEndpoint(port: string): Promise<void> {
+    await this.#serial.run(async () => {
+      if (isNamespace(this.path)) await this.#open().applyIgnoringMissing([{ do: "deleteLink", link: port }]);
+    });
+  }
+
+  /** Sets the remote tasks that are reachable on this overlay. */
+  setRemotes(remotes: readonly RemoteEndpoint[]): Promise<void> {
+    return this.#serial.run(() => this.#setRemotes(remotes));
+  }
+
+  /**
+   * Sets the local tasks whose egress goes through this overlay. Queued calls are coalesced and use the latest
+   * arguments.
+   */
+  setMappings(mappings: readonly AddressMapping[], network: UplinkNetwork, self: SelfItem): Promise<void> {
+    this.#mappings = [mappings, network, self];
+    return this.#serial.run(async () => {
+      const newest = this.#mappings ?? [mappings, network, self];
+      if (!isNamespace(this.path) || (newest[0].length === 0 && this.#uplink === undefined)) return;
+      this.#uplink ??= new Uplink({ ...this.#context, own: this.#open(), namespace: this.path });
+      await this.#uplink.set(...newest);
+    });
+  }
+
+  /** Makes the bridge route packets within the network: see subnet-routes.ts. */
+  enableRouting(gateways: readonly string[]): Promise<void> {
+    return this.#serial.run(async () => {
+      if (this.#routedGateways === gateways.join()) return;
+      const stack = this.#open();
+      await stack.nft(buildNotrackRules(gateways));
+      await stack.change(gateways.map((address) => ({ do: "addAddress", link: linkNames.bridge, address })));
+      setSysctls(forwardingSysctls, this.path);
+      this.#routedGateways = gateways.join();
+    });
+  }
+
+  /** Invalidates the cached kernel state, because another process may have changed it. */
+  async invalidate(): Promise<void> {
+    await this.#serial.run(async () => {
+      this.#clearCache();
+      this.#uplink?.invalidate();
+    });
+  }
+
+  /** Releases this process's resources. The network stays in place. */
+  close(): Promise<void> {
+    return this.#serial.run(() => this.#close());
+  }
+
+  remove(): Promise<void> {
+    return this.#serial.run(async () => {
+      await this.#close(); // An open connection would keep the namespace alive.
+      await removeNamespace(this.path);
+    });
+  }
+
+  /** The names of the interfaces in the namespace. */
+  async linkNames(): Promise<ReadonlySet<string>> {
+    return new Set(isNamespace(this.path) ? (await this.#open().links()).map((link) => link.name) : []);
+  }
+
+  async #ensure(settings: OverlaySettings, self: SelfItem): Promise<void> {
+    const isBehindNat = await this.#context.source.isBehindNat(self.dataPathAddress);
+    const serialized = JSON.stringify([
+      settings.vni,
+      settings.mtu,
+      self.dataPathAddress,
+      self.dataPathPort,
+      self.slice,
+      isBehindNat,
+    ]);
+    if (this.#appliedSettings === serialized && isNamespace(this.path)) return;
+    if (!isNamespace(this.path)) await this.#close(); // Any open connections belong to a namespace that another process has removed.
+    this.#clearCache();
+    const namespace = await ensureNamespace(this.#directory, this.#name);
+    const stack = this.#open();
+    const setup = planOverlaySetup(settings, { ...self, isBehindNat }, { namespace, links: await stack.links() });
+    await stack.change(setup.before);
+    const underlay = settings.isEncrypted === true ? await this.#context.wireguard() : this.#context.host;
+    await underlay.change(setup.host);
+    await stack.change(setup.after);
+    if (settings.ipv6 !== undefined) setSysctls(getIpv6Sysctls(linkNames.bridge, true), namespace);
+    this.#appliedSettings = serialized;
+  }
+
+  async #setRemotes(remotes: readonly RemoteEndpoint[]): Promise<void> {
+    const serialized = JSON.stringify(remotes);
+    if (this.#table !== undefined && this.#remotes === serialized) return;
+    const peers = getOverlayPeers(remotes);
+    const change = diffPeerTable(this.#table ?? (await this.#readTable()), peers, overlayLinks);
+    this.#table = undefined; // Unknown until the change has succeeded.
+    await this.#open().change(change);
+    this.#table = buildPeerTable(peers, overlayLinks);
+    this.#remotes = serialized;
+  }
+
+  async #readTable(): Promise<PeerTable> {
+    return observePeerTable(await this.#open().peers(), overlayLinks);
+  }
+
+  #open(): NetworkStack {
+    this.#stack ??= new NetworkStack(this.path);
+    return this.#stack;
+  }
+
+  async #close(): Promise<void> {
+    this.#clearCache();
+    await this.#uplink?.close();
+    await this.#stack?.close();
+    this.#uplink = undefined;
+    this.#stack = undefined;
+  }
+
+  #clearCache(): void {
+    this.#appliedSettings = undefined;
+    this.#routedGateways = undefined;
+    this.#table = undefined;
+  }
+}

@@ -1,0 +1,82 @@
+import { macOf } from "../../../base/ip/ipv4.ts";
+import type { DesiredDataPlane } from "../../desired-state.ts";
+import { linkNames } from "../../links/names.ts";
+import { planContainerRoutes, routingThreshold } from "../../links/subnet-routes.ts";
+import type { AttachmentStore, OverlayRecord } from "../driver/attachment-store.ts";
+import { isNamespace } from "../host/namespace.ts";
+import { NetworkStack } from "../kernel/network-stack.ts";
+import type { Overlay } from "./overlay.ts";
+
+export interface SubnetRoutesOptions {
+  readonly store: AttachmentStore;
+  overlayOf(network: OverlayRecord): Pick<Overlay, "enableRouting">;
+  /** The first gateway address with its prefix length; "" if it is unknown. */
+  gatewayOf(network: OverlayRecord): string;
+  log(message: string, error?: unknown): void;
+}
+
+/**
+ * Routes the traffic of containers on large overlays through the local bridge. A container keeps these routes when the
+ * network shrinks.
+ */
+export class SubnetRoutes {
+  readonly #options: SubnetRoutesOptions;
+  /** The attempts that are running or have finished, by endpoint id and namespace. */
+  readonly #attempts = new Map<string, { readonly sandbox: string; readonly done: Promise<void> }>();
+
+  constructor(options: SubnetRoutesOptions) {
+    this.#options = options;
+  }
+
+  /** Adds the missing routes in all containers, or only in the namespace `only`. Never rejects: without routes, containers use ARP. */
+  async apply(desired: Pick<DesiredDataPlane, "networks">, onlySandbox?: string): Promise<void> {
+    const { store } = this.#options;
+    for (const [id, { sandbox }] of this.#attempts)
+      if (store.endpoint(id)?.sandbox !== sandbox) this.#attempts.delete(id);
+    const running = [...store.endpoints].filter(([, { sandbox }]) => sandbox !== undefined);
+    for (const [networkId, endpoints] of Map.groupBy(running, ([, { network }]) => network)) {
+      const network = store.network(networkId);
+      if (network?.kind !== "overlay") continue;
+      const remotes = desired.networks.get(network.network)?.remotes.length ?? 0;
+      if (endpoints.length + remotes < routingThreshold) continue;
+      for (const [id] of endpoints.filter(([, { sandbox }]) => (onlySandbox ?? sandbox) === sandbox))
+        await this.#route(id, network);
+    }
+  }
+
+  async #route(id: string, network: OverlayRecord): Promise<void> {
+    const { sandbox, address = "" } = this.#options.store.endpoint(id) ?? {};
+    if (sandbox === undefined) return;
+    const attempt = this.#attempts.get(id) ?? {
+      sandbox,
+      done: this.#addRoutes({ id, sandbox, address }, network).then(
+        (isAdded) => void (isAdded || this.#attempts.delete(id)),
+        (error: unknown) => {
+          if (isNamespace(sandbox))
+            this.#options.log(`failed to add subnet routes to the container at ${sandbox}`, error);
+        },
+      ),
+    };
+    this.#attempts.set(id, attempt);
+    await attempt.done;
+  }
+
+  /** Returns false if the engine has not set up the container's interface yet. */
+  async #addRoutes(
+    { id, sandbox, address }: { readonly id: string; readonly sandbox: string; readonly address: string },
+    network: OverlayRecord,
+  ): Promise<boolean> {
+    const gateways = [this.#options.gatewayOf(network), ...(network.moreGateways ?? [])];
+    if (gateways.includes("") || !isNamespace(sandbox)) return false;
+    const stack = new NetworkStack(sandbox);
+    try {
+      const link = (await stack.links()).find(({ mac }) => mac === macOf(address));
+      if (link === undefined || !link.isUp || link.name === linkNames.container(id)) return false;
+      await this.#options.overlayOf(network).enableRouting(gateways);
+      await stack.change(planContainerRoutes(link.name, address, gateways));
+      return true;
+    } finally {
+      void stack.close(); // Closing waits for all queued nftables changes, and a DNS response may be waiting for this call.
+    }
+  }
+}

@@ -1,0 +1,53 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, existsSync, openSync, readdirSync, statSync } from "node:fs";
+import { release } from "node:os";
+import { run } from "../command.ts";
+
+/**
+ * Returns the missing WireGuard prerequisite and how to install it, if any. Spawns no process, because this runs for
+ * every node description.
+ */
+export function findMissingPrerequisite(): string | undefined {
+  if (!isInstalled("wg")) return "the wg command is missing; install wireguard-tools";
+  const modules = ["/sys/module/wireguard", `/lib/modules/${release()}/kernel/drivers/net/wireguard`];
+  if (modules.some((path) => existsSync(path)) || isInstalled("wireguard-go")) return undefined;
+  return "its kernel does not support WireGuard; load the wireguard module, or install wireguard-go";
+}
+
+/** Creates a WireGuard device on the host, using the kernel module if available and wireguard-go otherwise. */
+export async function addWireguardLink(link: string): Promise<void> {
+  try {
+    await run(["ip", "link", "add", link, "type", "wireguard"]);
+  } catch (error) {
+    if (!isInstalled("wireguard-go")) throw error;
+    await startWireguardGo(link);
+  }
+}
+
+/** wireguard-go daemonizes once its device exists. It outlives this process and exits when the device is deleted. */
+async function startWireguardGo(link: string): Promise<void> {
+  const devNull = openSync("/dev/null", "r+");
+  try {
+    // Overrides every open descriptor, because libnftables descriptors would be inherited and keep namespaces and owned
+    // tables alive.
+    const length = Math.max(...readdirSync("/proc/self/fd").map(Number)) + 1;
+    const stdio = Array.from({ length }, () => devNull);
+    const child = spawn("wireguard-go", [link], {
+      stdio,
+      detached: true,
+      cwd: "/",
+      env: { PATH: process.env["PATH"] },
+    });
+    await once(child, "exit");
+    if (child.exitCode !== 0)
+      throw new Error(`failed to start wireguard-go; run "wireguard-go -f ${link}" to see the cause`);
+  } finally {
+    closeSync(devNull);
+  }
+}
+
+function isInstalled(command: string): boolean {
+  const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
+  return (process.env["PATH"] ?? "").split(":").some((directory) => isFile(`${directory}/${command}`));
+}

@@ -1,0 +1,166 @@
+import { rmSync } from "node:fs";
+import { getErrorMessage } from "../../../base/error.ts";
+import { getEncryption, type NodeEncryption } from "../../../model/network/encryption.ts";
+import type { DesiredDataPlane } from "../../desired-state.ts";
+import { buildWireguardPeers } from "../../wireguard/config.ts";
+import { isNextToRotate } from "../../wireguard/tunnel.ts";
+import type { NetworkStack } from "../kernel/network-stack.ts";
+import { SerialQueue } from "../serial-queue.ts";
+import { findMissingPrerequisite } from "./commands.ts";
+import { type DeviceOptions, WireguardDevice } from "./device.ts";
+import { createKeyPair, createPresharedKeyDeriver, type KeyPair, persistSecret, readKeyPair } from "./keys.ts";
+
+export interface EncryptionOptions extends DeviceOptions {
+  readonly log: (message: string, error?: unknown) => void;
+  /** Whether any container is attached to an encrypted network, including a removed network. */
+  readonly isAttached: () => boolean;
+}
+
+/** After this many consecutive failures, the node reports the problem and the managers move its tasks away. */
+const failuresMax = 3;
+const slowRetryMs = 10_000;
+/**
+ * How long this node delays its key rotation to complete handshakes with already rotated peers. Packets waiting for a
+ * handshake would otherwise be lost.
+ */
+const rotationDelayMs = { least: 1_000, most: 12_000 } as const;
+
+/**
+ * Manages this node's WireGuard key pair, and the device while anything is encrypted. Device failures are reported to
+ * the managers instead of thrown, because unencrypted networks keep working.
+ */
+export class Encryption {
+  readonly #options: EncryptionOptions;
+  readonly #device: WireguardDevice;
+  readonly #serial = new SerialQueue();
+  #key: KeyPair | undefined;
+  #desired: DesiredDataPlane | undefined;
+  /** The inputs of the last device configuration. */
+  #inputs: string | undefined;
+  #failure: { readonly count: number; readonly message: string; readonly at: number } | undefined;
+  /** When this node became next in line to rotate its key. */
+  #rotationEligibleAt: number | undefined;
+  #listener: (state: NodeEncryption) => void = () => {};
+
+  constructor(options: EncryptionOptions) {
+    this.#options = options;
+    this.#device = new WireguardDevice(options);
+    this.#key = readKeyPair(options.keyDir);
+  }
+
+  /** Returns the encryption status for the node's description. */
+  state(): NodeEncryption {
+    const [key, failure] = [this.#key, this.#failure];
+    const problem = findMissingPrerequisite() ?? (failure && failure.count >= failuresMax ? failure.message : "");
+    return { problem, ...(key && { publicKey: key.publicKey, generation: key.generation }) };
+  }
+
+  /** Calls the listener when the state may have changed. */
+  onState(listener: (state: NodeEncryption) => void): void {
+    this.#listener = listener;
+  }
+
+  /** The namespace in which encrypted VXLANs must be created. */
+  namespace(): Promise<NetworkStack> {
+    return this.#serial.run(() => this.#device.namespace());
+  }
+
+  async apply(desired: DesiredDataPlane): Promise<void> {
+    if (desired.self.encryption === undefined) return;
+    this.#desired = desired;
+    await this.#serial.run(() => this.#apply(desired));
+  }
+
+  /** Poll this regularly. Returns whether apply() has work to do even though the assignments are unchanged. */
+  isDue(): boolean {
+    if (this.#desired === undefined) return false;
+    const failure = this.#failure;
+    const isRetry = failure && (failure.count < failuresMax || performance.now() - failure.at >= slowRetryMs);
+    if (this.#device.hasChanged() || isRetry) this.#inputs = undefined;
+    return this.#inputs === undefined || this.#rotationEligibleAt !== undefined || this.#isLeftOver(this.#desired);
+  }
+
+  /** Removes the device and the key once nothing is encrypted. The VXLANs must already be gone from the namespace. */
+  async removeIfUnused(): Promise<void> {
+    if (this.#desired !== undefined && this.#isLeftOver(this.#desired)) await this.remove();
+  }
+
+  async remove(): Promise<void> {
+    await this.#serial.run(() => this.#device.remove());
+    rmSync(this.#options.keyDir, { recursive: true, force: true });
+    this.#key = undefined;
+    this.#inputs = undefined;
+    this.#failure = undefined;
+    this.#rotationEligibleAt = undefined;
+    this.#desired = undefined;
+    this.#listener(this.state());
+  }
+
+  /** Releases this process's resources. The device stays in place, so traffic keeps flowing. */
+  close(): Promise<void> {
+    return this.#serial.run(() => this.#device.close());
+  }
+
+  #isNeeded({ self, networks }: DesiredDataPlane): boolean {
+    const isAssigned = [...networks.values()].some(({ isEncrypted }) => isEncrypted);
+    return getEncryption(self) !== undefined || isAssigned || this.#options.isAttached();
+  }
+
+  #isLeftOver(desired: DesiredDataPlane): boolean {
+    return (this.#key !== undefined || this.#failure !== undefined) && !this.#isNeeded(desired);
+  }
+
+  async #apply(desired: DesiredDataPlane): Promise<void> {
+    const { self, peers } = desired;
+    const settings = this.#isNeeded(desired) ? self.encryption : undefined;
+    const rotates = settings !== undefined && (await this.#mayRotate(desired, settings.generation));
+    const inputs = settings === undefined ? "" : JSON.stringify([settings, self.slice, peers]);
+    if (this.#inputs === inputs && !rotates) return;
+    this.#inputs = inputs;
+    if (settings === undefined) return;
+    const { port, generation, translatedTo } = settings;
+    let key = this.#key;
+    try {
+      if (key === undefined || rotates) key = createKeyPair(this.#options.keyDir, generation);
+      const missing = findMissingPrerequisite();
+      if (missing !== undefined) throw new Error(missing);
+      const secret = persistSecret(this.#options.keyDir, settings.secret);
+      const peerConfigs =
+        secret === undefined
+          ? []
+          : buildWireguardPeers(peers, {
+              port,
+              translatedTo,
+              presharedKeyWith: createPresharedKeyDeriver(key, secret),
+            });
+      await this.#device.ensure({ privateKey: key.privateKey, port, peers: peerConfigs }, self.slice);
+      this.#failure = undefined;
+    } catch (error) {
+      this.#recordFailure(error);
+    }
+    // Publishes the key only after the device has it, because a premature handshake is retried only after five seconds.
+    this.#key = key;
+    this.#listener(this.state());
+  }
+
+  async #mayRotate({ self, peers }: DesiredDataPlane, generation: number): Promise<boolean> {
+    const isOld = this.#key !== undefined && this.#key.generation !== generation;
+    const now = performance.now();
+    this.#rotationEligibleAt =
+      isOld && isNextToRotate(self.slice, peers, generation) ? (this.#rotationEligibleAt ?? now) : undefined;
+    const waitedMs = now - (this.#rotationEligibleAt ?? now);
+    if (waitedMs < rotationDelayMs.least) return false;
+    const rotated = new Set(peers.map(({ wireguard }) => wireguard?.generation === generation && wireguard.publicKey));
+    const observed = await this.#device.observe().catch(() => undefined); // A broken device has no packets to lose.
+    const isWaiting = observed?.peers.some(
+      ({ publicKey, hasHandshake: hasAnswered }) => rotated.has(publicKey) && !hasAnswered,
+    );
+    return !isWaiting || waitedMs >= rotationDelayMs.most;
+  }
+
+  #recordFailure(error: unknown): void {
+    const message = getErrorMessage(error);
+    if (message !== this.#failure?.message) this.#options.log("failed to set up WireGuard encryption; retrying", error);
+    this.#failure = { count: (this.#failure?.count ?? 0) + 1, message, at: performance.now() };
+  }
+}

@@ -1,0 +1,72 @@
+import { bareAddress, contains, formatAddress, parseAddress, parseSubnet, sizeOf } from "../../base/ip/ipv4.ts";
+import { formatAddress6, parseAddress6 } from "../../base/ip/ipv6.ts";
+import { type Addressing, getIpv4Pools, ipv6MtuMin } from "../../model/network/addressing.ts";
+
+/*
+ * IPv6 addresses are derived from IPv4 addresses instead of being allocated. The addresses in a network's IPv4 subnets
+ * are numbered consecutively, and the nth address maps to the nth address of the IPv6 subnet. For example, 10.0.1.5 in
+ * 10.0.1.0/24 maps to fd00:1::5.
+ */
+
+/** Returns a function that maps the network's IPv4 addresses to their IPv6 counterparts, if any. */
+export function createIpv6Mapper(network: Addressing): (address: string) => string | undefined {
+  if (network.ipv6 === undefined) return () => undefined;
+  const first = parseAddress6(network.ipv6.first);
+  const subnets = getIpv4Pools(network).map(({ subnet }) => parseSubnet(subnet));
+  return (address) => {
+    const number = parseAddress(bareAddress(address));
+    let offset = 0;
+    for (const subnet of subnets) {
+      if (contains(subnet, number)) return formatAddress6(first + BigInt(offset + number - subnet.base));
+      offset += sizeOf(subnet);
+    }
+    return undefined;
+  };
+}
+
+/** Maps an IPv6 address back to its IPv4 counterpart, if any. */
+export function mapToIpv4(network: Addressing, address: string): string | undefined {
+  if (network.ipv6 === undefined) return undefined;
+  let index = Number(parseAddress6(address) - parseAddress6(network.ipv6.first));
+  for (const pool of getIpv4Pools(network)) {
+    const subnet = parseSubnet(pool.subnet);
+    if (index >= 0 && index < sizeOf(subnet)) return formatAddress(subnet.base + index);
+    index -= sizeOf(subnet);
+  }
+  return undefined;
+}
+
+/**
+ * Raises an overlay's MTU to the IPv6 minimum if the network is dual-stack. VXLAN packets that then exceed the underlay
+ * MTU are fragmented.
+ */
+export function raiseMtuForIpv6({ ipv6 }: { readonly ipv6?: object }, mtu: number): number {
+  return ipv6 === undefined ? mtu : Math.max(mtu, ipv6MtuMin);
+}
+
+/**
+ * The mesh's IPv6 addresses embed its IPv4 addresses. They never leave the cluster, so all clusters use the same
+ * prefix.
+ */
+export const meshSubnet6 = "fd73:6b65:696e::/96";
+const meshBase = parseAddress6(bareAddress(meshSubnet6));
+
+/** Returns the IPv6 counterpart of a mesh address or subnet. */
+export function toMesh6(block: string): string {
+  const [address = "", prefix] = block.split("/");
+  const counterpart = formatAddress6(meshBase + BigInt(parseAddress(address)));
+  return prefix === undefined ? counterpart : `${counterpart}/${96 + Number(prefix)}`;
+}
+
+/** Returns whether an IPv6 address or subnet (in canonical form) belongs to the mesh. */
+export function isOnMesh6(block: string): boolean {
+  return block.startsWith(bareAddress(meshSubnet6));
+}
+
+/**
+ * Returns the IPv6 next hop for a node index. No interface has this address; it only identifies a permanent neighbour
+ * entry.
+ */
+export function getNextHop6(slice: number): string {
+  return `fe80::5:${slice.toString(16)}`;
+}

@@ -1,0 +1,116 @@
+import { invalid, SkeinError } from "../../base/error.ts";
+import { formatAddress, overlaps, parseSubnet } from "../../base/ip/ipv4.ts";
+
+/** The exclusive upper bound for node indexes, which must fit in thirteen bits of a connection mark. */
+const nodeIndexLimit = 8_192;
+const nodesPerBlock = 256;
+const blocks = nodeIndexLimit / nodesPerBlock;
+
+/**
+ * Candidate mesh pools, in order of preference. Each is followed by free space for the mesh to grow into. The last pool
+ * is for sites that use all of 10.0.0.0/8.
+ */
+const meshPools = ["10.200.0.0/16", "10.168.0.0/16", "10.136.0.0/16", "100.96.0.0/16"] as const;
+
+/** Chooses the first pool that does not overlap any of the first host's subnets. */
+export function chooseMeshPool(networks: readonly string[]): string {
+  const ranges = networks.map(parseSubnet);
+  const isFree = (pool: string): boolean => !ranges.some((range) => overlaps(range, parseSubnet(pool)));
+  return meshPools.find(isFree) ?? meshPools[0];
+}
+
+/**
+ * Allocates a node index. A binary search finds a free index just above a used one, so that large clusters need few
+ * lookups. If no node has left, the result is the lowest free index. Blocks are filled in order. Throws PRECONDITION if
+ * no index is free.
+ */
+export function allocateNodeIndex(taken: (nodeIndex: number) => boolean): number {
+  for (let block = 0; block < blocks; block += 1) {
+    let above = (block + 1) * nodesPerBlock - 1;
+    if (taken(above)) continue; // The block is full or has only gaps, which are used last.
+    let below = block * nodesPerBlock - (block === 0 ? 0 : 1);
+    while (above - below > 1) {
+      const middle = (below + above) >>> 1;
+      if (taken(middle)) below = middle;
+      else above = middle;
+    }
+    return above;
+  }
+  return findFirstFree(taken);
+}
+
+/** Throws INVALID unless the number is a valid node index. */
+export function validateNodeIndex(nodeIndex: number): void {
+  if (!Number.isInteger(nodeIndex) || nodeIndex < 1 || nodeIndex >= nodeIndexLimit)
+    throw invalid(`${nodeIndex} is not a valid node index`);
+}
+
+/** Returns the /16 mesh block of a node index. Block 0 is the pool itself, and block 1 is the next /16. */
+export function getMeshBlock(nodeIndex: number): number {
+  return Math.floor(nodeIndex / nodesPerBlock);
+}
+
+/** Returns the blocks after the pool that overlap any of the subnets and therefore cannot be used for nodes. */
+export function findConflictingBlocks(meshPool: string, subnets: readonly string[]): ReadonlySet<number> {
+  const ranges = subnets.map(parseSubnet);
+  const { base } = parseSubnet(meshPool);
+  const numbers = Array.from({ length: blocks - 1 }, (_, at) => at + 1);
+  const isForeign = (block: number): boolean => {
+    const subnet = { base: base + block * nodesPerBlock * 256, prefix: 16 };
+    return ranges.some((range) => overlaps(range, subnet));
+  };
+  return new Set(numbers.filter(isForeign));
+}
+
+/** Returns the pool and the subsequent blocks that contain node subnets. */
+export function getBlocksInUse(meshPool: string, used: (block: number) => boolean): readonly string[] {
+  const numbers = Array.from({ length: blocks }, (_, block) => block).filter((block) => block === 0 || used(block));
+  return numbers.map((block) => getBlockSubnet(meshPool, block));
+}
+
+/** Returns whether a route's destination could be a node's subnet in this mesh. */
+export function isNodeSubnet(destination: string, meshPool: string): boolean {
+  if (!destination.endsWith(".0/24")) return false;
+  const offset = parseSubnet(destination).base - parseSubnet(meshPool).base;
+  return offset >= 0 && offset < nodeIndexLimit * 256;
+}
+
+/**
+ * Returns a node's mesh subnet. In the pool 10.200.0.0/16, index 3 is "10.200.3.0/24" and index 259 is "10.201.3.0/24".
+ */
+export function getNodeSubnet(meshPool: string, nodeIndex: number): string {
+  return `${formatAddress(parseSubnet(meshPool).base + nodeIndex * 256)}/24`;
+}
+
+/**
+ * Returns the first address of a node's mesh subnet. It is the node's mesh address, and the gateway and DNS server for
+ * its tasks.
+ */
+export function getNodeGateway(meshPool: string, nodeIndex: number): string {
+  return formatAddress(parseSubnet(meshPool).base + nodeIndex * 256 + 1);
+}
+
+/**
+ * Returns the last byte (2 to 254) of a free mesh address on a node, or undefined if all 253 are in use. The search
+ * starts at `nextHost`, which callers advance so that a freed address is not reused immediately.
+ */
+export function findFreeMeshHost(taken: (host: number) => boolean, nextHost: number): number | undefined {
+  const start = nextHost >= 2 && nextHost <= 254 ? nextHost : 2;
+  for (let step = 0; step < 253; step += 1) {
+    const host = 2 + ((start - 2 + step) % 253);
+    if (!taken(host)) return host;
+  }
+  return undefined;
+}
+
+function getBlockSubnet(meshPool: string, block: number): string {
+  return `${formatAddress(parseSubnet(meshPool).base + block * nodesPerBlock * 256)}/16`;
+}
+
+/** A linear fallback for when the mesh is almost full and the binary search finds nothing. */
+function findFirstFree(taken: (nodeIndex: number) => boolean): number {
+  for (let nodeIndex = 1; nodeIndex < nodeIndexLimit; nodeIndex += 1) if (!taken(nodeIndex)) return nodeIndex;
+  throw new SkeinError("PRECONDITION", {
+    reason: `the routing mesh is full: it supports at most ${nodeIndexLimit - 1} nodes`,
+  });
+}

@@ -1,0 +1,145 @@
+import { invalid, SkeinError } from "../../base/error.ts";
+import {
+  bareAddress,
+  contains,
+  formatAddress,
+  formatSubnet,
+  overlaps,
+  parseAddress,
+  parseInterface,
+  parseSubnet,
+  type Subnet,
+  sizeOf,
+} from "../../base/ip/ipv4.ts";
+
+/** The smallest subnet that fits a gateway, a virtual IP and a task. */
+const prefixMax = 29;
+
+export interface SubnetRequest {
+  /** The address pools, as in `docker swarm init --default-addr-pool`: ["10.0.0.0/8"]. */
+  readonly pools: readonly string[];
+  /** The prefix length of the subnets allocated from the pools, such as 24. */
+  readonly size: number;
+  /** Subnets that must not be overlapped: all other networks and the mesh pool. */
+  readonly taken: readonly string[];
+  /**
+   * The hosts' own subnets. They are avoided while other subnets are free, because tasks could not reach hosts in an
+   * overlapping subnet.
+   */
+  readonly avoided?: readonly string[];
+  /** The subnet requested by the user. It may be outside the pools. */
+  readonly requested?: string;
+}
+
+/** Returns the requested subnet, or else the lowest free subnet in the pools. Throws INVALID or PRECONDITION. */
+export function allocateSubnet({ pools, size, taken, avoided = [], requested }: SubnetRequest): string {
+  const existing = taken.map(parseSubnet);
+  if (requested !== undefined) return validateRequestedSubnet(requested, existing);
+  // First avoid the whole /16 around each host subnet, which may be part of a larger network. Then avoid only the host
+  // subnets, and finally avoid nothing.
+  for (const excluded of [avoided.map(toEnclosing16), avoided.map(parseSubnet), []]) {
+    for (const pool of pools.map(parseSubnet)) {
+      const free = findFirstFree(pool, Math.max(size, pool.prefix), [...existing, ...excluded]);
+      if (free !== undefined) return formatSubnet(free);
+    }
+  }
+  const reason =
+    "could not find an available, non-overlapping IPv4 address pool among the defaults to assign to the network";
+  throw new SkeinError("PRECONDITION", { reason });
+}
+
+/** The gateway of a network: the requested address, which must be in the subnet, or else the subnet's first address. */
+export function chooseGateway(subnet: string, requested?: string): string {
+  if (requested === undefined || requested === "") return formatAddress(parseSubnet(subnet).base + 1);
+  return requireHostAddress(subnet, requested, "gateway");
+}
+
+/**
+ * Returns the address if it is a valid host address in the subnet, and throws INVALID otherwise. The last argument
+ * names the address in the message.
+ */
+export function requireHostAddress(subnet: string, address: string, label: string): string {
+  const isAddress = isHost(parseSubnet(subnet), parseAddress(address));
+  if (!isAddress) throw invalid(`${label} ${address} is not a host address in subnet ${subnet}`);
+  return address;
+}
+
+export interface AddressRequest {
+  readonly subnet: string;
+  readonly gateway: string;
+  /** Restricts allocation to this part of the subnet. */
+  readonly range?: string;
+  /** Called with addresses without prefix length, such as "10.0.1.3". */
+  readonly taken: (address: string) => boolean;
+  /** The offset in the subnet where the search starts; stored in the row's `nextHost`. */
+  readonly nextHost: number;
+}
+
+export interface AllocatedAddress {
+  /** With the subnet's prefix length, such as "10.0.1.3/24". */
+  readonly address: string;
+  /** The new value for the row's `nextHost`. Each search continues after the last result, so that a freed address is not reused at once. */
+  readonly nextHost: number;
+}
+
+/**
+ * Allocates the next free address, or returns undefined if the network is full. Skips the network, broadcast and
+ * gateway addresses.
+ */
+export function allocateAddress(request: AddressRequest): AllocatedAddress | undefined {
+  const { subnet, gateway, range = subnet, taken, nextHost } = request;
+  const { base, prefix } = parseSubnet(subnet);
+  const part = parseSubnet(range);
+  const first = Math.max(part.base - base, 1);
+  const last = Math.min(part.base - base + sizeOf(part) - 1, sizeOf({ base, prefix }) - 2);
+  const hosts = last - first + 1;
+  const start = nextHost >= first && nextHost <= last ? nextHost : first;
+  for (let step = 0; step < hosts; step += 1) {
+    const host = first + ((start - first + step) % hosts);
+    const address = formatAddress(base + host);
+    if (address === gateway || taken(address)) continue;
+    return { address: `${address}/${prefix}`, nextHost: host === last ? first : host + 1 };
+  }
+  return undefined;
+}
+
+/** Ranges with a special meaning: "this host", loopback, link-local, multicast and reserved addresses. */
+const reserved = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3"].map(parseSubnet);
+
+/** The /16 that contains a network. */
+function toEnclosing16(network: string): Subnet {
+  return parseInterface(`${bareAddress(network)}/16`);
+}
+
+function validateRequestedSubnet(text: string, existing: readonly Subnet[]): string {
+  const subnet = parseSubnet(text);
+  if (subnet.prefix > prefixMax) throw invalid(`subnet ${text} is too small: use /${prefixMax} or larger`);
+  if (subnet.prefix < 8) throw invalid(`subnet ${text} is too large: use /8 or smaller`);
+  if (reserved.some((range) => overlaps(range, subnet))) throw invalid(`subnet ${text} is in a reserved address range`);
+  const other = existing.find((range) => overlaps(range, subnet));
+  if (other !== undefined) {
+    throw invalid(`Pool overlaps with other one on this address space: ${text} and ${formatSubnet(other)}`);
+  }
+  return text;
+}
+
+function findFirstFree(pool: Subnet, prefix: number, existing: readonly Subnet[]): Subnet | undefined {
+  const step = 2 ** (32 - prefix);
+  const end = pool.base + sizeOf(pool);
+  let { base } = pool;
+  // One pass in address order. Comparing each candidate with each of thousands of networks would block the leader for seconds.
+  for (const other of existing.toSorted((left, right) => left.base - right.base)) {
+    if (other.base >= base + step) break;
+    // Skips the entire overlapping subnet, which may be much larger than the requested size.
+    base = Math.max(base, alignUp(other.base + sizeOf(other), step));
+  }
+  return base < end ? { base, prefix } : undefined;
+}
+
+function isHost(range: Subnet, address: number): boolean {
+  return contains(range, address) && address !== range.base && address !== range.base + sizeOf(range) - 1;
+}
+
+function alignUp(value: number, step: number): number {
+  return Math.ceil(value / step) * step;
+}

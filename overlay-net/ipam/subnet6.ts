@@ -1,0 +1,70 @@
+import { invalid, SkeinError } from "../../base/error.ts";
+import {
+  contains6,
+  formatAddress6,
+  formatSubnet6,
+  overlaps6,
+  parseAddress6,
+  parseSubnet6,
+  type Subnet6,
+  sizeOf6,
+} from "../../base/ip/ipv6.ts";
+import type { Ipv6Pool } from "../../model/network/addressing.ts";
+import type { NetworkSpec } from "../../model/network/network.ts";
+import { meshSubnet6 } from "./dual-stack.ts";
+
+export interface Ipv6Request {
+  readonly clusterId: string;
+  /** The user's IPAM configuration. */
+  readonly config: NetworkSpec["IPAM"]["Config"][number];
+  /** The total number of addresses in the network's IPv4 subnets. Each needs an IPv6 counterpart. */
+  readonly size: number;
+  /** The IPv6 subnets of all other networks. */
+  readonly taken: readonly string[];
+}
+
+/** Returns the requested IPv6 subnet, or else a free /64 from the cluster's prefix. Throws INVALID or PRECONDITION. */
+export function allocateIpv6Pool({ clusterId, config, size, taken }: Ipv6Request): Ipv6Pool {
+  const existing = [meshSubnet6, ...taken].map(parseSubnet6);
+  const pool = config.Subnet ? validateRequestedSubnet(config.Subnet, existing) : findFirstFree(clusterId, existing);
+  const subnet = formatSubnet6(pool);
+  const range = config.IPRange ? parseSubnet6(config.IPRange) : pool;
+  if (range.prefix < pool.prefix || !contains6(pool, range.base))
+    throw invalid(`IPRange ${config.IPRange} is not inside ${subnet}`);
+  if (sizeOf6(range) < size) {
+    const hint = `use /${128 - Math.ceil(Math.log2(size))} or larger`;
+    throw invalid(`${formatSubnet6(range)} has fewer addresses than the network's IPv4 subnets; ${hint}`);
+  }
+  const host = (address: string, label: string): bigint => {
+    const number = parseAddress6(address);
+    if (contains6(pool, number) && number !== pool.base) return number;
+    throw invalid(`${label} ${address} is not a host address in subnet ${subnet}`);
+  };
+  for (const address of Object.values(config.AuxiliaryAddresses ?? {})) host(address, "auxiliary address");
+  const gateway = config.Gateway ? host(config.Gateway, "gateway") : pool.base + 1n;
+  return { subnet, gateway: formatAddress6(gateway), first: formatAddress6(range.base) };
+}
+
+/** Ranges with a special meaning: loopback and embedded IPv4, link-local and site-local, multicast. */
+const reserved = ["::/8", "fe80::/9", "ff00::/8"];
+
+function validateRequestedSubnet(text: string, existing: readonly Subnet6[]): Subnet6 {
+  const subnet = parseSubnet6(text);
+  if (reserved.some((range) => overlaps6(parseSubnet6(range), subnet)))
+    throw invalid(`subnet ${text} is in a reserved address range; use a subnet such as fd00:1::/64`);
+  const other = existing.find((range) => overlaps6(range, subnet));
+  if (other === undefined) return subnet;
+  throw invalid(`Pool overlaps with other one on this address space: ${text} and ${formatSubnet6(other)}`);
+}
+
+/** Unique local addresses need forty random bits (RFC 4193), which the cluster's id provides. */
+function findFirstFree(clusterId: string, existing: readonly Subnet6[]): Subnet6 {
+  const site = new TextEncoder().encode(clusterId).reduce((sum, byte) => (sum * 131n + BigInt(byte)) % 2n ** 40n, 0n);
+  const base = (0xfdn << 120n) | (site << 80n);
+  for (let number = 1n; number < 0x10000n; number += 1n) {
+    const subnet = { base: base | (number << 64n), prefix: 64 };
+    if (!existing.some((range) => overlaps6(range, subnet))) return subnet;
+  }
+  const reason = `no free IPv6 subnet is left in ${formatSubnet6({ base, prefix: 48 })}; choose a subnet with --subnet`;
+  throw new SkeinError("PRECONDITION", { reason });
+}

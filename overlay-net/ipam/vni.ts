@@ -1,0 +1,13 @@
+import { SkeinError } from "../../base/error.ts";
+
+/** The VXLAN identifier of the routing mesh. It is never allocated to a network. */
+export const meshVni = 4_095;
+/** The ingress network's identifier, the same as in Swarm. */
+export const ingressVni = 4_096;
+const vniMax = 2 ** 24 - 1;
+
+/** The lowest free VXLAN identifier above `ingressVni`. Throws PRECONDITION if none is free. */
+export function allocateVni(taken: ReadonlySet<number>): number {
+  for (let vni = ingressVni + 1; vni <= vniMax; vni += 1) if (!taken.has(vni)) return vni;
+  throw new SkeinError("PRECONDITION", { reason: "no VXLAN network identifier is left" });
+}

@@ -1,0 +1,66 @@
+import { macOf } from "../../base/ip/ipv4.ts";
+import type { KernelChange } from "../netlink/change.ts";
+import { gatewayGroup, getGatewayMac, linkNames } from "./names.ts";
+
+export interface Endpoint {
+  readonly endpointId: string;
+  /** Without prefix length. */
+  readonly address: string;
+  readonly mtu: number;
+}
+
+/**
+ * Returns the changes that create a task's overlay endpoint, first in the host namespace and then in the overlay
+ * namespace.
+ */
+export function planOverlayEndpoint({ endpointId, address, mtu }: Endpoint, namespace: string) {
+  const port = linkNames.port(endpointId);
+  const mac = macOf(address);
+  const host: KernelChange = {
+    do: "addVeth",
+    link: linkNames.container(endpointId),
+    mac,
+    mtu,
+    peer: { link: port, mtu, namespace },
+  };
+  return { host: [host], namespace: planOverlayPort({ endpointId, address }) } as const;
+}
+
+/** Returns the changes that attach an existing endpoint to its overlay's bridge. */
+export function planOverlayPort({ endpointId, address }: Omit<Endpoint, "mtu">): readonly KernelChange[] {
+  const link = linkNames.port(endpointId);
+  return [
+    { do: "up", link, master: linkNames.bridge },
+    { do: "replaceForwarding", link, mac: macOf(address) },
+  ];
+}
+
+/**
+ * Returns the changes that create a task's gateway endpoint in the host namespace: a routed veth pair with a permanent
+ * neighbour entry.
+ */
+export function planGatewayEndpoint({ endpointId, address, mtu }: Endpoint, slice: number): readonly KernelChange[] {
+  const link = linkNames.gateway(endpointId);
+  const mac = macOf(address);
+  return [
+    {
+      do: "addVeth",
+      link,
+      mac: getGatewayMac(slice),
+      mtu,
+      group: gatewayGroup,
+      peer: { link: linkNames.container(endpointId), mac, mtu },
+    },
+    ...planGatewayRoute({ endpointId, address }),
+  ];
+}
+
+/** Returns the changes that add the route to an existing gateway endpoint. */
+export function planGatewayRoute({ endpointId, address }: Omit<Endpoint, "mtu">): readonly KernelChange[] {
+  const link = linkNames.gateway(endpointId);
+  return [
+    { do: "up", link },
+    { do: "replaceNeighbour", link, address, mac: macOf(address) },
+    { do: "replaceRoute", to: `${address}/32`, link },
+  ];
+}

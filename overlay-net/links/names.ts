@@ -1,0 +1,49 @@
+import { type Script, script, token } from "../nft/script.ts";
+
+/** The names of the interfaces that Skein creates. A restarted skeind recognises them by their prefixes. Linux allows 15 characters. */
+export const linkNames = {
+  /** The VXLAN between all nodes that carries published ports. */
+  mesh: script`mesh0`,
+  bridge: script`br0`,
+  vxlan: script`vx0`,
+  /** The host's side of a task's gateway endpoint. */
+  gateway: (endpointId: string): string => `skg${endpointId.slice(0, 12)}`,
+  /** The bridge port of a task's overlay endpoint. */
+  port: (endpointId: string): string => `skp${endpointId.slice(0, 12)}`,
+  /** The host end of the veth pair that connects an overlay's namespace to the host. */
+  uplink: (vni: number): string => `sku${vni}`,
+  /** The overlay end of that veth pair. */
+  exit: script`up0`,
+  /** The veth end that the engine moves into the container. */
+  container: (endpointId: string): string => `skc${endpointId.slice(0, 12)}`,
+} as const;
+
+/** The interface group of all gateway endpoints, so that one match in a rule covers every local task. */
+export const gatewayGroup = 77;
+
+/**
+ * Returns the MAC address of an overlay's bridge on a node. Like all MACs here, it is locally administered. It is set
+ * explicitly, because a bridge loses its neighbour entries when it inherits a port's MAC.
+ */
+export function getBridgeMac(vni: number, slice: number): Script {
+  // Node indexes up to 255 use the prefix 02:ff. Higher indexes use 06 followed by the index's high byte.
+  const [first, second] = slice < 256 ? [0x02, 0xff] : [0x06, slice >>> 8];
+  return formatMac(first, second, vni >>> 16, vni >>> 8, vni, slice);
+}
+
+export function getMeshMac(slice: number): Script {
+  return formatMac(0x02, 0xee, 0, 0, slice >>> 8, slice);
+}
+
+export function getGatewayMac(slice: number): Script {
+  return formatMac(0x02, 0xfe, 0, 0, slice >>> 8, slice);
+}
+
+/** Returns the MAC address of the overlay namespace's host-facing interface. */
+export function getUplinkMac(slice: number): Script {
+  return formatMac(0x02, 0xfd, 0, 0, slice >>> 8, slice);
+}
+
+function formatMac(...bytes: readonly number[]): Script {
+  return token.mac(bytes.map((byte) => (byte & 255).toString(16).padStart(2, "0")).join(":"));
+}

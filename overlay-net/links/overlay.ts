@@ -1,0 +1,71 @@
+import { macOf } from "../../base/ip/ipv4.ts";
+import type { DesiredNetwork, RemoteEndpoint } from "../desired-state.ts";
+import type { KernelChange } from "../netlink/change.ts";
+import type { Link } from "../netlink/observed.ts";
+import { getVxlanSource, type VxlanSender } from "../wireguard/tunnel.ts";
+import { getBridgeMac, linkNames } from "./names.ts";
+import type { Peer, PeerLinks } from "./peer-table.ts";
+import { isVxlan, planMtuChange, type Vxlan } from "./vxlan.ts";
+
+export const overlayLinks: PeerLinks = { vxlan: linkNames.vxlan, bridge: linkNames.bridge };
+
+/** The changes that create an overlay's bridge and VXLAN, in the order in which they are applied. */
+export interface OverlaySetup {
+  /** In the overlay's namespace. */
+  readonly before: readonly KernelChange[];
+  /**
+   * In the host's namespace, because a VXLAN keeps its UDP socket in the namespace where it was created and only the
+   * host has the underlay. Encrypted networks use the WireGuard namespace instead.
+   */
+  readonly host: readonly KernelChange[];
+  /** In the overlay's namespace. */
+  readonly after: readonly KernelChange[];
+}
+
+/**
+ * Returns the changes that repair an overlay's namespace, given its current links. All lists are empty if nothing is
+ * wrong.
+ */
+export function planOverlaySetup(
+  network: Pick<DesiredNetwork, "vni" | "mtu" | "isEncrypted">,
+  self: VxlanSender,
+  { namespace, links }: { readonly namespace: string; readonly links: readonly Link[] },
+): OverlaySetup {
+  const { bridge, vxlan } = linkNames;
+  const settings: Vxlan = {
+    vni: network.vni,
+    mtu: network.mtu,
+    local: getVxlanSource(self, network.isEncrypted),
+    port: self.dataPathPort,
+  };
+  const current = links.find((link) => link.name === vxlan);
+  const currentBridge = links.find((link) => link.name === bridge);
+  const isConfigured = isVxlan(current, settings);
+  const mac = getBridgeMac(network.vni, self.slice);
+  const newBridge: readonly KernelChange[] = [
+    { do: "up", link: "lo" },
+    { do: "addBridge", link: bridge, mac, mtu: network.mtu },
+    { do: "up", link: bridge },
+  ];
+  return {
+    before: [
+      ...(currentBridge === undefined ? newBridge : planMtuChange(currentBridge, network.mtu)),
+      ...(current === undefined || isConfigured ? [] : [{ do: "deleteLink", link: vxlan } as const]),
+    ],
+    host: isConfigured ? [] : [{ do: "addVxlan", link: vxlan, namespace, ...settings }],
+    after: isConfigured
+      ? planMtuChange(current, network.mtu)
+      : [
+          { do: "up", link: vxlan, master: bridge },
+          { do: "suppressPort", link: vxlan },
+        ],
+  };
+}
+
+/** The tasks on other nodes, as peers of the overlay's VXLAN. */
+export function getOverlayPeers(remotes: readonly RemoteEndpoint[]): readonly Peer[] {
+  return remotes.flatMap(({ address, ipv6Address, dataPathAddress }) => {
+    const peer = { address, mac: macOf(address), tunnel: dataPathAddress };
+    return ipv6Address === undefined ? peer : [peer, { ...peer, address: ipv6Address }];
+  });
+}

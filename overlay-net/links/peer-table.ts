@@ -1,0 +1,90 @@
+import type { KernelChange } from "../netlink/change.ts";
+import type { Link, NeighbourRow } from "../netlink/observed.ts";
+
+/** A remote address on a VXLAN, with its MAC address and the tunnel endpoint of its node. */
+export interface Peer {
+  readonly address: string;
+  readonly mac: string;
+  /** Absent if the peer needs only a neighbour entry, because an nftables rule selects the destination node. */
+  readonly tunnel?: string;
+}
+
+/** The contents of the three kernel tables that make peers reachable. */
+export interface PeerTable {
+  /** Address → MAC of the permanent neighbour entries. */
+  readonly neighbours: ReadonlyMap<string, string>;
+  /** MAC → tunnel endpoint address. */
+  readonly tunnels: ReadonlyMap<string, string>;
+  /** MACs that the bridge forwards to the VXLAN; empty if there is no bridge. */
+  readonly bridged: ReadonlySet<string>;
+}
+
+export interface PeerLinks {
+  readonly vxlan: string;
+  /**
+   * Set if the VXLAN is a bridge port. The neighbour entries then belong to the bridge, which also needs its own
+   * forwarding entries.
+   */
+  readonly bridge?: string;
+}
+
+/** Returns the changes that reconcile the observed tables with the desired peers. Only existing entries are deleted. */
+export function diffPeerTable(observed: PeerTable, peers: readonly Peer[], links: PeerLinks): readonly KernelChange[] {
+  const next = buildPeerTable(peers, links);
+  const link = links.vxlan;
+  const neighbourLink = links.bridge ?? links.vxlan;
+  const removedTunnels = [...observed.tunnels].filter(([mac]) => !next.tunnels.has(mac));
+  const removedBridged = [...observed.bridged].filter((mac) => !next.bridged.has(mac));
+  const removedNeighbours = [...observed.neighbours.keys()].filter((address) => !next.neighbours.has(address));
+  const addedTunnels = [...next.tunnels].filter(([mac, tunnel]) => observed.tunnels.get(mac) !== tunnel);
+  const addedBridged = [...next.bridged].filter((mac) => !observed.bridged.has(mac));
+  const addedNeighbours = [...next.neighbours].filter(([address, mac]) => observed.neighbours.get(address) !== mac);
+  return [
+    ...removedNeighbours.map((address) => ({ do: "deleteNeighbour", link: neighbourLink, address }) as const),
+    ...removedTunnels.map(([mac, to]) => ({ do: "deleteTunnel", link, mac, to }) as const),
+    ...removedBridged.map((mac) => ({ do: "deleteForwarding", link, mac }) as const),
+    ...addedNeighbours.map(
+      ([address, mac]) => ({ do: "replaceNeighbour", link: neighbourLink, address, mac }) as const,
+    ),
+    ...addedTunnels.map(([mac, to]) => ({ do: "replaceTunnel", link, mac, to }) as const),
+    ...addedBridged.map((mac) => ({ do: "replaceForwarding", link, mac }) as const),
+  ];
+}
+
+/** The table contents that make exactly these peers reachable. */
+export function buildPeerTable(peers: readonly Peer[], links: PeerLinks): PeerTable {
+  const tunnelled = peers.flatMap(({ mac, tunnel }) => (tunnel === undefined ? [] : [[mac, tunnel] as const]));
+  return {
+    neighbours: new Map(peers.map(({ address, mac }) => [address, mac])),
+    tunnels: new Map(tunnelled),
+    bridged: new Set(links.bridge === undefined ? [] : tunnelled.map(([mac]) => mac)),
+  };
+}
+
+/** The kernel's link, neighbour and forwarding tables for one network namespace. */
+export interface ObservedPeers {
+  readonly links: readonly Link[];
+  readonly neighbours: readonly NeighbourRow[];
+  readonly forwarding: readonly NeighbourRow[];
+}
+
+/** Extracts Skein's entries from the kernel's tables. */
+export function observePeerTable(
+  { links, neighbours, forwarding }: ObservedPeers,
+  { vxlan, bridge }: PeerLinks,
+): PeerTable {
+  const indexOf = (name: string): number | undefined => links.find((link) => link.name === name)?.index;
+  const [vxlanIndex, neighbourIndex] = [indexOf(vxlan), indexOf(bridge ?? vxlan)];
+  const vxlanEntries = forwarding.filter(({ link }) => link === vxlanIndex);
+  const tunnels = vxlanEntries.flatMap(({ mac, address }) => (address === undefined ? [] : [[mac, address] as const]));
+  // Skein's entries are static. The bridge itself adds a permanent one for the VXLAN's own MAC.
+  const bridged = vxlanEntries.filter(({ isOfMaster, isStatic }) => isOfMaster && isStatic);
+  const permanent = neighbours.filter(({ link, isPermanent }) => link === neighbourIndex && isPermanent);
+  return {
+    neighbours: new Map(
+      permanent.flatMap(({ address, mac }) => (address === undefined ? [] : [[address, mac] as const])),
+    ),
+    tunnels: new Map(tunnels),
+    bridged: new Set(bridged.map(({ mac }) => mac)),
+  };
+}

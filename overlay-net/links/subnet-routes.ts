@@ -1,0 +1,53 @@
+import { bareAddress, contains, formatSubnet, parseAddress, parseInterface, sizeOf } from "../../base/ip/ipv4.ts";
+import type { KernelChange } from "../netlink/change.ts";
+import { replaceTable } from "../nft/builders.ts";
+import { joinScripts, type Script, script, token } from "../nft/script.ts";
+import { linkNames } from "./names.ts";
+
+/*
+ * All network namespaces of a host share one ARP table, which holds 1,024 dynamic entries by default. On a flat network each container
+ * needs an entry for each container that it talks to. So on a large overlay, containers send packets for their own subnets to the gateway
+ * address of the local bridge, which already has permanent entries for all remote tasks. Each container then needs two dynamic entries.
+ *
+ * `gateways` are the network's gateway addresses with their prefix lengths, one for each IPv4 subnet.
+ */
+
+/** Networks with at least this many containers are routed. Fewer containers cannot fill a default ARP table. */
+export const routingThreshold = 32;
+
+/**
+ * Returns the routes for a container's interface. Each subnet is split into two halves, which take precedence over the
+ * existing subnet route.
+ */
+export function planContainerRoutes(
+  link: string,
+  address: string,
+  gateways: readonly string[],
+): readonly KernelChange[] {
+  const ownGateway = gateways.find((gateway) => contains(parseInterface(gateway), parseAddress(address)));
+  if (ownGateway === undefined) return [];
+  const via = bareAddress(ownGateway);
+  const halves = gateways.map(parseInterface).flatMap(({ base, prefix }) => {
+    const half = { base, prefix: prefix + 1 };
+    return prefix >= 30 ? [] : [half, { ...half, base: base + sizeOf(half) }];
+  });
+  return [
+    // Docker Engine sets a default route only if the gateway is directly reachable.
+    { do: "replaceRoute", to: `${via}/32`, link },
+    ...halves.map((half) => ({ do: "replaceRoute", to: formatSubnet(half), via, link }) as const),
+  ];
+}
+
+/** The nft script that exempts routed packets from connection tracking in the overlay's namespace, which sees only one direction. */
+export function buildNotrackRules(gateways: readonly string[]): Script {
+  const subnets = joinScripts(
+    gateways.map((gateway) => token.subnet(formatSubnet(parseInterface(gateway)))),
+    ", ",
+  );
+  return replaceTable(script`ip skein-routing`, [
+    script`chain untracked {`,
+    script`  type filter hook prerouting priority -300;`,
+    script`  iifname "${linkNames.bridge}" ip saddr { ${subnets} } ip daddr { ${subnets} } notrack`,
+    script`}`,
+  ]);
+}

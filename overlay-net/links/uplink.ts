@@ -1,0 +1,184 @@
+import { familyOf, type IpFamily } from "../../base/ip/address.ts";
+import type { SelfItem } from "../../model/task/assignment.ts";
+import { getNextHop6, toMesh6 } from "../ipam/dual-stack.ts";
+import { getNodeGateway } from "../ipam/node-index.ts";
+import type { KernelChange } from "../netlink/change.ts";
+import type { Link } from "../netlink/observed.ts";
+import { formatElements, replaceTable } from "../nft/builders.ts";
+import { familyKeywords, toAddressToken } from "../nft/family-words.ts";
+import { joinScripts, type Script, script, token } from "../nft/script.ts";
+import { gatewayGroup, getGatewayMac, getUplinkMac, linkNames } from "./names.ts";
+import { planMtuChange } from "./vxlan.ts";
+
+/*
+ * A task has one interface per network. The namespace of the network that provides the default route is connected to
+ * the host by a veth pair. That namespace applies NAT between the task's overlay address and its mesh address, which is
+ * the only address that the host's rules use.
+ */
+
+/** The overlay network fields that an uplink needs. */
+export interface UplinkNetwork {
+  readonly vni: number;
+  readonly mtu: number;
+  /** The gateway's address with its prefix length: the next hop of the tasks. */
+  readonly gateway: string;
+  /** The gateways of the additional IPv4 subnets and the IPv6 subnet. */
+  readonly moreGateways?: readonly string[];
+  readonly ipv6?: { readonly gateway: string };
+}
+
+/** A NAT mapping between a task's mesh address and its overlay address. */
+export interface AddressMapping {
+  readonly mesh: string;
+  readonly address: string;
+  readonly ipv6Address?: string;
+}
+
+/** Returns the IPv4 mappings, followed by an IPv6 mapping for each dual-stack task. */
+export function withIpv6Mappings(mappings: readonly AddressMapping[]): readonly AddressMapping[] {
+  return [
+    ...mappings,
+    ...mappings.flatMap(({ mesh, ipv6Address: address }) =>
+      address === undefined ? [] : [{ mesh: toMesh6(mesh), address }],
+    ),
+  ];
+}
+
+/** Returns the changes that connect an overlay's namespace to the host, first on the host and then in the namespace. */
+export function planUplinkSetup(
+  { vni, mtu, gateway, moreGateways = [] }: UplinkNetwork,
+  self: Pick<SelfItem, "meshPool" | "slice">,
+  { namespace, hostLinks }: { readonly namespace: string; readonly hostLinks: readonly Link[] },
+): { readonly host: readonly KernelChange[]; readonly namespace: readonly KernelChange[] } {
+  const link = linkNames.uplink(vni);
+  const exit = linkNames.exit;
+  const mac = getGatewayMac(self.slice);
+  const current = hostLinks.find(({ name }) => name === link);
+  const hop = getNodeGateway(self.meshPool, self.slice);
+  const peer = { link: exit, mac: getUplinkMac(self.slice), mtu, namespace };
+  const addresses = [gateway, ...moreGateways].map(
+    (address) => ({ do: "addAddress", link: linkNames.bridge, address }) as const,
+  );
+  if (current?.mac === mac) {
+    return { host: planMtuChange(current, mtu), namespace: [{ do: "setMtu", link: exit, mtu }, ...addresses] };
+  }
+  return {
+    host: [
+      ...(current === undefined ? [] : [{ do: "deleteLink", link } as const]),
+      { do: "addVeth", link, mac, mtu, group: gatewayGroup, peer },
+      { do: "up", link },
+    ],
+    namespace: [
+      ...addresses,
+      { do: "up", link: exit },
+      { do: "replaceNeighbour", link: exit, address: hop, mac },
+      { do: "replaceRoute", to: "default", via: hop, link: exit },
+    ],
+  };
+}
+
+/**
+ * Returns the changes in the overlay's namespace that route IPv6 to the host. IPv6 must be enabled on the bridge and
+ * the uplink.
+ */
+export function planUplinkSetup6(gateway: string, slice: number): readonly KernelChange[] {
+  const [link, via] = [linkNames.exit, getNextHop6(slice)];
+  return [
+    { do: "addAddress", link: linkNames.bridge, address: gateway },
+    { do: "replaceNeighbour", link, address: via, mac: getGatewayMac(slice) },
+    { do: "replaceRoute", to: "default", via, link },
+  ];
+}
+
+/** Returns the host changes that route to a task's mesh address. */
+export function planTaskRoute(mesh: string, vni: number, slice: number): readonly KernelChange[] {
+  const link = linkNames.uplink(vni);
+  return [
+    { do: "replaceNeighbour", link, address: mesh, mac: getUplinkMac(slice) },
+    { do: "replaceRoute", to: toHostRoute(mesh), link },
+  ];
+}
+
+/** The changes that undo `planTaskRoute`. */
+export function planTaskRouteRemoval(mesh: string, vni: number): readonly KernelChange[] {
+  const link = linkNames.uplink(vni);
+  return [
+    { do: "deleteRoute", to: toHostRoute(mesh), link },
+    { do: "deleteNeighbour", link, address: mesh },
+  ];
+}
+
+function toHostRoute(address: string): string {
+  return `${address}/${familyOf(address) === 4 ? 32 : 128}`;
+}
+
+function getTableName(family: IpFamily): Script {
+  return script`${familyKeywords[family].ip} skein`;
+}
+
+/**
+ * Builds the nft script for the overlay's namespace that applies NAT between the mesh and overlay addresses of all
+ * local tasks.
+ */
+export function buildNatRules(all: readonly AddressMapping[], family: IpFamily = 4): Script {
+  const { ip, type } = familyKeywords[family];
+  const mappings = all.filter(({ mesh }) => familyOf(mesh) === family);
+  const exit = script`"${linkNames.exit}"`;
+  return replaceTable(getTableName(family), [
+    script`map inward { type ${type} : ${type}; ${formatElements(mappings.map(formatInboundElement))} }`,
+    script`map outward { type ${type} : ${type}; ${formatElements(mappings.map(formatOutboundElement))} }`,
+    script`chain arriving { type nat hook prerouting priority -100; iifname ${exit} dnat to ${ip} daddr map @inward; }`,
+    script`chain leaving { type nat hook postrouting priority 100; oifname ${exit} snat to ${ip} saddr map @outward; }`,
+    // Otherwise a packet for a task that just exited would loop back to the host.
+    script`chain returned { type filter hook forward priority 0; iifname ${exit} oifname ${exit} drop; }`,
+    ...(family === 4 ? suppressDnsUnreachable : []),
+  ]);
+}
+
+const suppressDnsUnreachable = [
+  // When the process exits, its sockets may close before the DNS redirect is removed. Clients retry a lost query but
+  // not a refused one. The offset is the destination port of the original packet inside the ICMP error.
+  script`chain patient {`,
+  script`  type filter hook output priority 0;`,
+  script`  icmp type destination-unreachable icmp code port-unreachable @th,240,16 53 drop`,
+  script`}`,
+];
+
+/** Builds the nft script that updates the NAT mappings from `before` to `next`. */
+export function diffNatRules(before: readonly AddressMapping[], next: readonly AddressMapping[]): Script {
+  const has = (mappings: readonly AddressMapping[], { mesh, address }: AddressMapping): boolean =>
+    mappings.some((mapping) => mapping.mesh === mesh && mapping.address === address);
+  const removed = before.filter((mapping) => !has(next, mapping));
+  const added = next.filter((mapping) => !has(before, mapping));
+  const lines = (verb: Script, mappings: readonly AddressMapping[]): readonly Script[] =>
+    mappings.flatMap((mapping) => [
+      script`${verb} element ${getTableName(familyOf(mapping.mesh))} inward { ${formatInboundElement(mapping)} }`,
+      script`${verb} element ${getTableName(familyOf(mapping.mesh))} outward { ${formatOutboundElement(mapping)} }`,
+    ]);
+  return joinScripts([...lines(script`delete`, removed), ...lines(script`add`, added)], "\n");
+}
+
+export const dnsRedirectTable = script`ip skein-names`;
+
+/**
+ * Builds the chain that redirects the tasks' DNS queries to a resolver in the overlay's namespace. Its table is removed
+ * when the process exits, so that queries go to the host's resolver again, whichever version is running.
+ */
+export function buildDnsRedirect(self: Pick<SelfItem, "meshPool" | "slice">): readonly Script[] {
+  const resolverAddress = token.address(getNodeGateway(self.meshPool, self.slice));
+  const bridge = script`"${linkNames.bridge}"`;
+  return [
+    script`chain questions {`,
+    script`  type nat hook prerouting priority -110;`,
+    script`  iifname ${bridge} ip daddr ${resolverAddress} meta l4proto { tcp, udp } th dport 53 redirect`,
+    script`}`,
+  ];
+}
+
+function formatInboundElement({ mesh, address }: AddressMapping): Script {
+  return script`${toAddressToken(mesh)} : ${toAddressToken(address)}`;
+}
+
+function formatOutboundElement({ mesh, address }: AddressMapping): Script {
+  return script`${toAddressToken(address)} : ${toAddressToken(mesh)}`;
+}

@@ -1,0 +1,22 @@
+import type { KernelChange } from "../netlink/change.ts";
+import type { Link } from "../netlink/observed.ts";
+
+/** The settings of a VXLAN interface. Only the MTU can be changed after its creation. */
+export interface Vxlan {
+  readonly vni: number;
+  readonly local: string;
+  readonly port: number;
+  readonly mtu: number;
+}
+
+/** Returns whether the interface exists and has these settings, ignoring the MTU. */
+export function isVxlan(link: Link | undefined, { vni, local, port }: Vxlan): boolean {
+  const data = link?.vxlan;
+  const listed = local === "0.0.0.0" || local === "::" ? "" : local; // The kernel omits a wildcard address.
+  return data?.vni === vni && data.local === listed && data.port === port;
+}
+
+/** Returns the change that sets an existing interface's MTU, if it differs. Traffic is not interrupted. */
+export function planMtuChange(link: Link | undefined, mtu: number): readonly KernelChange[] {
+  return link === undefined || link.mtu === mtu ? [] : [{ do: "setMtu", link: link.name, mtu }];
+}

@@ -1,0 +1,79 @@
+import { familyOf } from "../../base/ip/address.ts";
+import { ipv6MtuMin } from "../../model/network/addressing.ts";
+import type { PortItem } from "../../model/task/assignment.ts";
+import type { DesiredDataPlane } from "../desired-state.ts";
+import { getNextHop6, isOnMesh6, meshSubnet6, toMesh6 } from "../ipam/dual-stack.ts";
+import { getNodeGateway, getNodeSubnet } from "../ipam/node-index.ts";
+import { getMeshMac, linkNames } from "../links/names.ts";
+import type { KernelChange } from "../netlink/change.ts";
+import type { NeighbourRow, RuleRow } from "../netlink/observed.ts";
+import { legacyMac } from "./legacy-reply-path.ts";
+import type { ObservedMesh } from "./links.ts";
+import { planReplyRouting, planReplyRulesRemoval } from "./reply-routes.ts";
+
+/*
+ * IPv6 on the mesh uses the same VXLAN, MAC addresses and reply marks as IPv4, with the corresponding IPv6 addresses.
+ */
+
+/** Whether this node has to route IPv6: for its own tasks, or for published ports. */
+export function routesIpv6({ networks, ports }: Pick<DesiredDataPlane, "networks" | "ports">): boolean {
+  return ports.some(({ ipv6 }) => ipv6 === "direct") || [...networks.values()].some(({ ipv6 }) => ipv6?.isRouted);
+}
+
+/** Like `mtuForIpv6`, for the mesh. */
+export function raiseMeshMtuForIpv6(desired: Pick<DesiredDataPlane, "networks" | "ports">, mtu: number): number {
+  return routesIpv6(desired) ? Math.max(mtu, ipv6MtuMin) : mtu;
+}
+
+/** Returns the ports that the kernel forwards directly over IPv6, with their backends' IPv6 mesh addresses. */
+export function getDirectIpv6Ports(ports: readonly PortItem[]): readonly PortItem[] {
+  return ports.flatMap((port) => {
+    if (port.ipv6 !== "direct") return [];
+    const backends = port.backends.flatMap((backend) =>
+      backend.hasIpv6 ? [{ ...backend, address: toMesh6(backend.address) }] : [],
+    );
+    return backends.length === 0 ? [] : [{ ...port, backends }];
+  });
+}
+
+/** The node's own IPv6 address on the mesh. */
+export function getNodeAddress6({ meshPool, slice }: Pick<DesiredDataPlane["self"], "meshPool" | "slice">): string {
+  return toMesh6(getNodeGateway(meshPool, slice));
+}
+
+const link = linkNames.mesh;
+
+export interface ObservedMesh6 extends ObservedMesh {
+  readonly hasAddress: boolean;
+  readonly neighbours: readonly NeighbourRow[];
+}
+
+/**
+ * Returns the host namespace changes that create any missing IPv6 mesh state and remove the routes to departed nodes.
+ */
+export function planMeshSetup6({ self, peers }: DesiredDataPlane, observed: ObservedMesh6): readonly KernelChange[] {
+  const macs = new Map(peers.map(({ slice }) => [getNextHop6(slice), getMeshMac(slice)]));
+  const hops = new Map(peers.map(({ slice }) => [toMesh6(getNodeSubnet(self.meshPool, slice)), getNextHop6(slice)]));
+  const neighbours = new Set(
+    observed.neighbours.flatMap(({ address = "", mac, isPermanent, link: index }) =>
+      isPermanent && index === observed.link?.index && familyOf(address) === 6 && mac !== legacyMac ? [address] : [],
+    ),
+  );
+  const routes = new Set(observed.routes.flatMap(({ to, via }) => (via !== undefined && isOnMesh6(to) ? [to] : [])));
+  const changes: KernelChange[] = [];
+  if (!observed.hasAddress) changes.push({ do: "addAddress", link, address: `${getNodeAddress6(self)}/128` });
+  for (const to of routes) if (!hops.has(to)) changes.push({ do: "deleteRoute", to, link });
+  for (const address of neighbours) if (!macs.has(address)) changes.push({ do: "deleteNeighbour", link, address });
+  for (const [address, mac] of macs)
+    if (!neighbours.has(address)) changes.push({ do: "replaceNeighbour", link, address, mac });
+  for (const [to, via] of hops) if (!routes.has(to)) changes.push({ do: "replaceRoute", to, via, link });
+  // Packets to unused mesh addresses must not leave through the default route.
+  if (!observed.blackholes.some(({ to }) => to === meshSubnet6)) changes.push({ do: "addBlackhole", to: meshSubnet6 });
+  const replyHops = peers.map(({ slice }) => ({ slice, via: getNextHop6(slice) }));
+  return [...changes, ...planReplyRouting(replyHops, observed, 6)];
+}
+
+/** Removes the state that remains after IPv6 is disabled on mesh0. */
+export function planMeshRemoval6(rules: readonly RuleRow[]): readonly KernelChange[] {
+  return [...planReplyRulesRemoval(rules, 6), { do: "deleteBlackhole", to: meshSubnet6 }];
+}

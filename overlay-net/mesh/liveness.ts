@@ -1,0 +1,153 @@
+import type { MonotonicTime } from "../../base/clock.ts";
+import { formatAddress, parseAddress, parseSubnet } from "../../base/ip/ipv4.ts";
+import type { DesiredDataPlane, DesiredNetwork } from "../desired-state.ts";
+import { getNodeGateway } from "../ipam/node-index.ts";
+import { getTunnelAddress } from "../wireguard/tunnel.ts";
+
+/** Liveness probe intervals. */
+const times = {
+  /** The interval for a responsive node. It grows with the cluster size to keep the probe rate low. */
+  healthyMs: 10_000,
+  healthyMsPerNode: 50,
+  /** The interval for an unresponsive node. */
+  silentMs: 500,
+} as const;
+/**
+ * A node is unresponsive after this many consecutive missed probes. At 10% packet loss each way, one in five probes
+ * fails, so eight in a row has a probability of two in a million.
+ */
+const missesMax = 8;
+const inFlightProbesMax = 32;
+
+interface ProbeState {
+  dueAt: MonotonicTime;
+  misses: number;
+  isInFlight: boolean;
+}
+
+/** Schedules liveness probes and tracks which nodes are unresponsive. Nodes are identified by node index. */
+export class LivenessTracker {
+  readonly #nodes = new Map<number, ProbeState>();
+
+  /** Sets the nodes to watch. A new node is assumed to be responsive and is probed immediately. */
+  watch(slices: ReadonlySet<number>, now: MonotonicTime): void {
+    for (const slice of this.#nodes.keys()) if (!slices.has(slice)) this.#nodes.delete(slice);
+    for (const slice of slices) {
+      if (!this.#nodes.has(slice)) this.#nodes.set(slice, { dueAt: now, misses: 0, isInFlight: false });
+    }
+  }
+
+  get silent(): ReadonlySet<number> {
+    return new Set([...this.#nodes].filter(([, { misses }]) => misses >= missesMax).map(([slice]) => slice));
+  }
+
+  /** When the next probe is due. Undefined if that depends on the results of in-flight probes. */
+  get wakeAt(): MonotonicTime | undefined {
+    const idle = [...this.#nodes.values()].filter(({ isInFlight }) => !isInFlight);
+    const isFull = this.#nodes.size - idle.length >= inFlightProbesMax;
+    return isFull || idle.length === 0 ? undefined : Math.min(...idle.map(({ dueAt }) => dueAt));
+  }
+
+  /** Returns the nodes to probe now. The caller must report each result with `answered`, `missed` or `failed`. */
+  takeDueProbes(now: MonotonicTime): readonly number[] {
+    const open = [...this.#nodes.values()].filter(({ isInFlight }) => isInFlight).length;
+    // Includes nodes that are due soon, so that the process wakes up once for all of them.
+    const due = [...this.#nodes].filter(([, node]) => !node.isInFlight && node.dueAt <= now + times.silentMs / 2);
+    const next = due.sort(([, left], [, right]) => left.dueAt - right.dueAt).slice(0, inFlightProbesMax - open);
+    for (const [, node] of next) node.isInFlight = true;
+    return next.map(([slice]) => slice);
+  }
+
+  answered(slice: number, now: MonotonicTime): void {
+    this.#settle(slice, { misses: 0, dueAt: now + this.#healthyMs });
+  }
+
+  /** Records a probe timeout. The node is probed again immediately, or after a delay if it is already unresponsive. */
+  missed(slice: number, now: MonotonicTime): void {
+    const misses = Math.min((this.#nodes.get(slice)?.misses ?? 0) + 1, missesMax);
+    this.#settle(slice, { misses, dueAt: misses < missesMax ? now : now + times.silentMs });
+  }
+
+  /** Records that the probe could not be sent, which says nothing about the node's health. */
+  failed(slice: number, now: MonotonicTime): void {
+    this.#settle(slice, { dueAt: now + times.silentMs });
+  }
+
+  get #healthyMs(): number {
+    return Math.max(times.healthyMs, this.#nodes.size * times.healthyMsPerNode);
+  }
+
+  #settle(slice: number, change: Partial<ProbeState>): void {
+    const node = this.#nodes.get(slice);
+    if (node !== undefined) Object.assign(node, change, { isAsked: false });
+  }
+}
+
+/**
+ * Returns an address in a node's mesh subnet that is never given to a task. The node's nftables rules (the "dead"
+ * chain) reject connections to it, even if skeind is not running.
+ */
+export function getProbeAddress(meshPool: string, slice: number): string {
+  return formatAddress(parseAddress(getNodeGateway(meshPool, slice)) + 254);
+}
+
+/** Returns the indexes of the other nodes that host backends for this node's rules and DNS records. */
+export function getBackendNodeIndexes(desired: DesiredDataPlane): ReadonlySet<number> {
+  const nodes = createNodeLookups(desired);
+  const ports = desired.ports.flatMap(({ backends }) => backends.map(({ address }) => nodes.onMesh(address)));
+  const services = [...desired.networks.values()].flatMap((network) => {
+    const getNodeIndex = nodes.onNetwork(network);
+    return network.services.flatMap(({ backends }) => backends.map(({ address }) => getNodeIndex(address)));
+  });
+  return new Set([...ports, ...services].filter((slice) => slice !== undefined));
+}
+
+/**
+ * Removes the tasks on unresponsive nodes from published ports, virtual IPs and DNS. They are kept if no other task is
+ * left, because the fault may be on this node.
+ */
+export function withoutUnresponsive(desired: DesiredDataPlane, silent: ReadonlySet<number>): DesiredDataPlane {
+  if (silent.size === 0) return desired;
+  const nodes = createNodeLookups(desired);
+  const networks = [...desired.networks].map(([id, network]) => {
+    const getNodeIndex = nodes.onNetwork(network);
+    return [
+      id,
+      { ...network, services: network.services.map((service) => filterBackends(service, getNodeIndex, silent)) },
+    ] as const;
+  });
+  const ports = desired.ports.map((port) => filterBackends(port, nodes.onMesh, silent));
+  return { ...desired, networks: new Map(networks), ports };
+}
+
+type NodeIndexLookup = (address: string) => number | undefined;
+
+function filterBackends<Item extends { readonly backends: readonly { readonly address: string }[] }>(
+  item: Item,
+  getNodeIndex: NodeIndexLookup,
+  silent: ReadonlySet<number>,
+): Item {
+  const backends = item.backends.filter(({ address }) => !silent.has(getNodeIndex(address) ?? 0)); // No node has index 0.
+  return backends.length === 0 || backends.length === item.backends.length ? item : { ...item, backends };
+}
+
+/** Returns functions that map an address to the index of its remote node. They return undefined for local addresses. */
+function createNodeLookups({ self, peers }: DesiredDataPlane): {
+  readonly onMesh: NodeIndexLookup;
+  readonly onNetwork: (network: Pick<DesiredNetwork, "remotes">) => NodeIndexLookup;
+} {
+  const { base } = parseSubnet(self.meshPool);
+  const slices = new Map(peers.map(({ dataPathAddress, slice }) => [dataPathAddress, slice]));
+  if (self.encryption !== undefined) for (const { slice } of peers) slices.set(getTunnelAddress(slice), slice);
+  const known = new Set(slices.values());
+  return {
+    onMesh: (address) => {
+      const slice = Math.floor((parseAddress(address) - base) / 256);
+      return known.has(slice) ? slice : undefined;
+    },
+    onNetwork: ({ remotes }) => {
+      const tunnels = new Map(remotes.map(({ address, dataPathAddress }) => [address, dataPathAddress]));
+      return (address) => slices.get(tunnels.get(address) ?? "");
+    },
+  };
+}

@@ -1,0 +1,38 @@
+import { familyOf } from "../../base/ip/address.ts";
+import { contains6, parseAddress6, parseInterface6 } from "../../base/ip/ipv6.ts";
+import type { PortItem } from "../../model/task/assignment.ts";
+import type { DesiredDataPlane } from "../desired-state.ts";
+import { isOnMesh6 } from "../ipam/dual-stack.ts";
+
+/** A published port on one of this node's IPv6 addresses, where skeind proxies clients to a task over IPv4. */
+export interface RelayedPort extends Pick<PortItem, "protocol" | "publishedPort" | "backends" | "isSticky"> {
+  readonly address: string;
+}
+
+/**
+ * Returns the ports that the kernel cannot forward: IPv6 to IPv4-only tasks, and ::1. The relay hides the client's
+ * address and bypasses the FORWARD chain, so it is used only if IPv6 was chosen explicitly for the service or the node.
+ */
+export function getRelayedPorts(
+  { self, ports }: Pick<DesiredDataPlane, "self" | "ports">,
+  listAddresses: () => readonly string[],
+): readonly RelayedPort[] {
+  const candidates = ports.filter(({ protocol, ipv6, on = [] }) => {
+    const isChosen = ipv6 !== undefined || [self.dataPathAddress, ...on].some((address) => familyOf(address) === 6);
+    return isChosen && protocol !== "sctp";
+  });
+  if (candidates.length === 0) return [];
+  const addresses = [...new Set(listAddresses())].filter((address) => !isOnMesh6(address));
+  return candidates.flatMap((port) => {
+    if (port.backends.length === 0) return [];
+    return addresses
+      .filter((address) => port.ipv6 !== "direct" || address === "::1")
+      .filter((address) => port.on?.some((block) => covers(block, address)) ?? true)
+      .map((address) => ({ ...port, address }));
+  });
+}
+
+function covers(block: string, address: string): boolean {
+  if (familyOf(block) === 4) return false;
+  return contains6(parseInterface6(block.includes("/") ? block : `${block}/128`), parseAddress6(address));
+}

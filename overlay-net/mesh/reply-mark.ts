@@ -1,0 +1,31 @@
+import { type Script, script, token } from "../nft/script.ts";
+
+/*
+ * A connection that arrives over the mesh is marked with its ingress node, and the mark routes the replies back through
+ * that node. The top three bits identify Skein's marks, and the next thirteen hold the node index. Other software
+ * (kube-proxy, Tailscale, Cilium) uses different bits.
+ */
+const tag = 0x40000000;
+/** The block bits for the first 256 node indexes, so that marks start with 0x5c in most clusters. */
+const firstBlock = 0x1c;
+
+const mask = 0xe0000000;
+
+export const replyMarkMask = token.mark(mask);
+export const replyMarkTag = token.mark(tag);
+/** The bits of a packet's mark that Skein does not use. */
+export const replyMarkRest = script`0x0000ffff`;
+
+/** The bits that identify a reply mark, and the bits that identify its node. */
+export const replyMarkBits = { tag, tagMask: mask, nodeMask: 0xffff0000 } as const;
+
+/** Returns the mark for connections that entered through the node with this index. */
+export function getNodeMark(slice: number): number {
+  const block = (firstBlock + (slice >>> 8)) & 31;
+  return tag + block * 0x1000000 + (slice & 255) * 0x10000;
+}
+
+/** Formats `getNodeMark` for nft. */
+export function formatReplyMark(slice: number): Script {
+  return token.mark(getNodeMark(slice));
+}

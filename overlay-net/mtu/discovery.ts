@@ -1,0 +1,67 @@
+import type { PeerItem } from "../../model/task/assignment.ts";
+
+/** The minimum MTU of IPv6 paths and common tunnels. Smaller sizes are not probed. */
+export const pathMtuMin = 1_280;
+/** The minimum datagram size that every IPv4 host accepts. Lower values reported by peers are raised to it. */
+const reportedMin = 576;
+const probePeersMax = 16;
+/** The number of bursts that must confirm a new result. At 50% packet loss, 1 in 65,536 results is wrong. */
+const confirmations = 16;
+const emptyBurstsMax = 4;
+
+/**
+ * Returns the cluster-wide MTU: the smallest that any node has measured. It must be the same everywhere, because an
+ * interface also drops received packets that exceed its MTU. Returns undefined if an older node does not support this.
+ */
+export function getClusterMtu(ownMtu: number, peers: readonly Pick<PeerItem, "pathMtu">[]): number | undefined {
+  let smallest = ownMtu;
+  for (const { pathMtu } of peers) {
+    if (pathMtu === undefined) return undefined;
+    if (Number.isInteger(pathMtu)) smallest = Math.min(smallest, Math.max(pathMtu, reportedMin));
+  }
+  return smallest;
+}
+
+/**
+ * Returns the peers to probe: all peers in a small swarm, otherwise the next node and an evenly spaced sample, so that
+ * every node is probed.
+ */
+export function selectProbePeers<Peer extends Pick<PeerItem, "slice">>(
+  ownSlice: number,
+  peers: readonly Peer[],
+): readonly Peer[] {
+  const sorted = peers.toSorted((left, right) => left.slice - right.slice);
+  const ring = [...sorted.filter(({ slice }) => slice > ownSlice), ...sorted.filter(({ slice }) => slice < ownSlice)];
+  const step = Math.ceil(ring.length / probePeersMax);
+  return ring.filter((_, at) => at % step === 0);
+}
+
+/**
+ * Searches for the largest packet size that reaches a peer, up to the interface MTU. Yields bursts of sizes to send in
+ * order, and receives the acknowledged sizes. The last size in a burst is expected to arrive, which distinguishes a low
+ * MTU from a dead path. Returns undefined for an unresponsive peer.
+ */
+export function* searchMtu(
+  maxMtu: number,
+  before = maxMtu,
+): Generator<readonly number[], number | undefined, readonly number[]> {
+  const expected = Math.min(before, maxMtu);
+  let best = Math.max(0, ...(yield [...new Set([maxMtu, Math.min(expected + 1, maxMtu), expected])]));
+  if (best === expected) return best;
+  for (let [confirmed, emptyBursts] = [0, 0]; best < maxMtu && confirmed < confirmations; ) {
+    const acknowledged = yield buildBurst(best === 0 ? Math.min(pathMtuMin, maxMtu) : best, maxMtu);
+    emptyBursts = acknowledged.length === 0 ? emptyBursts + 1 : 0;
+    if (emptyBursts >= (best === 0 ? emptyBurstsMax : confirmations)) return undefined;
+    const largest = Math.max(0, ...acknowledged);
+    if (largest > best) [best, confirmed] = [largest, 0];
+    else if (acknowledged.includes(best)) confirmed += 1;
+  }
+  return best;
+}
+
+function buildBurst(size: number, maxMtu: number): readonly number[] {
+  return [
+    maxMtu,
+    ...[4_096, 1_024, 256, 64, 16, 4, 1, 0].map((step) => size + step).filter((candidate) => candidate < maxMtu),
+  ];
+}

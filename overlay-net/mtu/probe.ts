@@ -1,0 +1,57 @@
+import type { SelfItem } from "../../model/task/assignment.ts";
+import { meshVni } from "../ipam/vni.ts";
+import { getMeshMac } from "../links/names.ts";
+import { getProbeAddress } from "../mesh/liveness.ts";
+import { encodeAddress, encodeMac } from "../netlink/address.ts";
+import { bigEndian16, concatBytes, toDataView } from "../netlink/wire.ts";
+
+/*
+ * A probe is a hand-built mesh VXLAN packet, so no interface MTU limits its size. It contains a padded TCP SYN to an
+ * address that the peer's nftables rules reject. It therefore follows the same path as task traffic, and needs no ICMP,
+ * extra port or process on the peer.
+ */
+
+/** The probe fields that the TCP reset echoes back. */
+export interface Probe {
+  /** The peer's node index. */
+  readonly slice: number;
+  /** The path MTU being tested. */
+  readonly size: number;
+  /** Distinguishes the probes of different searches. */
+  readonly nonce: number;
+}
+
+const [tcp, syn, headerLength] = [6, 2, 20];
+
+/** The UDP payload of a probe whose inner packet is padded to `innerSize` bytes. */
+export function encodeProbe(
+  self: Pick<SelfItem, "meshPool" | "slice">,
+  { slice, size, nonce }: Probe,
+  innerSize: number,
+): Uint8Array {
+  const addresses = concatBytes(
+    [self.slice, slice].map((index) => encodeAddress(getProbeAddress(self.meshPool, index))),
+  );
+  const ip = Uint8Array.of(0x45, 0, 0, 2 * headerLength, 0, 0, 0, 0, 64, tcp, 0, 0, ...addresses);
+  toDataView(ip).setUint16(10, checksum(ip));
+  const segment = new Uint8Array(headerLength);
+  segment.set([...bigEndian16(size), ...bigEndian16(slice)]);
+  toDataView(segment).setUint32(4, nonce);
+  segment.set([0x50, syn], 12);
+  toDataView(segment).setUint16(16, checksum(Uint8Array.of(...addresses, 0, tcp, 0, headerLength, ...segment)));
+  const vxlan = Uint8Array.of(8, 0, 0, 0, 0, ...bigEndian16(meshVni), 0);
+  const ethernet = [encodeMac(getMeshMac(slice)), encodeMac(getMeshMac(self.slice)), bigEndian16(0x0800)];
+  return concatBytes([vxlan, ...ethernet, ip, segment, new Uint8Array(innerSize - 2 * headerLength)]);
+}
+
+/** Parses the probe fields from an IPv4 response packet. Returns undefined if it is not TCP. */
+export function parseProbeResponse(packet: Uint8Array): Probe | undefined {
+  if (packet.length < 2 * headerLength || packet[9] !== tcp) return undefined;
+  const segment = toDataView(packet.subarray(headerLength));
+  return { slice: segment.getUint16(0), size: segment.getUint16(2), nonce: segment.getUint32(8) - 1 };
+}
+
+function checksum(bytes: Uint8Array): number {
+  const sum = bytes.reduce((total, byte, at) => total + (at % 2 === 0 ? byte * 256 : byte), 0);
+  return (0xffff - (sum % 0xffff)) % 0xffff;
+}

@@ -1,0 +1,80 @@
+import type { IpFamily } from "../../base/ip/address.ts";
+import { gatewayGroup, linkNames } from "../links/names.ts";
+
+/*
+ * Rules for the iptables FORWARD chain. Docker sets its policy to DROP, and a drop in any table is final, so Skein's
+ * packets must be accepted in that same chain. Skein's chain comes right after DOCKER-USER, which belongs to the
+ * administrator.
+ */
+
+const chain = "SKEIN-FORWARD";
+const userChain = "DOCKER-USER";
+const group = `0x${gatewayGroup.toString(16)}`;
+const accepts: readonly string[] = [
+  `-i ${linkNames.mesh} -j ACCEPT`,
+  `-o ${linkNames.mesh} -j ACCEPT`,
+  `-m devgroup --src-group ${group} -j ACCEPT`,
+  `-m devgroup --dst-group ${group} -j ACCEPT`,
+];
+/**
+ * Replacements for Docker's default bridge rules, used while those rules are flushed. Tasks without a network use that
+ * bridge, and Docker restores its rules only on startup or when firewalld reloads. Docker's other bridges remain
+ * isolated from the default bridge.
+ */
+const bridgeAccepts: readonly string[] = [
+  "-o docker0 -m conntrack --ctstate RELATED,ESTABLISHED,DNAT -j ACCEPT",
+  "-i docker0 ! -o br-+ -j ACCEPT",
+];
+const [jump, userJump] = [`-A FORWARD -j ${chain}`, `-A FORWARD -j ${userChain}`];
+
+/**
+ * Returns the `iptables-restore --noflush` input that makes the filter table forward Skein's packets, or undefined if
+ * it already does. `rules` is the output of `iptables -S`.
+ */
+export function planForwardRules(rules: readonly string[], family: IpFamily = 4): string | undefined {
+  const forward = rules.filter((rule) => rule.startsWith("-A FORWARD "));
+  const otherRules = forward.filter((rule) => rule !== jump);
+  const isOpen = rules.includes("-P FORWARD ACCEPT") && otherRules.length === 0;
+  const hasUserChain = rules.includes(`-N ${userChain}`);
+  // A flush removes the jump to DOCKER-USER, but that chain may still contain the administrator's drop rules.
+  const isUserSkipped = hasUserChain && !otherRules.includes(userJump);
+  const target = isUserSkipped ? [userJump, ...otherRules] : otherRules;
+  // Without Docker's chains, all rules belong to the administrator, so only the policy is overridden.
+  const at = hasUserChain ? target.lastIndexOf(userJump) + 1 : target.length;
+  const isPlaced = isOpen || (!isUserSkipped && forward.length === otherRules.length + 1 && forward[at] === jump);
+  const isDockerFlushed =
+    family === 4 && hasUserChain && !otherRules.some((rule) => /docker0|DOCKER-FORWARD/.test(rule));
+  const content = [...accepts, ...(isDockerFlushed ? bridgeAccepts : [])].map((rule) => `-A ${chain} ${rule}`);
+  const current = rules.filter((rule) => rule.startsWith(`-A ${chain} `));
+  const isFilled = isOpen || current.join("\n") === content.join("\n");
+  const legacy = findLegacyRules(rules);
+  if (isPlaced && isFilled && legacy.length === 0) return undefined;
+  return toRestoreInput([
+    `:${chain} - [0:0]`, // Creates or flushes the chain.
+    ...content,
+    ...forward.filter((rule) => rule === jump).map(toDeleteRule),
+    ...(isUserSkipped ? [`-I FORWARD 1 -j ${userChain}`] : []),
+    `-I FORWARD ${at + 1} -j ${chain}`,
+    ...legacy.map(toDeleteRule),
+  ]);
+}
+
+/** Returns the `iptables-restore --noflush` input that removes all of Skein's rules, or undefined if there are none. */
+export function planForwardRulesRemoval(rules: readonly string[]): string | undefined {
+  const deletions = [...rules.filter((rule) => rule === jump), ...findLegacyRules(rules)].map(toDeleteRule);
+  const chains = rules.includes(`-N ${chain}`) ? [`-F ${chain}`, `-X ${chain}`] : [];
+  return deletions.length + chains.length === 0 ? undefined : toRestoreInput([...deletions, ...chains]);
+}
+
+/** Older versions of Skein put their accept rules in DOCKER-USER. */
+function findLegacyRules(rules: readonly string[]): readonly string[] {
+  return rules.filter((rule) => accepts.some((accept) => rule === `-A ${userChain} ${accept}`));
+}
+
+function toDeleteRule(rule: string): string {
+  return rule.replace(/^-A/, "-D");
+}
+
+function toRestoreInput(lines: readonly string[]): string {
+  return ["*filter", ...lines, "COMMIT", ""].join("\n");
+}

@@ -1,0 +1,349 @@
+import { familyOf, type IpFamily, isIpv4 } from "../../base/ip/address.ts";
+import { contains, parseAddress, parseSubnet } from "../../base/ip/ipv4.ts";
+import { isMeshEncrypted } from "../../model/network/encryption.ts";
+import type { PeerItem, PortItem } from "../../model/task/assignment.ts";
+import type { DesiredDataPlane } from "../desired-state.ts";
+import { getBlocksInUse, getMeshBlock, getNodeGateway, getNodeSubnet } from "../ipam/node-index.ts";
+import { gatewayGroup, getMeshMac, linkNames } from "../links/names.ts";
+import { getLegacyHop } from "../mesh/legacy-reply-path.ts";
+import { formatReplyMark, replyMarkMask, replyMarkRest, replyMarkTag } from "../mesh/reply-mark.ts";
+import { buildDnat, defineTable, deleteTable, formatElements, replaceTable } from "./builders.ts";
+import { familyKeywords, toAddressToken } from "./family-words.ts";
+import { mssClamp } from "./mss-clamp.ts";
+import { buildResolverRules } from "./resolver-rules.ts";
+import { joinScripts, type Script, script, token } from "./script.ts";
+import { buildTunnelRules, buildTunnelTable6, isOverIpv6, type Tunnels } from "./tunnel-rules.ts";
+
+const tables = { ip: script`ip skein`, ip6: script`ip6 skein` } as const;
+const group = token.number(gatewayGroup);
+
+/**
+ * Builds the nft script for the host's tables: allowed VXLAN senders, published ports, reply routing and outbound
+ * traffic. The script replaces the tables in one transaction. See Tunnels for `attached`.
+ */
+export function buildHostRules(desired: DesiredDataPlane, attached: Tunnels["attached"] = []): Script {
+  return buildHostTables(desired, attached, buildTaskSets(desired));
+}
+
+/** Builds the part of `buildHostRules` that `diffPortRules` and `diffTaskSets` cannot update incrementally. */
+export function buildFixedHostRules(desired: DesiredDataPlane, attached: Tunnels["attached"]): Script {
+  const emptySets = buildTaskSets(desired).map((set) => ({ ...set, members: [] }));
+  return buildHostTables({ ...desired, ports: [] }, attached, emptySets);
+}
+
+function buildHostTables(
+  desired: DesiredDataPlane,
+  attached: Tunnels["attached"],
+  localTaskSets: readonly TaskSet[],
+): Script {
+  const ports = desired.ports.filter(hasBackends);
+  const published = ports.map((port) => buildPublishedElement(tables.ip, port));
+  const body = [
+    ...buildTunnelRules({ ...desired, attached }),
+    ...buildSets(desired),
+    ...localTaskSets.map(({ name, type, members }) => script`set ${name} { type ${type}; ${formatElements(members)} }`),
+    ...buildFilterChains(desired),
+    ...(isMeshEncrypted(desired.self) ? buildMeshOnlyRules(desired) : []),
+    ...buildResolverRules(desired),
+    ...mssClamp,
+    ...ports.flatMap((port) => buildPortChains(port, 4)),
+    ...buildNatChains(desired),
+  ];
+  return joinScripts(
+    [replaceTable(tables.ip, body), ...published, ...buildTunnelTable6({ ...desired, attached })],
+    "\n",
+  );
+}
+
+/**
+ * Builds an incremental update of the published port rules, which is much faster than replacing the tables. Returns
+ * undefined if a port's address restriction is added or removed.
+ */
+export function diffPortRules(before: readonly PortItem[], next: readonly PortItem[]): Script | undefined {
+  const remaining = new Map(before.filter(hasBackends).map((port) => [getPortChainName(port), port]));
+  const lines: Script[] = [];
+  for (const port of next.filter(hasBackends)) {
+    const previous = remaining.get(getPortChainName(port));
+    remaining.delete(getPortChainName(port));
+    const chains = buildPortChains(port, 4);
+    if (previous === undefined) lines.push(...defineTable(tables.ip, chains), buildPublishedElement(tables.ip, port));
+    else if ((previous.on === undefined) !== (port.on === undefined)) return undefined;
+    else if (buildPortChains(previous, 4).join() !== chains.join()) {
+      lines.push(
+        ...getChainNames(port).map((name) => script`flush chain ${tables.ip} ${name}`),
+        ...defineTable(tables.ip, chains),
+      );
+    }
+  }
+  return joinScripts([...lines, ...[...remaining.values()].flatMap(buildPortRemoval)], "\n");
+}
+
+function buildPortRemoval(port: PortItem): readonly Script[] {
+  return [
+    script`delete element ${tables.ip} published { ${token.protocol(port.protocol)} . ${token.port(port.publishedPort)} }`,
+    ...getChainNames(port).flatMap((name) => [
+      script`flush chain ${tables.ip} ${name}`,
+      script`delete chain ${tables.ip} ${name}`,
+    ]),
+  ];
+}
+
+function getChainNames(port: PortItem): readonly Script[] {
+  return port.on === undefined ? [getPortChainName(port)] : [getPortChainName(port), getRestrictedChainName(port)];
+}
+
+/** Builds an incremental update of the local task sets. Both states must have the same `buildFixedHostRules`. */
+export function diffTaskSets(before: DesiredDataPlane, next: DesiredDataPlane): Script {
+  const lines = (verb: Script, from: DesiredDataPlane, other: DesiredDataPlane): readonly Script[] => {
+    const otherSets = new Map(buildTaskSets(other).map(({ name, members }) => [name, new Set(members)]));
+    return buildTaskSets(from).flatMap(({ name, members }) => {
+      const differing = [...new Set(members)].filter((member) => otherSets.get(name)?.has(member) !== true);
+      return differing.length === 0
+        ? []
+        : script`${verb} element ${tables.ip} ${name} { ${joinScripts(differing, ", ")} }`;
+    });
+  };
+  return joinScripts([...lines(script`delete`, before, next), ...lines(script`add`, next, before)], "\n");
+}
+
+interface TaskSet {
+  readonly name: Script;
+  readonly type: Script;
+  readonly members: readonly Script[];
+}
+
+function buildTaskSets(desired: DesiredDataPlane): readonly TaskSet[] {
+  const type = script`ipv4_addr`;
+  const pairs = desired.tasks.map(toMeshAddressToken).map((address) => script`${address} . ${address}`);
+  return [
+    // nft cannot compare two fields, so hairpin packets are matched with a set of address pairs.
+    { name: script`itself`, type: script`${type} . ${type}`, members: pairs },
+    { name: script`confined`, type, members: desired.tasks.filter((task) => task.confined).map(toMeshAddressToken) },
+    ...groupTasksByNetwork(desired).map(({ name, addresses }) => ({ name, type, members: addresses })),
+  ];
+}
+
+function hasBackends(port: PortItem): boolean {
+  return port.backends.length > 0;
+}
+
+/** Returns the subnets that contain the mesh addresses of all nodes' tasks. */
+export function getMeshSubnets({ self, peers }: Pick<DesiredDataPlane, "self" | "peers">): readonly string[] {
+  const used = new Set([self, ...peers].map(({ slice }) => getMeshBlock(slice)));
+  return getBlocksInUse(self.meshPool, (block) => used.has(block));
+}
+
+/** Whether the IPv4 address is on the routing mesh. The mesh grows beyond its pool from node index 256 on. */
+export function isMeshAddress(address: string, nodes: Pick<DesiredDataPlane, "self" | "peers">): boolean {
+  return getMeshSubnets(nodes).some((subnet) => contains(parseSubnet(subnet), parseAddress(address)));
+}
+
+/** The family and name of each table. */
+export const hostTables = ["ip skein"] as const;
+
+/** The nft script that removes the tables. */
+export const deleteHostTables = joinScripts(Object.values(tables).flatMap(deleteTable), "\n");
+
+function buildSets(desired: DesiredDataPlane): readonly Script[] {
+  const { self, peers } = desired;
+  const nodes: readonly Omit<PeerItem, "kind">[] = isOverIpv6(desired) ? [] : [self, ...peers];
+  const nodeSubnets = nodes.flatMap(({ slice, dataPathAddress, sourceAddresses = [] }) => {
+    const subnet = token.subnet(getNodeSubnet(self.meshPool, slice));
+    const addresses = new Set([dataPathAddress, ...sourceAddresses.filter(isIpv4)]);
+    return [...addresses].map((address) => script`${token.address(address)} . ${subnet}`);
+  });
+  return [
+    buildNodeMacMap(desired),
+    script`map published { type inet_proto . inet_service : verdict; }`,
+    // Pairs each node's address with its mesh subnet. Within that subnet, a packet from the node's own address would
+    // appear to come from the mesh.
+    script`set own { type ipv4_addr . ipv4_addr; flags interval; ${formatElements(nodeSubnets)} }`,
+  ];
+}
+
+function buildFilterChains(desired: DesiredDataPlane): readonly Script[] {
+  const { self } = desired;
+  const slice = token.subnet(getNodeSubnet(self.meshPool, self.slice));
+  const gateway = token.address(getNodeGateway(self.meshPool, self.slice));
+  const port = token.port(self.dataPathPort);
+  const mesh = script`iifname "${linkNames.mesh}"`;
+  return [
+    // Excludes outer VXLAN packets from connection tracking. Each inner flow uses a different outer source port, so
+    // tracking would need three entries per connection.
+    script`chain untracked_in { type filter hook prerouting priority -300; udp dport ${port} notrack; }`,
+    script`chain untracked_out { type filter hook output priority -300; udp dport ${port} notrack; }`,
+    // Publishing ports on 127.0.0.1 requires route_localnet. This chain stops that setting from exposing the host's
+    // loopback addresses to tasks and other nodes.
+    script`chain guard {`,
+    script`  type filter hook prerouting priority -300;`,
+    script`  iifgroup ${group} ip daddr 127.0.0.0/8 drop`,
+    script`  ${mesh} ip daddr 127.0.0.0/8 drop`,
+    // Drops packets with a spoofed source address, because the resolver identifies a task by its address.
+    script`  iifgroup ${group} fib saddr . iif oif missing drop`,
+    script`}`,
+    ...buildConnectionChains(4, { slice, gateway, meshPool: self.meshPool }),
+    // Tasks may reach each other over shared networks or published ports, but not by mesh address.
+    script`chain apart {`,
+    script`  type filter hook forward priority 0;`,
+    script`  ip daddr ${formatMeshSubnets(desired)} iifname != "${linkNames.mesh}" ct state new ct status and dnat == 0 jump together`,
+    script`  iifgroup ${group} ip saddr @confined ct state new goto refuse`,
+    script`}`,
+    // Tasks that share a network are exempt, because Docker Engine may resolve a local container's name to its mesh
+    // address.
+    script`chain together {`,
+    ...groupTasksByNetwork(desired).map(({ name }) => script`  ip saddr @${name} ip daddr @${name} accept`),
+    script`  goto refuse`,
+    script`}`,
+  ];
+}
+
+/**
+ * Builds the chains that mark mesh connections with their ingress node and reject connections to tasks that have
+ * exited.
+ */
+export function buildConnectionChains(
+  family: IpFamily,
+  { slice, gateway, meshPool }: { readonly slice: Script; readonly gateway: Script; readonly meshPool: string },
+): readonly Script[] {
+  const { ip, icmp } = familyKeywords[family];
+  const mesh = script`iifname "${linkNames.mesh}"`;
+  const marked = script`ct mark and ${replyMarkMask} == ${replyMarkTag}`;
+  return [
+    script`chain connections {`,
+    script`  type filter hook prerouting priority -150;`,
+    script`  ${mesh} ct state invalid drop`,
+    script`  ${mesh} ct state new ${ip} daddr != ${slice} drop`,
+    script`  ${mesh} ct state new ct mark set ether saddr map @node_by_mac`,
+    // A UDP client may switch to another node while using the same socket, which is still the same conntrack entry
+    // here.
+    script`  ${mesh} meta l4proto udp ct direction original ct mark set ether saddr map @node_by_mac`,
+    script`  iifgroup ${group} ct direction reply ${marked} meta mark set ct mark`,
+    script`}`,
+    // The mark has already selected the route. If left in place, it would route the outer VXLAN packet back into the
+    // mesh.
+    script`chain unmark {`,
+    script`  type filter hook postrouting priority 300;`,
+    script`  meta mark and ${replyMarkMask} == ${replyMarkTag} oifname "${linkNames.mesh}" rt ${ip} nexthop != ${toAddressToken(getLegacyHop(meshPool, family))} meta mark set meta mark and ${replyMarkRest}`,
+    script`}`,
+    // Another node may still send traffic to a task that has exited. Reject it through the ingress node so that the
+    // client does not have to time out.
+    script`chain dead {`,
+    script`  type filter hook prerouting priority -90;`,
+    script`  ${ip} daddr ${slice} ${ip} daddr != ${gateway} fib daddr oif missing goto refuse`,
+    script`}`,
+    script`chain refuse {`,
+    script`  ${marked} meta mark set ct mark`,
+    script`  meta l4proto tcp reject with tcp reset`,
+    script`  reject with ${icmp} type port-unreachable`,
+    script`}`,
+  ];
+}
+
+/** Builds the map used by `buildConnectionChains`. */
+export function buildNodeMacMap({ peers }: DesiredDataPlane): Script {
+  const marks = peers.map((peer) => script`${getMeshMac(peer.slice)} : ${formatReplyMark(peer.slice)}`);
+  return script`map node_by_mac { type ether_addr : mark; ${formatElements(marks)} }`;
+}
+
+function buildMeshOnlyRules(desired: DesiredDataPlane): readonly Script[] {
+  const slices = desired.peers.map(({ slice }) => token.subnet(getNodeSubnet(desired.self.meshPool, slice)));
+  return [
+    script`set others { type ipv4_addr; flags interval; ${formatElements(slices)} }`,
+    // The relay sends to tasks without NAT. Pool addresses that are not assigned to a node may belong to other hosts.
+    ...buildMeshOnlyChain([
+      script`ip daddr @others`,
+      script`ip daddr ${formatMeshSubnets(desired)} ct direction original ct status dnat`,
+    ]),
+  ];
+}
+
+/**
+ * Drops mesh requests and replies that would otherwise leave unencrypted over the default route while mesh0 or its
+ * routes are missing.
+ */
+export function buildMeshOnlyChain(requests: readonly Script[]): readonly Script[] {
+  const leavesMesh = script`oifname != { "${linkNames.mesh}", "lo" } oifgroup != ${group}`;
+  return [
+    script`chain mesh_only {`,
+    script`  type filter hook postrouting priority 0;`,
+    ...requests.map((request) => script`  ${leavesMesh} ${request} drop`),
+    script`  ct direction reply ct mark and ${replyMarkMask} == ${replyMarkTag} ${leavesMesh} drop`,
+    script`}`,
+  ];
+}
+
+/** Returns the mesh subnets of all nodes as an nft expression. */
+function formatMeshSubnets(desired: DesiredDataPlane): Script {
+  const subnets = getMeshSubnets(desired).map(token.subnet);
+  return subnets.length === 1 ? token.subnet(desired.self.meshPool) : script`{ ${joinScripts(subnets, ", ")} }`;
+}
+
+/** Returns the mesh addresses of the local tasks on each network that has more than one local task. */
+function groupTasksByNetwork({
+  networks,
+  tasks,
+}: DesiredDataPlane): readonly { name: Script; addresses: readonly Script[] }[] {
+  const all = [...networks.values()].map((network) => ({
+    name: script`on-${token.vni(network.vni)}`,
+    addresses: tasks.filter((task) => task.networks.includes(network.id)).map(toMeshAddressToken),
+  }));
+  return all.filter(({ addresses }) => addresses.length > 1);
+}
+
+function buildNatChains({ self, tasks }: DesiredDataPlane): readonly Script[] {
+  const slice = token.subnet(getNodeSubnet(self.meshPool, self.slice));
+  const gateway = token.address(getNodeGateway(self.meshPool, self.slice));
+  const publish = script`fib daddr type local meta l4proto . th dport vmap @published`;
+  return [
+    script`chain translate_in { type nat hook prerouting priority -100; ${publish}; }`,
+    script`chain translate_out { type nat hook output priority -100; ${publish}; }`,
+    script`chain masquerade_out {`,
+    script`  type nat hook postrouting priority 100;`,
+    // Without SNAT, these tasks would reply to the client over a different interface.
+    ...tasks
+      .filter((task) => task.hasOtherRoutes)
+      .map((task) => script`  ip daddr ${toMeshAddressToken(task)} snat to ${gateway}`),
+    script`  oifgroup ${group} ip saddr . ip daddr @itself masquerade`,
+    script`  ip saddr 127.0.0.0/8 oifgroup ${group} masquerade`,
+    script`  ip saddr 127.0.0.0/8 oifname "${linkNames.mesh}" masquerade`,
+    script`  oifname "${linkNames.mesh}" ct status dnat ip saddr . ip daddr @own masquerade`,
+    script`  ip saddr ${slice} oifname != "${linkNames.mesh}" oifgroup != ${group} masquerade`,
+    script`}`,
+  ];
+}
+
+/** Builds the map element that sends a published port to its chain. */
+export function buildPublishedElement(table: Script, port: PortItem): Script {
+  const entry = script`${token.protocol(port.protocol)} . ${token.port(port.publishedPort)} : goto ${getPortChainName(port)}`;
+  return script`add element ${table} published { ${entry} }`;
+}
+
+/** Builds the DNAT chains from a published port to its backends in the given address family. */
+export function buildPortChains(port: PortItem, family: IpFamily): readonly Script[] {
+  const backends = port.backends.map(({ address, port: target }) => ({ address, port: target }));
+  const dnat = script`meta l4proto ${token.protocol(port.protocol)} ${buildDnat(backends, port.isSticky)};`;
+  if (port.on === undefined) return [script`chain ${getPortChainName(port)} { ${dnat} }`];
+  // Uses one rule per subnet, because nft does not allow overlapping subnets in a set. On other addresses, the port
+  // behaves as if it were not published.
+  const restrictedChain = getRestrictedChainName(port);
+  const { ip, subnet } = familyKeywords[family];
+  const rules = port.on
+    .filter((address) => familyOf(address) === family)
+    .map((address) => script`${ip} daddr ${subnet(address)} goto ${restrictedChain};`);
+  return [
+    script`chain ${restrictedChain} { ${dnat} }`,
+    script`chain ${getPortChainName(port)} { ${joinScripts(rules, " ")} }`,
+  ];
+}
+
+function getPortChainName(port: PortItem): Script {
+  return script`port-${token.protocol(port.protocol)}-${token.port(port.publishedPort)}`;
+}
+
+function getRestrictedChainName(port: PortItem): Script {
+  return script`only-${getPortChainName(port)}`;
+}
+
+function toMeshAddressToken(task: DesiredDataPlane["tasks"][number]): Script {
+  return token.address(task.gatewayAddress);
+}

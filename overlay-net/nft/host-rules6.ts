@@ -1,0 +1,88 @@
+import { isMeshEncrypted } from "../../model/network/encryption.ts";
+import type { DesiredDataPlane } from "../desired-state.ts";
+import { meshSubnet6, toMesh6 } from "../ipam/dual-stack.ts";
+import { getNodeSubnet } from "../ipam/node-index.ts";
+import { gatewayGroup, linkNames } from "../links/names.ts";
+import { getDirectIpv6Ports, getNodeAddress6 } from "../mesh/ipv6.ts";
+import { formatReplyMark, replyMarkMask, replyMarkTag } from "../mesh/reply-mark.ts";
+import { formatElements, replaceTable } from "./builders.ts";
+import {
+  buildConnectionChains,
+  buildMeshOnlyChain,
+  buildNodeMacMap,
+  buildPortChains,
+  buildPublishedElement,
+} from "./host-rules.ts";
+import { mssClamp } from "./mss-clamp.ts";
+import { joinScripts, type Script, script, token } from "./script.ts";
+
+export const hostTable6 = script`ip6 skein-mesh`;
+const group = token.number(gatewayGroup);
+const mesh = script`"${linkNames.mesh}"`;
+
+/** Set if IPv6 forwarding is enabled on the host only for Skein. */
+export interface ForwardingGuard {
+  /** The interface indexes of the host's bridges. Bridged packets pass through the same hook as routed packets. */
+  readonly bridges: readonly number[];
+}
+
+/** Builds the nft script for the host's IPv6 table: published ports, reply routing and outbound traffic. */
+export function buildHostRules6(desired: DesiredDataPlane, guard?: ForwardingGuard): Script {
+  const { self, tasks } = desired;
+  const ports = getDirectIpv6Ports(desired.ports);
+  const slice = token.subnet6(toMesh6(getNodeSubnet(self.meshPool, self.slice)));
+  const gateway = token.address6(getNodeAddress6(self));
+  const isDual = ({ networks }: DesiredDataPlane["tasks"][number]): boolean =>
+    networks.some((id) => desired.networks.get(id)?.ipv6);
+  const addresses = tasks.filter(isDual).map((task) => token.address6(toMesh6(task.gatewayAddress)));
+  const peerAddresses = desired.peers.map(
+    (peer) =>
+      script`${formatReplyMark(peer.slice)} : ${token.address6(getNodeAddress6({ ...self, slice: peer.slice }))}`,
+  );
+  // Packets with loopback and link-local addresses cannot be forwarded.
+  const publish = script`ip6 daddr != { ::1, fe80::/10 } fib daddr type local meta l4proto . th dport vmap @published`;
+  const body = [
+    buildNodeMacMap(desired),
+    script`map published { type inet_proto . inet_service : verdict; }`,
+    script`set itself { type ipv6_addr . ipv6_addr; ${formatElements(addresses.map((address) => script`${address} . ${address}`))} }`,
+    script`chain guard { type filter hook prerouting priority -300; iifgroup ${group} fib saddr . iif oif missing drop; }`,
+    ...buildConnectionChains(6, { slice, gateway, meshPool: self.meshPool }),
+    // This host may itself be the client that another node forwarded here, and other nodes do not know its IPv6
+    // addresses. The reply must return through that node to reverse the NAT. The kernel never routes a locally
+    // addressed packet away, so a duplicate is sent instead.
+    script`map address_by_node { type mark : ipv6_addr; ${formatElements(peerAddresses)} }`,
+    script`chain own_replies {`,
+    script`  type filter hook input priority -300;`,
+    script`  iifgroup ${group} meta mark and ${replyMarkMask} == ${replyMarkTag} dup to meta mark map @address_by_node drop`,
+    script`}`,
+    script`chain apart {`,
+    script`  type filter hook forward priority 0;`,
+    script`  ip6 daddr ${token.subnet6(meshSubnet6)} iifname != ${mesh} ct state new ct status and dnat == 0 goto refuse`,
+    script`}`,
+    ...(guard === undefined ? [] : buildGuardChain(guard)),
+    ...(isMeshEncrypted(self) ? buildMeshOnlyChain([script`ip6 daddr ${token.subnet6(meshSubnet6)}`]) : []),
+    ...mssClamp,
+    ...ports.flatMap((port) => buildPortChains(port, 6)),
+    script`chain translate_in { type nat hook prerouting priority -100; ${publish}; }`,
+    script`chain translate_out { type nat hook output priority -100; ${publish}; }`,
+    script`chain masquerade_out {`,
+    script`  type nat hook postrouting priority 100;`,
+    script`  oifgroup ${group} ip6 saddr . ip6 daddr @itself snat to ${gateway}`,
+    script`  ip6 saddr ${slice} oifname != ${mesh} oifgroup != ${group} masquerade`,
+    script`}`,
+  ];
+  return joinScripts(
+    [replaceTable(hostTable6, body), ...ports.map((port) => buildPublishedElement(hostTable6, port))],
+    "\n",
+  );
+}
+
+function buildGuardChain({ bridges }: ForwardingGuard): readonly Script[] {
+  return [
+    script`chain no_router {`,
+    script`  type filter hook forward priority 0; policy drop;`,
+    script`  iifname ${mesh} accept; oifname ${mesh} accept; iifgroup ${group} accept; oifgroup ${group} accept;`,
+    ...bridges.map(token.number).map((index) => script`  iif ${index} oif ${index} accept`),
+    script`}`,
+  ];
+}

@@ -1,0 +1,19 @@
+import { gatewayGroup, linkNames } from "../links/names.ts";
+import { type Script, script, token } from "./script.ts";
+
+const clamp = script`tcp option maxseg size set rt mtu`;
+
+/**
+ * An MSS clamping chain for the host's IPv4 and IPv6 tables. It limits the segment size of task TCP connections to the
+ * route MTU in both directions, because the ICMP errors needed for path MTU discovery are often dropped.
+ */
+export const mssClamp: readonly Script[] = [
+  script`chain clamp {`,
+  script`  type filter hook forward priority -150;`,
+  script`  tcp flags & syn == 0 accept`,
+  ...[script`iif`, script`oif`].flatMap((side) => [
+    script`  ${side}name "${linkNames.mesh}" tcp flags syn ${clamp}`,
+    script`  ${side}group ${token.number(gatewayGroup)} tcp flags syn ${clamp}`,
+  ]),
+  script`}`,
+];

@@ -1,0 +1,19 @@
+import { expect, test } from "vitest";
+import { assignBuckets } from "./rendezvous-hash.ts";
+
+const backends = Array.from({ length: 10 }, (_, index) => 0x0ac80002 + index * 256);
+
+test("distributes clients about evenly across backends", () => {
+  const owners = assignBuckets(backends);
+  const counts = backends.map((_, index) => owners.filter((owner) => owner === index).length);
+  expect(Math.min(...counts)).toBeGreaterThan(12);
+  expect(Math.max(...counts)).toBeLessThan(42);
+});
+
+test("keeps the clients of all other backends in place when one backend is removed, regardless of its position", () => {
+  const owners = assignBuckets(backends).map((owner) => backends[owner]);
+  const gone = backends[3];
+  const left = backends.filter((backend) => backend !== gone).reverse();
+  const moved = assignBuckets(left).filter((owner, share) => left[owner] !== owners[share] && owners[share] !== gone);
+  expect(moved).toEqual([]);
+});

@@ -1,0 +1,51 @@
+import type { DesiredDataPlane } from "../desired-state.ts";
+import { getNodeGateway } from "../ipam/node-index.ts";
+import { gatewayGroup } from "../links/names.ts";
+import { type Script, script, token } from "./script.ts";
+
+/*
+ * Tasks send DNS queries to port 53 of their node's mesh address. The resolver listens on a different port, because on
+ * Linux a socket on port 53 of one address conflicts with a DNS server, such as dnsmasq, that binds port 53 on all
+ * addresses.
+ *
+ * The port is rewritten statelessly just before the socket instead of with DNAT. Connection tracking and the host's
+ * firewall therefore see port 53, and firewall rules that allow DNS from tasks keep working.
+ */
+
+/**
+ * The resolver uses the first free port. These ports are above the kernel's ephemeral range, and are fixed so that a
+ * restart changes no rule.
+ */
+export const resolverPorts = [61_053, 61_153, 61_253, 61_353, 61_453] as const;
+
+/** The chains of the host's table that redirect tasks' DNS queries to the resolver. */
+export function buildResolverRules({ self, resolverPort = resolverPorts[0] }: DesiredDataPlane): readonly Script[] {
+  const gateway = token.address(getNodeGateway(self.meshPool, self.slice));
+  const [group, port] = [token.number(gatewayGroup), token.port(resolverPort)];
+  const protocols = [script`udp`, script`tcp`];
+  const toResolver = script`iifgroup ${group} ip daddr ${gateway}`;
+  return [
+    // The first NAT decision is final, so this no-op DNAT stops a container that publishes port 53 on all addresses
+    // from capturing the queries.
+    script`chain dns_keep {`,
+    script`  type nat hook prerouting priority -110;`,
+    script`  ${toResolver} meta l4proto { tcp, udp } th dport 53 dnat to ${gateway}:53`,
+    script`}`,
+    script`chain dns_in {`,
+    script`  type filter hook input priority 1000000;`,
+    // Only tasks of this node may use its resolver.
+    script`  ip daddr ${gateway} meta l4proto { tcp, udp } th dport ${port} drop`,
+    ...protocols.map((protocol) => script`  ${toResolver} ${protocol} dport 53 ${protocol} dport set ${port}`),
+    script`}`,
+    script`chain dns_out {`,
+    script`  type filter hook output priority -1000000;`,
+    ...protocols.map((protocol) => script`  ip saddr ${gateway} ${protocol} sport ${port} ${protocol} sport set 53`),
+    script`}`,
+    // Suppresses "port unreachable" errors while the resolver restarts, because clients retry a lost query but not a
+    // refused one.
+    script`chain patient {`,
+    script`  type filter hook output priority 0;`,
+    script`  oifgroup ${group} ip saddr ${gateway} icmp type destination-unreachable icmp code port-unreachable drop`,
+    script`}`,
+  ];
+}

@@ -1,0 +1,85 @@
+import { familyOf } from "../../base/ip/address.ts";
+import type { DesiredDataPlane } from "../desired-state.ts";
+import { meshVni } from "../ipam/vni.ts";
+import { defineTable, formatElements, replaceTable } from "./builders.ts";
+import { joinScripts, type Script, script, token } from "./script.ts";
+
+/*
+ * A VXLAN accepts frames from any sender on every host address, so these rules allow only cluster nodes. Other software
+ * may use VXLANs on the same port, so the rules match only Skein's VXLAN identifiers, which the kernel keeps unique.
+ */
+
+export interface Tunnels extends Pick<DesiredDataPlane, "self" | "peers" | "networks"> {
+  /** The VXLAN identifiers of networks with attached containers, including networks that are not currently assigned. */
+  readonly attached: readonly number[];
+}
+
+/** The part of the host's IPv4 table that drops VXLAN packets from unknown senders. */
+export function buildTunnelRules(tunnels: Tunnels): readonly Script[] {
+  return isOverIpv6(tunnels) ? [] : buildSenderFilter(tunnels);
+}
+
+/**
+ * Builds the equivalent of `buildTunnelRules` as a separate table for nodes with IPv6 addresses. A VXLAN listens only in the
+ * family of its local address.
+ */
+export function buildTunnelTable6(tunnels: Tunnels): readonly Script[] {
+  if (!isOverIpv6(tunnels)) return [];
+  // Untracked, as in the IPv4 table. Matching on `ct state` makes the kernel reassemble IPv6 fragments before the
+  // filter sees them.
+  const untracked = script`udp dport ${token.port(tunnels.self.dataPathPort)} ct state != untracked notrack`;
+  return [
+    replaceTable(script`ip6 skein`, [
+      ...buildSenderFilter(tunnels),
+      script`chain untracked_in { type filter hook prerouting priority -300; ${untracked}; }`,
+      script`chain untracked_out { type filter hook output priority -300; ${untracked}; }`,
+    ]),
+  ];
+}
+
+export function isOverIpv6({ self }: Pick<Tunnels, "self">): boolean {
+  return familyOf(self.dataPathAddress) === 6;
+}
+
+function buildSenderFilter(tunnels: Tunnels): readonly Script[] {
+  return [buildNodeSet(tunnels), script`chain strangers { ${hook} ${buildDropRule(tunnels)}; }`];
+}
+
+function getNftFamily(tunnels: Pick<Tunnels, "self">): Script {
+  return isOverIpv6(tunnels) ? script`ip6` : script`ip`;
+}
+
+/**
+ * Builds the sender filter as a standalone script. It runs before a VXLAN is created or a node is added, so that the
+ * new node's packets are accepted immediately. It only adds nodes; the full table update that follows removes nodes
+ * that left or changed address.
+ */
+export function buildEarlyTunnelRules(tunnels: Tunnels): Script {
+  const table = script`${getNftFamily(tunnels)} skein`;
+  const lines = [
+    ...defineTable(table, [buildNodeSet(tunnels), script`chain strangers { ${hook} }`]),
+    script`flush chain ${table} strangers`,
+    script`add rule ${table} strangers ${buildDropRule(tunnels)}`,
+  ];
+  return joinScripts(lines, "\n");
+}
+
+/** This hook sees only packets addressed to this host, after fragment reassembly. */
+const hook = script`type filter hook input priority -300;`;
+
+function buildNodeSet({ self, peers }: Tunnels): Script {
+  const sources = peers.flatMap(({ dataPathAddress, sourceAddresses = [] }) => [
+    dataPathAddress,
+    ...sourceAddresses.filter((address) => familyOf(address) === familyOf(dataPathAddress)),
+  ]);
+  const addresses = [...new Set(sources)].map(token.machine);
+  const type = isOverIpv6({ self }) ? script`ipv6_addr` : script`ipv4_addr`;
+  return script`set nodes { type ${type}; ${formatElements(addresses)} }`;
+}
+
+function buildDropRule({ self, networks, attached }: Tunnels): Script {
+  const vnis = new Set([meshVni, ...[...networks.values()].map(({ vni }) => vni), ...attached]);
+  const vniTokens = [...vnis].sort((left, right) => left - right).map(token.vni);
+  // The identifier follows the UDP header and the first word of the VXLAN header.
+  return script`udp dport ${token.port(self.dataPathPort)} @th,96,24 { ${joinScripts(vniTokens, ", ")} } ${getNftFamily({ self })} saddr != @nodes drop`;
+}

@@ -1,0 +1,80 @@
+import { expect, test } from "vitest";
+import { asId } from "../../base/id.ts";
+import type { PortItem, SelfItem } from "../../model/task/assignment.ts";
+import { isStaleInContainer, isStaleOnHost, onlyAddsBackends, removesBackend } from "./udp-flow.ts";
+
+const self: SelfItem = {
+  kind: "self",
+  nodeId: asId("n1"),
+  hostname: "n1",
+  slice: 1,
+  dataPathAddress: "192.0.2.1",
+  meshPool: "10.200.0.0/16",
+  dataPathPort: 4_789,
+  wantedRole: "worker",
+};
+const syslog = portOf(514, ["10.200.1.5", "10.200.2.5"]);
+
+test.each([
+  ["to a ready task", 514, "10.200.2.5:5140", false],
+  ["to a task that is gone", 514, "10.200.3.5:5140", true],
+  ["to a port that the service had before", 514, "10.200.2.5:514", true],
+  ["of a port that nobody publishes any more", 515, "10.200.2.5:5140", true],
+  ["that found nobody, while there is somebody now", 514, "192.0.2.1:514", true],
+  ["to a process of this machine", 123, "192.0.2.1:123", false],
+  ["to a container of Docker's own, on another port", 53, "172.17.0.2:53", false],
+])("on the host, a flow %s", (_, port, backend, expected) => {
+  const [address = "", backendPort] = backend.split(":");
+  const isStale = isStaleOnHost({ self, peers: [], ports: [syslog] }, new Set(["127.0.0.1", "192.0.2.1"]));
+  expect(isStale({ address: "192.0.2.1", port, backend: address, backendPort: Number(backendPort) })).toBe(expected);
+});
+
+test("ignores outbound flows that only pass through the host, regardless of port", () => {
+  const isStale = isStaleOnHost({ self, peers: [], ports: [syslog] }, new Set(["192.0.2.1"]));
+  expect(isStale({ address: "192.0.2.9", port: 514, backend: "192.0.2.9", backendPort: 514 })).toBe(false);
+});
+
+test("considers only flows to virtual IPs inside a container", () => {
+  const isStale = isStaleInContainer([serviceOf("10.0.1.100", ["10.0.1.10"]), serviceOf("10.0.1.101", [])]);
+  expect(isStale({ address: "10.0.1.100", backend: "10.0.1.10" })).toBe(false);
+  expect(isStale({ address: "10.0.1.100", backend: "10.0.1.11" })).toBe(true);
+  expect(isStale({ address: "10.0.1.101", backend: "10.0.1.11" })).toBe(true);
+  expect(isStale({ address: "127.0.0.11", backend: "127.0.0.11" })).toBe(false);
+});
+
+test("reports possible stale flows in a container only when a backend is removed", () => {
+  const [one, two] = [serviceOf("10.0.1.100", ["10.0.1.10"]), serviceOf("10.0.1.100", ["10.0.1.10", "10.0.1.11"])];
+  expect(removesBackend([one], [two, serviceOf("10.0.1.101", ["10.0.1.12"])])).toBe(false);
+  expect(removesBackend([two], [one])).toBe(true);
+});
+
+test.each([
+  ["one more task", [["10.0.1.100", 1]], [["10.0.1.100", 2]], true],
+  ["nothing new", [["10.0.1.100", 1]], [["10.0.1.100", 1]], true],
+  ["the first task", [["10.0.1.100", 0]], [["10.0.1.100", 1]], false],
+  ["one task less", [["10.0.1.100", 2]], [["10.0.1.100", 1]], false],
+  ["another service", [["10.0.1.100", 1]], [["10.0.1.101", 1]], false],
+  [
+    "one more service",
+    [["10.0.1.100", 1]],
+    [
+      ["10.0.1.100", 1],
+      ["10.0.1.101", 1],
+    ],
+    false,
+  ],
+])("decides whether a container's rule update can be deferred for %s: %j, %j", (_, before, after, expected) => {
+  const addresses = ["10.0.1.10", "10.0.1.11"];
+  const services = (list: typeof before) =>
+    list.map(([address, count]) => serviceOf(String(address), addresses.slice(0, Number(count))));
+  expect(onlyAddsBackends(services(before), services(after))).toBe(expected);
+});
+
+function portOf(publishedPort: number, addresses: readonly string[]): PortItem {
+  const backends = addresses.map((address) => ({ taskId: asId<"task">(address), address, port: 5_140 }));
+  return { kind: "port", protocol: "udp", publishedPort, mode: "ingress", serviceId: asId("s-log"), backends };
+}
+
+function serviceOf(address: string, addresses: readonly string[]) {
+  return { address, backends: addresses.map((backend) => ({ address: backend })) };
+}

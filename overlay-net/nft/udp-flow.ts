@@ -1,0 +1,96 @@
+import { contains, parseAddress, parseSubnet } from "../../base/ip/ipv4.ts";
+import type { DesiredDataPlane } from "../desired-state.ts";
+import { isOnMesh6 } from "../ipam/dual-stack.ts";
+import { getMeshSubnets } from "./host-rules.ts";
+import type { VirtualService } from "./vip-rules.ts";
+
+/**
+ * A group of UDP flows with the same NAT mapping. nftables NAT rules apply only to a flow's first packet. A UDP flow
+ * never expires while its client keeps sending, so it would stay pinned to a removed backend, or to no backend.
+ */
+export interface UdpFlow {
+  /** The address that clients send to. */
+  readonly address: string;
+  readonly port: number;
+  /** The reply source address. It equals `address` if there is no NAT. */
+  readonly backend: string;
+  readonly backendPort: number;
+}
+
+/**
+ * Returns a predicate for stale flows on the host: flows whose backend was removed, or that started when no backend was
+ * ready. The set holds this host's addresses.
+ */
+export function isStaleOnHost(
+  desired: Pick<DesiredDataPlane, "self" | "peers" | "ports">,
+  hostAddresses: ReadonlySet<string>,
+): (flow: UdpFlow) => boolean {
+  const mesh = getMeshSubnets(desired).map(parseSubnet);
+  return isStaleFor(desired.ports, hostAddresses, (backend) =>
+    mesh.some((subnet) => contains(subnet, parseAddress(backend))),
+  );
+}
+
+/** The IPv6 version of `isStaleOnHost`. The ports' backends must have IPv6 addresses. */
+export function isStaleOnHost6(
+  ports: DesiredDataPlane["ports"],
+  hostAddresses: ReadonlySet<string>,
+): (flow: UdpFlow) => boolean {
+  return isStaleFor(ports, hostAddresses, isOnMesh6);
+}
+
+function isStaleFor(
+  ports: DesiredDataPlane["ports"],
+  hostAddresses: ReadonlySet<string>,
+  isMesh: (address: string) => boolean,
+): (flow: UdpFlow) => boolean {
+  const served = ports.filter(({ protocol, backends }) => protocol === "udp" && backends.length > 0);
+  const backendsByKey = new Map(
+    served.map((port) => [
+      port.publishedPort,
+      new Set(port.backends.map((target) => `${target.address}:${target.port}`)),
+    ]),
+  );
+  return ({ address, port, backend, backendPort }) => {
+    const backends = backendsByKey.get(port);
+    if (backend === address) return backends !== undefined && hostAddresses.has(address);
+    if (backends?.has(`${backend}:${backendPort}`)) return false;
+    // NAT to an address outside the mesh belongs to other software, such as Docker's own published ports.
+    return isMesh(backend);
+  };
+}
+
+/** Returns a predicate for flows in a container whose backend was removed from the virtual IP. */
+export function isStaleInContainer(
+  services: readonly VirtualService[],
+): (flow: Pick<UdpFlow, "address" | "backend">) => boolean {
+  const backendsByKey = new Map(
+    services.map(({ address, backends }) => [address, new Set(backends.map((backend) => backend.address))]),
+  );
+  return ({ address, backend }) => backendsByKey.get(address)?.has(backend) === false;
+}
+
+/** Whether a change of a container's services removes a backend, so that flows may be stale. */
+export function removesBackend(before: readonly VirtualService[], after: readonly VirtualService[]): boolean {
+  const isStale = isStaleInContainer(after);
+  return before.some(({ address, backends }) =>
+    backends.some((backend) => isStale({ address, backend: backend.address })),
+  );
+}
+
+/**
+ * Returns whether the change only adds backends to services that already had some, so that clients are served with or
+ * without it.
+ */
+export function onlyAddsBackends(before: readonly VirtualService[], after: readonly VirtualService[]): boolean {
+  if (removesBackend(before, after)) return false;
+  const known = new Map(before.map((service) => [service.address, service]));
+  return (
+    before.length === after.length &&
+    after.every(({ address, backends, isSticky }) => {
+      const previous = known.get(address);
+      if (previous === undefined || previous.isSticky !== isSticky) return false;
+      return previous.backends.length > 0 || backends.length === 0;
+    })
+  );
+}

@@ -1,0 +1,94 @@
+import type { NetworkId } from "../../base/id.ts";
+import { familyOf, type IpFamily } from "../../base/ip/address.ts";
+import type { ServiceItem } from "../../model/task/assignment.ts";
+import type { DesiredNetwork } from "../desired-state.ts";
+import { getIpv6Services } from "../ipam/ipv6-services.ts";
+import { buildDnat, defineTable, deleteTable, formatElements, replaceTable } from "./builders.ts";
+import { familyKeywords, toAddressToken } from "./family-words.ts";
+import { joinScripts, type Script, script, token } from "./script.ts";
+
+/**
+ * Builds the nft rules that DNAT virtual IPs to ready tasks inside one container. The rules are in the container's
+ * namespace instead of on the host, so that a task can reach itself through its service and replies need no special
+ * route. `isNew` skips deleting the old table, which avoids waiting for the kernel to release the old rules.
+ *
+ * This layout has a chain per service and works with every supported nftables version. Containers use the layout in
+ * vip-table.ts where possible.
+ */
+export function buildVipRules(services: readonly VirtualService[], isNew = false): Script {
+  const tables = getFamilies(services).map((family) => {
+    const familyServices = services.filter(({ address }) => familyOf(address) === family);
+    return buildTable(family, familyServices, isNew);
+  });
+  return joinScripts(tables, "\n");
+}
+
+/** Returns the address families that need a table for these services. */
+export function getFamilies(services: readonly VirtualService[]): readonly IpFamily[] {
+  return services.some(({ address }) => familyOf(address) === 6) ? [4, 6] : [4];
+}
+
+export const vipTable6 = script`ip6 skein`;
+export const deleteVipTable6 = joinScripts(deleteTable(vipTable6), "\n");
+
+function buildTable(family: IpFamily, services: readonly VirtualService[], isNew: boolean): Script {
+  const { ip, type } = familyKeywords[family];
+  const table = script`${ip} skein`;
+  const withBackends = services.filter(({ backends }) => backends.length > 0);
+  const empty = services.filter(({ backends }) => backends.length === 0);
+  const body = [
+    script`map services { type ${type} : verdict; }`,
+    script`set empty { type ${type}; ${formatElements(empty.map(({ address }) => toAddressToken(address)))} }`,
+    ...withBackends.map(
+      (service) => script`chain ${getChainName(service)} { ${buildDnat(service.backends, service.isSticky)}; }`,
+    ),
+    ...buildBaseChains(family),
+  ];
+  const joins = withBackends.map((service) => {
+    const entry = script`${toAddressToken(service.address)} : goto ${getChainName(service)}`;
+    return script`add element ${table} services { ${entry} }`;
+  });
+  return joinScripts([...(isNew ? defineTable(table, body) : [replaceTable(table, body)]), ...joins], "\n");
+}
+
+/** The chains that consult the map `services` and the set `empty`. */
+export function buildBaseChains(family: IpFamily): readonly Script[] {
+  const { ip } = familyKeywords[family];
+  return [
+    script`chain translate { type nat hook output priority -100; ${ip} daddr vmap @services; }`,
+    // If no task is ready, connections are refused immediately instead of timing out.
+    script`chain refuse {`,
+    script`  type filter hook output priority 0;`,
+    script`  ${ip} daddr @empty meta l4proto tcp reject with tcp reset`,
+    script`  ${ip} daddr @empty reject`,
+    script`}`,
+  ];
+}
+
+export interface VirtualService {
+  readonly address: string;
+  readonly backends: readonly { readonly address: string }[];
+  readonly isSticky?: true;
+}
+
+/** The services that have a virtual IP on one of these networks. */
+export function getVirtualServices(
+  networks: ReadonlyMap<NetworkId, DesiredNetwork>,
+  attached: readonly NetworkId[],
+): readonly VirtualService[] {
+  return attached.flatMap((id) => {
+    const network = networks.get(id);
+    const services = network?.services ?? [];
+    return [...services, ...(network === undefined ? [] : getIpv6Services(network))].flatMap(toVirtualService);
+  });
+}
+
+function toVirtualService(service: ServiceItem): readonly VirtualService[] {
+  if (service.virtualIp === undefined) return [];
+  const backends = service.backends.map(({ address }) => ({ address }));
+  return [{ address: service.virtualIp, backends, ...(service.isSticky && { isSticky: true }) }];
+}
+
+function getChainName({ address }: VirtualService): Script {
+  return script`to-${token.id(toAddressToken(address).replaceAll(/[.:]/g, "-"))}`;
+}

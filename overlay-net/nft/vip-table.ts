@@ -1,0 +1,147 @@
+import { familyOf, type IpFamily } from "../../base/ip/address.ts";
+import { defineTable, deleteTable, getStickyBuckets } from "./builders.ts";
+import { familyKeywords, toAddressToken } from "./family-words.ts";
+import { joinScripts, type Script, script, token } from "./script.ts";
+import { buildBaseChains, type VirtualService } from "./vip-rules.ts";
+
+/*
+ * The nftables table that balances virtual IPs in a container, laid out so that an update changes only map elements. `backends` maps a
+ * virtual IP and a slot number to a task. `services` sends a virtual IP to the chain that picks a slot, and all services with the same
+ * number of slots share that chain. A chain per service would make every update slower with each service, because libnftables reads all
+ * chains and sets from the kernel before it changes a rule.
+ */
+
+/** The entry of each virtual IP. */
+export type VipTable = ReadonlyMap<string, VipEntry>;
+
+interface VipEntry {
+  /** The assigned backend addresses, used to detect an unchanged service. */
+  readonly backends: string;
+  readonly isSticky: boolean;
+  /** The backend's address for each slot number. */
+  readonly slots: readonly string[];
+}
+
+/** Returns whether this `nft --version` output indicates support for maps keyed by an address and a random number. */
+export function supportsVipTable(version: string): boolean {
+  const [major = 0, minor = 0, patch = 0] = /v(\d+)\.(\d+)\.(\d+)/.exec(version)?.slice(1).map(Number) ?? [];
+  return major * 1e6 + minor * 1e3 + patch >= 1_000_006;
+}
+
+/** Builds the table of these services. Backends keep their slots in `previous` where possible, so that the two tables differ little. */
+export function buildVipTable(services: readonly VirtualService[], previous?: VipTable): VipTable {
+  return new Map(services.map((service) => [service.address, buildEntry(service, previous?.get(service.address))]));
+}
+
+function buildEntry(service: VirtualService, previous: VipEntry | undefined): VipEntry {
+  const addresses = service.backends.map(({ address }) => address);
+  const [backends, isSticky] = [addresses.join(), service.isSticky === true && addresses.length > 1];
+  if (previous?.backends === backends && previous.isSticky === isSticky) return previous;
+  if (isSticky) return { backends, isSticky, slots: getStickyBuckets(service.backends).map(({ address }) => address) };
+  const unplaced = new Set(addresses);
+  const kept = addresses.map((_, slot) => {
+    const address = previous?.slots[slot];
+    return address !== undefined && unplaced.delete(address) ? address : undefined;
+  });
+  const rest = [...unplaced].reverse();
+  return { backends, isSticky, slots: kept.flatMap((address) => address ?? rest.pop() ?? []) };
+}
+
+/** Builds the nft script that writes the whole table. See vipRules for `isNew`. */
+export function writeVipTable(table: VipTable, isNew: boolean): Script {
+  const lines = getFamilies(table).flatMap((family) => {
+    const { ip, type } = familyKeywords[family];
+    const body = [
+      script`map services { type ${type} : verdict; }`,
+      script`map backends { typeof ${ip} daddr . numgen random mod 2 : ${ip} daddr; }`,
+      script`set empty { type ${type}; }`,
+      ...buildBaseChains(family),
+    ];
+    const name = script`${ip} skein`;
+    return [...(isNew ? [] : deleteTable(name)), ...defineTable(name, body), ...diffFamily(family, new Map(), table)];
+  });
+  return joinScripts(lines, "\n");
+}
+
+/** The nft script that turns `before` into `after`; empty if they are equal, and undefined if IPv6 is added or removed. */
+export function diffVipTable(before: VipTable, after: VipTable): Script | undefined {
+  const families = getFamilies(after);
+  if (families.length !== getFamilies(before).length) return undefined;
+  return joinScripts(
+    families.flatMap((family) => diffFamily(family, before, after)),
+    "\n",
+  );
+}
+
+function getFamilies(table: VipTable): readonly IpFamily[] {
+  return [...table.keys()].some((address) => familyOf(address) === 6) ? [4, 6] : [4];
+}
+
+function diffFamily(family: IpFamily, before: VipTable, after: VipTable): readonly Script[] {
+  const table = script`${familyKeywords[family].ip} skein`;
+  const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
+    (address) => before.get(address) !== after.get(address) && familyOf(address) === family,
+  );
+  const elementLines = (verb: Script, from: VipTable, other: VipTable): readonly Script[] => {
+    const elements = changed.flatMap((address) => findMissingElements(address, from.get(address), other.get(address)));
+    return [...Map.groupBy(elements, ({ set }) => set)].map(([set, group]) => {
+      const entries = group.map(({ key, value }) => (verb === "add" && value ? script`${key} : ${value}` : key));
+      return script`${verb} element ${table} ${set} { ${joinScripts(entries, ", ")} }`;
+    });
+  };
+  const [previousPickers, nextPickers] = [getPickers(family, before), getPickers(family, after)];
+  const added = [...nextPickers]
+    .filter(([name]) => !previousPickers.has(name))
+    .map(([, entry]) => buildPickerChain(family, entry));
+  return [
+    ...(added.length > 0 ? defineTable(table, added) : []),
+    ...elementLines(script`delete`, before, after),
+    ...elementLines(script`add`, after, before),
+    ...[...previousPickers.keys()]
+      .filter((name) => !nextPickers.has(name))
+      .map((name) => script`delete chain ${table} ${name}`),
+  ];
+}
+
+interface Element {
+  readonly set: Script;
+  readonly key: Script;
+  readonly value?: Script;
+}
+
+/** The elements that `entry` needs and `other` does not. */
+function findMissingElements(
+  address: string,
+  entry: VipEntry | undefined,
+  other: VipEntry | undefined,
+): readonly Element[] {
+  if (entry === undefined) return [];
+  const key = toAddressToken(address);
+  if (entry.slots.length === 0) return other?.slots.length === 0 ? [] : [{ set: script`empty`, key }];
+  const slots = entry.slots.flatMap((backend, slot) =>
+    other?.slots[slot] === backend
+      ? []
+      : { set: script`backends`, key: script`${key} . ${token.number(slot)}`, value: toAddressToken(backend) },
+  );
+  if (other !== undefined && getPickerName(other) === getPickerName(entry)) return slots;
+  return [...slots, { set: script`services`, key, value: script`goto ${getPickerName(entry)}` }];
+}
+
+/** One entry for each chain that the table needs, by the chain's name. */
+function getPickers(family: IpFamily, table: VipTable): ReadonlyMap<Script, VipEntry> {
+  const served = [...table].filter(([address, { slots }]) => slots.length > 0 && familyOf(address) === family);
+  return new Map(served.map(([, entry]) => [getPickerName(entry), entry]));
+}
+
+function getPickerName({ isSticky, slots }: VipEntry): Script {
+  return isSticky ? script`sticky` : script`random-${token.number(slots.length)}`;
+}
+
+function buildPickerChain(family: IpFamily, entry: VipEntry): Script {
+  const { ip } = familyKeywords[family];
+  const count = token.number(entry.slots.length);
+  const slot = entry.isSticky ? script`jhash ${ip} saddr mod ${count} seed 0x1` : script`numgen random mod ${count}`;
+  const dnat = (pick: Script): Script => script`dnat to ${ip} daddr . ${pick} map @backends;`;
+  // The second rule falls back to slot 0 if a transaction removes the chosen slot between the two lookups.
+  return script`chain ${getPickerName(entry)} { ${dnat(slot)} ${dnat(script`numgen random mod 1`)} }`;
+}

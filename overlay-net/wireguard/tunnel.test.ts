@@ -1,0 +1,59 @@
+import { expect, test } from "vitest";
+import { asId } from "../../base/id.ts";
+import type { PeerEncryption } from "../../model/network/encryption.ts";
+import type { PeerItem, SelfItem } from "../../model/task/assignment.ts";
+import { buildWireguardPeers, diffConfig, parseDump, type WireguardConfig } from "./config.ts";
+import { isNextToRotate, withKnownEncryption } from "./tunnel.ts";
+
+function node(slice: number, more: Partial<PeerEncryption> = {}, dataPathAddress = `192.0.2.${slice}`): PeerItem {
+  const wireguard = { publicKey: `key${slice}`, ...more };
+  return { kind: "peer", nodeId: asId(`n${slice}`), slice, dataPathAddress, wireguard };
+}
+
+function buildConfig(...nodes: PeerItem[]): WireguardConfig {
+  const own = { port: 4790, translatedTo: "203.0.113.1", presharedKeyWith: () => "shared" };
+  return { privateKey: "private", port: 4790, peers: buildWireguardPeers(nodes, own) };
+}
+
+const learned = parseDump("private\tpublic\t4790\toff\nkey2\tshared\t203.0.113.9:61000\t240.0.0.2/32\t17\t0\t0\t25\n");
+
+test("uses a node's own address as its endpoint unless it is behind a different NAT", () => {
+  const translated = [node(3, { translatedTo: "203.0.113.1" }), node(4, { translatedTo: "203.0.113.9" })];
+  expect(buildConfig(node(2), ...translated, node(5, {}, "fd00::5")).peers.map(({ endpoint }) => endpoint)).toEqual([
+    "192.0.2.2:4790",
+    "192.0.2.3:4790",
+    "203.0.113.9:4790",
+    "[fd00::5]:4790",
+  ]);
+});
+
+test("keeps a learned endpoint, even across a key change, until the node's address changes", () => {
+  const before = buildConfig(node(2));
+  expect(diffConfig(learned, before)).toEqual({ text: "", gone: [] });
+  expect(diffConfig(learned, buildConfig(node(2, { publicKey: "next" })), before)).toEqual({
+    text: expect.stringMatching(/next.*Endpoint = 203.0.113.9:61000.*Keepalive = 25/s),
+    gone: ["key2"],
+  });
+  expect(diffConfig(learned, buildConfig(node(2, {}, "192.0.2.99")), before).text).toContain("192.0.2.99:4790");
+});
+
+test("does not let a node take another node's address by claiming its key", () => {
+  expect(buildConfig(node(2), node(300, { publicKey: "key2" })).peers).toMatchObject([
+    { publicKey: "key2", allowedIps: "240.0.0.2/32,240.0.1.44/32" },
+  ]);
+});
+
+test("rotates keys one node at a time without waiting for offline nodes", () => {
+  const nodes = [node(1, { generation: 1 }), node(2), node(3, { generation: 0 }), node(4, { generation: 0 })];
+  expect([3, 4].map((slice) => isNextToRotate(slice, nodes, 1))).toEqual([true, false]);
+});
+
+test("keeps encryption on when an older leader sends no encryption settings", () => {
+  const mesh = { meshPool: "10.200.0.0/16", dataPathPort: 4789 };
+  const bare: SelfItem = { ...node(1), ...mesh, kind: "self", hostname: "", wantedRole: "worker" };
+  const encryption = { covers: "mesh", port: 4790, generation: 0, secret: "" } as const;
+  const known = { ...bare, encryption };
+  const ended: SelfItem = { ...bare, encryption: { ...encryption, covers: "nothing" } };
+  const taken = (self: SelfItem) => withKnownEncryption(new Map([["self", self]]), known).get("self");
+  expect([taken(bare), taken(ended)]).toEqual([known, ended]);
+});

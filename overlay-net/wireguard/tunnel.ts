@@ -1,0 +1,72 @@
+import { familyOf } from "../../base/ip/address.ts";
+import { isMeshEncrypted } from "../../model/network/encryption.ts";
+import type { Assignments, PeerItem, SelfItem } from "../../model/task/assignment.ts";
+
+/*
+ * The WireGuard device is the only interface in a dedicated network namespace, which also holds the UDP sockets of
+ * encrypted VXLANs. Plaintext therefore has no path in or out, without needing any routes or firewall rules.
+ */
+
+export const wireguardLink = "skein-wg";
+/** The WireGuard overhead in bytes over IPv6. Over IPv4 it is 60 bytes plus up to 15 bytes of padding. */
+export const wireguardOverhead = 80;
+
+/**
+ * Returns a node's address inside the WireGuard tunnel. The range is reserved, so a VXLAN's local address shows whether
+ * it is encrypted.
+ */
+export function getTunnelAddress(slice: number): string {
+  return `240.0.${slice >>> 8}.${slice & 255}`;
+}
+
+/** Returns the node's VXLAN tunnel endpoint. */
+export function getVxlanEndpoint(
+  node: Pick<PeerItem, "slice" | "dataPathAddress">,
+  isEncrypted: boolean | undefined,
+): string {
+  return isEncrypted === true ? getTunnelAddress(node.slice) : node.dataPathAddress;
+}
+
+/** This node as the sender of VXLAN packets. */
+export interface VxlanSender extends SelfItem {
+  /** The data path address is not assigned to the host. */
+  readonly isBehindNat?: boolean;
+}
+
+/** The source address of this node's VXLAN packets. With the wildcard address, the routing table chooses the source. */
+export function getVxlanSource(self: VxlanSender, isEncrypted: boolean | undefined): string {
+  if (isEncrypted === true || self.isBehindNat !== true) return getVxlanEndpoint(self, isEncrypted);
+  return familyOf(self.dataPathAddress) === 6 ? "::" : "0.0.0.0";
+}
+
+/** Returns the MTU inside a VXLAN, given the MTU of an unencrypted VXLAN. */
+export function getOverlayMtu(unencryptedMtu: number, isEncrypted: boolean | undefined): number {
+  return isEncrypted === true ? unencryptedMtu - wireguardOverhead : unencryptedMtu;
+}
+
+export function getMeshMtu(self: SelfItem, unencryptedMtu: number): number {
+  return getOverlayMtu(unencryptedMtu, isMeshEncrypted(self));
+}
+
+/**
+ * Returns whether this node may rotate its key pair to the given generation. Nodes rotate one at a time: WireGuard
+ * queues packets while one peer changes its key, but would drop them if both did.
+ */
+export function isNextToRotate(slice: number, peers: readonly PeerItem[], generation: number): boolean {
+  return peers.every((peer) => peer.slice >= slice || (peer.wireguard?.generation ?? generation) === generation);
+}
+
+/**
+ * Keeps the last encryption settings when an older leader sends none, so that the mesh does not fall back to plaintext.
+ */
+export function withKnownEncryption(assignments: Assignments, known: SelfItem | undefined): Assignments {
+  const self = assignments.get("self");
+  if (self?.kind !== "self" || self.encryption !== undefined || known?.encryption === undefined) return assignments;
+  if (known.nodeId !== self.nodeId) return assignments;
+  return new Map(assignments).set("self", { ...self, encryption: known.encryption });
+}
+
+/** Returns the mount path of the WireGuard namespace. */
+export function getTunnelNamespacePath(directory: string): string {
+  return `${directory}/tunnel`;
+}
