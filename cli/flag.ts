@@ -14,7 +14,7 @@ export interface Flag<Value> {
    * Declared as a method so that flags of any value type fit in one table. `before` is always this flag's previous
    * value.
    */
-  read(text: string, before: Value): Value;
+  read(raw: string, before: Value): Value;
 }
 
 export type Flags = Readonly<Record<string, Flag<unknown>>>;
@@ -28,13 +28,13 @@ interface Parsed<Given extends Flags> {
 }
 
 /** A single-valued flag. The last occurrence wins, and the default is undefined. */
-function single<Value>(placeholder: string, read: (text: string) => Value) {
+function single<Value>(placeholder: string, read: (raw: string) => Value) {
   return (help: string, short?: string): Flag<Value | undefined> => ({
     help,
     short,
     placeholder,
     initial: undefined,
-    read: (text) => read(text),
+    read: (raw) => read(raw),
   });
 }
 
@@ -55,7 +55,7 @@ export function list(help: string, options: { short?: string; placeholder?: stri
 
 /** A repeatable flag whose values are parsed individually. */
 export function parsedList<Value>(
-  read: (text: string) => Value,
+  read: (raw: string) => Value,
   help: string,
   options: { readonly short?: string; readonly placeholder: string },
 ): Flag<readonly Value[]> {

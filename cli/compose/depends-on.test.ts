@@ -9,7 +9,7 @@ const load = (text: string, profiles: readonly string[] = []) => {
 
 test.each([
   [
-    "a name that is none",
+    "an undefined service",
     "a: { image: x, depends_on: [db] }",
     'compose.yml:2:18 services.a.depends_on.db: undefined service "db"',
   ],
@@ -19,11 +19,15 @@ test.each([
     "compose.yml:2:18 services.a.depends_on: dependency cycle between services: a, a",
   ],
   [
-    "a circle behind others",
+    "a cycle that other services depend on",
     "a: { image: x, depends_on: [b] }\n  b: { image: x, depends_on: [c] }\n  c: { image: x, depends_on: [b] }",
     "dependency cycle between services: b, c, b",
   ],
-  ["no such condition", "a: { image: x, depends_on: { b: { condition: up } } }\n  b: { image: x }", "service_healthy"],
+  [
+    "an unknown condition",
+    "a: { image: x, depends_on: { b: { condition: up } } }\n  b: { image: x }",
+    "service_healthy",
+  ],
 ])("rejects %s", (_, services, message) => {
   expect(() => load(`services:\n  ${services}\n`)).toThrow(message);
 });

@@ -5,6 +5,7 @@ import { validateSchedulingSettings } from "../../model/service/scheduling-check
 import { parseConstraints } from "../../scheduler/constraint.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import type { Path } from "./place.ts";
+import { valueAt, withoutValueAt } from "./tree.ts";
 
 interface Refusal {
   readonly reason: string;
@@ -14,6 +15,11 @@ interface Refusal {
 
 /** Runs the managers' validators that need only the spec. Returns undefined if the spec is valid. */
 export function refusalOf(sent: ServiceSpec): Refusal | undefined {
+  const reason = validate(sent);
+  return reason === undefined ? undefined : { reason, path: locateError(sent, reason) };
+}
+
+function validate(sent: ServiceSpec): string | undefined {
   try {
     const spec = parseServiceSpec(sent);
     validateServiceSpec(spec);
@@ -21,41 +27,54 @@ export function refusalOf(sent: ServiceSpec): Refusal | undefined {
     return undefined;
   } catch (error) {
     if (!(error instanceof SkeinError)) throw error;
-    const [, path = []] = places.find(([pattern]) => pattern.test(error.message)) ?? [];
-    return { reason: error.message, path };
+    return error.message;
   }
 }
 
-/** Maps the container spec fields that appear in validation errors to compose keys. */
-const keysOfFields = [
-  ["Command", "entrypoint"],
-  ["Env", "environment"],
-  ["Dir", "working_dir"],
-  ["User", "user"],
-  ["Groups", "group_add"],
-  ["Hostname", "hostname"],
-  ["StopSignal", "stop_signal"],
-  ["CapabilityAdd", "cap_add"],
-  ["CapabilityDrop", "cap_drop"],
-  ["Ulimits", "ulimits"],
-  ["Sysctls", "sysctls"],
-  ["OomScoreAdj", "oom_score_adj"],
-  ["Hosts", "extra_hosts"],
-  ["DNSConfig", "dns"],
-  ["Isolation", "isolation"],
-] as const;
+/**
+ * Validators do not report which field is invalid, so this looks for the field whose removal makes the error go away.
+ * Returns an empty path, meaning the whole service, if there is no such field.
+ */
+function locateError(spec: ServiceSpec, reason: string): Path {
+  // The image is required, so it is replaced instead of removed.
+  const { TaskTemplate: task } = spec;
+  const withValidImage = {
+    ...spec,
+    TaskTemplate: { ...task, ContainerSpec: { ...task.ContainerSpec, Image: "image" } },
+  };
+  if (validate(withValidImage) !== reason) return ["image"];
+  for (const [key, ...fields] of specFieldsByKey) {
+    const paths = fields.map((field) => field.split("."));
+    if (paths.every((path) => valueAt(spec, path) === undefined)) continue;
+    if (validate(paths.reduce(withoutValueAt<ServiceSpec>, spec)) !== reason) return key.split(".");
+  }
+  return [];
+}
 
-const places: readonly (readonly [said: RegExp, path: Path])[] = [
-  [/valid repository\/tag/, ["image"]],
-  [/^container label|has no effect on containers/, ["labels"]],
-  [/label skein\./, ["deploy", "labels"]],
-  [/^constraint |^(?:key|value) '/, ["deploy", "placement", "constraints"]],
-  [/^expanding Hostname/, ["hostname"]],
-  [/^expanding Env/, ["environment"]],
-  [/^expanding mount/, ["volumes"]],
-  [/^invalid (?:cpu|memory) value .*Limits/, ["deploy", "resources", "limits"]],
-  [/^invalid (?:cpu|memory) value .*Reservations/, ["deploy", "resources", "reservations"]],
-  [/^TaskSpec: .*LogDriver/, ["logging"]],
-  [/^ContainerSpec: (?:invalid (?:bind |volume )?mount|duplicate mount)/, ["volumes"]],
-  ...keysOfFields.map(([field, key]) => [new RegExp(`^ContainerSpec: (?:invalid )?${field}\\b`), [key]] as const),
+const container = "TaskTemplate.ContainerSpec";
+
+/** Compose keys and the spec fields that they set. */
+const specFieldsByKey: readonly (readonly [key: string, ...fields: string[]])[] = [
+  ["deploy.labels", "Labels"],
+  ["deploy.placement.constraints", "TaskTemplate.Placement.Constraints"],
+  // A swap limit is invalid without a memory limit, so both are removed together.
+  ["deploy.resources.limits", "TaskTemplate.Resources.Limits", "TaskTemplate.Resources.SwapBytes"],
+  ["deploy.resources.reservations", "TaskTemplate.Resources.Reservations"],
+  ["logging", "TaskTemplate.LogDriver"],
+  ["labels", `${container}.Labels`],
+  ["volumes", `${container}.Mounts`],
+  ["entrypoint", `${container}.Command`],
+  ["environment", `${container}.Env`],
+  ["working_dir", `${container}.Dir`],
+  ["user", `${container}.User`],
+  ["group_add", `${container}.Groups`],
+  ["hostname", `${container}.Hostname`],
+  ["stop_signal", `${container}.StopSignal`],
+  ["cap_add", `${container}.CapabilityAdd`],
+  ["cap_drop", `${container}.CapabilityDrop`],
+  ["ulimits", `${container}.Ulimits`],
+  ["sysctls", `${container}.Sysctls`],
+  ["oom_score_adj", `${container}.OomScoreAdj`],
+  ["extra_hosts", `${container}.Hosts`],
+  ["dns", `${container}.DNSConfig`],
 ];

@@ -208,8 +208,8 @@ export function wordOf<Word extends string>(...known: readonly Word[]): Shape<Wo
 }
 
 /** Joins words as "a, b or c". */
-function eitherOf(words: readonly string[]): string {
-  return [words.slice(0, -1).join(", "), ...words.slice(-1)].filter((part) => part !== "").join(" or ");
+function eitherOf(choices: readonly string[]): string {
+  return [choices.slice(0, -1).join(", "), ...choices.slice(-1)].filter((part) => part !== "").join(" or ");
 }
 
 function entriesOf(value: unknown, place: Place): readonly (readonly [string, unknown])[] {

@@ -121,9 +121,11 @@ function slotOf(tasks: readonly Task[], isRestarted: boolean): Omit<SlotView, "n
   const isDone = isOver && state === "complete";
   if (newest === undefined || !(isAlive || hasFailed || isDone)) return undefined;
   const { Message: message = "", ImageWarning: imageWarning } = newest.Status;
+  // Images are pulled in these two states. Their message is the name of the state unless a pull reports progress.
+  const isPulling = (state === "preparing" || state === "starting") && message !== "" && message !== state;
   return {
     state,
-    ...(!ended.includes(state) && message.startsWith("pulling image") && { pullProgress: message }),
+    ...(isPulling && { pullProgress: message }),
     ...(imageWarning !== undefined && { imageWarning }),
     error: tasks.map((task) => task.Status.Err ?? "").find((error) => error !== "") ?? "",
     isRunning: isDone || tasks.some((task) => task.DesiredState === "running" && task.Status.State === "running"),

@@ -50,9 +50,9 @@ test.each<[string, () => unknown, string]>([
   ["mount without target", () => mount("source=a"), "target is required"],
   ["mount with unknown key", () => mount("target=/a,nope=1"), "unknown option 'nope' in 'nope=1'"],
   ["mount of unknown type", () => mount("type=x,target=/a"), "invalid mount type 'x'"],
-  ["mount with a bare word", () => mount("target=/a,source"), "invalid field 'source' must be a key=value pair"],
+  ["mount option without a value", () => mount("target=/a,source"), "invalid field 'source' must be a key=value pair"],
   [
-    "mount that mixes",
+    "mount with options of another type",
     () => mount("type=bind,src=/a,dst=/a,volume-nocopy"),
     "cannot mix 'volume-*' options with mount type 'bind'",
   ],

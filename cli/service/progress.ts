@@ -64,7 +64,7 @@ function slotLine(slot: SlotView): string {
  * …". The API reports the countdown only as part of the error text.
  */
 function withoutCountdown(line: string | undefined): string | undefined {
-  return line?.replace(/restarting in [0-9dhms]+,/, "restarting,");
+  return line?.replace(/ (?:\d+[dhms])+,/, ",");
 }
 
 function errorLine(slot: SlotView): string | undefined {

@@ -40,16 +40,21 @@ describe("environment variable values", () => {
   };
 
   test.each([
-    ["an empty text stays empty", "VALUE=other", '""', ""],
-    ["an empty text stays empty, whoever has the name", "SHELL_ONLY=a", "''", ""],
-    ["nothing takes the caller's", "VALUE=other", "", "other"],
+    ["keeps an empty string", "VALUE=other", '""', ""],
+    ["keeps an empty string even if the shell sets the variable", "SHELL_ONLY=a", "''", ""],
+    ["takes a missing value from the shell", "VALUE=other", "", "other"],
     [
-      "a value may have several lines",
+      "supports multi-line values",
       'KEY="-----BEGIN-----\na+b/c=\n\n  x # y\n-----END-----" # old\nB=1',
       "$KEY$B",
       "-----BEGIN-----\na+b/c=\n\n  x # y\n-----END-----1",
     ],
-    ["in single quotes, too, and from Windows", 'KEY=\'{\r\n  "a": "$b"\r\n}\'\r\n', "$KEY", '{\n  "a": "$$b"\n}'],
+    [
+      "supports multi-line values in single quotes and with CRLF",
+      'KEY=\'{\r\n  "a": "$b"\r\n}\'\r\n',
+      "$KEY",
+      '{\n  "a": "$$b"\n}',
+    ],
   ])("%s", async (_, dotenv, value, expected) => {
     expect(await read(dotenv, value)).toBe(expected);
   });

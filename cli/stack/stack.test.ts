@@ -190,8 +190,8 @@ describe("a service that changes during the deploy", () => {
   };
 
   test.each([
-    ["an update has ended, or a run is due", {}],
-    ["it was scaled by its load", { Mode: { Replicated: { Replicas: 5 } } }],
+    ["an update has finished or a scheduled run is due", {}],
+    ["it was autoscaled", { Mode: { Replicated: { Replicas: 5 } } }],
   ])("is still updated when %s", async (_, part) => {
     expect(await deployedWhile(part)).toMatchObject({ exitCode: 0, stderr: "" });
     expect(specs()).toMatchObject([{ TaskTemplate: { ContainerSpec: { Image: "nginx:2" } }, ...part }]);

@@ -29,7 +29,7 @@ a photo library:
       database:
         { environment: { POSTGRES_PASSWORD: postgres, POSTGRES_INITDB_ARGS: "--data-checksums" }, shm_size: 134217728 }
 
-a cloud with a database and a cron job:
+a file sync server with a database and a cron job:
   compose: |
     x-environment: &environment
       MYSQL_HOST: db
@@ -58,7 +58,7 @@ a cloud with a database and a cron job:
       app: { environment: { MYSQL_HOST: db, PHP_UPLOAD_LIMIT: 10G } }
       cron: { image: "nextcloud:fpm", entrypoint: [/cron.sh], environment: { REDIS_HOST: redis } }
 
-a forge with ssh:
+a Git server with SSH:
   compose: |
     services:
       server:
@@ -97,7 +97,7 @@ a message broker with a plugin file:
     services: { rabbitmq: { hostname: "rabbit-{{.Task.Slot}}", deploy: { endpoint_mode: vip } } }
     configs: { plugins: { name: plugins-v1, template_driver: golang } }
 
-a cluster that finds itself by DNS:
+a cluster with DNS-based peer discovery:
   compose: |
     services:
       consul:
@@ -161,7 +161,7 @@ a dashboard that manages the swarm:
       portainer: { command: [-H, "tcp://tasks.agent:9001", --tlsskipverify] }
     networks: { agent_network: { attachable: true } }
 
-home automation on the network of its node:
+home automation on the host network:
   compose: |
     services:
       homeassistant:
@@ -176,7 +176,7 @@ home automation on the network of its node:
   means:
     { services: { homeassistant: { network_mode: host, privileged: true, devices: ["/dev/ttyUSB0:/dev/ttyUSB0"] } } }
 
-a name server on every address:
+a DNS server on all addresses:
   compose: |
     services:
       pihole:
@@ -278,7 +278,7 @@ a registry that keeps its data on its node:
         },
     }
 
-copies of one database, told apart by their names:
+database replicas with distinct names:
   compose: |
     x-mongo: &mongo
       image: mongo:8
@@ -292,7 +292,7 @@ copies of one database, told apart by their names:
     services: { mongo3: { command: [mongod, --replSet, rs0, --bind_ip_all], volumes: [{ source: mongo3 }] } }
     volumes: { mongo1: {}, mongo2: {}, mongo3: {} }
 
-a stream of events:
+an event streaming platform:
   compose: |
     services:
       kafka:

@@ -1,6 +1,6 @@
 # Projects with several files that reference each other.
 
-an override beside the file:
+a default override file:
   files:
     compose.override.yml: |
       services:
@@ -44,7 +44,7 @@ an override with another volume and another command:
         volumes: [{ type: bind, source: /stack/src, target: /app }, { source: data, target: /data }]
         deploy: { replicas: 1, labels: { a: b } }
 
-an override that takes away:
+an override that removes values:
   files:
     compose.override.yml: |
       services:
@@ -56,7 +56,7 @@ an override that takes away:
       app: { image: app, environment: { A: 1 }, ports: ["80:80"] }
   means: { services: { app: { environment: { ONLY: this } } } }
 
-variables of the folder, and the shell's over them:
+a .env file overridden by the shell:
   files: { .env: "# versions\nTAG=1.2  # newest\nNAME='my app'\nURL=\"http://$HOST_NAME:80\"\n" }
   environment: { TAG: "2", HOST_NAME: shell }
   compose: |
@@ -64,7 +64,7 @@ variables of the folder, and the shell's over them:
       app: { image: "app:$TAG", environment: { NAME: "$NAME", URL: "$URL" } }
   means: { services: { app: { image: "app:2", environment: { NAME: my app, URL: "http://shell:80" } } } }
 
-files of variables for a service:
+env files for a service:
   files: { common.env: "A=common\nB=common\n\n# note\nC=common", app.env: B=app }
   compose: |
     services:
@@ -74,7 +74,7 @@ files of variables for a service:
         environment: { C: own }
   means: { services: { app: { environment: { A: common, B: app, C: own } } } }
 
-a file of variables that may be missing:
+an optional env file:
   compose: |
     services:
       app:
@@ -82,27 +82,27 @@ a file of variables that may be missing:
         env_file: [{ path: local.env, required: false }]
   means: { services: { app: { image: app } } }
 
-a file of variables that is missing:
+a missing env file:
   compose: |
     services:
       app: { image: app, env_file: .env.production }
   problem: "services.app.env_file: .env.production: no such file"
 
-a key in the file of variables:
+a private key in an env file:
   files: { .env: "KEY=\"-----BEGIN KEY-----\nMIIB+/==\n-----END KEY-----\"\nOTHER=1" }
   compose: |
     services:
       app: { image: app, environment: { KEY: "$KEY", OTHER: } }
   means: { services: { app: { environment: { KEY: "-----BEGIN KEY-----\nMIIB+/==\n-----END KEY-----", OTHER: "1" } } } }
 
-a proxy of the machine that a service must not use:
+a host proxy that a service disables:
   files: { .env: "HTTP_PROXY=http://proxy.example:3128" }
   compose: |
     services:
       app: { image: app, environment: [HTTP_PROXY=, HTTPS_PROXY] }
   means: { services: { app: { environment: { HTTP_PROXY: "", HTTPS_PROXY } } } }
 
-a service that extends another one:
+a service that extends another service:
   compose: |
     services:
       base: { image: app, environment: { A: 1 }, cap_add: [SYS_TIME] }
@@ -113,7 +113,7 @@ a service that extends another one:
       web: { image: app, environment: { A: "1", B: "2" }, cap_add: [SYS_TIME] }
       worker: { image: app, environment: { A: "1" }, command: [work] }
 
-a service that extends one of another folder:
+a service that extends a service in another directory:
   files:
     common/services.yml: |
       services:
@@ -126,7 +126,7 @@ a service that extends one of another folder:
     services:
       { app: { image: "app:1", volumes: [{ source: /stack/common/conf }], environment: { FROM: common, MORE: "1" } } }
 
-a file that includes others:
+a file that includes other files:
   files:
     db/compose.yaml: |
       services: { db: { image: "postgres:$PG", volumes: ["data:/data", "./init:/init"] } }
@@ -155,7 +155,7 @@ an included file with its own variables:
     services: { app: { image: app } }
   means: { services: { more: { image: "more:9" }, app: { image: app } } }
 
-services for some occasions:
+services in inactive profiles:
   compose: |
     services:
       app: { image: app }
@@ -163,7 +163,7 @@ services for some occasions:
       mail: { image: mailhog, profiles: [dev, test] }
   means: { services: { app: { image: app } } }
 
-services of a profile that is asked for:
+services in an active profile:
   environment: { COMPOSE_PROFILES: "dev,other" }
   compose: |
     services:
@@ -172,14 +172,14 @@ services of a profile that is asked for:
       mail: { image: mailhog, profiles: [dev, test] }
   means: { services: { app: { image: app }, mail: { image: mailhog } } }
 
-the name of the stack in texts:
+the stack name as a variable:
   compose: |
     name: shop
     services:
       app: { image: app, environment: { STACK: "${COMPOSE_PROJECT_NAME}" } }
   means: { name: shop, services: { app: { environment: { STACK: shop } } } }
 
-files that have other names:
+files with non-default names:
   files: { base.yml: "services: { app: { image: base } }", prod.yml: "services: { app: { deploy: { replicas: 3 } } }" }
   environment: { COMPOSE_FILE: "base.yml:prod.yml" }
   compose: "services: { other: { image: other } }"

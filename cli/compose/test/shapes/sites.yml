@@ -1,6 +1,6 @@
 # Websites with their databases and reverse proxies.
 
-a web server alone:
+a single web server:
   compose: |
     services:
       web:
@@ -41,7 +41,7 @@ an old file with a version, and a database in a volume:
       wordpress: { depends_on: { db: {} }, environment: { WORDPRESS_DB_HOST: "db:3306" } }
     volumes: { db_data: {} }
 
-environment as a list, with what belongs to the value:
+environment as a list with special characters in values:
   compose: |
     services:
       cms:
@@ -102,7 +102,7 @@ a proxy that reads labels:
             traefik.http.routers.whoami.rule: "Host(`who.example`) && PathPrefix(`/a`)"
             traefik.http.services.whoami.loadbalancer.server.port: "80"
 
-labels with dollars, as passwords of a proxy have them:
+labels with dollar signs in password hashes:
   compose: |
     services:
       dashboard:
@@ -140,7 +140,7 @@ front and back networks:
       { proxy: { networks: { front: null, back: null } }, app: { networks: { back: { aliases: [api.internal] } } } }
     networks: { front: { name: public, external: true }, back: { internal: true } }
 
-a network with addresses of its own:
+a network with a custom subnet:
   compose: |
     services:
       app: { image: app, networks: [lan] }
@@ -162,7 +162,7 @@ a network with addresses of its own:
         driver_opts: { com.docker.network.driver.mtu: "1400" }
         ipam: { config: [{ subnet: 10.55.0.0/24, gateway: 10.55.0.1 }] }
 
-bridge networks of a file for one machine:
+bridge networks from a single-host file:
   compose: |
     services:
       app: { image: app, networks: [app-tier] }
@@ -193,7 +193,7 @@ a health check on the command line:
           start_period: 1m30s
           retries: 5
 
-a health check as one text:
+a health check as a string:
   compose: |
     services:
       web:
@@ -202,7 +202,7 @@ a health check as one text:
           test: curl -f http://localhost/health || exit 1
   means: { services: { web: { healthcheck: { test: [CMD-SHELL, "curl -f http://localhost/health || exit 1"] } } } }
 
-a health check of the image switched off:
+a disabled image health check:
   compose: |
     services:
       web:
@@ -262,7 +262,7 @@ a port from a variable with a default:
             published: ${METRICS:-9100}
   means: { services: { web: { ports: [{ published: 8080, target: 80 }, { published: 9100, target: 9100 }] } } }
 
-ports for this machine alone:
+loopback-only ports:
   compose: |
     services:
       db:
@@ -271,7 +271,7 @@ ports for this machine alone:
           - 127.0.0.1:5432:5432
   means: { services: { db: { ports: [{ host_ip: 127.0.0.1, published: 5432, target: 5432 }] } } }
 
-a debugger's port beside one for everybody:
+a loopback debug port and a public port:
   compose: |
     services:
       app:
@@ -319,7 +319,7 @@ a database's password as a secret:
     services: { db: { secrets: [{ source: db_password }] } }
     secrets: { db_password: { file: /stack/db/password.txt } }
 
-secrets that were stored before:
+external secrets:
   compose: |
     services:
       app:
@@ -338,7 +338,7 @@ secrets that were stored before:
     services: { app: { secrets: [{ source: key, target: /app/key.pem, uid: "103", gid: "103", mode: 256 }] } }
     secrets: { key: { external: true, name: app-key-2 } }
 
-an old way to name what is there already:
+the legacy syntax for external names:
   compose: |
     version: "3.4"
     services:
@@ -355,13 +355,13 @@ an old way to name what is there already:
     networks: { shared: { external: { name: company } } }
     volumes: { files: { external: { name: company-files } } }
 
-links from the time before networks:
+legacy links:
   compose: |
     web:
       image: web
   problem: "compose.yml:1:1 web: unknown key"
 
-links with other names:
+links with aliases:
   compose: |
     services:
       app:

@@ -23,7 +23,7 @@ one base for several services:
       web: { image: "app:latest", environment: { LOG: info, REGION: eu }, restart: always }
       worker: { command: [work], environment: { LOG: debug, REGION: eu }, restart: always }
 
-several bases at once, the first one counts:
+several merged bases where the first wins:
   compose: |
     x-logging: &logging { logging: { driver: json-file, options: { max-size: 1m } } }
     x-small: &small { logging: { driver: none }, deploy: { resources: { limits: { memory: 64m } } } }
@@ -70,7 +70,7 @@ variables in all their forms:
           },
       }
 
-a variable that must be there:
+a required variable:
   compose: |
     services:
       app: { image: "app:${TAG:?say which version}" }
@@ -83,7 +83,7 @@ a variable that is missing:
   warnings: ['services.app.environment.PASSWORD: the "PASSWORD" variable is not set']
   means: { services: { app: { environment: { PASSWORD: "" } } } }
 
-words that other parsers take for truths and numbers:
+strings that YAML 1.1 reads as booleans or numbers:
   compose: |
     services:
       app:
@@ -155,7 +155,7 @@ quotes within quotes:
             COLON: "key: value",
           }
 
-texts of several lines:
+multi-line strings:
   compose: |
     services:
       app:
@@ -174,7 +174,7 @@ texts of several lines:
             c
   means: { services: { app: { environment: { KEPT: "a\n  b\n", CUT: "a\nb", FOLDED: "a b\nc" } } } }
 
-names in other scripts:
+non-Latin names:
   compose: |
     services:
       app: { image: app, environment: { GREETING: "Grüß Gott, 世界 🚀" }, labels: { "größe": "ä" } }
@@ -192,11 +192,11 @@ a file written as JSON:
   compose: '{"services": {"app": {"image": "app", "ports": ["80:80"], "deploy": {"replicas": 2}}}}'
   means: { services: { app: { image: app, ports: [{ published: 80 }], deploy: { replicas: 2 } } } }
 
-tabs where blanks belong:
+tab indentation:
   compose: "services:\n\tapp:\n\t\timage: app\n"
   problem: "compose.yml:2:1 not valid YAML"
 
-a key that is there twice:
+a duplicate key:
   compose: |
     services:
       app: { image: app }
@@ -211,7 +211,7 @@ extensions in many places:
     networks: { default: { x-net: 1, attachable: true } }
   means: { services: { app: { deploy: { replicas: 2 } } }, networks: { default: { attachable: true } } }
 
-sizes and times in their units:
+sizes and durations with units:
   compose: |
     services:
       app:
@@ -228,13 +228,13 @@ sizes and times in their units:
         tmpfs: ["/run:size=1024"]
         deploy: { resources: { limits: { memory: 1610612736 } } }
 
-a time without its unit:
+a duration without a unit:
   compose: |
     services:
       app: { image: app, healthcheck: { test: a, interval: 30 } }
   problem: "services.app.healthcheck.interval: must be a duration, not 30: add a unit, as in 30s"
 
-a slip of the pen:
+a misspelled key:
   compose: |
     services:
       app:
@@ -245,7 +245,7 @@ a slip of the pen:
     - "services.app.enviroment: unknown key (did you mean environment?)"
     - "services.app.deploy.replica: unknown key (did you mean replicas?)"
 
-a variable for everything that is no text:
+variables in non-string fields:
   files: { .env: "COUNT=3\nTTY=true\nSIZE=64m\nGRACE=20s\nMODE=0440\nCPUS=0.5\nNAME=app" }
   compose: |
     services:
@@ -265,7 +265,7 @@ a variable for everything that is no text:
         secrets: [{ mode: 288 }]
         deploy: { replicas: 3, resources: { limits: { memory: 67108864, cpus: "0.5" } } }
 
-a variable in a key stays as it is:
+an uninterpolated variable in a key:
   files: { .env: NAME=x }
   compose: |
     services:

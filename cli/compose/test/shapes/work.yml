@@ -58,7 +58,7 @@ a script in the file:
             done
   means: { services: { init: { command: [sh, "-ec", "for i in 1 2 3; do\n  echo \"$$i\"\ndone\n"] } } }
 
-an entrypoint that is taken away:
+a cleared entrypoint:
   compose: |
     services:
       app: { image: app, entrypoint: [], command: [true, "false"] }
@@ -169,7 +169,7 @@ limits and reservations:
             limits: { cpus: "0.50", memory: 536870912, pids: 100 }
             reservations: { cpus: "0.25", memory: 134217728 }
 
-limits in the words of older files:
+limits in legacy syntax:
   compose: |
     services:
       app:
@@ -186,7 +186,7 @@ limits in the words of older files:
         deploy:
           { resources: { limits: { memory: 1073741824, cpus: "1.5", pids: 200 }, reservations: { memory: 268435456 } } }
 
-graphics cards:
+GPU reservations:
   compose: |
     services:
       llm:
@@ -201,7 +201,7 @@ graphics cards:
   means:
     { services: { llm: { deploy: { resources: { reservations: { devices: [{ count: 1, capabilities: [gpu] }] } } } } } }
 
-all graphics cards, in short:
+all GPUs in short syntax:
   compose: |
     services:
       render: { image: blender, gpus: all, shm_size: 2gb }
@@ -348,7 +348,7 @@ placement by labels, spread over zones:
             preferences: [{ spread: node.labels.zone }]
             max_replicas_per_node: 1
 
-names that a container knows:
+hostname and DNS settings:
   compose: |
     services:
       app:
@@ -367,7 +367,7 @@ names that a container knows:
         dns: [1.1.1.1, 8.8.8.8]
         dns_search: [example]
 
-restarts, old and new:
+legacy and current restart policies:
   compose: |
     services:
       a: { image: a, restart: unless-stopped }
@@ -381,7 +381,7 @@ restarts, old and new:
       c: { restart: "no" }
       d: { deploy: { restart_policy: { condition: any, delay: 5s, window: 120s } } }
 
-one container name, and ports for others:
+container_name and expose:
   compose: |
     services:
       app: { image: app, container_name: my-app, expose: ["3000"] }
