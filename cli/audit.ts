@@ -1,8 +1,8 @@
 import type { AuditedChange } from "../model/api/responses.ts";
 import { command } from "./command.ts";
-import { text } from "./flag.ts";
+import { stringFlag } from "./flag.ts";
 import { type Listing, printList } from "./template/list.ts";
-import { sinceText } from "./text/since.ts";
+import { parseSinceFlag } from "./text/since.ts";
 
 export const audit = command({
   usage: "audit [OPTIONS]",
@@ -16,22 +16,24 @@ export const audit = command({
   ],
   next: "run 'skein service history NAME' to see a service's revisions and their authors",
   flags: {
-    since: text('Show changes since a timestamp (e.g. "2026-01-02T13:23:37Z") or relative time (e.g. "2h")'),
-    by: text("Only show changes requested by this user"),
-    format: text("Format output: 'table', 'json' or a Go template such as '{{.By}} {{.Change}}'"),
+    since: stringFlag('Show changes since a timestamp (e.g. "2026-01-02T13:23:37Z") or relative time (e.g. "2h")'),
+    by: stringFlag("Only show changes requested by this user"),
+    format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.By}} {{.Change}}'"),
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal, now }, { since, by, format }) => {
     const query = {
-      ...(since !== undefined && { since: sinceText(since, now()) }),
+      ...(since !== undefined && { since: parseSinceFlag(since, now()) }),
       ...(by !== undefined && { by }),
     };
-    printList(terminal, listing(await api.get<readonly AuditedChange[]>("/skein/v1/audit", query)), { format });
+    printList(terminal, buildAuditListing(await api.get<readonly AuditedChange[]>("/skein/v1/audit", query)), {
+      format,
+    });
     return 0;
   },
 });
 
-function listing(changes: readonly AuditedChange[]): Listing {
+function buildAuditListing(changes: readonly AuditedChange[]): Listing {
   return {
     titles: { Time: "TIME", By: "BY", From: "FROM", Change: "CHANGE", Details: "DETAILS", Result: "RESULT" },
     table: "{{.Time}}\t{{.By}}\t{{.From}}\t{{.Change}}\t{{.Details}}\t{{.Result}}",
@@ -41,12 +43,12 @@ function listing(changes: readonly AuditedChange[]): Listing {
       From: change.From ?? "",
       Change: change.Asked,
       Details: change.Details,
-      Result: resultOf(change),
+      Result: formatResult(change),
     })),
   };
 }
 
-function resultOf({ Error: error, Count: count = 1 }: AuditedChange): string {
+function formatResult({ Error: error, Count: count = 1 }: AuditedChange): string {
   if (error === undefined) return "done";
   return count === 1 ? `rejected: ${error}` : `rejected ${count} times: ${error}`;
 }

@@ -1,19 +1,19 @@
 import type { Command } from "./command.ts";
 
-export interface Entry {
+export interface CommandEntry {
   readonly summary: string;
   readonly aliases?: readonly string[];
   /** Loads the command lazily, so that `skein version` does not load the compose code. */
   readonly load: () => Promise<Command>;
 }
 
-export interface Group {
+export interface CommandGroup {
   readonly summary: string;
-  readonly commands: Readonly<Record<string, Entry>>;
+  readonly commands: Readonly<Record<string, CommandEntry>>;
 }
 
 /** All commands and command groups, by name. */
-export const commands: Readonly<Record<string, Entry | Group>> = {
+export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
   swarm: {
     summary: "Manage the swarm",
     commands: {
@@ -152,8 +152,8 @@ export const commands: Readonly<Record<string, Entry | Group>> = {
       forget: entry("Abandon a node's copy of a volume", async () => (await import("./volume/decide.ts")).forget),
     },
   },
-  secret: storeGroup("secret", "Manage secrets"),
-  config: storeGroup("config", "Manage configs"),
+  secret: secretConfigGroup("secret", "Manage secrets"),
+  config: secretConfigGroup("config", "Manage configs"),
   doctor: entry("Diagnose network problems between nodes", async () => (await import("./doctor.ts")).doctor),
   audit: entry("Show the audit log", async () => (await import("./audit.ts")).audit),
   access: {
@@ -184,24 +184,24 @@ export const commands: Readonly<Record<string, Entry | Group>> = {
   version: entry("Show the client and daemon versions", async () => (await import("./system/version.ts")).version),
 };
 
-export function isGroup(found: Entry | Group): found is Group {
+export function isGroup(found: CommandEntry | CommandGroup): found is CommandGroup {
   return "commands" in found;
 }
 
-function entry(summary: string, load: () => Promise<Command>, aliases: readonly string[] = []): Entry {
+function entry(summary: string, load: () => Promise<Command>, aliases: readonly string[] = []): CommandEntry {
   return { summary, load, aliases };
 }
 
-function storeGroup(kind: "secret" | "config", summary: string): Group {
-  const from = async (name: "create" | "list" | "inspect" | "remove") =>
-    (await import("./store/commands.ts")).storeCommands[kind][name];
+function secretConfigGroup(kind: "secret" | "config", summary: string): CommandGroup {
+  const loadCommand = async (name: "create" | "list" | "inspect" | "remove") =>
+    (await import("./store/commands.ts")).secretConfigCommands[kind][name];
   return {
     summary,
     commands: {
-      create: entry(`Create a ${kind} from a file or stdin`, () => from("create")),
-      ls: entry(`List ${kind}s`, () => from("list"), ["list"]),
-      inspect: entry(`Display detailed information on one or more ${kind}s`, () => from("inspect")),
-      rm: entry(`Remove one or more ${kind}s`, () => from("remove"), ["remove"]),
+      create: entry(`Create a ${kind} from a file or stdin`, () => loadCommand("create")),
+      ls: entry(`List ${kind}s`, () => loadCommand("list"), ["list"]),
+      inspect: entry(`Display detailed information on one or more ${kind}s`, () => loadCommand("inspect")),
+      rm: entry(`Remove one or more ${kind}s`, () => loadCommand("remove"), ["remove"]),
     },
   };
 }

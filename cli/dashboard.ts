@@ -1,10 +1,10 @@
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { openDashboard } from "../dashboard/dashboard.ts";
-import { findPages } from "../dashboard/pages.ts";
+import { findUiDirectory } from "../dashboard/pages.ts";
 import { command } from "./command.ts";
-import { CliFailure } from "./failure.ts";
-import { present } from "./flag.ts";
+import { CliError } from "./failure.ts";
+import { boolFlag } from "./flag.ts";
 
 export const dashboard = command({
   usage: "dashboard [OPTIONS]",
@@ -16,16 +16,16 @@ export const dashboard = command({
     ["skein dashboard", "Open the dashboard in a browser"],
     ["skein --context shop dashboard --no-open", "Print the dashboard link for the cluster of a Docker context"],
   ],
-  flags: { "no-open": present("Print the link without opening a browser") },
+  flags: { "no-open": boolFlag("Print the link without opening a browser") },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal, signal }, values) => {
     await api.get("/version"); // Fail early if the daemon is unreachable.
-    const pages = findPages();
-    if (pages === undefined) throw new CliFailure("the dashboard has not been built: run 'npm run build'");
+    const pages = findUiDirectory();
+    if (pages === undefined) throw new CliError("the dashboard has not been built: run 'npm run build'");
     const open = await openDashboard({
-      pages,
+      uiDirectory: pages,
       api,
-      secret: () => randomBytes(24).toString("base64url"),
+      generateSecret: () => randomBytes(24).toString("base64url"),
     });
     terminal.printLine(`The dashboard is at ${open.link}`);
     if (values["no-open"] !== true && terminal.isInteractive) openBrowser(open.link);

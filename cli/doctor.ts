@@ -1,10 +1,10 @@
 import type { CheckSummary, DoctorCheck, DoctorReport, Finding } from "../model/network/doctor.ts";
 import { command } from "./command.ts";
-import { text } from "./flag.ts";
-import { nodeReference } from "./node/self.ts";
+import { stringFlag } from "./flag.ts";
+import { resolveNodeName } from "./node/self.ts";
 import { printTemplate } from "./template/list.ts";
 import { alignColumns } from "./text/table.ts";
-import { visibleLine } from "./text/visible.ts";
+import { escapeLine } from "./text/visible.ts";
 
 export const doctor = command({
   usage: "doctor [OPTIONS] [NODE...]",
@@ -18,48 +18,50 @@ export const doctor = command({
     ["skein doctor --egress registry.example.com:443 w1", "Check that tasks on w1 can reach the registry"],
   ],
   flags: {
-    egress: text("HOST:PORT to test outbound TCP connectivity (default: query each node's nameserver)"),
-    format: text("Format output: 'table', 'json' or a Go template such as '{{.Healthy}}'"),
+    egress: stringFlag("HOST:PORT to test outbound TCP connectivity (default: query each node's nameserver)"),
+    format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.Healthy}}'"),
   },
   arguments: { min: 0, max: Number.POSITIVE_INFINITY },
   run: async ({ api, terminal }, { egress, format = "table" }, names) => {
-    const Nodes = await Promise.all(names.map((name) => nodeReference(api, name)));
+    const Nodes = await Promise.all(names.map((name) => resolveNodeName(api, name)));
     const report = await api.post<DoctorReport>("/skein/v1/doctor", { body: { Nodes, Egress: egress } });
-    if (format === "table") terminal.print(reportText(report));
+    if (format === "table") terminal.print(formatReport(report));
     else printTemplate(terminal, format === "json" ? "{{json .}}" : format, report);
     return report.Healthy ? 0 : 2;
   },
 });
 
-function reportText({ Checks, Findings, Omitted, Nodes, Groups }: DoctorReport): string {
-  const table = alignColumns(["CHECK\tRESULT", ...Checks.map((check) => `${check.Check}\t${resultOf(check)}`)]);
+function formatReport({ Checks, Findings, Omitted, Nodes, Groups }: DoctorReport): string {
+  const table = alignColumns(["CHECK\tRESULT", ...Checks.map((check) => `${check.Check}\t${formatResult(check)}`)]);
   const lines = [
-    ...findingLines(Findings),
+    ...formatFindings(Findings),
     ...(Omitted > 0 ? [`${Omitted} more findings are not shown.`] : []),
     ...(Groups > 1
       ? [`${Nodes} nodes were tested in ${Groups} random groups. Specify node names to test particular pairs.`]
       : []),
   ];
-  return `${table}\n${lines.map((line) => `\n${visibleLine(line)}\n`).join("")}`;
+  return `${table}\n${lines.map((line) => `\n${escapeLine(line)}\n`).join("")}`;
 }
 
-const whyUntested: Partial<Record<DoctorCheck, string>> = {
+const untestedReasons: Partial<Record<DoctorCheck, string>> = {
   "encryption-port": "no two nodes use encryption",
   egress: "specify a target with --egress HOST:PORT",
 };
 
-function resultOf({ Check, Passed, Warnings, Errors }: CheckSummary): string {
-  const all = Passed + Warnings + Errors;
-  if (all === 0) return whyUntested[Check] === undefined ? "not tested" : `not tested: ${whyUntested[Check]}`;
-  if (Errors > 0) return `FAILED (${Errors} of ${all})`;
-  return Warnings > 0 ? `warning (${Warnings} of ${all})` : `ok (${all})`;
+function formatResult({ Check, Passed, Warnings, Errors }: CheckSummary): string {
+  const total = Passed + Warnings + Errors;
+  if (total === 0) return untestedReasons[Check] === undefined ? "not tested" : `not tested: ${untestedReasons[Check]}`;
+  if (Errors > 0) return `FAILED (${Errors} of ${total})`;
+  return Warnings > 0 ? `warning (${Warnings} of ${total})` : `ok (${total})`;
 }
 
 /** Nodes with the same finding share a line. */
-function findingLines(findings: readonly Finding[]): readonly string[] {
-  const alike = Map.groupBy(
+function formatFindings(findings: readonly Finding[]): readonly string[] {
+  const groups = Map.groupBy(
     findings,
     ({ To, Cause, Remedy }) => `${To === undefined ? "" : ` → ${To}`}: ${Cause}; ${Remedy}`,
   );
-  return [...alike].map(([rest, same]) => `${same[0]?.Severity}: ${same.map(({ Node }) => Node).join(", ")}${rest}`);
+  return [...groups].map(
+    ([rest, group]) => `${group[0]?.Severity}: ${group.map(({ Node }) => Node).join(", ")}${rest}`,
+  );
 }

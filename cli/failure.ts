@@ -1,5 +1,5 @@
 /** A user-facing error. The message is printed to stderr unchanged, and the process exits with `exitCode`. */
-export class CliFailure extends Error {
+export class CliError extends Error {
   override readonly name = "CliFailure";
   readonly exitCode: number;
   constructor(message: string, exitCode = 1) {

@@ -1,16 +1,26 @@
 import { expect, test } from "vitest";
-import { bytes, cpus, duration, list, parseFlags, present, ratio, text, whole } from "./flag.ts";
+import {
+  boolFlag,
+  bytesFlag,
+  cpusFlag,
+  durationFlag,
+  floatFlag,
+  parseFlags,
+  stringFlag,
+  stringListFlag,
+  uintFlag,
+} from "./flag.ts";
 
 const flags = {
-  name: text("a name", "n"),
-  count: whole("a count"),
-  ratio: ratio("a ratio"),
-  env: list("many", { short: "e" }),
-  detach: present("a switch", "d"),
-  quiet: present("another", "q"),
-  delay: duration("a time"),
-  memory: bytes("a size"),
-  cpu: cpus("cores"),
+  name: stringFlag("a name", "n"),
+  count: uintFlag("a count"),
+  ratio: floatFlag("a ratio"),
+  env: stringListFlag("many", { short: "e" }),
+  detach: boolFlag("a switch", "d"),
+  quiet: boolFlag("another", "q"),
+  delay: durationFlag("a time"),
+  memory: bytesFlag("a size"),
+  cpu: cpusFlag("cores"),
 };
 const read = (line: string, stop = false) => parseFlags(flags, line.split(" "), stop);
 

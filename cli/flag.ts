@@ -1,7 +1,7 @@
-import { CliFailure } from "./failure.ts";
+import { CliError } from "./failure.ts";
 import { parseDuration } from "./text/duration.ts";
 import { parseBytes, parseCpus } from "./text/size.ts";
-import { nearest } from "./text/words.ts";
+import { findClosestWord } from "./text/words.ts";
 
 /** A command-line flag. `read` folds each occurrence into the value, starting from `initial`. */
 export interface Flag<Value> {
@@ -18,17 +18,17 @@ export interface Flag<Value> {
 }
 
 export type Flags = Readonly<Record<string, Flag<unknown>>>;
-export type Values<Given extends Flags> = {
-  readonly [Name in keyof Given]: Given[Name] extends Flag<infer Value> ? Value : never;
+export type FlagValues<FlagSet extends Flags> = {
+  readonly [Name in keyof FlagSet]: FlagSet[Name] extends Flag<infer Value> ? Value : never;
 };
 
-interface Parsed<Given extends Flags> {
-  readonly values: Values<Given>;
+interface ParseResult<FlagSet extends Flags> {
+  readonly values: FlagValues<FlagSet>;
   readonly rest: readonly string[];
 }
 
 /** A single-valued flag. The last occurrence wins, and the default is undefined. */
-function single<Value>(placeholder: string, read: (raw: string) => Value) {
+function singleValueFlag<Value>(placeholder: string, read: (raw: string) => Value) {
   return (help: string, short?: string): Flag<Value | undefined> => ({
     help,
     short,
@@ -38,23 +38,26 @@ function single<Value>(placeholder: string, read: (raw: string) => Value) {
   });
 }
 
-export const text = single("string", (given) => given);
-export const whole = single("uint", (given) => readWhole(given));
-export const integer = single("int", (given) => readNumber(given, /^-?\d+$/));
-export const ratio = single("float", (given) => readNumber(given, /^-?(?:\d+(?:\.\d+)?|\.\d+)$/));
-export const duration = single("duration", parseDuration);
-export const bytes = single("bytes", parseBytes);
-export const cpus = single("decimal", parseCpus);
+export const stringFlag = singleValueFlag("string", (input) => input);
+export const uintFlag = singleValueFlag("uint", (input) => parseUint(input));
+export const intFlag = singleValueFlag("int", (input) => parseNumber(input, /^-?\d+$/));
+export const floatFlag = singleValueFlag("float", (input) => parseNumber(input, /^-?(?:\d+(?:\.\d+)?|\.\d+)$/));
+export const durationFlag = singleValueFlag("duration", parseDuration);
+export const bytesFlag = singleValueFlag("bytes", parseBytes);
+export const cpusFlag = singleValueFlag("decimal", parseCpus);
 
-const timesMax = 10_000;
+const occurrencesMax = 10_000;
 
 /** A repeatable flag. */
-export function list(help: string, options: { short?: string; placeholder?: string } = {}): Flag<readonly string[]> {
-  return parsedList((given) => given, help, { placeholder: "list", ...options });
+export function stringListFlag(
+  help: string,
+  options: { short?: string; placeholder?: string } = {},
+): Flag<readonly string[]> {
+  return parsedListFlag((input) => input, help, { placeholder: "list", ...options });
 }
 
 /** A repeatable flag whose values are parsed individually. */
-export function parsedList<Value>(
+export function parsedListFlag<Value>(
   read: (raw: string) => Value,
   help: string,
   options: { readonly short?: string; readonly placeholder: string },
@@ -63,108 +66,108 @@ export function parsedList<Value>(
     help,
     ...options,
     initial: [],
-    read: (given, before) => {
-      if (before.length === timesMax) throw new CliFailure(`specified more than ${timesMax} times`);
-      return [...before, read(given)];
+    read: (input, before) => {
+      if (before.length === occurrencesMax) throw new CliError(`specified more than ${occurrencesMax} times`);
+      return [...before, read(input)];
     },
   };
 }
 
 /** A boolean flag. The value is undefined by default, and false for `--flag=false`. */
-export function present(help: string, short?: string): Flag<boolean | undefined> {
-  return { help, short, initial: undefined, read: readSwitch };
+export function boolFlag(help: string, short?: string): Flag<boolean | undefined> {
+  return { help, short, initial: undefined, read: parseBool };
 }
 
 /**
  * Parses `argv`. Flags may appear anywhere before `--`, or only before the first argument if `stopAtArguments` is set.
  */
-export function parseFlags<Given extends Flags>(
-  flags: Given,
+export function parseFlags<FlagSet extends Flags>(
+  flags: FlagSet,
   argv: readonly string[],
   stopAtArguments = false,
-): Parsed<Given> {
+): ParseResult<FlagSet> {
   const values: Record<string, unknown> = {};
   for (const [name, flag] of Object.entries(flags)) values[name] = flag.initial;
-  let at = 0;
+  let position = 0;
   const next = (): string | undefined => {
-    at += 1;
-    return argv[at - 1];
+    position += 1;
+    return argv[position - 1];
   };
-  const take = (name: string, shown: string, attached: string | undefined): void => {
+  const take = (name: string, displayName: string, inlineValue: string | undefined): void => {
     const flag = flags[name] as Flag<unknown>; // Callers have checked that the flag exists.
-    if (flag.placeholder !== undefined && attached === undefined && at >= argv.length) {
-      throw new CliFailure(`flag needs an argument: ${shown}`, 125);
+    if (flag.placeholder !== undefined && inlineValue === undefined && position >= argv.length) {
+      throw new CliError(`flag needs an argument: ${displayName}`, 125);
     }
-    const given = attached ?? (flag.placeholder === undefined ? "true" : (next() ?? ""));
-    values[name] = readFlag(flag, { given, name, before: values[name] });
+    const input = inlineValue ?? (flag.placeholder === undefined ? "true" : (next() ?? ""));
+    values[name] = readFlag(flag, { given: input, name, before: values[name] });
   };
   const before: string[] = [];
-  for (let word = next(); word !== undefined; word = next()) {
-    if (word === "--") break;
-    if (word.startsWith("--")) takeLong(flags, word, take);
-    else if (word.startsWith("-") && word !== "-") takeShort(flags, word, take);
+  for (let arg = next(); arg !== undefined; arg = next()) {
+    if (arg === "--") break;
+    if (arg.startsWith("--")) parseLongFlag(flags, arg, take);
+    else if (arg.startsWith("-") && arg !== "-") parseShortFlags(flags, arg, take);
     else {
-      before.push(word);
+      before.push(arg);
       if (stopAtArguments) break;
     }
   }
-  return { values: values as Values<Given>, rest: before.concat(argv.slice(at)) }; // Each value was produced by its flag's `read`.
+  return { values: values as FlagValues<FlagSet>, rest: before.concat(argv.slice(position)) }; // Each value was produced by its flag's `read`.
 }
 
-type Take = (name: string, shown: string, attached: string | undefined) => void;
+type FlagConsumer = (name: string, displayName: string, inlineValue: string | undefined) => void;
 
-function takeLong(flags: Flags, word: string, take: Take): void {
-  const [, name = "", attached] = /^--([^=]*)(?:=([\s\S]*))?$/.exec(word) ?? [];
-  if (!Object.hasOwn(flags, name)) throw unknownFlag(`unknown flag: --${name}`, name, flags);
-  take(name, `--${name}`, attached);
+function parseLongFlag(flags: Flags, arg: string, take: FlagConsumer): void {
+  const [, name = "", inlineValue] = /^--([^=]*)(?:=([\s\S]*))?$/.exec(arg) ?? [];
+  if (!Object.hasOwn(flags, name)) throw unknownFlagError(`unknown flag: --${name}`, name, flags);
+  take(name, `--${name}`, inlineValue);
 }
 
 /** `-dq` is two boolean flags. `-eA=1` and `-e A=1` are each one flag with a value. */
-function takeShort(flags: Flags, word: string, take: Take): void {
-  let letters = word.slice(1);
+function parseShortFlags(flags: Flags, arg: string, take: FlagConsumer): void {
+  let letters = arg.slice(1);
   while (letters !== "") {
     const letter = letters.slice(0, 1);
     const found = Object.entries(flags).find(([, flag]) => flag.short === letter);
-    if (found === undefined) throw unknownFlag(`unknown shorthand flag: '${letter}' in ${word}`, letters, flags);
+    if (found === undefined) throw unknownFlagError(`unknown shorthand flag: '${letter}' in ${arg}`, letters, flags);
     const [name, flag] = found;
     letters = letters.slice(1);
-    const attached = letters === "" ? undefined : letters.replace(/^=/, "");
+    const inlineValue = letters === "" ? undefined : letters.replace(/^=/, "");
     if (flag.placeholder !== undefined || letters.startsWith("=")) {
-      take(name, `'${letter}' in ${word}`, attached);
+      take(name, `'${letter}' in ${arg}`, inlineValue);
       return;
     }
     take(name, `-${letter}`, undefined);
   }
 }
 
-function readFlag(flag: Flag<unknown>, given: { given: string; name: string; before: unknown }): unknown {
+function readFlag(flag: Flag<unknown>, input: { given: string; name: string; before: unknown }): unknown {
   try {
-    return flag.read(given.given, given.before);
+    return flag.read(input.given, input.before);
   } catch (error) {
-    if (!(error instanceof CliFailure)) throw error;
-    throw new CliFailure(`invalid argument "${given.given}" for "--${given.name}" flag: ${error.message}`, 125);
+    if (!(error instanceof CliError)) throw error;
+    throw new CliError(`invalid argument "${input.given}" for "--${input.name}" flag: ${error.message}`, 125);
   }
 }
 
-function unknownFlag(message: string, name: string, flags: Flags): CliFailure {
-  const meant = nearest(name, Object.keys(flags));
-  return new CliFailure(meant === undefined ? message : `${message} (did you mean --${meant}?)`, 125);
+function unknownFlagError(message: string, name: string, flags: Flags): CliError {
+  const suggestion = findClosestWord(name, Object.keys(flags));
+  return new CliError(suggestion === undefined ? message : `${message} (did you mean --${suggestion}?)`, 125);
 }
 
-function readSwitch(given: string): boolean {
-  if (/^(1|t|true)$/i.test(given)) return true;
-  if (/^(0|f|false)$/i.test(given)) return false;
-  throw new CliFailure("must be true or false");
+function parseBool(input: string): boolean {
+  if (/^(1|t|true)$/i.test(input)) return true;
+  if (/^(0|f|false)$/i.test(input)) return false;
+  throw new CliError("must be true or false");
 }
 
-function readWhole(given: string): number {
-  return readNumber(given, /^\d+$/);
+function parseUint(input: string): number {
+  return parseNumber(input, /^\d+$/);
 }
 
-function readNumber(given: string, pattern: RegExp): number {
-  const value = Number(given);
-  if (!pattern.test(given) || (Number.isInteger(value) && !Number.isSafeInteger(value))) {
-    throw new CliFailure(pattern.source.startsWith("^\\d") ? "must be a non-negative integer" : "must be a number");
+function parseNumber(input: string, pattern: RegExp): number {
+  const value = Number(input);
+  if (!pattern.test(input) || (Number.isInteger(value) && !Number.isSafeInteger(value))) {
+    throw new CliError(pattern.source.startsWith("^\\d") ? "must be a non-negative integer" : "must be a number");
   }
   return value;
 }

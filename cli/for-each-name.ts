@@ -1,5 +1,5 @@
 import type { Context } from "./command.ts";
-import { CliFailure } from "./failure.ts";
+import { CliError } from "./failure.ts";
 
 /** Runs `act` for each name in order and prints the result. Reports every error, and returns 1 if any call failed. */
 export async function forEachName(
@@ -12,7 +12,7 @@ export async function forEachName(
     try {
       terminal.printLine(await act(name));
     } catch (error) {
-      if (!(error instanceof CliFailure)) throw error;
+      if (!(error instanceof CliError)) throw error;
       terminal.warn(`${error.message}\n`);
       exitCode = 1;
     }

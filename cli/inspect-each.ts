@@ -1,13 +1,13 @@
 import type { Context } from "./command.ts";
-import { CliFailure } from "./failure.ts";
-import { present, text } from "./flag.ts";
+import { CliError } from "./failure.ts";
+import { boolFlag, stringFlag } from "./flag.ts";
 import { printTemplate } from "./template/list.ts";
 import type { Terminal } from "./terminal.ts";
 
-export const inspectFlags = { format: text("Format output: 'json' or a Go template such as '{{.ID}}'", "f") };
-export const prettyFlags = { ...inspectFlags, pretty: present("Print the information in a human-friendly format") };
+export const inspectFlags = { format: stringFlag("Format output: 'json' or a Go template such as '{{.ID}}'", "f") };
+export const prettyFlags = { ...inspectFlags, pretty: boolFlag("Print the information in a human-friendly format") };
 
-interface Inspection {
+interface InspectOptions {
   readonly names: readonly string[];
   readonly fetch: (name: string) => Promise<unknown>;
   readonly format: string | undefined;
@@ -19,14 +19,14 @@ interface Inspection {
  * Fetches the objects and prints them as a JSON array, or with the template. Returns 1 if any object could not be
  * fetched.
  */
-export async function inspectEach({ terminal }: Context, inspection: Inspection): Promise<number> {
+export async function inspectEach({ terminal }: Context, inspection: InspectOptions): Promise<number> {
   const found: unknown[] = [];
-  const failures: CliFailure[] = [];
+  const failures: CliError[] = [];
   for (const name of inspection.names) {
     try {
       found.push(await inspection.fetch(name));
     } catch (error) {
-      if (!(error instanceof CliFailure)) throw error;
+      if (!(error instanceof CliError)) throw error;
       failures.push(error);
     }
   }
@@ -35,7 +35,7 @@ export async function inspectEach({ terminal }: Context, inspection: Inspection)
   return failures.length === 0 ? 0 : 1;
 }
 
-function print(terminal: Terminal, found: readonly unknown[], { format, pretty }: Inspection): void {
+function print(terminal: Terminal, found: readonly unknown[], { format, pretty }: InspectOptions): void {
   if (pretty !== undefined) terminal.print(found.map((object) => `${pretty(object)}\n`).join("\n"));
   else if (format === undefined) terminal.print(`${JSON.stringify(found, undefined, 4)}\n`);
   else if (format === "json") terminal.print(`${JSON.stringify(found)}\n`);

@@ -1,6 +1,6 @@
 import { createApi } from "./api/client.ts";
 import { run } from "./run.ts";
-import { processTerminal } from "./terminal.ts";
+import { createProcessTerminal } from "./terminal.ts";
 
 /** Entry point of the `skein` CLI. */
 const interrupted = new AbortController();
@@ -12,8 +12,8 @@ process.once("SIGINT", () => {
 
 process.exitCode = 1; // Applies if the event loop empties before the command finishes.
 const command = run(process.argv.slice(2), {
-  connect: (endpoint, patience) => createApi(endpoint, process.env["DOCKER_API_VERSION"], patience),
-  terminal: processTerminal(),
+  connect: (endpoint, outageOptions) => createApi(endpoint, process.env["DOCKER_API_VERSION"], outageOptions),
+  terminal: createProcessTerminal(),
   environment: process.env,
   directory: process.cwd(),
   now: Date.now,

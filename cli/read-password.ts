@@ -1,6 +1,6 @@
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
-import { CliFailure } from "./failure.ts";
+import { CliError } from "./failure.ts";
 import { readStdin } from "./read-whole.ts";
 import type { Terminal } from "./terminal.ts";
 
@@ -9,17 +9,17 @@ export async function readPassword(prompt: string, terminal: Terminal, signal: A
   if (!process.stdin.isTTY) return ((await readStdin()).toString("utf8").split("\n")[0] ?? "").trim();
   terminal.print(prompt);
   // Discard readline's output, which would echo the password.
-  const unseen = new Writable({ write: (_chunk, _encoding, done) => done() });
-  const typing = createInterface({ input: process.stdin, output: unseen, terminal: true });
+  const discardedOutput = new Writable({ write: (_chunk, _encoding, done) => done() });
+  const lineReader = createInterface({ input: process.stdin, output: discardedOutput, terminal: true });
   const interrupted = new AbortController();
-  typing.on("SIGINT", () => interrupted.abort());
+  lineReader.on("SIGINT", () => interrupted.abort());
   try {
-    return (await typing.question("", { signal: AbortSignal.any([signal, interrupted.signal]) })).trim();
+    return (await lineReader.question("", { signal: AbortSignal.any([signal, interrupted.signal]) })).trim();
   } catch (error) {
     if (!interrupted.signal.aborted) throw error;
-    throw new CliFailure("Interrupted. No request was sent", 130);
+    throw new CliError("Interrupted. No request was sent", 130);
   } finally {
-    typing.close();
+    lineReader.close();
     terminal.print("\n");
   }
 }

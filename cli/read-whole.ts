@@ -1,19 +1,19 @@
 import { closeSync, openSync, readSync } from "node:fs";
 import { limits } from "../base/limit.ts";
-import { CliFailure } from "./failure.ts";
+import { CliError } from "./failure.ts";
 
 const chunkBytes = 64 * 1024;
 
 /** Reads a file, pipe or device to the end. `name` is used in error messages. */
-export function readWhole(path: string, name: string): Buffer {
+export function readFileLimited(path: string, name: string): Buffer {
   const file = openSync(path, "r");
   try {
-    const whole = new Whole(name);
+    const buffer = new LimitedBuffer(name);
     for (;;) {
       const chunk = Buffer.alloc(chunkBytes);
       const length = readSync(file, chunk);
-      if (length === 0) return whole.bytes();
-      whole.add(chunk.subarray(0, length));
+      if (length === 0) return buffer.bytes();
+      buffer.add(chunk.subarray(0, length));
     }
   } finally {
     closeSync(file);
@@ -22,13 +22,13 @@ export function readWhole(path: string, name: string): Buffer {
 
 /** Reads standard input to the end. */
 export async function readStdin(): Promise<Buffer> {
-  const whole = new Whole("standard input");
-  for await (const chunk of process.stdin) whole.add(chunk as Buffer); // Chunks are buffers because no encoding is set.
-  return whole.bytes();
+  const buffer = new LimitedBuffer("standard input");
+  for await (const chunk of process.stdin) buffer.add(chunk as Buffer); // Chunks are buffers because no encoding is set.
+  return buffer.bytes();
 }
 
 /** Collects chunks up to the request size limit, because a device may never reach EOF. */
-class Whole {
+class LimitedBuffer {
   readonly #name: string;
   readonly #chunks: Buffer[] = [];
   #length = 0;
@@ -42,7 +42,7 @@ class Whole {
     this.#length += chunk.length;
     const { requestBytesMax } = limits;
     if (this.#length > requestBytesMax)
-      throw new CliFailure(`${this.#name}: exceeds the maximum size of ${requestBytesMax} bytes`);
+      throw new CliError(`${this.#name}: exceeds the maximum size of ${requestBytesMax} bytes`);
   }
 
   bytes(): Buffer {

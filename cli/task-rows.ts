@@ -1,23 +1,26 @@
 import type { Node, Service, Task } from "../model/api/responses.ts";
 import type { Api } from "./api/client.ts";
-import { filtersOf } from "./api/filters.ts";
+import { encodeFilters } from "./api/filters.ts";
 import type { PortConfig } from "./api/service-spec.ts";
-import { list, present, text } from "./flag.ts";
+import { boolFlag, stringFlag, stringListFlag } from "./flag.ts";
 import type { Listing, Row } from "./template/list.ts";
-import { humanDuration } from "./text/duration.ts";
+import { formatApproximateDuration } from "./text/duration.ts";
 import { withoutDigest } from "./text/image.ts";
-import { capitalized, ellipsis, shortId } from "./text/table.ts";
-import { naturalOrder } from "./text/words.ts";
+import { capitalize, shortId, truncate } from "./text/table.ts";
+import { compareNatural } from "./text/words.ts";
 
 const errorWidthMax = 30;
 
 /** Flags of every command that lists tasks. */
 export const taskListFlags = {
-  filter: list("Filter output by id, name, node or desired-state (KEY=VALUE)", { short: "f", placeholder: "filter" }),
-  format: text("Format output: 'table', 'json' or a Go template such as '{{.Name}} {{.CurrentState}}'"),
-  "no-resolve": present("Do not map IDs to names"),
-  "no-trunc": present("Do not truncate output"),
-  quiet: present("Only display IDs", "q"),
+  filter: stringListFlag("Filter output by id, name, node or desired-state (KEY=VALUE)", {
+    short: "f",
+    placeholder: "filter",
+  }),
+  format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.Name}} {{.CurrentState}}'"),
+  "no-resolve": boolFlag("Do not map IDs to names"),
+  "no-trunc": boolFlag("Do not truncate output"),
+  quiet: boolFlag("Only display IDs", "q"),
 };
 
 export interface TaskListOptions {
@@ -30,12 +33,12 @@ export interface TaskListOptions {
 }
 
 /** Builds the same table as `docker service ps`: sorted by name, newest task first, with older tasks marked ` \_ `. */
-export function taskListing(tasks: readonly Task[], options: TaskListOptions): Listing {
+export function buildTaskListing(tasks: readonly Task[], options: TaskListOptions): Listing {
   const named = tasks
-    .map((task) => ({ task, name: nameOf(task, options.serviceNames) }))
+    .map((task) => ({ task, name: getTaskName(task, options.serviceNames) }))
     .toSorted(
       (left, right) =>
-        naturalOrder(left.name, right.name) || Date.parse(right.task.CreatedAt) - Date.parse(left.task.CreatedAt),
+        compareNatural(left.name, right.name) || Date.parse(right.task.CreatedAt) - Date.parse(left.task.CreatedAt),
     );
   return {
     titles: {
@@ -51,17 +54,17 @@ export function taskListing(tasks: readonly Task[], options: TaskListOptions): L
     table: "{{.ID}}\t{{.Name}}\t{{.Image}}\t{{.Node}}\t{{.DesiredState}}\t{{.CurrentState}}\t{{.Error}}\t{{.Ports}}",
     rows: named.map(({ task, name }, index) => {
       const isOlder = options.isTable && named[index - 1]?.name === name;
-      return rowOf(task, isOlder ? ` \\_ ${name}` : name, options);
+      return toRow(task, isOlder ? ` \\_ ${name}` : name, options);
     }),
   };
 }
 
 /** Resolves the service and node names for the tasks. Removed services and nodes are shown by ID. */
-export async function namesFor(api: Api, tasks: readonly Task[], isResolved: boolean) {
+export async function resolveNames(api: Api, tasks: readonly Task[], isResolved: boolean) {
   if (!isResolved || tasks.length === 0)
     return { serviceNames: new Map<string, string>(), nodeNames: new Map<string, string>() };
   const ids = [...new Set(tasks.map((task) => task.ServiceID))];
-  const services = await api.get<readonly Service[]>("/services", { filters: filtersOf([], { id: ids }) });
+  const services = await api.get<readonly Service[]>("/services", { filters: encodeFilters([], { id: ids }) });
   const nodes = await api.get<readonly Node[]>("/nodes");
   return {
     serviceNames: new Map(services.map((service) => [service.ID, service.Spec.Name])),
@@ -70,29 +73,29 @@ export async function namesFor(api: Api, tasks: readonly Task[], isResolved: boo
 }
 
 /** The name of a task, as `service ps` shows it. */
-export function nameOf(task: Task, serviceNames: ReadonlyMap<string, string>): string {
+export function getTaskName(task: Task, serviceNames: ReadonlyMap<string, string>): string {
   const service = serviceNames.get(task.ServiceID) ?? task.ServiceID;
   return `${service}.${(task.Slot ?? 0) === 0 ? (task.NodeID ?? "") : task.Slot}`;
 }
 
-function rowOf(task: Task, name: string, options: TaskListOptions): Row {
+function toRow(task: Task, name: string, options: TaskListOptions): Row {
   const error = task.Status.Err ?? "";
-  const cutError = options.isTruncated ? ellipsis(error, errorWidthMax) : error;
+  const cutError = options.isTruncated ? truncate(error, errorWidthMax) : error;
   const image = task.Spec.ContainerSpec?.Image ?? "";
-  const since = humanDuration(options.now - Date.parse(task.Status.Timestamp)).toLowerCase();
+  const since = formatApproximateDuration(options.now - Date.parse(task.Status.Timestamp)).toLowerCase();
   return {
-    CurrentState: `${capitalized(task.Status.State)} ${since} ago`,
-    DesiredState: capitalized(task.DesiredState),
+    CurrentState: `${capitalize(task.Status.State)} ${since} ago`,
+    DesiredState: capitalize(task.DesiredState),
     Error: cutError === "" ? "" : `"${cutError}"`,
     ID: options.isTruncated ? shortId(task.ID) : task.ID,
     Image: options.isTruncated ? withoutDigest(image) : image,
     Name: name,
     Node: options.nodeNames.get(task.NodeID ?? "") ?? task.NodeID ?? "",
-    Ports: hostPorts(task.Status.PortStatus?.Ports ?? []),
+    Ports: formatHostPorts(task.Status.PortStatus?.Ports ?? []),
   };
 }
 
-function hostPorts(ports: readonly PortConfig[]): string {
+function formatHostPorts(ports: readonly PortConfig[]): string {
   return ports
     .map((port) => `*:${port.PublishedPort ?? 0}->${port.TargetPort ?? 0}/${port.Protocol ?? "tcp"}`)
     .join(",");

@@ -1,4 +1,4 @@
-import { visible, visibleLine } from "./text/visible.ts";
+import { escapeControls, escapeLine } from "./text/visible.ts";
 
 interface Printer {
   print(text: string): void;
@@ -22,20 +22,20 @@ export interface Terminal extends Printer {
 }
 
 /** Creates a terminal that writes through `exact`. */
-export function createTerminal(about: Omit<Terminal, keyof Printer | "printLine">): Terminal {
-  const { exact } = about;
+export function createTerminal(options: Omit<Terminal, keyof Printer | "printLine">): Terminal {
+  const { exact } = options;
   return {
-    ...about,
-    print: (text) => exact.print(visible(text)),
-    printLine: (text) => exact.print(`${visibleLine(text)}\n`),
-    warn: (text) => exact.warn(visible(text)),
+    ...options,
+    print: (text) => exact.print(escapeControls(text)),
+    printLine: (text) => exact.print(`${escapeLine(text)}\n`),
+    warn: (text) => exact.warn(escapeControls(text)),
   };
 }
 
 /**
  * Creates the terminal for this process. Like other Unix tools, the process exits silently on a closed pipe (`| head`).
  */
-export function processTerminal(): Terminal {
+export function createProcessTerminal(): Terminal {
   for (const stream of [process.stdout, process.stderr]) {
     stream.on("error", (error: NodeJS.ErrnoException) => {
       if (error.code === "EPIPE") process.exit(0);

@@ -1,21 +1,21 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Service, Task } from "../model/api/responses.ts";
 import type { TaskUsageSummary } from "../model/usage/usage.ts";
-import { filtersOf } from "./api/filters.ts";
+import { encodeFilters } from "./api/filters.ts";
 import { type Context, command } from "./command.ts";
-import { CliFailure } from "./failure.ts";
-import { present, text } from "./flag.ts";
-import { redrawing } from "./redraw.ts";
-import { nameOf, namesFor } from "./task-rows.ts";
+import { CliError } from "./failure.ts";
+import { boolFlag, stringFlag } from "./flag.ts";
+import { createRedrawer } from "./redraw.ts";
+import { getTaskName, resolveNames } from "./task-rows.ts";
 import { formatList, type Listing, printList } from "./template/list.ts";
-import { humanBytes } from "./text/size.ts";
-import { ellipsis } from "./text/table.ts";
-import { naturalOrder } from "./text/words.ts";
+import { formatBytes } from "./text/size.ts";
+import { truncate } from "./text/table.ts";
+import { compareNatural } from "./text/words.ts";
 
 /** An engine takes two seconds to measure a container, so stats requests run concurrently. */
-const askedMax = 64;
+const concurrentStatsMax = 64;
 /** The refresh interval. It prevents a busy loop when there are no running tasks to measure. */
-const pauseMs = 2_000;
+const refreshMs = 2_000;
 
 export const top = command({
   usage: "top [OPTIONS] [SERVICE...]",
@@ -29,23 +29,23 @@ export const top = command({
   ],
   next: "run 'skein service update' with --limit-cpu or --limit-memory to limit a service's usage",
   flags: {
-    format: text("Format output: 'table', 'json' or a Go template such as '{{.Name}} {{.CPU}}'"),
-    "no-stream": present("Disable streaming and only show the first result"),
+    format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.Name}} {{.CPU}}'"),
+    "no-stream": boolFlag("Disable streaming and only show the first result"),
   },
   arguments: { min: 0 },
   run: async (context, values, names) => {
     const { terminal, signal } = context;
     if (!terminal.isInteractive || values["no-stream"] === true || values.format !== undefined) {
-      printList(terminal, listing(await usages(context, names)), values);
+      printList(terminal, buildUsageListing(await fetchUsage(context, names)), values);
       return 0;
     }
-    const redraw = redrawing(terminal);
+    const redraw = createRedrawer(terminal);
     for (;;) {
-      const lines = formatList(listing(await usages(context, names)), {})
+      const lines = formatList(buildUsageListing(await fetchUsage(context, names)), {})
         .trimEnd()
         .split("\n");
-      redraw(lines.slice(0, terminal.height - 1).map((line) => ellipsis(line, terminal.width - 1)));
-      await pause(pauseMs, undefined, { signal });
+      redraw(lines.slice(0, terminal.height - 1).map((line) => truncate(line, terminal.width - 1)));
+      await pause(refreshMs, undefined, { signal });
     }
   },
 });
@@ -58,9 +58,9 @@ interface Usage {
   readonly used: (Pick<TaskUsageSummary, "cpu" | "memory" | "memoryLimit"> & Partial<TaskUsageSummary>) | undefined;
 }
 
-function listing(found: readonly Usage[]): Listing {
+function buildUsageListing(found: readonly Usage[]): Listing {
   const rows = found.toSorted(
-    (left, right) => (right.used?.cpu ?? -1) - (left.used?.cpu ?? -1) || naturalOrder(left.name, right.name),
+    (left, right) => (right.used?.cpu ?? -1) - (left.used?.cpu ?? -1) || compareNatural(left.name, right.name),
   );
   return {
     titles: {
@@ -76,40 +76,40 @@ function listing(found: readonly Usage[]): Listing {
     table: "{{.Name}}\t{{.Node}}\t{{.CPU}}\t{{.Memory}}\t{{.Limit}}\t{{.Network}}\t{{.Disk}}",
     rows: rows.map(({ id, name, node, used }) => ({
       CPU: used === undefined ? "--" : `${(used.cpu * 100).toFixed(1)}%`,
-      Disk: both(used?.read, used?.written),
+      Disk: formatBytePair(used?.read, used?.written),
       ID: id,
-      Limit: used === undefined ? "--" : humanBytes(used.memoryLimit),
-      Memory: used === undefined ? "--" : humanBytes(used.memory),
+      Limit: used === undefined ? "--" : formatBytes(used.memoryLimit),
+      Memory: used === undefined ? "--" : formatBytes(used.memory),
       Name: name,
-      Network: both(used?.received, used?.sent),
+      Network: formatBytePair(used?.received, used?.sent),
       Node: node,
     })),
   };
 }
 
-function both(first: number | undefined, second = 0): string {
-  return first === undefined ? "--" : `${humanBytes(Math.round(first))} / ${humanBytes(Math.round(second))}`;
+function formatBytePair(first: number | undefined, second = 0): string {
+  return first === undefined ? "--" : `${formatBytes(Math.round(first))} / ${formatBytes(Math.round(second))}`;
 }
 
-async function usages({ api }: Context, names: readonly string[]): Promise<readonly Usage[]> {
+async function fetchUsage({ api }: Context, names: readonly string[]): Promise<readonly Usage[]> {
   const ids = await Promise.all(
     names.map((name) => api.get<Service>(`/services/${encodeURIComponent(name)}`).then(({ ID }) => ID)),
   );
-  const filters = filtersOf([], { "desired-state": ["running"], ...(ids.length > 0 && { service: ids }) });
+  const filters = encodeFilters([], { "desired-state": ["running"], ...(ids.length > 0 && { service: ids }) });
   const tasks = (await api.get<readonly Task[]>("/tasks", { filters })).filter(
     ({ Status }) => Status.State === "running",
   );
-  const { serviceNames, nodeNames } = await namesFor(api, tasks, true);
-  const measured = new Map((await measuredOf(api, ids)).map((use) => [use.id, use]));
+  const { serviceNames, nodeNames } = await resolveNames(api, tasks, true);
+  const measured = new Map((await fetchCollectedUsage(api, ids)).map((use) => [use.id, use]));
   const found: Usage[] = [];
-  for (let at = 0; at < tasks.length; at += askedMax) {
-    const some = tasks.slice(at, at + askedMax).map(async (task) => ({
+  for (let offset = 0; offset < tasks.length; offset += concurrentStatsMax) {
+    const batch = tasks.slice(offset, offset + concurrentStatsMax).map(async (task) => ({
       id: task.ID,
-      name: nameOf(task, serviceNames),
+      name: getTaskName(task, serviceNames),
       node: nodeNames.get(task.NodeID ?? "") ?? "",
-      used: measured.get(task.ID) ?? (await usedBy(api, task.Status.ContainerStatus?.ContainerID ?? "")),
+      used: measured.get(task.ID) ?? (await fetchContainerUsage(api, task.Status.ContainerStatus?.ContainerID ?? "")),
     }));
-    found.push(...(await Promise.all(some)));
+    found.push(...(await Promise.all(batch)));
   }
   return found;
 }
@@ -118,11 +118,14 @@ async function usages({ api }: Context, names: readonly string[]): Promise<reado
  * Older nodes and leaders collect no usage metrics. For their tasks, the caller falls back to the engine's stats
  * endpoint.
  */
-async function measuredOf(api: Context["api"], services: readonly string[]): Promise<readonly TaskUsageSummary[]> {
+async function fetchCollectedUsage(
+  api: Context["api"],
+  services: readonly string[],
+): Promise<readonly TaskUsageSummary[]> {
   try {
     return await api.get<readonly TaskUsageSummary[]>("/skein/v1/usage/tasks", { services: services.join() });
   } catch (error) {
-    if (error instanceof CliFailure) return [];
+    if (error instanceof CliError) return [];
     throw error;
   }
 }
@@ -140,18 +143,18 @@ interface Stats {
   };
 }
 
-async function usedBy(api: Context["api"], container: string): Promise<Usage["used"]> {
+async function fetchContainerUsage(api: Context["api"], container: string): Promise<Usage["used"]> {
   try {
     const stats = await api.get<Stats>(`/containers/${container}/stats`, { stream: "false" });
-    const { usage, limit = 0, stats: pages = {} } = stats.memory_stats;
+    const { usage, limit = 0, stats: memoryStats = {} } = stats.memory_stats;
     const nanos = stats.cpu_stats.cpu_usage.total_usage - stats.precpu_stats.cpu_usage.total_usage;
     const ms = Date.parse(stats.read) - Date.parse(stats.preread);
     if (usage === undefined || !(ms > 0)) return undefined;
     // Like `docker stats`, exclude the inactive page cache from memory usage.
-    const cache = pages["total_inactive_file"] ?? pages["inactive_file"] ?? 0;
+    const cache = memoryStats["total_inactive_file"] ?? memoryStats["inactive_file"] ?? 0;
     return { cpu: nanos / 1e6 / ms, memory: usage - cache, memoryLimit: limit };
   } catch (error) {
-    if (error instanceof CliFailure) return undefined;
+    if (error instanceof CliError) return undefined;
     throw error;
   }
 }

@@ -12,36 +12,38 @@ export interface ApiAccess {
  * Whether the header is browser-specific. These headers must be stripped, because the API rejects requests from web
  * pages.
  */
-export function isOfBrowser(name: string): boolean {
+export function isBrowserHeader(name: string): boolean {
   return name === "cookie" || name === "origin" || name === "referer" || name.startsWith("sec-");
 }
 
 /** Headers that apply to this server and are not forwarded to the API. */
-const ofConnection: ReadonlySet<string> = new Set(["host", "connection", "keep-alive", "authorization"]);
+const hopByHopHeaders: ReadonlySet<string> = new Set(["host", "connection", "keep-alive", "authorization"]);
 
 /** Proxies a request under `/api` to the API and streams the response back. */
-export function passOn(request: IncomingMessage, response: ServerResponse, api: ApiAccess): void {
-  const passed = Object.entries(request.headers).filter(([name]) => !ofConnection.has(name) && !isOfBrowser(name));
+export function proxyRequest(request: IncomingMessage, response: ServerResponse, api: ApiAccess): void {
+  const forwardedHeaders = Object.entries(request.headers).filter(
+    ([name]) => !hopByHopHeaders.has(name) && !isBrowserHeader(name),
+  );
   const { method = "GET", url = "/" } = request;
   const path = url.slice("/api".length);
-  const headers = { ...Object.fromEntries(passed), host: "skein", ...api.headers };
-  const sent = httpRequest({ method, path, headers, agent: new OneEach(api) });
-  sent.once("response", (answer) => {
-    response.writeHead(answer.statusCode ?? 502, { ...answer.headers, connection: "close" });
+  const headers = { ...Object.fromEntries(forwardedHeaders), host: "skein", ...api.headers };
+  const upstreamRequest = httpRequest({ method, path, headers, agent: new ConnectionPerRequestAgent(api) });
+  upstreamRequest.once("response", (upstreamResponse) => {
+    response.writeHead(upstreamResponse.statusCode ?? 502, { ...upstreamResponse.headers, connection: "close" });
     response.flushHeaders();
-    pipeline(answer, response, () => undefined); // If either side fails, pipeline closes the other, so there is nothing to handle.
+    pipeline(upstreamResponse, response, () => undefined); // If either side fails, pipeline closes the other, so there is nothing to handle.
   });
-  sent.once("error", (error) => {
+  upstreamRequest.once("error", (error) => {
     if (response.headersSent) return void response.destroy();
     const message = `failed to reach the API: ${error.message}`;
     response.writeHead(502, { "content-type": "application/json" }).end(JSON.stringify({ message }));
   });
-  response.once("close", () => sent.destroy());
-  request.pipe(sent);
+  response.once("close", () => upstreamRequest.destroy());
+  request.pipe(upstreamRequest);
 }
 
 /** Opens a new connection for each request, so that long-lived streams do not block other requests. */
-export class OneEach extends Agent {
+export class ConnectionPerRequestAgent extends Agent {
   readonly #api: ApiAccess;
 
   constructor(api: ApiAccess) {

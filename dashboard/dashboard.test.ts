@@ -8,11 +8,11 @@ import { WebSocket } from "ws";
 import { type Dashboard, openDashboard } from "./dashboard.ts";
 
 const pages = mkdtempSync(join(tmpdir(), "skein-pages-"));
-const asked: string[] = [];
+const apiRequests: string[] = [];
 /** A fake API that echoes requests and provides an echo shell. */
-const api = createServer((incoming, answer) => {
-  asked.push(`${incoming.method} ${incoming.url} ${incoming.headers.authorization ?? "nobody"}`);
-  answer.end(JSON.stringify({ url: incoming.url }));
+const api = createServer((incoming, response) => {
+  apiRequests.push(`${incoming.method} ${incoming.url} ${incoming.headers.authorization ?? "nobody"}`);
+  response.end(JSON.stringify({ url: incoming.url }));
 }).on("upgrade", (_incoming, socket) => {
   socket.write("HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n$ ");
   socket.on("data", (bytes) => socket.write(bytes));
@@ -31,9 +31,9 @@ beforeEach(async () => {
   const { port: apiPort } = api.address() as AddressInfo;
   const secret = () => secrets.shift() ?? "";
   dashboard = await openDashboard({
-    pages,
+    uiDirectory: pages,
     api: { connect: () => connect(apiPort, "127.0.0.1"), headers: {} },
-    secret,
+    generateSecret: secret,
   });
   port = Number(new URL(dashboard.link).port);
 });
@@ -44,45 +44,45 @@ afterAll(async () => {
 });
 
 /** Avoids fetch, which cannot send the headers that a browser sends. */
-function ask(path, headers = {}, { method = "GET", body = "" } = {}) {
+function sendRequest(path, headers = {}, { method = "GET", body = "" } = {}) {
   return new Promise<{ status?: number; text: string; policy: string }>((resolve, reject) => {
     const sent = request({ host: "127.0.0.1", port, path, method, headers: { host: `127.0.0.1:${port}`, ...headers } });
-    sent.on("error", reject).on("response", async (answer) => {
+    sent.on("error", reject).on("response", async (response) => {
       let text = "";
-      for await (const part of answer) text += part;
-      resolve({ status: answer.statusCode, text, policy: String(answer.headers["content-security-policy"] ?? "") });
+      for await (const part of response) text += part;
+      resolve({ status: response.statusCode, text, policy: String(response.headers["content-security-policy"] ?? "") });
     });
     sent.end(body);
   });
 }
 
 function open() {
-  return ask("/open", {}, { method: "POST", body: new URL(dashboard.link).hash.replace("#open=", "") });
+  return sendRequest("/open", {}, { method: "POST", body: new URL(dashboard.link).hash.replace("#open=", "") });
 }
 
 test("serves static files to any browser, but the API only to the first browser that opens the link", async () => {
-  const page = await ask("/services/abc");
+  const page = await sendRequest("/services/abc");
   expect(page).toMatchObject({ status: 200, text: "<title>Skein</title>" });
   expect(page.policy).toContain("default-src 'none'; script-src 'self'");
   const { text: session } = await open();
   expect(await open()).toMatchObject({ status: 401, text: "" });
-  expect((await ask("/api/services")).status).toBe(401);
-  expect((await ask("/api/services", { authorization: "Bearer guess" })).status).toBe(401);
-  expect((await ask("/api/services", { authorization: `Bearer ${session}` })).status).toBe(200);
+  expect((await sendRequest("/api/services")).status).toBe(401);
+  expect((await sendRequest("/api/services", { authorization: "Bearer guess" })).status).toBe(401);
+  expect((await sendRequest("/api/services", { authorization: `Bearer ${session}` })).status).toBe(200);
 });
 
 test("rejects requests for any other Host", async () => {
   const { text: session } = await open();
   const headers = { host: `evil.example:${port}`, authorization: `Bearer ${session}` };
-  for (const path of ["/", "/api/services"]) expect((await ask(path, headers)).status).toBe(421);
+  for (const path of ["/", "/api/services"]) expect((await sendRequest(path, headers)).status).toBe(421);
 });
 
 test("proxies requests unchanged, without the session token", async () => {
   const { text: session } = await open();
-  asked.length = 0;
-  const { text } = await ask("/api/services?status=1", { authorization: `Bearer ${session}` });
+  apiRequests.length = 0;
+  const { text } = await sendRequest("/api/services?status=1", { authorization: `Bearer ${session}` });
   expect(text).toBe('{"url":"/services?status=1"}');
-  expect(asked).toEqual(["GET /services?status=1 nobody"]);
+  expect(apiRequests).toEqual(["GET /services?status=1 nobody"]);
 });
 
 test("connects a terminal to its exec session only with a valid session token", async () => {

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { pagesIn } from "./pages.ts";
+import { createStaticHandler } from "./pages.ts";
 
 /* On the remote API port these files need no authentication, so no request for them may harm skeind. */
 
@@ -17,7 +17,7 @@ beforeEach(async () => {
   mkdirSync(join(folder, "assets"));
   writeFileSync(join(folder, "index.html"), "<title>Skein</title>");
   writeFileSync(join(folder, "assets/index-a1.js"), script);
-  server.removeAllListeners("request").on("request", pagesIn(folder));
+  server.removeAllListeners("request").on("request", createStaticHandler(folder));
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
 });
 afterEach(async () => {

@@ -6,18 +6,18 @@ import { fileURLToPath } from "node:url";
 import { gunzipSync, gzipSync } from "node:zlib";
 
 /** The built UI is next to the bundled programs, or in `dist` when running from source. */
-const places = ["../web/", "../dist/skein/web/"].map((path) => fileURLToPath(new URL(path, import.meta.url)));
+const uiDirectories = ["../web/", "../dist/skein/web/"].map((path) => fileURLToPath(new URL(path, import.meta.url)));
 
 /** Returns the directory of the built UI, or undefined if it has not been built. */
-export function findPages(): string | undefined {
-  return places.find((folder) => existsSync(`${folder}assets`) && existsSync(`${folder}index.html`));
+export function findUiDirectory(): string | undefined {
+  return uiDirectories.find((folder) => existsSync(`${folder}assets`) && existsSync(`${folder}index.html`));
 }
 
 /**
  * The Content Security Policy blocks external resources, framing and form submission. Inline styles are allowed because
  * xterm.js generates them.
  */
-const policy = [
+const contentSecurityPolicy = [
   "default-src 'none'",
   "script-src 'self'",
   "style-src 'self' 'unsafe-inline'",
@@ -29,22 +29,22 @@ const policy = [
 ].join("; ");
 
 const headers = {
-  "content-security-policy": policy,
+  "content-security-policy": contentSecurityPolicy,
   "x-content-type-options": "nosniff",
   "referrer-policy": "no-referrer",
   "cross-origin-opener-policy": "same-origin",
 } as const;
 
-export type ServePages = (request: IncomingMessage, response: ServerResponse) => void;
+export type StaticHandler = (request: IncomingMessage, response: ServerResponse) => void;
 
-const types: Readonly<Record<string, string>> = {
+const contentTypes: Readonly<Record<string, string>> = {
   ".css": "text/css",
   ".html": "text/html; charset=utf-8",
   ".js": "text/javascript",
   ".svg": "image/svg+xml",
 };
 
-interface Page {
+interface StaticFile {
   /** Stored gzipped, which browsers accept and which uses a third of the memory. */
   readonly body: Buffer;
   readonly headers: Readonly<Record<string, string>>;
@@ -54,30 +54,30 @@ interface Page {
  * Serves the directory's files from memory, because they are few and an upgrade replaces them while the process runs.
  * Any other path gets index.html for client-side routing.
  */
-export function pagesIn(folder: string): ServePages {
+export function createStaticHandler(folder: string): StaticHandler {
   const entries = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
   const paths = entries.map((entry) => join(entry.parentPath, entry.name));
-  const pages = new Map(paths.map((path) => [`/${relative(folder, path)}`, readPage(path)]));
+  const files = new Map(paths.map((path) => [`/${relative(folder, path)}`, readStaticFile(path)]));
   return (request, response) => {
     const [path = ""] = (request.url ?? "").split("?");
-    const page = pages.get(path) ?? (path.startsWith("/assets/") ? undefined : pages.get("/index.html"));
+    const page = files.get(path) ?? (path.startsWith("/assets/") ? undefined : files.get("/index.html"));
     if (page === undefined) response.writeHead(404, headers).end();
     else if (request.headers["if-none-match"] === page.headers["etag"]) response.writeHead(304, page.headers).end();
     else send(page, request, response);
   };
 }
 
-function send(page: Page, request: IncomingMessage, response: ServerResponse): void {
+function send(page: StaticFile, request: IncomingMessage, response: ServerResponse): void {
   const isCompressed = /\bgzip\b/.test(request.headers["accept-encoding"] ?? "");
   const body = isCompressed ? page.body : gunzipSync(page.body);
   const encoding = { vary: "accept-encoding", ...(isCompressed && { "content-encoding": "gzip" }) };
   response.writeHead(200, { ...page.headers, ...encoding, "content-length": body.length }).end(body);
 }
 
-function readPage(path: string): Page {
+function readStaticFile(path: string): StaticFile {
   const body = readFileSync(path);
   const etag = `"${createHash("sha256").update(body).digest("base64url")}"`;
-  const type = types[extname(path)] ?? "application/octet-stream";
+  const type = contentTypes[extname(path)] ?? "application/octet-stream";
   // `no-cache` makes browsers revalidate on every load.
   return { body: gzipSync(body), headers: { ...headers, "content-type": type, "cache-control": "no-cache", etag } };
 }

@@ -1,14 +1,14 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { type Duplex, duplexPair } from "node:stream";
-import { isOfBrowser } from "./api-proxy.ts";
-import { pagesIn } from "./pages.ts";
-import { tokenOf } from "./sessions.ts";
+import { isBrowserHeader } from "./api-proxy.ts";
+import { createStaticHandler } from "./pages.ts";
+import { getBearerToken } from "./sessions.ts";
 import { openTerminal } from "./terminal.ts";
 
 /**
  * The Sec-Fetch-Dest values that browsers send when loading a page and its assets. API clients do not send this header.
  */
-const partsOfPages: ReadonlySet<unknown> = new Set(["document", "script", "style", "image", "font", "manifest"]);
+const assetDestinations: ReadonlySet<unknown> = new Set(["document", "script", "style", "image", "font", "manifest"]);
 
 type Serve = (request: IncomingMessage, response: ServerResponse) => void;
 type Upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
@@ -18,7 +18,7 @@ type Upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
  * sends with each request. Dashboard requests are then handled like any other API request.
  */
 export function addDashboard(server: Server, folder: string): void {
-  const servePages = pagesIn(folder);
+  const serveStatic = createStaticHandler(folder);
   // The server's existing listeners, with the types that node:http documents.
   const [serve] = server.listeners("request") as Serve[];
   const [upgrade] = server.listeners("upgrade") as Upgrade[];
@@ -27,43 +27,43 @@ export function addDashboard(server: Server, folder: string): void {
   server.removeAllListeners("request").removeAllListeners("upgrade");
   server.on("request", (request: IncomingMessage, response: ServerResponse) => {
     const { url = "/", method, headers } = request;
-    const isOwn = headers["sec-fetch-site"] === "same-origin";
-    if (url.startsWith("/api/") && isOwn) {
+    const isSameOrigin = headers["sec-fetch-site"] === "same-origin";
+    if (url.startsWith("/api/") && isSameOrigin) {
       request.url = url.slice("/api".length);
-      asProgram(request);
+      stripBrowserHeaders(request);
       serve(request, response);
-    } else if (method === "GET" && partsOfPages.has(headers["sec-fetch-dest"])) {
-      servePages(request, response);
+    } else if (method === "GET" && assetDestinations.has(headers["sec-fetch-dest"])) {
+      serveStatic(request, response);
     } else {
       serve(request, response);
     }
   });
   server.on("upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     if (!request.url?.startsWith("/terminal/")) return upgrade(request, socket, head);
-    const isOwn = request.headers.origin === `https://${request.headers.host}`;
-    const api = { connect: () => callAs(request, upgrade), headers: {} };
-    if (!isOwn || !openTerminal(request, socket, head, api)) socket.destroy();
+    const isSameOrigin = request.headers.origin === `https://${request.headers.host}`;
+    const api = { connect: () => connectAsCaller(request, upgrade), headers: {} };
+    if (!isSameOrigin || !openTerminal(request, socket, head, api)) socket.destroy();
   });
 }
 
 /** Strips browser-specific headers, so that the API treats the request as coming from a regular client. */
-function asProgram({ headers, rawHeaders }: IncomingMessage): void {
-  for (const name of Object.keys(headers)) if (isOfBrowser(name)) delete headers[name];
-  for (let at = rawHeaders.length - 2; at >= 0; at -= 2) {
-    if (headers[rawHeaders[at]?.toLowerCase() ?? ""] === undefined) rawHeaders.splice(at, 2);
+function stripBrowserHeaders({ headers, rawHeaders }: IncomingMessage): void {
+  for (const name of Object.keys(headers)) if (isBrowserHeader(name)) delete headers[name];
+  for (let index = rawHeaders.length - 2; index >= 0; index -= 2) {
+    if (headers[rawHeaders[index]?.toLowerCase() ?? ""] === undefined) rawHeaders.splice(index, 2);
   }
 }
 
 /** Opens an in-process API connection that is authenticated as the caller of `request`. */
-function callAs(request: IncomingMessage, upgrade: Upgrade): Duplex {
-  const [own, served] = duplexPair();
-  const server = createServer().on("upgrade", (asked: IncomingMessage, end: Duplex, head: Buffer) => {
-    const token = tokenOf(request);
-    if (token !== undefined) asked.headers.authorization = `Bearer ${token}`;
+function connectAsCaller(request: IncomingMessage, upgrade: Upgrade): Duplex {
+  const [clientSide, serverSide] = duplexPair();
+  const server = createServer().on("upgrade", (upgradeRequest: IncomingMessage, end: Duplex, head: Buffer) => {
+    const token = getBearerToken(request);
+    if (token !== undefined) upgradeRequest.headers.authorization = `Bearer ${token}`;
     // Use the browser's socket, which identifies the caller and is closed when access is revoked.
-    asked.socket = request.socket;
-    upgrade(asked, end, head);
+    upgradeRequest.socket = request.socket;
+    upgrade(upgradeRequest, end, head);
   });
-  server.emit("connection", served);
-  return own;
+  server.emit("connection", serverSide);
+  return clientSide;
 }

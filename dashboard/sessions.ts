@@ -4,12 +4,12 @@ import type { IncomingMessage } from "node:http";
  * Authenticates a single browser. Any local process or web page can connect to the port, but only the dashboard has the
  * session token, which it stores per origin and sends with each request.
  */
-export class Sessions {
+export class BrowserSession {
   /** A one-time ticket that is exchanged for the session token. */
   readonly ticket: string;
   readonly #session: string;
   readonly #host: string;
-  #isOpened = false;
+  #isRedeemed = false;
 
   constructor(host: string, secret: () => string) {
     this.ticket = secret();
@@ -18,18 +18,18 @@ export class Sessions {
   }
 
   /** Returns the session token to the first caller that presents the ticket. */
-  open(ticket: string): string | undefined {
-    if (ticket !== this.ticket || this.#isOpened) return undefined;
-    this.#isOpened = true;
+  redeem(ticket: string): string | undefined {
+    if (ticket !== this.ticket || this.#isRedeemed) return undefined;
+    this.#isRedeemed = true;
     return this.#session;
   }
 
-  isKnown(request: IncomingMessage): boolean {
-    return this.isAddressed(request) && tokenOf(request) === this.#session;
+  isAuthenticated(request: IncomingMessage): boolean {
+    return this.hasExpectedHost(request) && getBearerToken(request) === this.#session;
   }
 
   /** Checks the Host header to prevent DNS rebinding. */
-  isAddressed({ headers }: IncomingMessage): boolean {
+  hasExpectedHost({ headers }: IncomingMessage): boolean {
     return headers.host === this.#host;
   }
 }
@@ -38,7 +38,7 @@ export class Sessions {
  * Extracts the token from the Authorization header, or from the subprotocol list for WebSockets, which cannot set
  * headers.
  */
-export function tokenOf({ headers }: IncomingMessage): string | undefined {
+export function getBearerToken({ headers }: IncomingMessage): string | undefined {
   const { authorization = "", "sec-websocket-protocol": protocols = "" } = headers;
   return /^Bearer (\S+)$/.exec(authorization)?.[1] ?? /(?:^|[,\s])bearer\.([^,\s]+)/.exec(protocols)?.[1];
 }

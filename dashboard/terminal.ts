@@ -2,7 +2,7 @@ import { request as httpRequest, type IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { pipeline } from "node:stream";
 import { createWebSocketStream, type WebSocket, WebSocketServer } from "ws";
-import { type ApiAccess, OneEach } from "./api-proxy.ts";
+import { type ApiAccess, ConnectionPerRequestAgent } from "./api-proxy.ts";
 
 /** Large enough for any typed or pasted input. */
 const messageBytesMax = 1024 * 1024;
@@ -21,12 +21,12 @@ export function openTerminal(request: IncomingMessage, socket: Duplex, head: Buf
 }
 
 function start(browser: WebSocket, session: string, api: ApiAccess): void {
-  const page = createWebSocketStream(browser); // Create the stream first, so that it buffers input typed before the shell starts.
+  const browserStream = createWebSocketStream(browser); // Create the stream first, so that it buffers input typed before the shell starts.
   const body = JSON.stringify({ Detach: false, Tty: true });
-  const sent = httpRequest({
+  const execRequest = httpRequest({
     method: "POST",
     path: `/exec/${session}/start`,
-    agent: new OneEach(api),
+    agent: new ConnectionPerRequestAgent(api),
     headers: {
       host: "skein",
       connection: "Upgrade",
@@ -37,17 +37,17 @@ function start(browser: WebSocket, session: string, api: ApiAccess): void {
     },
   });
   const fail = (reason: string): void => browser.close(1011, reason.slice(0, 100));
-  page.once("error", () => sent.destroy());
-  sent.once("error", (error) => fail(error.message));
-  sent.once("response", (answer) => {
-    answer.resume();
-    fail(`the API responded with status ${answer.statusCode}`);
+  browserStream.once("error", () => execRequest.destroy());
+  execRequest.once("error", (error) => fail(error.message));
+  execRequest.once("response", (response) => {
+    response.resume();
+    fail(`the API responded with status ${response.statusCode}`);
   });
-  sent.once("upgrade", (_answer, shell, first: Buffer) => {
-    if (first.length > 0) page.write(first);
+  execRequest.once("upgrade", (_answer, shell, first: Buffer) => {
+    if (first.length > 0) browserStream.write(first);
     // If either side fails, close the other.
-    pipeline(shell, page, () => shell.destroy());
-    pipeline(page, shell, () => shell.destroy());
+    pipeline(shell, browserStream, () => shell.destroy());
+    pipeline(browserStream, shell, () => shell.destroy());
   });
-  sent.end(body);
+  execRequest.end(body);
 }

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { loadCompose } from "../cli/compose/load.ts";
-import { skeinLabels } from "../cli/compose/skein-keys.ts";
+import { toSkeinLabels } from "../cli/compose/skein-keys.ts";
 
 /* Checks that docs/reference/labels.md lists exactly the labels that the code uses. */
 
@@ -34,7 +34,7 @@ test("converts the page's x-skein example to the expected labels", () => {
   const [, example = ""] = /```yaml\n([\s\S]*?)```/.exec(page) ?? [];
   const files = [{ name: "compose.yaml", text: example }];
   const { compose } = loadCompose({ files, directory: "/stack", variables: {}, readText: () => "" });
-  expect(skeinLabels(compose.services?.["db"]?.["x-skein"])).toEqual({
+  expect(toSkeinLabels(compose.services?.["db"]?.["x-skein"])).toEqual({
     "skein.on-lost": "fence",
     "skein.restart.max-delay": "2m",
   });

@@ -15,7 +15,7 @@ const alias = {
  * Fails the build on any other Node.js import. Vite would substitute an empty module, and the page would fail at deploy
  * time.
  */
-function refuseNode(name: string, importer = ""): undefined {
+function rejectNodeImport(name: string, importer = ""): undefined {
   if (name.startsWith("node:"))
     throw new Error(`${importer} cannot import ${name}, because it also runs in the browser`);
 }
@@ -24,7 +24,7 @@ function refuseNode(name: string, importer = ""): undefined {
 export default defineConfig({
   root: fileURLToPath(new URL(".", import.meta.url)),
   resolve: { alias },
-  plugins: [{ name: "refuse-node", enforce: "pre", resolveId: refuseNode }],
+  plugins: [{ name: "refuse-node", enforce: "pre", resolveId: rejectNodeImport }],
   build: {
     outDir: fileURLToPath(new URL("../dist/skein/web", import.meta.url)),
     emptyOutDir: true,

@@ -8,14 +8,14 @@ import { sample } from "../../manager/api/test/fake-manager.ts";
 import type { Node } from "../../model/node/node.ts";
 import { docker } from "../test/cluster.ts";
 import { type Outcome, skein } from "../test/session.ts";
-import { Remote } from "./test/remote.ts";
+import { RemoteApiServer } from "./test/remote.ts";
 
-let remote: Remote;
+let remote: RemoteApiServer;
 let folder: string;
 beforeEach(async () => {
-  remote = await Remote.start();
+  remote = await RemoteApiServer.start();
   folder = mkdtempSync(join(tmpdir(), "skein-access-"));
-  remote.endpoint.manager.put("node", listening(remote.host));
+  remote.endpoint.manager.put("node", listeningManager(remote.host));
   remote.endpoint.manager.put("service", sample.service("serviceoneserviceoneservi", sample.spec("shop_web")));
 });
 afterEach(async () => {
@@ -24,7 +24,7 @@ afterEach(async () => {
 });
 
 /** Returns a manager that advertises its remote API addresses. */
-function listening(hosts: string): Node {
+function listeningManager(hosts: string): Node {
   const node = sample.node("nodeonenodeonenodeonenode", "m1", { manager: { raftId: 1, address: "m1:2377" } });
   return {
     ...node,
@@ -33,17 +33,17 @@ function listening(hosts: string): Node {
 }
 
 /** Runs skein on a manager, through its local socket. */
-function onManager(...words: readonly string[]): Promise<Outcome> {
+function runOnManager(...words: readonly string[]): Promise<Outcome> {
   return skein(words, { host: `unix://${remote.endpoint.socketPath}`, directory: folder, now: Date.now });
 }
 
 /** Runs skein on a remote host that has only these files and environment variables. */
-function elsewhere(variables: Readonly<Record<string, string>>, ...words: readonly string[]): Promise<Outcome> {
+function runRemotely(variables: Readonly<Record<string, string>>, ...words: readonly string[]): Promise<Outcome> {
   return skein(words, { host: remote.host, directory: folder, environment: { HOME: folder, ...variables } });
 }
 
 /** Runs the stock docker CLI on the remote host. */
-function dockerElsewhere(variables: Readonly<Record<string, string>>, words: readonly string[], input = "") {
+function runDockerRemotely(variables: Readonly<Record<string, string>>, words: readonly string[], input = "") {
   const env = { HOME: folder, ...variables };
   return new Promise<Outcome>((resolve) => {
     const child = execFile(docker, words, { env, cwd: folder }, (_error, stdout, stderr) => {
@@ -64,24 +64,24 @@ describe("certificate directory", () => {
   });
 
   test("gives docker and skein remote access until the grant is revoked", async () => {
-    const granted = await onManager("access", "grant", "alice", "--role", "deploy", "--expires", "90d");
+    const granted = await runOnManager("access", "grant", "alice", "--role", "deploy", "--expires", "90d");
     expect(granted).toMatchObject({ exitCode: 0, stderr: "" });
     expect(granted.stdout).toContain(`export DOCKER_HOST=${remote.host} DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=~/alice`);
     expect(readdirSync(join(folder, "alice")).toSorted()).toEqual(["ca.pem", "cert.pem", "key.pem"]);
-    expect(await elsewhere(variables(), ...names)).toEqual(seen);
-    if (existsSync(docker)) expect(await dockerElsewhere(variables(), names)).toEqual(seen);
-    expect((await elsewhere(variables(), "access", "whoami")).stdout).toMatch(
+    expect(await runRemotely(variables(), ...names)).toEqual(seen);
+    if (existsSync(docker)) expect(await runDockerRemotely(variables(), names)).toEqual(seen);
+    expect((await runRemotely(variables(), "access", "whoami")).stdout).toMatch(
       /^alice has the role deploy until \d{4}-/,
     );
-    expect(await onManager("access", "revoke", "alice")).toEqual({ exitCode: 0, stdout: "alice\n", stderr: "" });
-    expect(await elsewhere(variables(), ...names)).toMatchObject({
+    expect(await runOnManager("access", "revoke", "alice")).toEqual({ exitCode: 0, stdout: "alice\n", stderr: "" });
+    expect(await runRemotely(variables(), ...names)).toMatchObject({
       exitCode: 1,
       stderr: expect.stringContaining("is invalid or has been revoked"),
     });
   });
 
   test("is readable only by its owner, and managers store only the key hash", async () => {
-    await onManager("access", "grant", "alice", "--role", "view", "--expires", "1d12h", "-o", "new/certs");
+    await runOnManager("access", "grant", "alice", "--role", "view", "--expires", "1d12h", "-o", "new/certs");
     const read = (name: string): string => readFileSync(join(folder, "new/certs", name), "utf8");
     expect(statSync(join(folder, "new/certs/key.pem")).mode & 0o777).toBe(0o600);
     const certificate = new X509Certificate(read("cert.pem"));
@@ -96,45 +96,45 @@ describe("certificate directory", () => {
   });
 
   test("leaves existing keys and the previous grant unchanged", async () => {
-    await onManager("access", "grant", "alice", "--role", "view");
+    await runOnManager("access", "grant", "alice", "--role", "view");
     const before = [...remote.endpoint.manager.tables.grant.values()];
-    const again = await onManager("access", "grant", "alice", "--role", "deploy");
+    const again = await runOnManager("access", "grant", "alice", "--role", "deploy");
     expect(again).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("ca.pem already exists: remove it") });
     expect([...remote.endpoint.manager.tables.grant.values()]).toEqual(before);
-    expect(await elsewhere(variables(), ...names)).toEqual(seen);
-    const elsewhereToo = await onManager("access", "grant", "alice", "--role", "deploy", "-o", "other");
+    expect(await runRemotely(variables(), ...names)).toEqual(seen);
+    const elsewhereToo = await runOnManager("access", "grant", "alice", "--role", "deploy", "-o", "other");
     expect(elsewhereToo).toMatchObject({ exitCode: 0, stderr: "there was one before\n" });
   });
 
   test("contains only the certificates from the --ca file", async () => {
     const grant = ["access", "grant", "alice", "--role", "view", "--ca", "own-ca.pem"];
-    expect((await onManager(...grant)).stderr).toContain(`no PEM certificate found in ${folder}/own-ca.pem`);
+    expect((await runOnManager(...grant)).stderr).toContain(`no PEM certificate found in ${folder}/own-ca.pem`);
     const certificate = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----";
     writeFileSync(join(folder, "own-ca.pem"), `Größte CA\n${certificate}\n-----BEGIN PRIVATE KEY-----\nsecret\n`);
-    expect((await onManager(...grant)).exitCode).toBe(0);
+    expect((await runOnManager(...grant)).exitCode).toBe(0);
     expect(readFileSync(join(folder, "alice/ca.pem"), "utf8")).toBe(`${certificate}\n`);
   });
 
   test("is removed when the managers reject the grant", async () => {
     remote.endpoint.manager.submit = () => Promise.reject(new Error("no"));
-    expect(await onManager("access", "grant", "alice", "--role", "view")).toMatchObject({ exitCode: 1 });
+    expect(await runOnManager("access", "grant", "alice", "--role", "view")).toMatchObject({ exitCode: 1 });
     expect(readdirSync(folder)).toEqual([]);
   });
 });
 
 describe("docker context", () => {
   test.runIf(existsSync(docker))("can be imported from a pipe or a file and used by docker and skein", async () => {
-    const piped = await onManager("access", "grant", "alice", "--role", "view", "--context", "-");
+    const piped = await runOnManager("access", "grant", "alice", "--role", "view", "--context", "-");
     expect(piped).toMatchObject({ exitCode: 0, stderr: "alice has the role view.\n" });
-    const imported = await dockerElsewhere({}, ["context", "import", "shop", "-"], piped.stdout);
+    const imported = await runDockerRemotely({}, ["context", "import", "shop", "-"], piped.stdout);
     expect(imported).toMatchObject({ exitCode: 0 });
-    expect(await dockerElsewhere({}, ["--context", "shop", ...names])).toEqual(seen);
+    expect(await runDockerRemotely({}, ["--context", "shop", ...names])).toEqual(seen);
     expect(await skein(["--context", "shop", ...names], { host: remote.host, environment: { HOME: folder } })).toEqual(
       seen,
     );
-    await onManager("access", "grant", "bob", "--role", "view", "--context", "bob.tar");
-    expect(await dockerElsewhere({}, ["context", "import", "bobs", "bob.tar"])).toMatchObject({ exitCode: 0 });
-    expect(await dockerElsewhere({ DOCKER_CONTEXT: "bobs" }, names)).toEqual(seen);
+    await runOnManager("access", "grant", "bob", "--role", "view", "--context", "bob.tar");
+    expect(await runDockerRemotely({}, ["context", "import", "bobs", "bob.tar"])).toMatchObject({ exitCode: 0 });
+    expect(await runDockerRemotely({ DOCKER_CONTEXT: "bobs" }, names)).toEqual(seen);
   });
 
   test("is named in the error when it does not exist", async () => {
@@ -144,34 +144,34 @@ describe("docker context", () => {
 });
 
 test("prints only the token on stdout, and docker and skein read it from an environment variable", async () => {
-  const { stdout, stderr } = await onManager("access", "grant", "ci", "--role", "view", "--token");
+  const { stdout, stderr } = await runOnManager("access", "grant", "ci", "--role", "view", "--token");
   expect(stdout).toMatch(/^skein_[0-9a-f]{64}\n$/);
   expect(stderr).toContain("skein swarm ca > ca.pem");
   const token = stdout.trim();
   expect(JSON.stringify([...remote.endpoint.manager.tables.grant.values()])).not.toContain(token);
-  writeFileSync(join(folder, "ca.pem"), (await onManager("swarm", "ca")).stdout);
+  writeFileSync(join(folder, "ca.pem"), (await runOnManager("swarm", "ca")).stdout);
   const variables = { DOCKER_HOST: remote.host, DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: folder };
-  expect(await elsewhere({ ...variables, SKEIN_TOKEN: token }, ...names)).toEqual(seen);
-  expect(await elsewhere(variables, ...names)).toMatchObject({ exitCode: 1 });
+  expect(await runRemotely({ ...variables, SKEIN_TOKEN: token }, ...names)).toEqual(seen);
+  expect(await runRemotely(variables, ...names)).toMatchObject({ exitCode: 1 });
   const custom = { ...variables, DOCKER_CUSTOM_HEADERS: `Authorization=Bearer ${token}` };
-  if (existsSync(docker)) expect(await dockerElsewhere(custom, names)).toEqual(seen);
+  if (existsSync(docker)) expect(await runDockerRemotely(custom, names)).toEqual(seen);
 });
 
 describe("manager addresses", () => {
   const grant = ["access", "grant", "alice", "--role", "view"];
 
   test("come from the managers unless --host is given", async () => {
-    remote.endpoint.manager.put("node", listening("tcp://m1.example:2376,tcp://10.0.0.1:2376"));
-    const told = await onManager(...grant);
+    remote.endpoint.manager.put("node", listeningManager("tcp://m1.example:2376,tcp://10.0.0.1:2376"));
+    const told = await runOnManager(...grant);
     expect(told.stdout).toContain("DOCKER_HOST=tcp://m1.example:2376");
     expect(told.stdout).toContain("Other addresses: tcp://10.0.0.1:2376");
-    const given = await onManager(...grant, "-o", "other", "--host", "tcp://swarm.example");
-    expect(given.stdout).toContain("DOCKER_HOST=tcp://swarm.example:2376");
+    const input = await runOnManager(...grant, "-o", "other", "--host", "tcp://swarm.example");
+    expect(input.stdout).toContain("DOCKER_HOST=tcp://swarm.example:2376");
   });
 
   test("fails with a hint to enable the remote API when no manager listens", async () => {
-    remote.endpoint.manager.put("node", listening(""));
-    const { exitCode, stderr } = await onManager(...grant);
+    remote.endpoint.manager.put("node", listeningManager(""));
+    const { exitCode, stderr } = await runOnManager(...grant);
     expect(exitCode).toBe(1);
     expect(stderr).toContain("start skeind on a manager with --host tcp://0.0.0.0:2376");
     expect(remote.endpoint.manager.tables.grant.size).toBe(0);
@@ -194,13 +194,13 @@ test.each([
   ["alice --role view --host m1:2376", 'for "--host" flag: expected an address such as tcp://manager.example.com:2376'],
   ["alice --role view --token --context a.tar", "cannot specify both --token and --context"],
 ])("rejects access grant %s", async (words, message) => {
-  const { exitCode, stderr } = await onManager("access", "grant", ...words.split(" "));
+  const { exitCode, stderr } = await runOnManager("access", "grant", ...words.split(" "));
   expect({ exitCode, stderr }).toEqual({ exitCode: 125, stderr: expect.stringContaining(message) });
   expect(remote.endpoint.manager.tables.grant.size).toBe(0);
 });
 
 test("lists the role and expiry of each grant", async () => {
-  await onManager(
+  await runOnManager(
     "access",
     "grant",
     "alice",
@@ -213,11 +213,11 @@ test("lists the role and expiry of each grant", async () => {
     "--expires",
     "90d",
   );
-  await onManager("access", "grant", "ci", "--role", "deploy", "--privileged", "--token");
+  await runOnManager("access", "grant", "ci", "--role", "deploy", "--privileged", "--token");
   const { manager } = remote.endpoint;
   const [alice] = manager.tables.grant.values();
   if (alice !== undefined) manager.put("grant", { ...alice, expiresAt: sample.at });
-  const { stdout } = await onManager("access", "ls");
+  const { stdout } = await runOnManager("access", "ls");
   expect(stdout.split("\n").map((line) => line.split(/ {2,}/))).toEqual([
     ["NAME", "ROLE", "STACKS", "CREDENTIAL", "CREATED", "EXPIRES"],
     [

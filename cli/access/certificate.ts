@@ -19,26 +19,29 @@ interface Validity {
  * Generates a key and a self-signed certificate. Managers trust the key itself, so no CA signature is needed and the
  * validity dates are informational.
  */
-export function newClientCertificate(name: string, { notBefore, notAfter }: Validity): ClientCertificate {
+export function createClientCertificate(name: string, { notBefore, notAfter }: Validity): ClientCertificate {
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const spki = publicKey.export({ type: "spki", format: "der" });
-  const subject = item(tag.sequence, item(tag.set, item(tag.sequence, commonName, item(tag.utf8, Buffer.from(name)))));
-  const algorithm = item(tag.sequence, ecdsaWithSha256);
-  const content = item(
+  const subject = encodeDer(
     tag.sequence,
-    item(tag.explicit0, item(tag.integer, Buffer.of(2))), // Version 3.
-    item(tag.integer, Buffer.of(1), randomBytes(15)),
+    encodeDer(tag.set, encodeDer(tag.sequence, commonName, encodeDer(tag.utf8, Buffer.from(name)))),
+  );
+  const algorithm = encodeDer(tag.sequence, ecdsaWithSha256);
+  const content = encodeDer(
+    tag.sequence,
+    encodeDer(tag.explicit0, encodeDer(tag.integer, Buffer.of(2))), // Version 3.
+    encodeDer(tag.integer, Buffer.of(1), randomBytes(15)),
     algorithm,
     subject,
-    item(tag.sequence, time(notBefore), notAfter === undefined ? noEnd : time(notAfter)),
+    encodeDer(tag.sequence, encodeTime(notBefore), notAfter === undefined ? noExpiry : encodeTime(notAfter)),
     subject,
     spki,
-    item(tag.explicit3, item(tag.sequence, item(tag.sequence, extendedKeyUsage, forClients))),
+    encodeDer(tag.explicit3, encodeDer(tag.sequence, encodeDer(tag.sequence, extendedKeyUsage, clientAuthUsage))),
   );
   const signature = sign("sha256", content, privateKey);
-  const der = item(tag.sequence, content, algorithm, item(tag.bits, Buffer.of(0), signature));
+  const der = encodeDer(tag.sequence, content, algorithm, encodeDer(tag.bits, Buffer.of(0), signature));
   return {
-    certificate: pemOf(der),
+    certificate: toPem(der),
     key: privateKey.export({ type: "pkcs8", format: "pem" }).toString(),
     digest: createHash("sha256").update(spki).digest("hex"),
   };
@@ -59,29 +62,32 @@ const tag = {
 } as const;
 
 /** Encodes a DER value of less than 64 KiB. */
-function item(type: number, ...parts: readonly Uint8Array[]): Buffer {
+function encodeDer(type: number, ...parts: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(parts);
   const { length } = content;
   const size = length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff];
   return Buffer.concat([Buffer.of(type, ...size), content]);
 }
 
-const commonName = item(tag.oid, Buffer.from("550403", "hex")); // 2.5.4.3
-const ecdsaWithSha256 = item(tag.oid, Buffer.from("2a8648ce3d040302", "hex")); // 1.2.840.10045.4.3.2
-const extendedKeyUsage = item(tag.oid, Buffer.from("551d25", "hex")); // 2.5.29.37
-const clientAuth = item(tag.oid, Buffer.from("2b06010505070302", "hex")); // 1.3.6.1.5.5.7.3.2
-const forClients = item(tag.octets, item(tag.sequence, clientAuth));
+const commonName = encodeDer(tag.oid, Buffer.from("550403", "hex")); // 2.5.4.3
+const ecdsaWithSha256 = encodeDer(tag.oid, Buffer.from("2a8648ce3d040302", "hex")); // 1.2.840.10045.4.3.2
+const extendedKeyUsage = encodeDer(tag.oid, Buffer.from("551d25", "hex")); // 2.5.29.37
+const clientAuth = encodeDer(tag.oid, Buffer.from("2b06010505070302", "hex")); // 1.3.6.1.5.5.7.3.2
+const clientAuthUsage = encodeDer(tag.octets, encodeDer(tag.sequence, clientAuth));
 /** The RFC 5280 value for "no expiration date". */
-const noEnd = item(tag.generalizedTime, Buffer.from("99991231235959Z"));
+const noExpiry = encodeDer(tag.generalizedTime, Buffer.from("99991231235959Z"));
 
 /** RFC 5280 requires two-digit years (UTCTime) through 2049. */
-function time(at: number): Buffer {
-  const text = new Date(at).toISOString().replace(/[-:T]|\.\d{3}/g, "");
-  const isLate = Number(text.slice(0, 4)) >= 2050;
-  return item(isLate ? tag.generalizedTime : tag.utcTime, Buffer.from(isLate ? text : text.slice(2)));
+function encodeTime(timeMs: number): Buffer {
+  const text = new Date(timeMs).toISOString().replace(/[-:T]|\.\d{3}/g, "");
+  const needsFourDigitYear = Number(text.slice(0, 4)) >= 2050;
+  return encodeDer(
+    needsFourDigitYear ? tag.generalizedTime : tag.utcTime,
+    Buffer.from(needsFourDigitYear ? text : text.slice(2)),
+  );
 }
 
-function pemOf(der: Buffer): string {
+function toPem(der: Buffer): string {
   const lines = der.toString("base64").match(/.{1,64}/g) ?? [];
   return `-----BEGIN CERTIFICATE-----\n${lines.join("\n")}\n-----END CERTIFICATE-----\n`;
 }

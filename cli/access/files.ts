@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createTar } from "../../base/tar.ts";
-import { CliFailure } from "../failure.ts";
+import { CliError } from "../failure.ts";
 
 /** A client's PEM files for TLS, keyed by the file names that Docker clients expect. */
 export interface ClientFiles {
@@ -11,38 +11,38 @@ export interface ClientFiles {
 }
 
 /** Creates a file that only its owner can read. Returns a function that removes the file. */
-export function writeNew(path: string, content: string | Buffer): () => void {
+export function writeNewFile(path: string, content: string | Buffer): () => void {
   try {
     writeFileSync(path, content, { flag: "wx", mode: 0o600, flush: true });
   } catch (error) {
-    if (existsSync(path)) throw new CliFailure(`${path} already exists: remove it or choose another path`);
-    throw new CliFailure(`failed to write ${path}: ${error instanceof Error ? error.message : String(error)}`);
+    if (existsSync(path)) throw new CliError(`${path} already exists: remove it or choose another path`);
+    throw new CliError(`failed to write ${path}: ${error instanceof Error ? error.message : String(error)}`);
   }
   return () => rmSync(path);
 }
 
 /** Writes a directory for DOCKER_CERT_PATH. Returns a function that undoes the write. */
-export function writeFolder(folder: string, files: ClientFiles): () => void {
-  const undoing: (() => void)[] = [];
+export function writeCertDirectory(folder: string, files: ClientFiles): () => void {
+  const undoSteps: (() => void)[] = [];
   const undo = (): void => {
-    for (const step of undoing.toReversed()) step();
+    for (const step of undoSteps.toReversed()) step();
   };
   try {
     if (!existsSync(folder)) {
       mkdirSync(folder, { recursive: true, mode: 0o700 });
-      undoing.push(() => rmdirSync(folder));
+      undoSteps.push(() => rmdirSync(folder));
     }
-    for (const [name, content] of Object.entries(files)) undoing.push(writeNew(join(folder, name), content));
+    for (const [name, content] of Object.entries(files)) undoSteps.push(writeNewFile(join(folder, name), content));
   } catch (error) {
     undo();
-    if (error instanceof CliFailure) throw error;
-    throw new CliFailure(`failed to create ${folder}: ${error instanceof Error ? error.message : String(error)}`);
+    if (error instanceof CliError) throw error;
+    throw new CliError(`failed to create ${folder}: ${error instanceof Error ? error.message : String(error)}`);
   }
   return undo;
 }
 
 /** Builds the archive that `docker context export` would write for a context with this host. */
-export function contextArchive(host: string, description: string, files: ClientFiles): Buffer {
+export function buildContextArchive(host: string, description: string, files: ClientFiles): Buffer {
   const metadata = {
     Name: "skein", // The user chooses the real name on import.
     Metadata: { Description: description },

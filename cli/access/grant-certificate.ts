@@ -1,36 +1,41 @@
 import { basename, resolve } from "node:path";
 import type { Swarm } from "../../model/api/responses.ts";
-import { readIfAny } from "../api/tls.ts";
+import { readFileIfExists } from "../api/tls.ts";
 import type { Context } from "../command.ts";
-import { CliFailure } from "../failure.ts";
-import { newClientCertificate } from "./certificate.ts";
-import { type ClientFiles, contextArchive, writeFolder, writeNew } from "./files.ts";
-import { type GrantRequest, submitGrant, variablesFor } from "./request.ts";
+import { CliError } from "../failure.ts";
+import { createClientCertificate } from "./certificate.ts";
+import { buildContextArchive, type ClientFiles, writeCertDirectory, writeNewFile } from "./files.ts";
+import { formatClientEnvironment, type GrantRequest, submitGrant } from "./request.ts";
 
 /** Writes a directory for DOCKER_CERT_PATH. */
-export async function grantFolder(context: Context, request: GrantRequest, ca: string, output?: string): Promise<void> {
+export async function grantCertDirectory(
+  context: Context,
+  request: GrantRequest,
+  ca: string,
+  output?: string,
+): Promise<void> {
   const folder = resolve(context.directory, output ?? request.name);
-  await grantFiles(context, request, ca, (files) => writeFolder(folder, files));
-  const use = `export ${variablesFor(request.hosts[0], `~/${basename(folder)}`)}\n  docker service ls`;
-  explain(context, request, { what: folder, where: "home directory", use });
+  await grantFiles(context, request, ca, (files) => writeCertDirectory(folder, files));
+  const usageExample = `export ${formatClientEnvironment(request.hosts[0], `~/${basename(folder)}`)}\n  docker service ls`;
+  printInstructions(context, request, { credentialsPath: folder, destination: "home directory", usageExample });
 }
 
 /** Writes an archive for `docker context import`. */
 export async function grantContext(context: Context, request: GrantRequest, ca: string, file: string): Promise<void> {
   const path = resolve(context.directory, file);
-  await grantFiles(context, request, ca, (files) => writeNew(path, archiveOf(request, files)));
-  const use = `docker context import skein ${basename(path)}\n  docker --context skein service ls`;
-  explain(context, request, { what: path, where: "computer", use });
+  await grantFiles(context, request, ca, (files) => writeNewFile(path, buildArchive(request, files)));
+  const usageExample = `docker context import skein ${basename(path)}\n  docker --context skein service ls`;
+  printInstructions(context, request, { credentialsPath: path, destination: "computer", usageExample });
 }
 
 /** Writes the context archive to stdout and all messages to stderr. */
 export async function pipeContext(context: Context, request: GrantRequest, ca: string): Promise<void> {
   let archive = "";
   await grantFiles(context, request, ca, (files) => {
-    archive = archiveOf(request, files).toString("latin1"); // The archive contains only ASCII (PEM and JSON).
+    archive = buildArchive(request, files).toString("latin1"); // The archive contains only ASCII (PEM and JSON).
     return () => undefined;
   });
-  context.terminal.warn(`${request.sentence}\n`);
+  context.terminal.warn(`${request.summary}\n`);
   context.terminal.exact.print(archive);
 }
 
@@ -45,7 +50,7 @@ async function grantFiles(
   write: (files: ClientFiles) => () => void,
 ): Promise<void> {
   const validity = { notBefore: context.now(), notAfter: request.expiresAt };
-  const { certificate, key, digest } = newClientCertificate(request.name, validity);
+  const { certificate, key, digest } = createClientCertificate(request.name, validity);
   const undo = write({ "ca.pem": ca, "cert.pem": certificate, "key.pem": key });
   try {
     await submitGrant(context, request, { Kind: "certificate", Digest: digest });
@@ -56,38 +61,42 @@ async function grantFiles(
 }
 
 /** Returns the CA certificate from `file`, or the swarm's root CA certificate by default. */
-export async function caFor({ api, directory }: Context, file: string | undefined): Promise<string> {
-  if (file !== undefined) return certificatesIn(resolve(directory, file));
+export async function loadCaCertificate({ api, directory }: Context, file: string | undefined): Promise<string> {
+  if (file !== undefined) return readCertificates(resolve(directory, file));
   const { TLSInfo } = await api.get<Swarm>("/swarm");
   if (TLSInfo.TrustRoot === undefined)
-    throw new CliFailure("the managers did not return their root CA certificate: specify it with --ca");
+    throw new CliError("the managers did not return their root CA certificate: specify it with --ca");
   return TLSInfo.TrustRoot;
 }
 
 /** Extracts only the certificates, because the file may also contain comments or a private key. */
-function certificatesIn(path: string): string {
-  const text = readIfAny(path) ?? "";
+function readCertificates(path: string): string {
+  const text = readFileIfExists(path) ?? "";
   const blocks = text.match(/-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g);
-  if (blocks === null) throw new CliFailure(`invalid --ca: no PEM certificate found in ${path}`);
+  if (blocks === null) throw new CliError(`invalid --ca: no PEM certificate found in ${path}`);
   return `${blocks.join("\n")}\n`;
 }
 
-function archiveOf({ name, hosts: [host] }: GrantRequest, files: ClientFiles): Buffer {
-  return contextArchive(host, `Skein (user ${name})`, files);
+function buildArchive({ name, hosts: [host] }: GrantRequest, files: ClientFiles): Buffer {
+  return buildContextArchive(host, `Skein (user ${name})`, files);
 }
 
-interface Explanation {
-  readonly what: string;
+interface Instructions {
+  readonly credentialsPath: string;
   /** Where the user should move the credentials. */
-  readonly where: string;
-  readonly use: string;
+  readonly destination: string;
+  readonly usageExample: string;
 }
 
-function explain({ terminal }: Context, request: GrantRequest, { what, where, use }: Explanation): void {
-  const { name, sentence, hosts } = request;
-  const others = hosts.length === 1 ? "" : `\nOther addresses: ${hosts.slice(1).join(" ")}\n`;
+function printInstructions(
+  { terminal }: Context,
+  request: GrantRequest,
+  { credentialsPath, destination, usageExample }: Instructions,
+): void {
+  const { name, summary: sentence, hosts } = request;
+  const otherAddresses = hosts.length === 1 ? "" : `\nOther addresses: ${hosts.slice(1).join(" ")}\n`;
   terminal.print(
-    `${sentence}\nMove ${what} to ${name}'s ${where} and do not keep a copy: anyone with these credentials has access. ` +
-      `Then run:\n\n  ${use}\n${others}`,
+    `${sentence}\nMove ${credentialsPath} to ${name}'s ${destination} and do not keep a copy: anyone with these credentials has access. ` +
+      `Then run:\n\n  ${usageExample}\n${otherAddresses}`,
   );
 }

@@ -1,15 +1,15 @@
 import type { Context } from "../command.ts";
-import { type GrantRequest, submitGrant, variablesFor } from "./request.ts";
-import { newToken } from "./token.ts";
+import { formatClientEnvironment, type GrantRequest, submitGrant } from "./request.ts";
+import { generateToken } from "./token.ts";
 
 /** Creates a token. Only the token goes to stdout, so that scripts can capture it. */
 export async function grantToken(context: Context, request: GrantRequest): Promise<void> {
-  const { token, digest } = newToken();
+  const { token, digest } = generateToken();
   await submitGrant(context, request, { Kind: "token", Digest: digest });
   const [host] = request.hosts;
-  const variables = variablesFor(host, ".");
+  const variables = formatClientEnvironment(host, ".");
   context.terminal.warn(
-    `${request.sentence}\nThe token will not be shown again. Clients also need the swarm's root CA certificate:\n\n` +
+    `${request.summary}\nThe token will not be shown again. Clients also need the swarm's root CA certificate:\n\n` +
       "  skein swarm ca > ca.pem\n\n" +
       "With the token in $TOKEN and ca.pem in the current directory, run:\n\n" +
       `  curl --cacert ca.pem -H "Authorization: Bearer $TOKEN" ${host.replace("tcp:", "https:")}/services\n` +

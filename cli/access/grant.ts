@@ -1,14 +1,14 @@
 import { validateCallerName } from "../../base/access-name.ts";
 import { nanosPerMs } from "../../base/clock.ts";
 import { type Context, command } from "../command.ts";
-import { CliFailure } from "../failure.ts";
-import { type Flag, present, text, type Values } from "../flag.ts";
-import { caFor, grantContext, grantFolder, pipeContext } from "./grant-certificate.ts";
+import { CliError } from "../failure.ts";
+import { boolFlag, type Flag, type FlagValues, stringFlag } from "../flag.ts";
+import { grantCertDirectory, grantContext, loadCaCertificate, pipeContext } from "./grant-certificate.ts";
 import { grantToken } from "./grant-token.ts";
-import { parseRemoteHost, remoteHosts } from "./remote-host.ts";
+import { findRemoteHosts, parseRemoteHost } from "./remote-host.ts";
 import type { GrantRequest } from "./request.ts";
-import { rightsFlags, rightsOf } from "./rights-flags.ts";
-import { rightsText } from "./rights-text.ts";
+import { parsePermissions, permissionFlags } from "./rights-flags.ts";
+import { formatPermissions } from "./rights-text.ts";
 
 const host: Flag<string | undefined> = {
   help: "Manager address that the client connects to, tcp://HOST:PORT (default: a manager's remote API address)",
@@ -18,12 +18,12 @@ const host: Flag<string | undefined> = {
 };
 
 const flags = {
-  ...rightsFlags,
-  output: text("Output directory for ca.pem, cert.pem and key.pem (default ./NAME)", "o"),
-  context: text("Write an archive for 'docker context import' to this file instead (\"-\" for stdout)"),
-  token: present("Print a bearer token instead, for clients that do not support client certificates"),
+  ...permissionFlags,
+  output: stringFlag("Output directory for ca.pem, cert.pem and key.pem (default ./NAME)", "o"),
+  context: stringFlag("Write an archive for 'docker context import' to this file instead (\"-\" for stdout)"),
+  token: boolFlag("Print a bearer token instead, for clients that do not support client certificates"),
   host,
-  ca: text("CA certificate file, if the managers' TLS certificates are not signed by the swarm's CA"),
+  ca: stringFlag("CA certificate file, if the managers' TLS certificates are not signed by the swarm's CA"),
 };
 
 export const grant = command({
@@ -50,36 +50,45 @@ export const grant = command({
   arguments: { min: 1, max: 1 },
   run: async (context, values, [name = ""]) => {
     checkFlags(context, values, name);
-    const request = await requestOf(context, values, name);
+    const request = await buildGrantRequest(context, values, name);
     if (values.token === true) await grantToken(context, request);
     else {
-      const ca = await caFor(context, values.ca);
+      const ca = await loadCaCertificate(context, values.ca);
       if (values.context === "-") await pipeContext(context, request, ca);
       else if (values.context !== undefined) await grantContext(context, request, ca, values.context);
-      else await grantFolder(context, request, ca, values.output);
+      else await grantCertDirectory(context, request, ca, values.output);
     }
     return 0;
   },
 });
 
-function checkFlags({ terminal }: Context, values: Values<typeof flags>, name: string): void {
+function checkFlags({ terminal }: Context, values: FlagValues<typeof flags>, name: string): void {
   const problem = validateCallerName(name);
-  if (problem !== undefined) throw new CliFailure(problem, 125);
+  if (problem !== undefined) throw new CliError(problem, 125);
   const { token, context, output, ca } = values;
-  const given = { "--token": token || undefined, "--context": context, "--output": output };
-  const [first, second] = Object.entries(given).flatMap(([flag, value]) => (value === undefined ? [] : [flag]));
-  if (second !== undefined)
-    throw new CliFailure(`conflicting options: cannot specify both ${first} and ${second}`, 125);
+  const input = { "--token": token || undefined, "--context": context, "--output": output };
+  const [first, second] = Object.entries(input).flatMap(([flag, value]) => (value === undefined ? [] : [flag]));
+  if (second !== undefined) throw new CliError(`conflicting options: cannot specify both ${first} and ${second}`, 125);
   if (token === true && ca !== undefined)
-    throw new CliFailure("conflicting options: cannot specify both --ca and --token", 125);
+    throw new CliError("conflicting options: cannot specify both --ca and --token", 125);
   if (context === "-" && terminal.isInteractive)
-    throw new CliFailure("cannot write the context archive to a terminal: pipe it to 'docker context import'", 125);
+    throw new CliError("cannot write the context archive to a terminal: pipe it to 'docker context import'", 125);
 }
 
-async function requestOf({ api, now }: Context, values: Values<typeof flags>, name: string): Promise<GrantRequest> {
-  const rights = rightsOf(name, values);
-  const hosts = values.host === undefined ? await remoteHosts(api) : ([values.host] as const);
+async function buildGrantRequest(
+  { api, now }: Context,
+  values: FlagValues<typeof flags>,
+  name: string,
+): Promise<GrantRequest> {
+  const permissions = parsePermissions(name, values);
+  const hosts = values.host === undefined ? await findRemoteHosts(api) : ([values.host] as const);
   const expiresAt = values.expires === undefined ? undefined : now() + values.expires / nanosPerMs;
   const until = expiresAt !== undefined && { ExpiresAt: new Date(expiresAt).toISOString() };
-  return { name, rights, hosts, expiresAt, sentence: `${name} ${rightsText({ ...rights, ...until })}.` };
+  return {
+    name,
+    permissions,
+    hosts,
+    expiresAt,
+    summary: `${name} ${formatPermissions({ ...permissions, ...until })}.`,
+  };
 }

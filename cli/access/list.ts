@@ -1,9 +1,9 @@
 import type { Grant } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
-import { present, text } from "../flag.ts";
+import { boolFlag, stringFlag } from "../flag.ts";
 import { type Listing, printList } from "../template/list.ts";
-import { humanDuration } from "../text/duration.ts";
-import { naturalOrder } from "../text/words.ts";
+import { formatApproximateDuration } from "../text/duration.ts";
+import { compareNatural } from "../text/words.ts";
 
 export const list = command({
   usage: "access ls [OPTIONS]",
@@ -15,17 +15,17 @@ export const list = command({
   ],
   next: "skein access revoke NAME",
   flags: {
-    format: text("Format output: 'table', 'json' or a Go template such as '{{.Name}}'"),
-    quiet: present("Only display IDs", "q"),
+    format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.Name}}'"),
+    quiet: boolFlag("Only display IDs", "q"),
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal, now }, values) => {
-    printList(terminal, grantListing(await api.get<readonly Grant[]>("/skein/v1/access"), now()), values);
+    printList(terminal, buildGrantListing(await api.get<readonly Grant[]>("/skein/v1/access"), now()), values);
     return 0;
   },
 });
 
-function grantListing(grants: readonly Grant[], now: number): Listing {
+function buildGrantListing(grants: readonly Grant[], now: number): Listing {
   return {
     titles: {
       ID: "ID",
@@ -38,11 +38,11 @@ function grantListing(grants: readonly Grant[], now: number): Listing {
     },
     table: "{{.Name}}\t{{.Role}}\t{{.Stacks}}\t{{.Credential}}\t{{.CreatedAt}}\t{{.ExpiresAt}}",
     rows: grants
-      .toSorted((left, right) => naturalOrder(left.Name, right.Name))
+      .toSorted((left, right) => compareNatural(left.Name, right.Name))
       .map((grant) => ({
-        CreatedAt: `${humanDuration(now - Date.parse(grant.CreatedAt))} ago`,
+        CreatedAt: `${formatApproximateDuration(now - Date.parse(grant.CreatedAt))} ago`,
         Credential: grant.Credential,
-        ExpiresAt: expiryText(grant, now),
+        ExpiresAt: formatExpiry(grant, now),
         ID: grant.ID,
         Name: grant.Name,
         Role: grant.Privileged ? `${grant.Role}, privileged` : grant.Role,
@@ -51,8 +51,8 @@ function grantListing(grants: readonly Grant[], now: number): Listing {
   };
 }
 
-function expiryText({ ExpiresAt, Expired }: Grant, now: number): string {
+function formatExpiry({ ExpiresAt, Expired }: Grant, now: number): string {
   if (ExpiresAt === undefined) return "never";
-  const span = humanDuration(Math.abs(Date.parse(ExpiresAt) - now)).toLowerCase();
+  const span = formatApproximateDuration(Math.abs(Date.parse(ExpiresAt) - now)).toLowerCase();
   return Expired ? `expired ${span} ago` : `in ${span}`;
 }

@@ -1,32 +1,32 @@
 import type { CredentialKind, ServiceCreateResponse } from "../../model/api/responses.ts";
 import type { Context } from "../command.ts";
-import { quoted } from "../text/visible.ts";
-import type { Rights } from "./rights-flags.ts";
+import { indentContinuationLines } from "../text/visible.ts";
+import type { Permissions } from "./rights-flags.ts";
 
 /** A grant to be created. */
 export interface GrantRequest {
   readonly name: string;
-  readonly rights: Rights;
+  readonly permissions: Permissions;
   /** The managers' remote API addresses, preferred address first. */
   readonly hosts: readonly [string, ...string[]];
   /** Unix time in milliseconds. Managers compute the actual expiry from their own clock. */
   readonly expiresAt: number | undefined;
   /** A one-sentence summary of the grant. */
-  readonly sentence: string;
+  readonly summary: string;
 }
 
 /** Registers the credential with the managers and prints their warnings. */
 export async function submitGrant(
   { api, terminal }: Context,
-  { name, rights }: GrantRequest,
+  { name, permissions }: GrantRequest,
   credential: { readonly Kind: CredentialKind; readonly Digest: string },
 ): Promise<void> {
-  const body = { Name: name, ...rights, Credential: credential };
+  const body = { Name: name, ...permissions, Credential: credential };
   const { Warnings } = await api.post<ServiceCreateResponse>("/skein/v1/access", { body });
-  for (const warning of Warnings ?? []) terminal.warn(`${quoted(warning)}\n`);
+  for (const warning of Warnings ?? []) terminal.warn(`${indentContinuationLines(warning)}\n`);
 }
 
 /** Formats the environment variables that point docker and skein at the managers. `directory` contains ca.pem. */
-export function variablesFor(host: string, folder: string): string {
+export function formatClientEnvironment(host: string, folder: string): string {
   return `DOCKER_HOST=${host} DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=${folder}`;
 }

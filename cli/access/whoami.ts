@@ -1,8 +1,8 @@
 import type { Whoami } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
-import { text } from "../flag.ts";
+import { stringFlag } from "../flag.ts";
 import { printTemplate } from "../template/list.ts";
-import { rightsText } from "./rights-text.ts";
+import { formatPermissions } from "./rights-text.ts";
 
 export const whoami = command({
   usage: "access whoami [OPTIONS]",
@@ -12,11 +12,11 @@ export const whoami = command({
     ["skein access whoami", "Show your user name and role"],
     ["skein access whoami --format '{{.Role}}'", "Show only the role"],
   ],
-  flags: { format: text("Format output: 'json' or a Go template such as '{{.Role}}'", "f") },
+  flags: { format: stringFlag("Format output: 'json' or a Go template such as '{{.Role}}'", "f") },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, { format }) => {
     const found = await api.get<Whoami>("/skein/v1/access/whoami");
-    if (format === undefined) terminal.printLine(`${found.Name} ${rightsText(found)}`);
+    if (format === undefined) terminal.printLine(`${found.Name} ${formatPermissions(found)}`);
     else printTemplate(terminal, format === "json" ? "{{json .}}" : format, found);
     return 0;
   },

@@ -1,6 +1,6 @@
 import type { ServiceCreateResponse } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
-import { text } from "../flag.ts";
+import { stringFlag } from "../flag.ts";
 
 export const add = command({
   usage: "alert add [OPTIONS] URL",
@@ -14,7 +14,7 @@ export const add = command({
     ["skein alert add --format ntfy https://push.example.com/cluster", "Send alerts to a self-hosted ntfy server"],
   ],
   next: "run 'skein alert ls' to check the delivery status",
-  flags: { format: text('Message format ("slack", "discord", "ntfy", "json") (default: detected from the URL)') },
+  flags: { format: stringFlag('Message format ("slack", "discord", "ntfy", "json") (default: detected from the URL)') },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [url = ""]) => {
     const body = { URL: url, Format: values.format ?? "" };

@@ -1,6 +1,6 @@
 import type { Alert } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
-import { present, text } from "../flag.ts";
+import { boolFlag, stringFlag } from "../flag.ts";
 import { printList } from "../template/list.ts";
 
 export const list = command({
@@ -13,8 +13,8 @@ export const list = command({
   ],
   next: "skein alert rm ID",
   flags: {
-    format: text("Format output: 'table', 'json' or a Go template such as '{{.URL}}'"),
-    quiet: present("Only display IDs", "q"),
+    format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.URL}}'"),
+    quiet: boolFlag("Only display IDs", "q"),
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {

@@ -1,21 +1,21 @@
 import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from "node:http";
 import type { Duplex, Readable } from "node:stream";
-import { CliFailure } from "../failure.ts";
-import { quoted } from "../text/visible.ts";
+import { CliError } from "../failure.ts";
+import { indentContinuationLines } from "../text/visible.ts";
 import { readCertificateNotice } from "./certificate-notice.ts";
 import type { Endpoint } from "./endpoint.ts";
-import { AwayFailure, Outage, type Patience } from "./outage.ts";
+import { type OutageOptions, OutageTracker, UnavailableError } from "./outage.ts";
 
 const newestVersion = "1.50";
 
 type Query = Readonly<Record<string, string | undefined>>;
 
 /** An error response from the daemon. `reason` is the daemon's message. */
-export class ApiFailure extends CliFailure {
+export class ApiError extends CliError {
   readonly status: number;
   readonly reason: string;
   constructor(status: number, reason: string) {
-    super(`Error response from daemon: ${quoted(reason)}`);
+    super(`Error response from daemon: ${indentContinuationLines(reason)}`);
     this.status = status;
     this.reason = reason;
   }
@@ -31,7 +31,7 @@ interface SendOptions {
 }
 
 /** Daemon capabilities, read from the ping response. */
-interface Greeting {
+interface DaemonCapabilities {
   /** The API path prefix, such as "/v1.41", or "" if the daemon reports no version. */
   readonly prefix: string;
   /** Whether the daemon deduplicates requests by idempotency key. */
@@ -41,13 +41,13 @@ interface Greeting {
 /** A daemon's REST API. JSON responses are assumed to match the documented types. */
 export interface Api {
   readonly endpoint: string;
-  get<Answer>(path: string, query?: Query, headers?: SendOptions["headers"]): Promise<Answer>;
+  get<ResponseBody>(path: string, query?: Query, headers?: SendOptions["headers"]): Promise<ResponseBody>;
   /**
    * Like `get`, but throws UnavailableError immediately if the managers are unavailable. For callers with their own
    * retry loop.
    */
-  poll<Answer>(path: string, query: Query, signal: AbortSignal): Promise<Answer>;
-  post<Answer>(path: string, options?: SendOptions): Promise<Answer>;
+  poll<ResponseBody>(path: string, query: Query, signal: AbortSignal): Promise<ResponseBody>;
+  post<ResponseBody>(path: string, options?: SendOptions): Promise<ResponseBody>;
   delete(path: string, query?: Query): Promise<void>;
   /** Returns the response as a stream, which the caller must consume. */
   stream(path: string, query: Query, signal: AbortSignal): Promise<IncomingMessage>;
@@ -60,81 +60,96 @@ export interface Api {
  * Creates an API client that negotiates the API version on the first call. If the managers become unavailable during a
  * command, the client waits and retries requests that are safe to retry.
  */
-export function createApi(endpoint: Endpoint, wantedVersion: string | undefined, patience: Patience): Api {
-  const outage = new Outage(patience);
-  let greeting: Promise<Greeting> | undefined;
-  let hasAnswered = false;
+export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined, outageOptions: OutageOptions): Api {
+  const outage = new OutageTracker(outageOptions);
+  let capabilities: Promise<DaemonCapabilities> | undefined;
+  let hasResponded = false;
   const send = async (method: string, path: string, options: SendOptions): Promise<IncomingMessage> => {
-    greeting ??=
-      wantedVersion === undefined
-        ? greet(endpoint)
-        : Promise.resolve({ prefix: `/v${wantedVersion}`, knowsKeys: false });
-    const answer = await exchange(endpoint, method, (await greeting).prefix + path + queryText(options.query), options);
-    if ((answer.statusCode ?? 0) < 400) return answer;
-    throw await refusal(answer);
+    capabilities ??=
+      pinnedVersion === undefined
+        ? negotiate(endpoint)
+        : Promise.resolve({ prefix: `/v${pinnedVersion}`, knowsKeys: false });
+    const response = await sendRequest(
+      endpoint,
+      method,
+      (await capabilities).prefix + path + formatQuery(options.query),
+      options,
+    );
+    if ((response.statusCode ?? 0) < 400) return response;
+    throw await toResponseError(response);
   };
-  const once = async <Answer>(method: string, path: string, options: SendOptions): Promise<Answer> => {
-    const text = await textOf(await send(method, path, options));
-    hasAnswered ||= isOfManagers(path);
+  const requestOnce = async <ResponseBody>(
+    method: string,
+    path: string,
+    options: SendOptions,
+  ): Promise<ResponseBody> => {
+    const text = await readBody(await send(method, path, options));
+    hasResponded ||= isManagerRequest(path);
     outage.end();
-    return (text.trim() === "" ? undefined : parsed(text)) as Answer; // Assumed to match the documented type.
+    return (text.trim() === "" ? undefined : parseJsonResponse(text)) as ResponseBody; // Assumed to match the documented type.
   };
-  const json = async <Answer>(method: string, path: string, options: SendOptions): Promise<Answer> => {
+  const requestWithRetry = async <ResponseBody>(
+    method: string,
+    path: string,
+    options: SendOptions,
+  ): Promise<ResponseBody> => {
     const isChange = method !== "GET";
-    const keyed = isChange && isOfManagers(path) ? withKey(options) : options;
-    let isAwaited = false;
+    const keyedOptions = isChange && isManagerRequest(path) ? withIdempotencyKey(options) : options;
+    let shouldWait = false;
     for (;;) {
       try {
-        return await once(method, path, keyed);
+        return await requestOnce(method, path, keyedOptions);
       } catch (error) {
-        if (!(error instanceof AwayFailure)) throw error;
-        const isSafe = !isChange || error.isUndone || (keyed !== options && (await greeting)?.knowsKeys === true);
+        if (!(error instanceof UnavailableError)) throw error;
+        const isSafe =
+          !isChange || error.isUndone || (keyedOptions !== options && (await capabilities)?.knowsKeys === true);
         // Retry only if the managers have responded before, or may already be applying the change.
-        isAwaited ||= hasAnswered || (isChange && !error.isUndone);
-        if (!isSafe || !isAwaited) throw error;
+        shouldWait ||= hasResponded || (isChange && !error.isUndone);
+        if (!isSafe || !shouldWait) throw error;
         await outage.wait(error);
       }
     }
   };
   return {
     endpoint: endpoint.text,
-    get: (path, query, headers) => json("GET", path, { query: query ?? {}, headers: headers ?? {} }),
+    get: (path, query, headers) => requestWithRetry("GET", path, { query: query ?? {}, headers: headers ?? {} }),
     poll: async (path, query, signal) => {
       try {
-        return await once("GET", path, { query, signal });
+        return await requestOnce("GET", path, { query, signal });
       } catch (error) {
-        if (error instanceof AwayFailure) outage.note(error);
+        if (error instanceof UnavailableError) outage.note(error);
         throw error;
       }
     },
-    post: (path, options = {}) => (options.upload === undefined ? json : once)("POST", path, options),
+    post: (path, options = {}) =>
+      (options.upload === undefined ? requestWithRetry : requestOnce)("POST", path, options),
     delete: async (path, query) => {
-      await json("DELETE", path, { query: query ?? {} });
+      await requestWithRetry("DELETE", path, { query: query ?? {} });
     },
     stream: (path, query, signal) => send("GET", path, { query, signal }),
-    connect: () => connectionOf(endpoint),
-    headers: authorizationOf(endpoint),
+    connect: () => openConnection(endpoint),
+    headers: getAuthHeaders(endpoint),
   };
 }
 
 /** False for requests that the local node handles itself, such as joining a swarm. */
-function isOfManagers(path: string): boolean {
+function isManagerRequest(path: string): boolean {
   return !/^\/(?:swarm\/(?!update)|info|version|distribution|skein\/v1\/(?:status|restore|reconnect))/.test(path);
 }
 
 /** Adds a random idempotency key, which all retries of the request reuse. */
-function withKey(options: SendOptions): SendOptions {
+function withIdempotencyKey(options: SendOptions): SendOptions {
   const { randomBytes } = process.getBuiltinModule("node:crypto");
   return { ...options, headers: { ...options.headers, "idempotency-key": randomBytes(16).toString("hex") } };
 }
 
-async function greet(endpoint: Endpoint): Promise<Greeting> {
-  const answer = await exchange(endpoint, "HEAD", "/_ping", {});
-  await textOf(answer); // Drain the response so that the connection can be reused.
-  const offered = String(answer.headers["api-version"] ?? "");
-  const knowsKeys = String(answer.headers["skein-features"] ?? "").includes("idempotency-key");
-  if (!/^1\.\d+$/.test(offered)) return { prefix: "", knowsKeys };
-  const minor = Math.min(Number(offered.slice(2)), Number(newestVersion.slice(2)));
+async function negotiate(endpoint: Endpoint): Promise<DaemonCapabilities> {
+  const response = await sendRequest(endpoint, "HEAD", "/_ping", {});
+  await readBody(response); // Drain the response so that the connection can be reused.
+  const daemonVersion = String(response.headers["api-version"] ?? "");
+  const knowsKeys = String(response.headers["skein-features"] ?? "").includes("idempotency-key");
+  if (!/^1\.\d+$/.test(daemonVersion)) return { prefix: "", knowsKeys };
+  const minor = Math.min(Number(daemonVersion.slice(2)), Number(newestVersion.slice(2)));
   return { prefix: `/v1.${minor}`, knowsKeys };
 }
 
@@ -142,50 +157,50 @@ async function greet(endpoint: Endpoint): Promise<Greeting> {
  * A transient 503 has a Retry-After header. Older managers omit the header, so their "no leader" message is matched
  * too.
  */
-async function refusal(answer: IncomingMessage): Promise<CliFailure> {
-  const status = answer.statusCode ?? 0;
-  const reason = messageIn(await textOf(answer), status);
-  const passes = answer.headers["retry-after"] !== undefined || reason.includes("does not have a leader");
-  const failure = new ApiFailure(status, reason);
-  return status === 503 && passes ? new AwayFailure(failure.message, { isUndone: true }) : failure;
+async function toResponseError(response: IncomingMessage): Promise<CliError> {
+  const status = response.statusCode ?? 0;
+  const reason = parseErrorMessage(await readBody(response), status);
+  const isTransient = response.headers["retry-after"] !== undefined || reason.includes("does not have a leader");
+  const failure = new ApiError(status, reason);
+  return status === 503 && isTransient ? new UnavailableError(failure.message, { isUndone: true }) : failure;
 }
 
-function exchange(endpoint: Endpoint, method: string, path: string, options: SendOptions): Promise<IncomingMessage> {
+function sendRequest(endpoint: Endpoint, method: string, path: string, options: SendOptions): Promise<IncomingMessage> {
   // Not a static import, which would also load the fetch implementation of node:http and double the startup time.
   const { request } = process.getBuiltinModule("node:http");
   const body = options.body === undefined ? undefined : JSON.stringify(options.body);
   const headers = {
     ...options.headers,
-    ...authorizationOf(endpoint),
+    ...getAuthHeaders(endpoint),
     ...(body === undefined ? {} : { "content-type": "application/json", "content-length": Buffer.byteLength(body) }),
     // Otherwise a daemon that rejects the upload early closes the connection, and its error is lost in an EPIPE.
     ...(options.upload === undefined ? {} : { connection: "keep-alive" }),
   };
-  const where = endpoint.kind === "unix" ? {} : { host: endpoint.host, port: endpoint.port };
+  const address = endpoint.kind === "unix" ? {} : { host: endpoint.host, port: endpoint.port };
   return new Promise((resolve, reject) => {
     const call: ClientRequest = request(
       {
-        ...where,
+        ...address,
         method,
         path,
         headers,
-        ...connectionTo(endpoint),
+        ...getConnectionOptions(endpoint),
         ...(options.signal === undefined ? {} : { signal: options.signal }),
       },
       resolve,
     );
     call.on("error", (error: NodeJS.ErrnoException) => {
       if (options.signal?.aborted === true) reject(error);
-      else void unreached(endpoint, error).then(reject);
+      else void toConnectionError(endpoint, error).then(reject);
     });
     if (options.upload === undefined) call.end(body);
     else sendUpload(options.upload, call, reject);
   });
 }
 
-function sendUpload(upload: Readable, call: ClientRequest, reject: (failure: CliFailure) => void): void {
+function sendUpload(upload: Readable, call: ClientRequest, reject: (failure: CliError) => void): void {
   upload.on("error", (error) => {
-    reject(new CliFailure(`failed to read the file to upload: ${error.message}`));
+    reject(new CliError(`failed to read the file to upload: ${error.message}`));
     call.destroy();
   });
   // The daemon keeps the connection open, which would keep this process from exiting.
@@ -193,11 +208,11 @@ function sendUpload(upload: Readable, call: ClientRequest, reject: (failure: Cli
   upload.pipe(call);
 }
 
-function authorizationOf(endpoint: Endpoint): Record<string, string> {
+function getAuthHeaders(endpoint: Endpoint): Record<string, string> {
   return endpoint.kind === "tcp" && endpoint.token !== undefined ? { authorization: `Bearer ${endpoint.token}` } : {};
 }
 
-function connectionOf(endpoint: Endpoint): Duplex {
+function openConnection(endpoint: Endpoint): Duplex {
   const { connect, isIP } = process.getBuiltinModule("node:net");
   if (endpoint.kind === "unix" || endpoint.tls === undefined) return connect(endpoint);
   const { host, port, tls } = endpoint;
@@ -208,7 +223,7 @@ function connectionOf(endpoint: Endpoint): Duplex {
 const agents = new WeakMap<Endpoint, Agent>();
 
 /** Returns the connection options for a request. */
-function connectionTo(endpoint: Endpoint): Pick<RequestOptions, "agent" | "createConnection" | "protocol"> {
+function getConnectionOptions(endpoint: Endpoint): Pick<RequestOptions, "agent" | "createConnection" | "protocol"> {
   const { connect, isIP } = process.getBuiltinModule("node:net");
   // Bypass the agent, whose TLS server name lookup takes as long as the request itself.
   if (endpoint.kind === "unix" || endpoint.tls === undefined) return { createConnection: () => connect(endpoint) };
@@ -223,78 +238,80 @@ function connectionTo(endpoint: Endpoint): Pick<RequestOptions, "agent" | "creat
   return { agent, protocol };
 }
 
-async function unreached(endpoint: Endpoint, error: NodeJS.ErrnoException): Promise<CliFailure> {
+async function toConnectionError(endpoint: Endpoint, error: NodeJS.ErrnoException): Promise<CliError> {
   const isUntrusted = endpoint.kind === "tcp" && error.message.includes("certificate");
   const notice = isUntrusted ? await readCertificateNotice(endpoint) : undefined;
-  const why =
-    notice === undefined ? whyOf(endpoint, error) : `its certificate is not trusted (the node reports: ${notice})`;
-  const text = `Cannot connect to the daemon at ${endpoint.text}: ${why}`;
+  const reason =
+    notice === undefined
+      ? describeConnectionError(endpoint, error)
+      : `its certificate is not trusted (the node reports: ${notice})`;
+  const text = `Cannot connect to the daemon at ${endpoint.text}: ${reason}`;
   const isUndone = error.code === "ENOENT" || error.code === "ECONNREFUSED";
   return isUndone || error.code === "ECONNRESET" || error.code === "EPIPE"
-    ? new AwayFailure(text, { isUndone })
-    : new CliFailure(text);
+    ? new UnavailableError(text, { isUndone })
+    : new CliError(text);
 }
 
-function whyOf(endpoint: Endpoint, { code = "", message }: NodeJS.ErrnoException): string {
+function describeConnectionError(endpoint: Endpoint, { code = "", message }: NodeJS.ErrnoException): string {
   const isTls = endpoint.kind === "tcp" && endpoint.tls !== undefined;
   if (isTls && message.includes("wrong version number"))
     return "the server does not use TLS on this port. Check the port number.";
   if (code === "ECONNRESET" && endpoint.kind === "tcp" && !isTls)
     return `${message}. If the daemon uses TLS (usually on port 2376), set DOCKER_TLS_VERIFY=1.`;
-  return knownFailures[code] ?? message;
+  return messagesByErrorCode[code] ?? message;
 }
 
-const otherRoot =
+const untrustedCaMessage =
   "its certificate is not signed by the CA in ca.pem. Run `skein swarm ca` on a manager to get the correct CA certificate.";
 
-const knownFailures: Readonly<Record<string, string>> = {
+const messagesByErrorCode: Readonly<Record<string, string>> = {
   ENOENT: "the socket does not exist. Is skeind running? Start it, or specify another daemon with -H or SKEIN_HOST.",
   ECONNREFUSED: "connection refused. Is skeind running?",
   EACCES: "permission denied. Run as root, or as a member of the socket's group.",
   ENOTFOUND: "no such host.",
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: otherRoot,
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: otherRoot,
-  SELF_SIGNED_CERT_IN_CHAIN: otherRoot,
-  DEPTH_ZERO_SELF_SIGNED_CERT: otherRoot,
-  CERT_SIGNATURE_FAILURE: otherRoot,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: untrustedCaMessage,
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: untrustedCaMessage,
+  SELF_SIGNED_CERT_IN_CHAIN: untrustedCaMessage,
+  DEPTH_ZERO_SELF_SIGNED_CERT: untrustedCaMessage,
+  CERT_SIGNATURE_FAILURE: untrustedCaMessage,
 };
 
-function queryText(query: Query | undefined): string {
-  const given = Object.entries(query ?? {}).filter((entry): entry is [string, string] => entry[1] !== undefined);
-  return given.length === 0 ? "" : `?${new URLSearchParams(given).toString()}`;
+function formatQuery(query: Query | undefined): string {
+  const input = Object.entries(query ?? {}).filter((entry): entry is [string, string] => entry[1] !== undefined);
+  return input.length === 0 ? "" : `?${new URLSearchParams(input).toString()}`;
 }
 
-function messageIn(text: string, status: number | undefined): string {
+function parseErrorMessage(text: string, status: number | undefined): string {
   try {
-    const answer: unknown = JSON.parse(text);
-    if (typeof answer === "object" && answer !== null && "message" in answer) return String(answer.message);
+    const response: unknown = JSON.parse(text);
+    if (typeof response === "object" && response !== null && "message" in response) return String(response.message);
   } catch {
     // A non-JSON body comes from a proxy or another server, so show it as plain text.
   }
   return text.trim() === "" ? `HTTP status ${status}` : text.trim();
 }
 
-function parsed(text: string): unknown {
+function parseJsonResponse(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw new CliFailure(`invalid JSON response from daemon: ${text.slice(0, 200)}`);
+    throw new CliError(`invalid JSON response from daemon: ${text.slice(0, 200)}`);
   }
 }
 
-async function textOf(answer: IncomingMessage): Promise<string> {
+async function readBody(response: IncomingMessage): Promise<string> {
   const chunks: Buffer[] = [];
-  for await (const chunk of chunksOf(answer)) chunks.push(chunk);
+  for await (const chunk of readChunks(response)) chunks.push(chunk);
   return Buffer.concat(chunks).toString("utf8");
 }
 
 /** Yields the response body. A broken connection becomes a user-facing error instead of a crash. */
-export async function* chunksOf(answer: IncomingMessage): AsyncGenerator<Buffer> {
+export async function* readChunks(response: IncomingMessage): AsyncGenerator<Buffer> {
   try {
-    for await (const chunk of answer) yield chunk as Buffer; // Chunks are buffers because no encoding is set.
+    for await (const chunk of response) yield chunk as Buffer; // Chunks are buffers because no encoding is set.
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    const text = `lost the connection to the daemon before the response was complete (${why}): check whether the command took effect before retrying`;
-    throw new AwayFailure(text, { isUndone: false });
+    const reason = error instanceof Error ? error.message : String(error);
+    const text = `lost the connection to the daemon before the response was complete (${reason}): check whether the command took effect before retrying`;
+    throw new UnavailableError(text, { isUndone: false });
   }
 }

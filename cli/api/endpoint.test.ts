@@ -48,7 +48,7 @@ describe("context selection without --context", () => {
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  function chosen(
+  function selectEndpoint(
     currentContext: string,
     variables: Record<string, string>,
     isNode: boolean,
@@ -59,23 +59,23 @@ describe("context selection without --context", () => {
   }
 
   test("follows the docker CLI's precedence", () => {
-    expect(chosen("shop", {}, false)).toBe(hosts.shop);
-    expect(chosen("shop", { DOCKER_CONTEXT: "bank" }, false)).toBe(hosts.bank);
-    expect(chosen("shop", { DOCKER_CONTEXT: "default" }, false)).toBe(own);
-    expect(chosen("shop", { DOCKER_CONTEXT: "bank", DOCKER_HOST: "tcp://m9" }, false)).toBe("tcp://m9");
-    expect(chosen("shop", { SKEIN_HOST: "tcp://m9" }, false)).toBe("tcp://m9");
-    expect(chosen("shop", {}, false, "default")).toBe(own);
+    expect(selectEndpoint("shop", {}, false)).toBe(hosts.shop);
+    expect(selectEndpoint("shop", { DOCKER_CONTEXT: "bank" }, false)).toBe(hosts.bank);
+    expect(selectEndpoint("shop", { DOCKER_CONTEXT: "default" }, false)).toBe(own);
+    expect(selectEndpoint("shop", { DOCKER_CONTEXT: "bank", DOCKER_HOST: "tcp://m9" }, false)).toBe("tcp://m9");
+    expect(selectEndpoint("shop", { SKEIN_HOST: "tcp://m9" }, false)).toBe("tcp://m9");
+    expect(selectEndpoint("shop", {}, false, "default")).toBe(own);
   });
 
   test("overrides a node's local skeind only with DOCKER_CONTEXT", () => {
-    expect(chosen("shop", {}, true)).toBe(own);
-    expect(chosen("shop", { DOCKER_CONTEXT: "bank" }, true)).toBe(hosts.bank);
-    expect(() => chosen("shop", { DOCKER_CONTEXT: "gone" }, true)).toThrow('docker context "gone" not found');
+    expect(selectEndpoint("shop", {}, true)).toBe(own);
+    expect(selectEndpoint("shop", { DOCKER_CONTEXT: "bank" }, true)).toBe(hosts.bank);
+    expect(() => selectEndpoint("shop", { DOCKER_CONTEXT: "gone" }, true)).toThrow('docker context "gone" not found');
   });
 
   test("ignores a context that is invalid or meant for a Docker Engine", () => {
-    for (const name of ["desktop", "ssh"]) expect(chosen("", { DOCKER_CONTEXT: name }, true)).toBe(own);
-    for (const name of ["desktop", "ssh", "gone", ""]) expect(chosen(name, {}, false)).toBe(own);
+    for (const name of ["desktop", "ssh"]) expect(selectEndpoint("", { DOCKER_CONTEXT: name }, true)).toBe(own);
+    for (const name of ["desktop", "ssh", "gone", ""]) expect(selectEndpoint(name, {}, false)).toBe(own);
     writeFileSync(join(folder, "config.json"), "{");
     expect(chooseEndpoint(undefined, { DOCKER_CONFIG: folder }, {}, () => false).text).toBe(own);
   });

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
-import { CliFailure } from "../failure.ts";
-import { contextEndpoint, currentContext, isOverTcp } from "./docker-context.ts";
+import { CliError } from "../failure.ts";
+import { currentContext, isTcpContext, readContextEndpoint } from "./docker-context.ts";
 import { readTls, type Tls, type TlsFlags } from "./tls.ts";
 
 export type Endpoint =
@@ -24,10 +24,10 @@ interface ConnectionFlags extends TlsFlags {
   readonly context?: string | undefined;
 }
 
-const ownSocket = "/run/skein/skein.sock";
-const defaultEndpoint = `unix://${ownSocket}`;
+const localSocket = "/run/skein/skein.sock";
+const defaultEndpoint = `unix://${localSocket}`;
 /** The context name that Docker uses when no context is selected. */
-const noContext = "default";
+const defaultContext = "default";
 
 /**
  * Selects the endpoint in this order: --host, SKEIN_HOST, DOCKER_HOST, a Docker context, the local skeind.
@@ -40,17 +40,19 @@ export function chooseEndpoint(
   isNode: () => boolean = hasSkeind,
 ): Endpoint {
   if (host !== undefined && flags.context !== undefined)
-    throw new CliFailure("conflicting options: cannot specify both --host and --context", 125);
-  const named = host || environment["SKEIN_HOST"] || environment["DOCKER_HOST"];
-  const context = flags.context ?? (named ? noContext : impliedContext(environment, isNode));
+    throw new CliError("conflicting options: cannot specify both --host and --context", 125);
+  const configured = host || environment["SKEIN_HOST"] || environment["DOCKER_HOST"];
+  const context = flags.context ?? (configured ? defaultContext : findImplicitContext(environment, isNode));
   const endpoint =
-    context === noContext ? direct(named || defaultEndpoint, environment, flags) : inContext(context, environment);
+    context === defaultContext
+      ? endpointFromHost(configured || defaultEndpoint, environment, flags)
+      : endpointFromContext(context, environment);
   const token = environment["SKEIN_TOKEN"] ?? "";
   if (endpoint.kind === "unix" || token === "") return endpoint;
   if (endpoint.tls !== undefined || isLoopback(endpoint.host)) return { ...endpoint, token };
-  const remedy =
+  const hint =
     "set DOCKER_TLS_VERIFY=1, and set DOCKER_CERT_PATH to a directory that contains the swarm's root CA certificate as ca.pem";
-  throw new CliFailure(`cannot send SKEIN_TOKEN to ${endpoint.text} without TLS: ${remedy}`, 125);
+  throw new CliError(`cannot send SKEIN_TOKEN to ${endpoint.text} without TLS: ${hint}`, 125);
 }
 
 /**
@@ -58,18 +60,19 @@ export function chooseEndpoint(
  * unsupported. On a node, `docker context use` is ignored so that local scripts cannot end up managing a different
  * swarm.
  */
-function impliedContext(environment: Environment, isNode: () => boolean): string {
-  const named = environment["DOCKER_CONTEXT"] ?? "";
-  if (named !== "") return named !== noContext && isOverTcp(named, environment) ? named : noContext;
-  return (isNode() ? undefined : currentContext(environment)) ?? noContext;
+function findImplicitContext(environment: Environment, isNode: () => boolean): string {
+  const configured = environment["DOCKER_CONTEXT"] ?? "";
+  if (configured !== "")
+    return configured !== defaultContext && isTcpContext(configured, environment) ? configured : defaultContext;
+  return (isNode() ? undefined : currentContext(environment)) ?? defaultContext;
 }
 
 /** Also checks the state directory, because the socket does not exist while skeind is stopped. */
 function hasSkeind(): boolean {
-  return existsSync(ownSocket) || existsSync("/var/lib/skein");
+  return existsSync(localSocket) || existsSync("/var/lib/skein");
 }
 
-function direct(text: string, environment: Environment, flags: ConnectionFlags): Endpoint {
+function endpointFromHost(text: string, environment: Environment, flags: ConnectionFlags): Endpoint {
   const isTls = flags.tlsverify ?? (environment["DOCKER_TLS_VERIFY"] ?? "") !== "";
   const endpoint = parseEndpoint(text, isTls);
   // The "http:" scheme disables TLS.
@@ -77,8 +80,8 @@ function direct(text: string, environment: Environment, flags: ConnectionFlags):
   return { ...endpoint, tls: () => readTls(flags, environment) };
 }
 
-function inContext(context: string, environment: Environment): Endpoint {
-  const { host: text, tls } = contextEndpoint(context, environment);
+function endpointFromContext(context: string, environment: Environment): Endpoint {
+  const { host: text, tls } = readContextEndpoint(context, environment);
   const endpoint = parseEndpoint(text, tls !== undefined);
   return endpoint.kind === "unix" || tls === undefined ? endpoint : { ...endpoint, tls: () => tls };
 }
@@ -89,7 +92,7 @@ function parseEndpoint(text: string, isTls: boolean): Endpoint {
   if (unix?.[1] !== undefined) return { kind: "unix", path: unix[1], text };
   const tcp = /^(?:tcp|http):\/\/(\[[^\]]+\]|[^:/]+)(?::(\d+))?\/?$/.exec(text);
   if (tcp?.[1] === undefined) {
-    throw new CliFailure(`invalid host "${text}": expected unix:///path/to.sock or tcp://host:port`, 125);
+    throw new CliError(`invalid host "${text}": expected unix:///path/to.sock or tcp://host:port`, 125);
   }
   return { kind: "tcp", host: tcp[1].replace(/^\[|\]$/g, ""), port: Number(tcp[2] ?? (isTls ? 2376 : 2375)), text };
 }

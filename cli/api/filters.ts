@@ -1,19 +1,19 @@
-import { CliFailure } from "../failure.ts";
+import { CliError } from "../failure.ts";
 import { cut } from "../text/words.ts";
 
 /**
  * Encodes "key=value" arguments and fixed filters as the `filters` query parameter. Returns undefined if there are
  * none.
  */
-export function filtersOf(words: readonly string[], fixed: Readonly<Record<string, readonly string[]>> = {}) {
+export function encodeFilters(words: readonly string[], fixed: Readonly<Record<string, readonly string[]>> = {}) {
   const filters: Record<string, Record<string, boolean>> = {};
   const add = (key: string, value: string): void => {
     filters[key] = { ...filters[key], [value]: true };
   };
   for (const [key, values] of Object.entries(fixed)) for (const value of values) add(key, value);
-  for (const word of words) {
-    const { key, value } = cut(word, "=");
-    if (value === undefined) throw new CliFailure(`invalid filter "${word}": expected key=value`, 125);
+  for (const filter of words) {
+    const { key, value } = cut(filter, "=");
+    if (value === undefined) throw new CliError(`invalid filter "${filter}": expected key=value`, 125);
     add(key.trim().toLowerCase(), value.trim());
   }
   return Object.keys(filters).length === 0 ? undefined : JSON.stringify(filters);

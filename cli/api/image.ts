@@ -1,6 +1,6 @@
-import { isImage, withTag } from "../text/image.ts";
-import { quoted } from "../text/visible.ts";
-import { type Api, ApiFailure } from "./client.ts";
+import { isImageReference, withTag } from "../text/image.ts";
+import { indentContinuationLines } from "../text/visible.ts";
+import { type Api, ApiError } from "./client.ts";
 import type { Placement, TaskSpec } from "./service-spec.ts";
 
 interface Distribution {
@@ -8,44 +8,52 @@ interface Distribution {
   readonly Platforms?: readonly { readonly architecture?: string; readonly os?: string }[] | null;
 }
 
-export interface Pinned {
+export interface PinResult {
   readonly task: TaskSpec;
   /** Set if the digest could not be resolved. */
   readonly warning?: string;
 }
 
 /** Pins the task's image to its current registry digest and adds the image's supported platforms. */
-export async function pinImage(api: Api, task: TaskSpec, auth: string | undefined): Promise<Pinned> {
+export async function pinImage(api: Api, task: TaskSpec, auth: string | undefined): Promise<PinResult> {
   const image = withTag(task.ContainerSpec.Image);
-  if (!isImage(image)) return { task }; // The daemon rejects the invalid image with a better message.
-  const found = await ask(api, image, auth);
-  if (found instanceof ApiFailure)
-    return { task: pinned(task, image, []), warning: `${unpinned(image)}Cause: ${quoted(found.reason)}\n` };
+  if (!isImageReference(image)) return { task }; // The daemon rejects the invalid image with a better message.
+  const found = await inspectDistribution(api, image, auth);
+  if (found instanceof ApiError)
+    return {
+      task: withPinnedImage(task, image, []),
+      warning: `${formatUnpinnedWarning(image)}Cause: ${indentContinuationLines(found.reason)}\n`,
+    };
   const digest = found?.Descriptor?.digest;
-  if (digest === undefined) return { task: pinned(task, image, []), warning: `${unpinned(image)}\n` };
+  if (digest === undefined)
+    return { task: withPinnedImage(task, image, []), warning: `${formatUnpinnedWarning(image)}\n` };
   const platforms = (found?.Platforms ?? []).map(({ architecture, os }) => ({
     ...(architecture === undefined || architecture === "arm" ? {} : { Architecture: architecture }),
     ...(os === undefined ? {} : { OS: os }),
   }));
-  return { task: pinned(task, image.includes("@") ? image : `${image}@${digest}`, platforms) };
+  return { task: withPinnedImage(task, image.includes("@") ? image : `${image}@${digest}`, platforms) };
 }
 
-async function ask(api: Api, image: string, auth: string | undefined): Promise<Distribution | ApiFailure | undefined> {
+async function inspectDistribution(
+  api: Api,
+  image: string,
+  auth: string | undefined,
+): Promise<Distribution | ApiError | undefined> {
   const headers = auth === undefined ? {} : { "x-registry-auth": auth };
   try {
     return await api.get<Distribution>(`/distribution/${image}/json`, {}, headers);
   } catch (error) {
-    if (error instanceof ApiFailure) return error;
+    if (error instanceof ApiError) return error;
     throw error;
   }
 }
 
-function pinned(task: TaskSpec, image: string, platforms: NonNullable<Placement["Platforms"]>): TaskSpec {
+function withPinnedImage(task: TaskSpec, image: string, platforms: NonNullable<Placement["Platforms"]>): TaskSpec {
   const placement = platforms.length === 0 ? {} : { Placement: { ...task.Placement, Platforms: platforms } };
   return { ...task, ...placement, ContainerSpec: { ...task.ContainerSpec, Image: image } };
 }
 
-function unpinned(image: string): string {
+function formatUnpinnedWarning(image: string): string {
   return (
     `image ${image} could not be accessed on a registry to record\nits digest. Each node will access ${image} independently,\n` +
     "possibly leading to different nodes running different\nversions of the image.\n"

@@ -1,7 +1,7 @@
-import { CliFailure } from "../failure.ts";
+import { CliError } from "../failure.ts";
 
 /** The managers are temporarily unavailable, for example during a leader election. */
-export class AwayFailure extends CliFailure {
+export class UnavailableError extends CliError {
   /** False if the request was sent and may have been applied. */
   readonly isUndone: boolean;
   constructor(message: string, { isUndone }: { readonly isUndone: boolean }) {
@@ -10,25 +10,25 @@ export class AwayFailure extends CliFailure {
   }
 }
 
-export interface Patience {
+export interface OutageOptions {
   /** Called once per outage with the reason for waiting. */
   readonly warn: (text: string) => void;
   /** Cancels the wait. */
   readonly signal: AbortSignal;
   /** How long a running command waits for unavailable managers. A skeind restart takes a few seconds. */
-  readonly patienceMs?: number;
+  readonly timeoutMs?: number;
 }
 
-const defaultPatienceMs = 30_000;
-const pauseMs = 500;
+const defaultTimeoutMs = 30_000;
+const retryDelayMs = 500;
 
 /** Tracks a manager outage that begins while a command is running. */
-export class Outage {
-  readonly #patience: Patience;
+export class OutageTracker {
+  readonly #options: OutageOptions;
   #since: number | undefined;
 
-  constructor(patience: Patience) {
-    this.#patience = patience;
+  constructor(options: OutageOptions) {
+    this.#options = options;
   }
 
   /** Call this when the managers respond. */
@@ -37,18 +37,18 @@ export class Outage {
   }
 
   /** Warns once per outage that the managers are unavailable. */
-  note(error: AwayFailure): void {
+  note(error: UnavailableError): void {
     if (this.#since !== undefined) return;
     this.#since = performance.now();
-    this.#patience.warn(`waiting for the managers: ${error.message}\n`);
+    this.#options.warn(`waiting for the managers: ${error.message}\n`);
   }
 
   /** Resolves when it is time to retry. Throws `error` after the timeout, or the signal's reason on abort. */
-  async wait(error: AwayFailure): Promise<void> {
-    const { patienceMs = defaultPatienceMs, signal } = this.#patience;
+  async wait(error: UnavailableError): Promise<void> {
+    const { timeoutMs = defaultTimeoutMs, signal } = this.#options;
     this.note(error);
-    if (performance.now() - (this.#since ?? 0) > patienceMs) throw error;
+    if (performance.now() - (this.#since ?? 0) > timeoutMs) throw error;
     // Loaded lazily, because few commands wait and the module slows startup.
-    await process.getBuiltinModule("node:timers/promises").setTimeout(pauseMs, undefined, { signal });
+    await process.getBuiltinModule("node:timers/promises").setTimeout(retryDelayMs, undefined, { signal });
   }
 }

@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { registryAuth } from "./registry-auth.ts";
+import { getRegistryAuthHeader } from "./registry-auth.ts";
 
 const host = "registry.example:5000";
 const joe = { auth: btoa("joe:a:b") };
@@ -20,7 +20,7 @@ function installHelper(name: string, script: string): Promise<void> {
 
 async function headerFor(config: object | string, variables: object = {}, image = `${host}/app`): Promise<string> {
   await writeFile(join(directory, "config.json"), typeof config === "string" ? config : JSON.stringify(config));
-  return registryAuth(image, { DOCKER_CONFIG: directory, PATH: directory, ...variables });
+  return getRegistryAuthHeader(image, { DOCKER_CONFIG: directory, PATH: directory, ...variables });
 }
 
 const decode = (header: string): unknown => JSON.parse(Buffer.from(header, "base64url").toString());

@@ -5,8 +5,8 @@ import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { getErrorMessage } from "../../base/error.ts";
-import { CliFailure } from "../failure.ts";
-import { registryOf } from "../text/image.ts";
+import { CliError } from "../failure.ts";
+import { getRegistry } from "../text/image.ts";
 import { cut } from "../text/words.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -31,8 +31,8 @@ interface DockerConfig {
  * Returns the X-Registry-Auth header for an image, with empty credentials if there are none. Searches in the docker CLI's
  * order: DOCKER_AUTH_CONFIG, the registry's credential helper, the credential store, and `auths` in config.json.
  */
-export async function registryAuth(image: string, environment: Environment): Promise<string> {
-  const json = JSON.stringify(await findCredentials(registryOf(image), environment));
+export async function getRegistryAuthHeader(image: string, environment: Environment): Promise<string> {
+  const json = JSON.stringify(await findCredentials(getRegistry(image), environment));
   // Engines need the padding, which Node's "base64url" omits. Without it they ignore the header.
   return Buffer.from(json).toString("base64").replaceAll("+", "-").replaceAll("/", "_");
 }
@@ -54,7 +54,7 @@ async function readIfPresent(file: string): Promise<string> {
     return await readFile(file, "utf8");
   } catch (error) {
     if (error instanceof Error && "code" in error && error.code === "ENOENT") return "";
-    throw new CliFailure(`failed to read registry credentials: ${getErrorMessage(error)}`);
+    throw new CliError(`failed to read registry credentials: ${getErrorMessage(error)}`);
   }
 }
 
@@ -62,7 +62,7 @@ function parseConfig(content: string, source: string): DockerConfig {
   try {
     return (JSON.parse(content.trim() || "{}") as DockerConfig | null) ?? {}; // Docker's format; unknown keys are ignored.
   } catch {
-    throw new CliFailure(`${source} is not valid JSON`); // The parser's message would quote the credentials.
+    throw new CliError(`${source} is not valid JSON`); // The parser's message would quote the credentials.
   }
 }
 
@@ -77,7 +77,7 @@ function findInAuths({ auths }: DockerConfig, registry: string, source: string):
   if (!auth) return Object.values(fields).some(Boolean) ? { ...fields, serveraddress: registry } : undefined;
   const { key: username, value: password } = cut(Buffer.from(auth, "base64").toString("utf8"), ":");
   if (username === "" || password === undefined)
-    throw new CliFailure(`invalid auth for ${key} in ${source}: expected USER:PASSWORD in base64`);
+    throw new CliError(`invalid auth for ${key} in ${source}: expected USER:PASSWORD in base64`);
   return { ...fields, username, password: password.replace(/^\0+|\0+$/g, ""), serveraddress: registry };
 }
 
@@ -97,18 +97,20 @@ async function isOnPath(command: string, environment: Environment): Promise<bool
 
 async function runHelper(helper: string, registry: string, env: Environment): Promise<Credentials> {
   const command = `docker-credential-${helper}`;
-  const running = promisify(execFile)(command, ["get"], { env });
+  const execution = promisify(execFile)(command, ["get"], { env });
   // A helper may exit without reading its input; its exit status is reported below.
-  running.child.stdin?.on("error", () => undefined).end(registry);
+  execution.child.stdin?.on("error", () => undefined).end(registry);
   try {
-    const { stdout } = await running;
-    const login = JSON.parse(stdout) as { readonly Username: string; readonly Secret: string }; // Defined by the credential helper protocol.
-    if (login.Username === "<token>") return { identitytoken: login.Secret, serveraddress: registry };
-    return login.Secret ? { username: login.Username, password: login.Secret, serveraddress: registry } : {};
+    const { stdout } = await execution;
+    const credentials = JSON.parse(stdout) as { readonly Username: string; readonly Secret: string }; // Defined by the credential helper protocol.
+    if (credentials.Username === "<token>") return { identitytoken: credentials.Secret, serveraddress: registry };
+    return credentials.Secret
+      ? { username: credentials.Username, password: credentials.Secret, serveraddress: registry }
+      : {};
   } catch (error) {
     const output = error instanceof Error && "stdout" in error ? String(error.stdout).trim() : "";
     if (output.includes("credentials not found")) return {};
     const reason = error instanceof SyntaxError ? "its output is not valid JSON" : output || getErrorMessage(error);
-    throw new CliFailure(`failed to get credentials for ${registry} from ${command}: ${reason}`);
+    throw new CliError(`failed to get credentials for ${registry} from ${command}: ${reason}`);
   }
 }

@@ -4,13 +4,13 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { realRandom } from "../../base/io/real.ts";
 import { createRoot } from "../../manager/ca/io/certificate.ts";
-import { Remote } from "../access/test/remote.ts";
+import { RemoteApiServer } from "../access/test/remote.ts";
 import { skein } from "../test/session.ts";
 
-let remote: Remote;
+let remote: RemoteApiServer;
 let folder: string;
 beforeEach(async () => {
-  remote = await Remote.start();
+  remote = await RemoteApiServer.start();
   folder = mkdtempSync(join(tmpdir(), "skein-tls-"));
 });
 afterEach(async () => {
@@ -18,7 +18,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-async function failureOf(host: string, environment: Readonly<Record<string, string>>): Promise<string> {
+async function getConnectionError(host: string, environment: Readonly<Record<string, string>>): Promise<string> {
   const all = { HOME: folder, DOCKER_CERT_PATH: folder, ...environment };
   const { exitCode, stderr } = await skein(["service", "ls"], { host, environment: all });
   expect(exitCode).toBe(1);
@@ -26,13 +26,13 @@ async function failureOf(host: string, environment: Readonly<Record<string, stri
 }
 
 test("names ca.pem and how to get it when the file is missing", async () => {
-  const said = await failureOf(remote.host, { DOCKER_TLS_VERIFY: "1" });
+  const said = await getConnectionError(remote.host, { DOCKER_TLS_VERIFY: "1" });
   expect(said).toContain(`TLS file ${folder}/ca.pem not found: run \`skein swarm ca\``);
 });
 
 test("rejects a server certificate signed by another CA", async () => {
   writeFileSync(join(folder, "ca.pem"), createRoot(Date.now(), realRandom).certificate);
-  expect(await failureOf(remote.host, { DOCKER_TLS_VERIFY: "1" })).toContain("not signed by the CA in ca.pem");
+  expect(await getConnectionError(remote.host, { DOCKER_TLS_VERIFY: "1" })).toContain("not signed by the CA in ca.pem");
 });
 
 test("reuses one connection for all requests of a command", async () => {
@@ -49,11 +49,11 @@ test("reuses one connection for all requests of a command", async () => {
 });
 
 test("explains the mismatch when only one side uses TLS", async () => {
-  expect(await failureOf(remote.host, {})).toContain("set DOCKER_TLS_VERIFY=1");
+  expect(await getConnectionError(remote.host, {})).toContain("set DOCKER_TLS_VERIFY=1");
   writeFileSync(join(folder, "ca.pem"), createRoot(Date.now(), realRandom).certificate);
   const server = await remote.endpoint.api.listen({ host: "localhost", port: 0 });
   const { port } = server.address() as { readonly port: number }; // The server listens on TCP.
-  expect(await failureOf(`tcp://localhost:${port}`, { DOCKER_TLS_VERIFY: "1" })).toContain(
+  expect(await getConnectionError(`tcp://localhost:${port}`, { DOCKER_TLS_VERIFY: "1" })).toContain(
     "does not use TLS on this port",
   );
 });

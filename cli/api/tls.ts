@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { CliFailure } from "../failure.ts";
+import { CliError } from "../failure.ts";
 
 /** The trusted CA certificates, and the client's certificate and key, in PEM format. */
 export interface Tls {
@@ -21,9 +21,9 @@ export interface TlsFlags {
  * DOCKER_CERT_PATH or the Docker config directory. Only ca.pem is required.
  */
 export function readTls(flags: TlsFlags, environment: Readonly<Record<string, string | undefined>>): Tls {
-  const folder = environment["DOCKER_CERT_PATH"] || dockerFolder(environment);
-  const optional = (given: string | undefined, name: string): string | undefined =>
-    given === undefined ? readIfAny(join(folder, name)) : readPem(given);
+  const folder = environment["DOCKER_CERT_PATH"] || getDockerConfigDirectory(environment);
+  const optional = (input: string | undefined, name: string): string | undefined =>
+    input === undefined ? readFileIfExists(join(folder, name)) : readPem(input);
   const cert = optional(flags.tlscert, "cert.pem");
   const key = optional(flags.tlskey, "key.pem");
   return {
@@ -34,28 +34,28 @@ export function readTls(flags: TlsFlags, environment: Readonly<Record<string, st
 }
 
 /** Returns the docker CLI's config directory. */
-export function dockerFolder(environment: Readonly<Record<string, string | undefined>>): string {
+export function getDockerConfigDirectory(environment: Readonly<Record<string, string | undefined>>): string {
   return environment["DOCKER_CONFIG"] || join(environment["HOME"] ?? "/", ".docker");
 }
 
 /** Returns undefined if the file does not exist. */
-export function readIfAny(path: string): string | undefined {
+export function readFileIfExists(path: string): string | undefined {
   try {
     return readFileSync(path, "utf8");
   } catch (error) {
     if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
-    throw unreadable(path, error);
+    throw toReadError(path, error);
   }
 }
 
 function readPem(path: string): string {
-  const text = readIfAny(path);
+  const text = readFileIfExists(path);
   if (text !== undefined) return text;
-  const remedy =
+  const hint =
     "run `skein swarm ca` on a manager to get the root CA certificate, or `skein access grant` to create all three TLS files";
-  throw new CliFailure(`TLS file ${path} not found: ${remedy}`);
+  throw new CliError(`TLS file ${path} not found: ${hint}`);
 }
 
-function unreadable(path: string, error: unknown): CliFailure {
-  return new CliFailure(`failed to read ${path}: ${error instanceof Error ? error.message : String(error)}`);
+function toReadError(path: string, error: unknown): CliError {
+  return new CliError(`failed to read ${path}: ${error instanceof Error ? error.message : String(error)}`);
 }

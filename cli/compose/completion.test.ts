@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { choicesAt } from "./completion.ts";
+import { getCompletions } from "./completion.ts";
 
 test.each([
   [[], "key", "services"],
@@ -10,10 +10,10 @@ test.each([
   [["services", "web", "deploy", "update_config", "failure_action"], "value", "rollback"],
   [["networks", "back", "internal"], "value", "true"],
 ])("at %j, suggests as a %s: %s", (path, kind, word) => {
-  expect(choicesAt(path, kind)).toContain(word);
+  expect(getCompletions(path, kind)).toContain(word);
 });
 
 test("does not suggest user-defined names or ignored keys", () => {
-  expect(choicesAt(["services"], "key")).toEqual([]);
-  expect(choicesAt(["services", "web"], "key")).not.toContain("build");
+  expect(getCompletions(["services"], "key")).toEqual([]);
+  expect(getCompletions(["services", "web"], "key")).not.toContain("build");
 });

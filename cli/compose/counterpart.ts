@@ -1,10 +1,10 @@
-import { attempt, fail, inside, type Path, type Place, whereIs } from "./place.ts";
+import { attempt, childLocation, fail, formatLocation, type Path, type SourceLocation } from "./place.ts";
 import { cpus, memory, pids } from "./quantity.ts";
 import { count } from "./shape.ts";
 import { valueAt, withValueAt } from "./tree.ts";
 
 /** Service keys that are shorthand for a key under `deploy`. */
-export const shortKeys = {
+export const shorthandKeys = {
   scale: count,
   cpus,
   mem_limit: memory,
@@ -12,7 +12,7 @@ export const shortKeys = {
   pids_limit: pids,
 };
 
-const counterparts: Readonly<Record<string, Path>> = {
+const canonicalPaths: Readonly<Record<string, Path>> = {
   scale: ["deploy", "replicas"],
   cpus: ["deploy", "resources", "limits", "cpus"],
   mem_limit: ["deploy", "resources", "limits", "memory"],
@@ -21,25 +21,25 @@ const counterparts: Readonly<Record<string, Path>> = {
 };
 
 /** Returns the canonical path of a service key. A shorthand key maps to its path under `deploy`. */
-export function counterpartOf(path: Path): Path {
-  return counterparts[String(path[0])] ?? path;
+export function getCanonicalPath(path: Path): Path {
+  return canonicalPaths[String(path[0])] ?? path;
 }
 
 /** Moves a service's shorthand keys under `deploy`. Conflicting values cause an error that shows both locations. */
-export function withoutShortKeys(service: object, place: Place): object {
-  const given = Object.entries(service);
-  const isShort = (key: string): boolean => Object.hasOwn(counterparts, key);
-  let whole: object = Object.fromEntries(given.filter(([key]) => !isShort(key)));
-  for (const [key, value] of given.filter(([key]) => isShort(key))) {
-    const path = counterpartOf([key]);
-    const other = valueAt(whole, path);
-    if (other === undefined) whole = withValueAt(whole, path, value);
-    else if (Number(other) !== Number(value)) attempt(place, () => failDifferent(key, path, place));
+export function expandShorthandKeys(service: object, location: SourceLocation): object {
+  const input = Object.entries(service);
+  const isShort = (key: string): boolean => Object.hasOwn(canonicalPaths, key);
+  let expanded: object = Object.fromEntries(input.filter(([key]) => !isShort(key)));
+  for (const [key, value] of input.filter(([key]) => isShort(key))) {
+    const path = getCanonicalPath([key]);
+    const other = valueAt(expanded, path);
+    if (other === undefined) expanded = withValueAt(expanded, path, value);
+    else if (Number(other) !== Number(value)) attempt(location, () => failOnConflict(key, path, location));
   }
-  return whole;
+  return expanded;
 }
 
-function failDifferent(key: string, path: Path, place: Place): never {
-  const other = whereIs({ ...place, path: [...place.path, ...path] });
-  return fail(inside(place, key), `conflicts with ${path.join(".")} at ${other}: specify only one of them`);
+function failOnConflict(key: string, path: Path, location: SourceLocation): never {
+  const other = formatLocation({ ...location, path: [...location.path, ...path] });
+  return fail(childLocation(location, key), `conflicts with ${path.join(".")} at ${other}: specify only one of them`);
 }

@@ -1,21 +1,21 @@
-import { type Place, refuse, warn } from "./place.ts";
+import { addError, type SourceLocation, warn } from "./place.ts";
 import type { Service } from "./schema.ts";
-import { listOf, mapOf, oneOfTexts, record, type Shape, type Shaped, text, truth } from "./shape.ts";
+import { bool, listOf, mapOf, oneOfStrings, type Parser, type ParserOutput, record, text } from "./shape.ts";
 
 const longDependency = record({
-  condition: oneOfTexts("service_started", "service_healthy", "service_completed_successfully"),
-  required: truth,
-  restart: truth,
+  condition: oneOfStrings("service_started", "service_healthy", "service_completed_successfully"),
+  required: bool,
+  restart: bool,
 });
 
-type Dependencies = Readonly<Record<string, Shaped<typeof longDependency>>>;
+type Dependencies = Readonly<Record<string, ParserOutput<typeof longDependency>>>;
 
 /** The services that must be running or complete before a deploy starts this service. */
-export const dependsOn: Shape<Dependencies> = (value, place) => {
-  if (Array.isArray(value)) return Object.fromEntries(listOf(text)(value, place).map((name) => [name, {}]));
-  const dependencies = mapOf(longDependency)(value, place);
+export const dependsOn: Parser<Dependencies> = (value, location) => {
+  if (Array.isArray(value)) return Object.fromEntries(listOf(text)(value, location).map((name) => [name, {}]));
+  const dependencies = mapOf(longDependency)(value, location);
   if (Object.values(dependencies).some(({ restart }) => restart === true)) {
-    warn(place, "restart: true is ignored: running services are not restarted when a dependency is updated");
+    warn(location, "restart: true is ignored: running services are not restarted when a dependency is updated");
   }
   return dependencies;
 };
@@ -23,7 +23,7 @@ export const dependsOn: Shape<Dependencies> = (value, place) => {
 type Services = Readonly<Record<string, Service>>;
 
 /** Turns a service into a job if other services wait for it to complete, unless the file sets its mode. */
-export function withJobs(services: Services): Services {
+export function convertCompletionDependenciesToJobs(services: Services): Services {
   const jobs = new Set(
     Object.values(services).flatMap(({ depends_on = {} }) =>
       Object.keys(depends_on).filter((name) => depends_on[name]?.condition === "service_completed_successfully"),
@@ -40,24 +40,24 @@ export function withJobs(services: Services): Services {
   return Object.fromEntries(entries);
 }
 
-type PlaceIn = (service: string, ...path: readonly string[]) => Place;
+type LocateInService = (service: string, ...path: readonly string[]) => SourceLocation;
 
 /** Rejects undefined and circular dependencies. `disabled` lists the services in inactive profiles. */
-export function checkDependencies(services: Services, elsewhere: readonly string[], placeIn: PlaceIn): void {
+export function checkDependencies(services: Services, disabled: readonly string[], locate: LocateInService): void {
   for (const [name, { depends_on: dependencies = {} }] of Object.entries(services)) {
     for (const [other, { required = true }] of Object.entries(dependencies)) {
-      if (!required || Object.hasOwn(services, other) || elsewhere.includes(other)) continue;
-      refuse(placeIn(name, "depends_on", other), `undefined service "${other}"`);
+      if (!required || Object.hasOwn(services, other) || disabled.includes(other)) continue;
+      addError(locate(name, "depends_on", other), `undefined service "${other}"`);
     }
   }
-  const placed = new Set(startOrder(services).flat());
-  const [first, ...others] = circle(services, placed);
+  const ordered = new Set(getStartOrder(services).flat());
+  const [first, ...rest] = findCycle(services, ordered);
   if (first === undefined) return;
-  refuse(placeIn(first, "depends_on"), `dependency cycle between services: ${[first, ...others].join(", ")}`);
+  addError(locate(first, "depends_on"), `dependency cycle between services: ${[first, ...rest].join(", ")}`);
 }
 
 /** Removes dependencies on services that are not part of this deploy, so that the deploy does not wait for them. */
-export function withoutAbsent(services: Services): Services {
+export function dropAbsentDependencies(services: Services): Services {
   const entries = Object.entries(services).map(([name, service]): [string, Service] => {
     const { depends_on: dependencies, ...rest } = service;
     const all = Object.entries(dependencies ?? {});
@@ -69,20 +69,20 @@ export function withoutAbsent(services: Services): Services {
 }
 
 /** Groups the services in topological order. Each service's dependencies are all in earlier groups. */
-export function startOrder(services: Services): readonly (readonly string[])[] {
+export function getStartOrder(services: Services): readonly (readonly string[])[] {
   const names = Object.keys(services);
   const order = new Map(names.map((name, index) => [name, index]));
-  const missing = new Map(names.map((name) => [name, dependenciesOf(name, services).length]));
+  const missing = new Map(names.map((name) => [name, getDependencies(name, services).length]));
   const waiting = Map.groupBy(
-    names.flatMap((name) => dependenciesOf(name, services).map((other) => ({ name, other }))),
+    names.flatMap((name) => getDependencies(name, services).map((other) => ({ name, other }))),
     ({ other }) => other,
   );
   const groups: (readonly string[])[] = [];
   for (let group = names.filter((name) => missing.get(name) === 0); group.length > 0; ) {
     groups.push(group);
     const ready = new Set<string>();
-    for (const one of group) {
-      for (const { name } of waiting.get(one) ?? []) {
+    for (const item of group) {
+      for (const { name } of waiting.get(item) ?? []) {
         const left = (missing.get(name) ?? 0) - 1;
         missing.set(name, left);
         if (left === 0) ready.add(name);
@@ -94,18 +94,20 @@ export function startOrder(services: Services): readonly (readonly string[])[] {
 }
 
 /** Returns the named service's dependencies that are part of this deploy. */
-export function dependenciesOf(name: string, services: Services): readonly string[] {
+export function getDependencies(name: string, services: Services): readonly string[] {
   return Object.keys(services[name]?.depends_on ?? {}).filter((other) => Object.hasOwn(services, other));
 }
 
 /** Finds a dependency cycle such as a, b, a. Returns an empty list if all services could be ordered. */
-function circle(services: Services, placed: ReadonlySet<string>): readonly string[] {
-  const waitsFor = (name: string): string | undefined =>
-    Object.keys(services[name]?.depends_on ?? {}).find((other) => Object.hasOwn(services, other) && !placed.has(other));
+function findCycle(services: Services, ordered: ReadonlySet<string>): readonly string[] {
+  const findUnorderedDependency = (name: string): string | undefined =>
+    Object.keys(services[name]?.depends_on ?? {}).find(
+      (other) => Object.hasOwn(services, other) && !ordered.has(other),
+    );
   const seen = new Set<string>();
-  let name = Object.keys(services).find((one) => !placed.has(one));
+  let name = Object.keys(services).find((item) => !ordered.has(item));
   if (name === undefined) return [];
-  for (; name !== undefined && !seen.has(name); name = waitsFor(name)) seen.add(name);
+  for (; name !== undefined && !seen.has(name); name = findUnorderedDependency(name)) seen.add(name);
   const path = [...seen];
   return [...path.slice(path.indexOf(name ?? "")), name ?? ""];
 }

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { parseDotenv } from "./dotenv.ts";
-import { newEffort } from "./effort.ts";
+import { createParseBudget } from "./effort.ts";
 
 function parse(...texts: readonly string[]) {
   const warnings: string[] = [];
   const files = texts.map((text, index) => ({ name: `${index}.env`, text }));
   return {
-    found: parseDotenv(files, { variables: { SHELL: "shell", A: "shell" }, warnings, effort: newEffort() }),
+    found: parseDotenv(files, { variables: { SHELL: "shell", A: "shell" }, warnings, effort: createParseBudget() }),
     warnings,
   };
 }

@@ -1,6 +1,6 @@
-import { CliFailure } from "../failure.ts";
-import { type Effort, spend } from "./effort.ts";
-import { filled } from "./interpolate.ts";
+import { CliError } from "../failure.ts";
+import { consumeBudget, type ParseBudget } from "./effort.ts";
+import { expandVariables } from "./interpolate.ts";
 import type { Variables } from "./place.ts";
 
 export interface NamedText {
@@ -20,22 +20,23 @@ export function parseDotenv(
     variables,
     warnings,
     effort,
-  }: { readonly variables: Variables; readonly warnings: string[]; readonly effort: Effort },
+  }: { readonly variables: Variables; readonly warnings: string[]; readonly effort: ParseBudget },
 ): Readonly<Record<string, string>> {
   const found = new Map<string, string>();
   const known: Record<string, string | undefined> = { ...variables };
-  for (const { key, raw, quoted, place } of files.flatMap((file) => assignmentsIn(file, effort))) {
+  for (const { key, raw, quoted, position } of files.flatMap((file) => parseAssignments(file, effort))) {
     const report = {
-      fail: (what: string) => failAt(place, what),
-      warn: (what: string) => void warnings.push(`${place}: ${what} Use single quotes to keep a literal $.`),
+      fail: (message: string) => failAt(position, message),
+      warn: (message: string) => void warnings.push(`${position}: ${message} Use single quotes to keep a literal $.`),
       effort,
     };
     if (quoted === undefined && /^["']/.test(raw)) {
-      warnings.push(`${place}: the quotes are kept in the value, because there is text after the closing quote`);
+      warnings.push(`${position}: the quotes are kept in the value, because there is text after the closing quote`);
     }
-    const whole = quoted?.quote === "'" ? quoted.text : filled(withDollars(quoted, raw), known, report);
-    found.set(key, whole);
-    if (!Object.hasOwn(variables, key)) known[key] = whole;
+    const value =
+      quoted?.quote === "'" ? quoted.text : expandVariables(escapeLiteralDollars(quoted, raw), known, report);
+    found.set(key, value);
+    if (!Object.hasOwn(variables, key)) known[key] = value;
   }
   return Object.fromEntries(found);
 }
@@ -43,7 +44,7 @@ export function parseDotenv(
 /** The maximum file length. Linux limits a process's arguments and environment to about 2 MB. */
 const fileLengthMax = 2 * 1024 * 1024;
 
-interface Quoted {
+interface QuotedValue {
   readonly quote: string;
   /**
    * The text between the quotes. Escapes are still unresolved in double quotes, and already resolved in single quotes.
@@ -55,23 +56,23 @@ interface Assignment {
   readonly key: string;
   /** The rest of the line. */
   readonly raw: string;
-  readonly quoted?: Quoted;
-  readonly place: string;
+  readonly quoted?: QuotedValue;
+  readonly position: string;
 }
 
-function assignmentsIn({ name, text }: NamedText, effort: Effort): readonly Assignment[] {
-  if (text.length > fileLengthMax) throw new CliFailure(`${name}: file is longer than ${fileLengthMax} characters`);
-  spend(effort, text.length);
+function parseAssignments({ name, text }: NamedText, effort: ParseBudget): readonly Assignment[] {
+  if (text.length > fileLengthMax) throw new CliError(`${name}: file is longer than ${fileLengthMax} characters`);
+  consumeBudget(effort, text.length);
   const lines = text.replace(/^\uFEFF/, "").split(/\r\n?|\n/);
   const found: Assignment[] = [];
   for (let at = 0; at < lines.length; at += 1) {
     const [, key, rest = ""] = /^\s*(?:export\s+)?([A-Za-z_][\w.-]*)\s*[=:](.*)$/s.exec(lines[at] ?? "") ?? [];
     if (key === undefined) continue;
     const raw = rest.trim();
-    const place = `${name}:${at + 1} ${key}`;
-    const quoted = /^["']/.test(raw) ? quotedValue(raw, lines, at + 1) : undefined;
-    if (quoted === "open") failAt(place, `unterminated quoted value: add the closing ${raw[0]}`);
-    found.push({ key, raw, place, ...(quoted === undefined ? {} : { quoted }) });
+    const position = `${name}:${at + 1} ${key}`;
+    const quoted = /^["']/.test(raw) ? parseQuotedValue(raw, lines, at + 1) : undefined;
+    if (quoted === "open") failAt(position, `unterminated quoted value: add the closing ${raw[0]}`);
+    found.push({ key, raw, position, ...(quoted === undefined ? {} : { quoted }) });
     at += quoted?.more ?? 0;
   }
   return found;
@@ -81,15 +82,15 @@ function assignmentsIn({ name, text }: NamedText, effort: Effort): readonly Assi
  * Parses a quoted value that starts in `first` and may continue from `lines[next]`. `more` is the number of extra lines
  * consumed. Returns "open" if the quote is never closed, and undefined if anything but a comment follows it.
  */
-export function quotedValue(
+export function parseQuotedValue(
   first: string,
   lines: readonly string[],
   next: number,
-): (Quoted & { readonly more: number }) | "open" | undefined {
+): (QuotedValue & { readonly more: number }) | "open" | undefined {
   const quote = first.slice(0, 1);
   const parts: string[] = [];
   for (let line: string | undefined = first.slice(1); line !== undefined; line = lines[next + parts.length - 1]) {
-    const end = closingQuote(line, quote);
+    const end = findClosingQuote(line, quote);
     parts.push(end < 0 ? line : line.slice(0, end));
     if (end < 0) continue;
     if (!/^\s*(?:#.*)?$/s.test(line.slice(end + 1))) return undefined;
@@ -99,7 +100,7 @@ export function quotedValue(
   return "open";
 }
 
-function closingQuote(line: string, quote: string): number {
+function findClosingQuote(line: string, quote: string): number {
   for (let at = line.indexOf(quote); at >= 0; at = line.indexOf(quote, at + 1)) {
     // A path may end with a backslash in single quotes: C:\\data\\.
     const isLast = quote === "'" && line.indexOf(quote, at + 1) < 0;
@@ -115,13 +116,13 @@ function isEscaped(line: string, at: number): boolean {
 }
 
 /** Strips a trailing comment, which starts with a # after whitespace. */
-function withoutComment(raw: string): string {
+function stripComment(raw: string): string {
   const comment = /\s#/.exec(raw);
   return comment === null ? raw : raw.slice(0, comment.index).trimEnd();
 }
 
-function failAt(place: string, what: string): never {
-  throw new CliFailure(`${place}: ${what}`);
+function failAt(position: string, message: string): never {
+  throw new CliError(`${position}: ${message}`);
 }
 
 const escapes: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", $: "$$" };
@@ -130,11 +131,11 @@ const escapes: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", $
  * Prepares a value for interpolation. A dollar sign that does not start a variable is kept, because passwords may
  * contain one.
  */
-function withDollars(quoted: Quoted | undefined, raw: string): string {
-  const value = quoted === undefined ? withoutComment(raw).replace(/\\\$/g, () => "$$") : unescaped(quoted.text);
+function escapeLiteralDollars(quoted: QuotedValue | undefined, raw: string): string {
+  const value = quoted === undefined ? stripComment(raw).replace(/\\\$/g, () => "$$") : unescapeValue(quoted.text);
   return value.replace(/\$\$|\$(?![A-Za-z_{])/g, () => "$$");
 }
 
-function unescaped(text: string): string {
+function unescapeValue(text: string): string {
   return text.replace(/\\(.)/g, (_, letter: string) => escapes[letter] ?? letter);
 }

@@ -1,27 +1,27 @@
-import { CliFailure } from "../failure.ts";
+import { CliError } from "../failure.ts";
 
 /**
  * The remaining work allowed for parsing a stack's files, in characters. Includes, anchors and variables can expand a
  * tiny file into a huge document.
  */
-export interface Effort {
-  left: number;
+export interface ParseBudget {
+  remaining: number;
 }
 
 /** Even a stack with thousands of services uses only a tenth of this budget. */
-const effortMax = 100_000_000;
+const budgetMax = 100_000_000;
 
-export function newEffort(): Effort {
-  return { left: effortMax };
+export function createParseBudget(): ParseBudget {
+  return { remaining: budgetMax };
 }
 
 /** Aborts parsing of all files, unlike an error in a single value. */
-export class TooMuch extends CliFailure {}
+export class ParseLimitError extends CliError {}
 
-export function spend(effort: Effort, characters: number): void {
-  effort.left -= characters;
-  if (effort.left < 0)
-    throw new TooMuch(
+export function consumeBudget(effort: ParseBudget, characters: number): void {
+  effort.remaining -= characters;
+  if (effort.remaining < 0)
+    throw new ParseLimitError(
       "the compose files are too large after expanding includes, extends, anchors and variables: deploy fewer files at a time",
     );
 }

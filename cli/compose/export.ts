@@ -2,11 +2,11 @@ import { stringify } from "yaml";
 import type { Network } from "../../model/api/responses.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
-import { byText } from "../text/words.ts";
-import { type Declarations, exportService, ownLabels } from "./export-service.ts";
+import { compareStrings } from "../text/words.ts";
+import { type Declarations, exportService, withoutStackLabels } from "./export-service.ts";
 import { namespaceLabel } from "./plan.ts";
 import { isMapping } from "./tree.ts";
-import { withDollars } from "./written.ts";
+import { escapeDollars } from "./written.ts";
 
 type Section = "networks" | "volumes" | "secrets" | "configs";
 
@@ -17,10 +17,10 @@ type Section = "networks" | "volumes" | "secrets" | "configs";
  */
 export function exportCompose(specs: readonly ServiceSpec[], networks: readonly Network[]): string {
   const stack = specs[0]?.Labels[namespaceLabel];
-  const file = new TopLevel(stack, networks);
+  const file = new TopLevelDeclarations(stack, networks);
   const comments: string[] = [];
   const services = specs
-    .toSorted((left, right) => byText(left.Name, right.Name))
+    .toSorted((left, right) => compareStrings(left.Name, right.Name))
     .map((spec) => {
       const key = file.shortName(spec.Name);
       const service = exportService(spec, key, file);
@@ -29,13 +29,13 @@ export function exportCompose(specs: readonly ServiceSpec[], networks: readonly 
         comments.push(`# These settings of ${key} cannot be expressed in a compose file: ${omitted}.\n`);
       return [key, service] as const;
     });
-  const whole = withoutEmpty({ name: stack, services: Object.fromEntries(services), ...file.sections() });
+  const document = withoutEmpty({ name: stack, services: Object.fromEntries(services), ...file.sections() });
   // YAML 1.1 parsers misread unquoted values such as "no" and "22:22".
   const options = { lineWidth: 0, aliasDuplicateObjects: false, nullStr: "", compat: "yaml-1.1" };
-  return comments.join("") + stringify(withDollars(whole), options);
+  return comments.join("") + stringify(escapeDollars(document), options);
 }
 
-class TopLevel implements Declarations {
+class TopLevelDeclarations implements Declarations {
   readonly omitted: string[] = [];
   readonly #stack: string | undefined;
   readonly #networks: readonly Network[];
@@ -51,10 +51,10 @@ class TopLevel implements Declarations {
   }
 
   declare(section: Section, name: string, settings?: object): string {
-    const others = this.#objects.filter((object) => object.section === section);
-    const known = others.find((object) => object.name === name);
+    const sectionObjects = this.#objects.filter((object) => object.section === section);
+    const known = sectionObjects.find((object) => object.name === name);
     if (known !== undefined) return known.key;
-    const taken = new Set(others.map((object) => object.key));
+    const taken = new Set(sectionObjects.map((object) => object.key));
     let key = this.shortName(name).replace(/[^\w.-]|^\./g, ""); // Volume names may contain templates.
     while (key === "" || taken.has(key)) key += "_";
     const implied = settings === undefined ? key : `${this.#stack}_${key}`;
@@ -66,7 +66,7 @@ class TopLevel implements Declarations {
   network(target: string): string {
     const found = this.#networks.find(({ Id }) => Id === target);
     const isOwn = this.#stack !== undefined && found?.Labels?.[namespaceLabel] === this.#stack;
-    return this.declare("networks", found?.Name ?? target, isOwn ? settingsOf(found) : undefined);
+    return this.declare("networks", found?.Name ?? target, isOwn ? exportNetworkSettings(found) : undefined);
   }
 
   omit(fields: object): void {
@@ -86,7 +86,7 @@ class TopLevel implements Declarations {
  * Returns undefined for a network that a compose file cannot create. Overlay subnets and VXLAN IDs are omitted, because
  * managers usually assign them and a copy of the stack could not reuse them.
  */
-function settingsOf(network: Network): object | undefined {
+function exportNetworkSettings(network: Network): object | undefined {
   const { Driver, ConfigFrom, IPAM, Internal, Attachable, EnableIPv6, Options, Labels } = network;
   if (Driver === "bridge" || ConfigFrom.Network !== "") return undefined;
   const config = IPAM.Config.map((pool) => ({
@@ -102,13 +102,13 @@ function settingsOf(network: Network): object | undefined {
     attachable: Attachable || undefined,
     enable_ipv6: EnableIPv6 || undefined,
     driver_opts: options,
-    labels: ownLabels(Labels),
+    labels: withoutStackLabels(Labels),
   };
 }
 
 function withoutEmpty(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutEmpty);
   if (!isMapping(value)) return value;
-  const kept = Object.entries(value).filter(([, member]) => !isSame(member, undefined));
-  return Object.fromEntries(kept.map(([key, member]) => [key, withoutEmpty(member)]));
+  const kept = Object.entries(value).filter(([, field]) => !isSame(field, undefined));
+  return Object.fromEntries(kept.map(([key, field]) => [key, withoutEmpty(field)]));
 }

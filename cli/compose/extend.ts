@@ -1,10 +1,10 @@
 import { dirname, resolve } from "node:path/posix";
 import { isDeepStrictEqual } from "node:util";
-import { spend } from "./effort.ts";
-import { mergedService } from "./merge.ts";
-import { attempt, fail, inside, type Path, type Place } from "./place.ts";
-import { openNamed, readService } from "./read-file.ts";
-import type { Read } from "./read-yaml.ts";
+import { consumeBudget } from "./effort.ts";
+import { mergeService } from "./merge.ts";
+import { attempt, childLocation, fail, type Path, type SourceLocation } from "./place.ts";
+import { openReferencedFile, readService } from "./read-file.ts";
+import type { ParsedFile } from "./read-yaml.ts";
 import type { Service } from "./schema.ts";
 import { valueAt, withValueAt } from "./tree.ts";
 import { withoutReplaced } from "./without-replaced.ts";
@@ -12,49 +12,49 @@ import { withoutReplaced } from "./without-replaced.ts";
 type Services = Readonly<Record<string, Service>>;
 
 /** A file whose services can be extended. */
-interface Origin {
-  readonly file: Read;
+interface ExtendsSource {
+  readonly file: ParsedFile;
   readonly find: (name: string) => Service | undefined;
   /** A cache of opened files by path, because hundreds of services may extend services from one file. */
-  readonly opened: Map<string, Origin>;
+  readonly opened: Map<string, ExtendsSource>;
 }
 
-const chainMax = 100;
+const chainLengthMax = 100;
 /** The budget cost of copying one line of a service, in characters. */
-const copyEffort = 100;
+const copyCost = 100;
 
 /** Resolves `extends` for all services. As in docker compose, all keys are inherited, including profiles. */
-export function withExtended(services: Services, file: Read): Services {
+export function resolveExtends(services: Services, file: ParsedFile): Services {
   const find = (name: string): Service | undefined => (Object.hasOwn(services, name) ? services[name] : undefined);
-  const origin: Origin = { file, find, opened: new Map() };
+  const origin: ExtendsSource = { file, find, opened: new Map() };
   const entries = Object.entries(services).map(([name, service]) => {
-    const whole = attempt(placeOf(name, origin), () => extended(service, name, origin, []));
-    return [name, whole ?? service] as const;
+    const resolved = attempt(getServiceLocation(name, origin), () => resolveService(service, name, origin, []));
+    return [name, resolved ?? service] as const;
   });
   return Object.fromEntries(entries);
 }
 
 /** `above` lists the services that extend this service, directly or indirectly. */
-function extended(service: Service, name: string, origin: Origin, above: readonly string[]): Service {
+function resolveService(service: Service, name: string, origin: ExtendsSource, ancestors: readonly string[]): Service {
   const { extends: base, ...own } = service;
   if (base === undefined) return own;
-  const place = inside(placeOf(name, origin), "extends");
-  const waiting = [...above, nameOf(name, origin)];
-  const from = base.file === undefined ? origin : originAt(base.file, place, origin.opened);
-  const wanted = base.service ?? fail(place, "service is required");
-  if (waiting.includes(nameOf(wanted, from))) {
-    fail(place, `circular extends between services: ${[...waiting, nameOf(wanted, from)].join(", ")}`);
+  const location = childLocation(getServiceLocation(name, origin), "extends");
+  const chain = [...ancestors, describeService(name, origin)];
+  const from = base.file === undefined ? origin : openExtendsSource(base.file, location, origin.opened);
+  const baseName = base.service ?? fail(location, "service is required");
+  if (chain.includes(describeService(baseName, from))) {
+    fail(location, `circular extends between services: ${[...chain, describeService(baseName, from)].join(", ")}`);
   }
-  if (waiting.length > chainMax) fail(place, `the extends chain is longer than ${chainMax} services`);
-  const found = from.find(wanted) ?? fail(place, `service "${wanted}" not found in ${from.file.source.file}`);
-  const inherited = { services: { [name]: extended(found, wanted, from, waiting) } };
-  spend(place.source.effort, copyEffort * linesOf(inherited.services[name] ?? {}));
+  if (chain.length > chainLengthMax) fail(location, `the extends chain is longer than ${chainLengthMax} services`);
+  const found = from.find(baseName) ?? fail(location, `service "${baseName}" not found in ${from.file.source.file}`);
+  const inherited = { services: { [name]: resolveService(found, baseName, from, chain) } };
+  consumeBudget(location.source.effort, copyCost * estimateLineCount(inherited.services[name] ?? {}));
   // A tag on the whole service applies to earlier files, not to the extended service.
   const replaced = origin.file.source.replaced.filter((path) => path.length > 2);
-  return withoutTwins(mergedService(withoutReplaced(inherited, replaced).services?.[name] ?? {}, own));
+  return removeDuplicates(mergeService(withoutReplaced(inherited, replaced).services?.[name] ?? {}, own));
 }
 
-const sets: readonly Path[] = [
+const setPaths: readonly Path[] = [
   ["cap_add"],
   ["cap_drop"],
   ["deploy", "placement", "constraints"],
@@ -63,21 +63,21 @@ const sets: readonly Path[] = [
 ];
 
 /** Removes list items that both services define. Otherwise an inherited GPU reservation would reserve two GPUs. */
-function withoutTwins(service: Service): Service {
-  return sets.reduce((whole: Service, path) => {
-    const items = valueAt(whole, path);
-    if (!Array.isArray(items)) return whole;
-    const single = items.filter((item, index) => items.findIndex((other) => isDeepStrictEqual(other, item)) === index);
-    return withValueAt(whole, path, single);
+function removeDuplicates(service: Service): Service {
+  return setPaths.reduce((resolved: Service, path) => {
+    const items = valueAt(resolved, path);
+    if (!Array.isArray(items)) return resolved;
+    const unique = items.filter((item, index) => items.findIndex((other) => isDeepStrictEqual(other, item)) === index);
+    return withValueAt(resolved, path, unique);
   }, service);
 }
 
 /** Relative paths in another file are resolved against that file's directory. */
-function originAt(path: string, place: Place, opened: Origin["opened"]): Origin {
-  const absolute = resolve(place.source.directory, path);
+function openExtendsSource(path: string, location: SourceLocation, opened: ExtendsSource["opened"]): ExtendsSource {
+  const absolute = resolve(location.source.directory, path);
   const known = opened.get(absolute);
   if (known !== undefined) return known;
-  const file = openNamed(absolute, place, { directory: dirname(absolute) });
+  const file = openReferencedFile(absolute, location, { directory: dirname(absolute) });
   const services = new Map<string, Service | undefined>();
   const find = (name: string): Service | undefined => {
     if (!services.has(name)) services.set(name, readService(file, name));
@@ -89,17 +89,17 @@ function originAt(path: string, place: Place, opened: Origin["opened"]): Origin 
 }
 
 /** Estimates the number of lines that `stack config` would print for the service. */
-function linesOf(service: Service): number {
+function estimateLineCount(service: Service): number {
   const counts = Object.values(service).map((value) =>
     typeof value === "object" ? Object.keys(value ?? {}).length : 1,
   );
   return counts.reduce((sum, count) => sum + count, 0);
 }
 
-function placeOf(name: string, { file }: Origin): Place {
+function getServiceLocation(name: string, { file }: ExtendsSource): SourceLocation {
   return { path: ["services", name], source: file.source };
 }
 
-function nameOf(service: string, { file }: Origin): string {
+function describeService(service: string, { file }: ExtendsSource): string {
   return `${service} in ${file.source.file}`;
 }

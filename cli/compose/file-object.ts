@@ -1,13 +1,13 @@
 import { resolve } from "node:path/posix";
-import { withKey } from "../text/words.ts";
+import { optionalField } from "../text/words.ts";
 import { fail } from "./place.ts";
-import { external, objectName, oneOfTexts, pairs, record, type Shape, text } from "./shape.ts";
+import { external, objectName, oneOfStrings, type Parser, pairs, record, text } from "./shape.ts";
 
-function refusedKey(why: string): Shape<undefined> {
-  return (_, place) => fail(place, `not supported by services: ${why}`);
+function unsupportedKey(reason: string): Parser<undefined> {
+  return (_, location) => fail(location, `not supported by services: ${reason}`);
 }
 
-const absolutePath: Shape<string> = (value, place) => resolve(place.source.directory, text(value, place));
+const absolutePath: Parser<string> = (value, location) => resolve(location.source.directory, text(value, location));
 
 const fields = {
   name: objectName,
@@ -15,9 +15,9 @@ const fields = {
   environment: text,
   external,
   labels: pairs,
-  driver: refusedKey("secrets are stored by the managers; remove this key and specify a file"),
-  driver_opts: refusedKey("remove this key"),
-  template_driver: oneOfTexts("golang"),
+  driver: unsupportedKey("secrets are stored by the managers; remove this key and specify a file"),
+  driver_opts: unsupportedKey("remove this key"),
+  template_driver: oneOfStrings("golang"),
 };
 const secretRecord = record(fields);
 const configRecord = record({ ...fields, content: text });
@@ -31,11 +31,11 @@ export type FileObject = ReturnType<typeof configRecord> & { readonly value?: st
 export const secretObject = withValue(secretRecord);
 export const configObject = withValue(configRecord);
 
-function withValue(shape: Shape<FileObject>): Shape<FileObject> {
-  return (value, place) => {
-    const read = shape(value, place);
+function withValue(parser: Parser<FileObject>): Parser<FileObject> {
+  return (value, location) => {
+    const read = parser(value, location);
     if (read.environment === undefined) return read;
-    return { ...read, ...withKey("value", place.source.variables[read.environment]) };
+    return { ...read, ...optionalField("value", location.source.variables[read.environment]) };
   };
 }
 

@@ -1,36 +1,42 @@
-import { ellipsis } from "../text/table.ts";
-import { type Effort, spend } from "./effort.ts";
-import { attempt, fail, inside, type Place, type Variables, warn } from "./place.ts";
+import { truncate } from "../text/table.ts";
+import { consumeBudget, type ParseBudget } from "./effort.ts";
+import { attempt, childLocation, fail, type SourceLocation, type Variables, warn } from "./place.ts";
 
 /** Interpolates ${VARIABLES} in every nested string. Keys are not interpolated. */
-export function interpolate(value: unknown, place: Place): unknown {
+export function interpolate(value: unknown, location: SourceLocation): unknown {
   if (typeof value === "string")
-    return attempt(place, () => filled(value, place.source.variables, reportAt(place))) ?? value;
-  if (Array.isArray(value)) return value.map((item, index) => interpolate(item, inside(place, index)));
+    return (
+      attempt(location, () => expandVariables(value, location.source.variables, createReporter(location))) ?? value
+    );
+  if (Array.isArray(value)) return value.map((item, index) => interpolate(item, childLocation(location, index)));
   if (typeof value !== "object" || value === null) return value;
-  const entries = Object.entries(value).map(([key, item]) => [key, interpolate(item, inside(place, key))]);
+  const entries = Object.entries(value).map(([key, item]) => [key, interpolate(item, childLocation(location, key))]);
   return Object.fromEntries(entries) as unknown;
 }
 
 /** Receives interpolation errors and warnings. */
-interface Report {
-  readonly fail: (what: string) => never;
-  readonly warn: (what: string) => void;
-  readonly effort: Effort;
+interface Reporter {
+  readonly fail: (message: string) => never;
+  readonly warn: (message: string) => void;
+  readonly effort: ParseBudget;
 }
 
 /** The maximum nesting depth of default values. */
 const depthMax = 20;
 
-function reportAt(place: Place): Report {
-  return { fail: (what) => fail(place, what), warn: (what) => warn(place, what), effort: place.source.effort };
+function createReporter(location: SourceLocation): Reporter {
+  return {
+    fail: (message) => fail(location, message),
+    warn: (message) => warn(location, message),
+    effort: location.source.effort,
+  };
 }
 
 /**
  * Expands $V ${V} ${V:-d} ${V-d} ${V:?e} ${V?e} ${V:+a} ${V+a}, and $$ for a literal dollar sign. Defaults may contain
  * variables.
  */
-export function filled(text: string, variables: Variables, report: Report, depth = 0): string {
+export function expandVariables(text: string, variables: Variables, report: Reporter, depth = 0): string {
   if (depth > depthMax) report.fail(`variables are nested more than ${depthMax} levels deep`);
   let result = "";
   let at = 0;
@@ -38,16 +44,16 @@ export function filled(text: string, variables: Variables, report: Report, depth
     const dollar = text.indexOf("$", at);
     if (dollar < 0) return result + text.slice(at);
     result += text.slice(at, dollar);
-    const piece = pieceAt(text, dollar, report);
-    const value = piece.kind === "dollar" ? "$" : valueIn(piece, variables, { report, depth });
-    spend(report.effort, value.length);
+    const token = readToken(text, dollar, report);
+    const value = token.kind === "dollar" ? "$" : resolveVariable(token, variables, { report, depth });
+    consumeBudget(report.effort, value.length);
     result += value;
-    at = piece.end;
+    at = token.end;
   }
   return result;
 }
 
-type Piece =
+type Token =
   | { readonly kind: "dollar"; readonly end: number }
   | {
       readonly kind: "variable";
@@ -57,7 +63,7 @@ type Piece =
       readonly end: number;
     };
 
-function pieceAt(text: string, dollar: number, report: Report): Piece {
+function readToken(text: string, dollar: number, report: Reporter): Token {
   const rest = text.slice(dollar + 1);
   if (rest.startsWith("$")) return { kind: "dollar", end: dollar + 2 };
   const plain = /^[_a-zA-Z][_a-zA-Z0-9]*/.exec(rest)?.[0];
@@ -66,15 +72,15 @@ function pieceAt(text: string, dollar: number, report: Report): Piece {
   }
   // The Compose Specification keeps a dollar sign that does not start a variable, as in $(date), $? and $1.
   if (!rest.startsWith("{")) return { kind: "dollar", end: dollar + 1 };
-  const closing = closingBrace(rest);
+  const closing = findClosingBrace(rest);
   const body = rest.slice(1, Math.max(closing, 1));
   const [, name, operator = "", operand = ""] = /^([_a-zA-Z][_a-zA-Z0-9]*)(?:(:?[-?+])([\s\S]*))?$/.exec(body) ?? [];
   if (name === undefined)
-    return report.fail(`invalid variable in ${JSON.stringify(ellipsis(text, 200))}: use $$ for a literal dollar sign`);
+    return report.fail(`invalid variable in ${JSON.stringify(truncate(text, 200))}: use $$ for a literal dollar sign`);
   return { kind: "variable", name, operator, operand, end: dollar + 1 + closing + 1 };
 }
 
-function closingBrace(text: string): number {
+function findClosingBrace(text: string): number {
   let depth = 0;
   for (let at = 0; at < text.length; at += 1) {
     if (text.startsWith("${", at)) depth += 1;
@@ -86,21 +92,21 @@ function closingBrace(text: string): number {
   return -1;
 }
 
-function valueIn(
-  { name, operator, operand }: Extract<Piece, { kind: "variable" }>,
+function resolveVariable(
+  { name, operator, operand }: Extract<Token, { kind: "variable" }>,
   variables: Variables,
-  { report, depth }: { readonly report: Report; readonly depth: number },
+  { report, depth }: { readonly report: Reporter; readonly depth: number },
 ): string {
   const value = Object.hasOwn(variables, name) ? variables[name] : undefined;
-  const other = (): string => filled(operand, variables, report, depth + 1);
+  const expandOperand = (): string => expandVariables(operand, variables, report, depth + 1);
   const isMissing = operator.startsWith(":") ? (value ?? "") === "" : value === undefined;
   switch (operator.at(-1)) {
     case "-":
-      return isMissing ? other() : (value ?? "");
+      return isMissing ? expandOperand() : (value ?? "");
     case "+":
-      return isMissing ? "" : other();
+      return isMissing ? "" : expandOperand();
     case "?":
-      if (isMissing) report.fail(`required variable ${name} is missing a value: ${other()}`);
+      if (isMissing) report.fail(`required variable ${name} is missing a value: ${expandOperand()}`);
       return value ?? "";
     default:
       if (value === undefined) report.warn(`the "${name}" variable is not set. Defaulting to a blank string.`);

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { expect, test } from "vitest";
-import { documentWith, everyKey, sentFor } from "./test/every-key.ts";
+import { buildDocumentWithKey, everyKey, getDeployRequests } from "./test/every-key.ts";
 
 /*
  * docs/reference/compose.md documents how Skein handles each key of the Compose Specification. These tests try every
@@ -10,9 +10,9 @@ import { documentWith, everyKey, sentFor } from "./test/every-key.ts";
 
 type Outcome = "supported" | "warning" | "rejected" | "no effect";
 
-function outcomeOf(section: string, key: string, sample: unknown): Outcome {
-  const before = sentFor(documentWith(section, key, undefined));
-  const after = sentFor(documentWith(section, key, sample));
+function getOutcome(section: string, key: string, sample: unknown): Outcome {
+  const before = getDeployRequests(buildDocumentWithKey(section, key, undefined));
+  const after = getDeployRequests(buildDocumentWithKey(section, key, sample));
   if (after.problems !== "") {
     expect(after.problems).toMatch(/^compose\.yml:\d+:\d+ .*: ./);
     return "rejected";
@@ -31,7 +31,7 @@ const titles: Readonly<Record<string, string>> = {
 };
 
 /** Parses a section's table rows: `key`, `key` | support | … */
-function rowsOf(title: string): ReadonlyMap<string, string> {
+function parseTableRows(title: string): ReadonlyMap<string, string> {
   const [, text = ""] = page.split(`\n## ${title}\n`);
   const [own = ""] = text.split("\n## ");
   const rows = own.split("\n").filter((line) => line.startsWith("| `"));
@@ -44,7 +44,7 @@ function rowsOf(title: string): ReadonlyMap<string, string> {
 }
 
 /** Finds the row for the key or its nearest documented ancestor. */
-function rowFor(key: string, rows: ReadonlyMap<string, string>): string | undefined {
+function findRow(key: string, rows: ReadonlyMap<string, string>): string | undefined {
   const parts = key
     .replaceAll("[]", "")
     .replace(/^networks\.back\./, "networks.")
@@ -56,17 +56,17 @@ function rowFor(key: string, rows: ReadonlyMap<string, string>): string | undefi
 
 const page = readFileSync(new URL("../../docs/reference/compose.md", import.meta.url), "utf8");
 test.each(everyKey)("%s: %s behaves as documented in docs/reference/compose.md", (section, key, values) => {
-  const rows = rowsOf(titles[section] ?? "");
-  const outcomes = new Set(values.map((value) => outcomeOf(section, key, value)));
+  const rows = parseTableRows(titles[section] ?? "");
+  const outcomes = new Set(values.map((value) => getOutcome(section, key, value)));
   // Some forms never have an effect, such as `command:` without a value.
   if (outcomes.size > 1) outcomes.delete("no effect");
-  expect([...outcomes]).toEqual([rows.get(rowFor(key, rows) ?? "")]);
+  expect([...outcomes]).toEqual([rows.get(findRow(key, rows) ?? "")]);
 });
 
 test("docs/reference/compose.md lists only keys from the specification", () => {
   for (const [section, title] of Object.entries(titles)) {
-    const rows = rowsOf(title);
-    const used = everyKey.filter(([other]) => titles[other] === title).map(([, key]) => rowFor(key, rows));
+    const rows = parseTableRows(title);
+    const used = everyKey.filter(([other]) => titles[other] === title).map(([, key]) => findRow(key, rows));
     expect({ section, rows: [...rows.keys()].filter((row) => !used.includes(row)) }).toEqual({ section, rows: [] });
   }
 });

@@ -1,19 +1,19 @@
-import { fail, type Place, warn } from "./place.ts";
-import type { Shape } from "./shape.ts";
+import { fail, type SourceLocation, warn } from "./place.ts";
+import type { Parser } from "./shape.ts";
 
 /*
  * Service keys that a stack cannot honour. The docker CLI silently drops some of them. Here each key causes either a
  * warning with its location or an error that suggests an alternative. docs/reference/compose.md lists all keys.
  */
 
-const noPlace = "a stack's tasks can run on any node";
-const ignored: Readonly<Record<string, string>> = {
+const anyNodeReason = "a stack's tasks can run on any node";
+const ignoredKeyReasons: Readonly<Record<string, string>> = {
   annotations: "not supported by services; use labels",
   attach: "use skein service logs to view task output",
   build: "stacks cannot build images: build and push the image first, then specify it under image",
   cgroup_parent: "not supported by services",
   cgroupns_mode: "not supported by services",
-  container_name: `${noPlace}, so containers are named after their service, slot and task`,
+  container_name: `${anyNodeReason}, so containers are named after their service, slot and task`,
   develop: "only docker compose supports watching files",
   domainname: "not supported by services; append the domain to hostname",
   expose: "services on the same network can reach each other on all ports",
@@ -24,7 +24,7 @@ const ignored: Readonly<Record<string, string>> = {
 };
 
 /** Keys that cause an error, because ignoring them would drop behaviour that the user relies on. */
-const refused: Readonly<Record<string, string>> = {
+const unsupportedKeyHints: Readonly<Record<string, string>> = {
   blkio_config: "remove this key; all containers on a node share disk I/O equally",
   cpu_count: "use deploy.resources.limits.cpus",
   cpu_percent: "use deploy.resources.limits.cpus",
@@ -48,7 +48,7 @@ const refused: Readonly<Record<string, string>> = {
 };
 
 /** Keys that are accepted only with their default value. */
-const fixed: Readonly<Record<string, readonly [usual: unknown, instead: string]>> = {
+const defaultOnlyKeys: Readonly<Record<string, readonly [usual: unknown, instead: string]>> = {
   cgroup: ["private", "remove this key; containers always have a private cgroup namespace"],
   isolation: ["default", "this requires Windows nodes; remove this key"],
   oom_kill_disable: [false, "use deploy.resources.reservations.memory and oom_score_adj"],
@@ -57,28 +57,28 @@ const fixed: Readonly<Record<string, readonly [usual: unknown, instead: string]>
 };
 
 /** Service keys that are accepted but have no effect. */
-export const ignoredKeys: readonly string[] = [...Object.keys(ignored), ...Object.keys(fixed)];
+export const ignoredKeys: readonly string[] = [...Object.keys(ignoredKeyReasons), ...Object.keys(defaultOnlyKeys)];
 
 /** Warns if the key has no effect. */
-export function warnIgnored(key: string, place: Place): void {
-  const why = ignored[key];
-  if (why !== undefined) warn(place, `ignored: ${why}`);
+export function warnIgnored(key: string, location: SourceLocation): void {
+  const reason = ignoredKeyReasons[key];
+  if (reason !== undefined) warn(location, `ignored: ${reason}`);
 }
 
 /** Validates the value of a key that is accepted but has no effect. */
-export function uselessValue(key: string): Shape<unknown> {
-  const [usual, instead] = fixed[key] ?? [];
-  if (instead === undefined) return () => undefined;
-  return (value, place) => {
-    if (value !== usual && String(value) !== String(usual))
-      fail(place, `"${value}" is not supported by services: ${instead}`);
+export function ignoredValue(key: string): Parser<unknown> {
+  const [defaultValue, hint] = defaultOnlyKeys[key] ?? [];
+  if (hint === undefined) return () => undefined;
+  return (value, location) => {
+    if (value !== defaultValue && String(value) !== String(defaultValue))
+      fail(location, `"${value}" is not supported by services: ${hint}`);
   };
 }
 
 /** Returns the error message for a known unsupported service key. */
 export function explainServiceKey(key: string): string | undefined {
-  const instead = Object.hasOwn(refused, key) ? refused[key] : undefined;
-  return instead === undefined ? undefined : `not supported by services: ${instead}`;
+  const hint = Object.hasOwn(unsupportedKeyHints, key) ? unsupportedKeyHints[key] : undefined;
+  return hint === undefined ? undefined : `not supported by services: ${hint}`;
 }
 
 /** Returns the error message for a known unsupported top-level key. */

@@ -1,5 +1,5 @@
 import { cut } from "../text/words.ts";
-import { type Place, refuse, warn } from "./place.ts";
+import { addError, type SourceLocation, warn } from "./place.ts";
 import type { Service } from "./schema.ts";
 
 type Services = Readonly<Record<string, Service>>;
@@ -11,31 +11,31 @@ interface Alias {
   readonly name: string;
 }
 
-interface Known {
+interface LinkContext {
   readonly services: Services;
   /** The names of services in inactive profiles. */
   readonly disabled: readonly string[];
-  readonly placeOf: (service: string) => Place;
+  readonly locate: (service: string) => SourceLocation;
 }
 
 /**
  * Removes `links`, because services on the same network already resolve each other by name. A link alias becomes a
  * network alias, which is visible to every service on that network.
  */
-export function withoutLinks(known: Known): Services {
-  const { services, placeOf } = known;
+export function convertLinksToAliases(context: LinkContext): Services {
+  const { services, locate } = context;
   const links = Object.entries(services).flatMap(([from, { links: own = [] }]) =>
-    own.flatMap((link) => aliasOf(from, link, known).map((alias) => ({ from, alias }))),
+    own.flatMap((link) => parseLink(from, link, context).map((alias) => ({ from, alias }))),
   );
   const aliases = links.map(({ alias }) => alias).filter(({ name, target }) => name !== target);
-  const owners = ownersOf(services, aliases);
+  const owners = indexDnsNames(services, aliases);
   for (const { from, alias } of links) {
     const { target, networks, name } = alias;
     const all = networks.flatMap((network) => [...(owners.get(`${network} ${name}`) ?? [])]);
     const other = all.find((owner) => owner !== target);
     if (other === undefined) continue;
-    refuse(
-      placeOf(from),
+    addError(
+      locate(from),
       `cannot use "${name}" as an alias for ${target}: it already refers to ${other} on their shared network`,
     );
   }
@@ -46,22 +46,22 @@ export function withoutLinks(known: Known): Services {
   return Object.fromEntries(entries);
 }
 
-function aliasOf(from: string, link: string, { services, disabled, placeOf }: Known): readonly Alias[] {
+function parseLink(from: string, link: string, { services, disabled, locate }: LinkContext): readonly Alias[] {
   const { key: target, value: name = target } = cut(link, ":");
   const linked = Object.hasOwn(services, target) ? services[target] : undefined;
   if (linked === undefined) {
-    if (!disabled.includes(target)) refuse(placeOf(from), `undefined service "${target}"`);
+    if (!disabled.includes(target)) addError(locate(from), `undefined service "${target}"`);
     return [];
   }
-  const own = networksOf(services[from] ?? {});
-  const networks = networksOf(linked).filter((network) => own.includes(network));
+  const own = getNetworkKeys(services[from] ?? {});
+  const networks = getNetworkKeys(linked).filter((network) => own.includes(network));
   if (networks.length > 0) return [{ target, networks, name }];
-  warn(placeOf(from), `"${name}" will not resolve: ${from} and ${target} do not share a network`);
+  warn(locate(from), `"${name}" will not resolve: ${from} and ${target} do not share a network`);
   return [];
 }
 
 /** Maps "<network> <name>" to the services that have that DNS name on the network. */
-function ownersOf(services: Services, links: readonly Alias[]): ReadonlyMap<string, ReadonlySet<string>> {
+function indexDnsNames(services: Services, links: readonly Alias[]): ReadonlyMap<string, ReadonlySet<string>> {
   const owners = new Map<string, Set<string>>();
   const add = ({ target, networks, name }: Alias): void => {
     for (const network of networks) {
@@ -70,7 +70,7 @@ function ownersOf(services: Services, links: readonly Alias[]): ReadonlyMap<stri
     }
   };
   for (const [target, service] of Object.entries(services)) {
-    for (const network of networksOf(service)) {
+    for (const network of getNetworkKeys(service)) {
       const names = [target, ...(service.networks?.[network]?.aliases ?? [])];
       for (const name of names) add({ target, networks: [network], name });
     }
@@ -79,14 +79,14 @@ function ownersOf(services: Services, links: readonly Alias[]): ReadonlyMap<stri
   return owners;
 }
 
-function networksOf(service: Service): readonly string[] {
+function getNetworkKeys(service: Service): readonly string[] {
   if (service.network_mode !== undefined) return [];
   const named = Object.keys(service.networks ?? {});
   return named.length === 0 ? ["default"] : named;
 }
 
 function withAlias(service: Service, { networks, name }: Alias): Service {
-  const entries = networksOf(service).map((network) => {
+  const entries = getNetworkKeys(service).map((network) => {
     const settings = service.networks?.[network] ?? null;
     const { aliases = [] } = settings ?? {};
     const isNew = networks.includes(network) && !aliases.includes(name);

@@ -2,9 +2,9 @@ import { describe, expect, test } from "vitest";
 import { getErrorMessage } from "../../base/error.ts";
 import { loadCompose } from "./load.ts";
 
-type More = Partial<Parameters<typeof loadCompose>[0]>;
+type LoadOptions = Partial<Parameters<typeof loadCompose>[0]>;
 
-function load(texts: readonly string[], variables: Readonly<Record<string, string>> = {}, more: More = {}) {
+function load(texts: readonly string[], variables: Readonly<Record<string, string>> = {}, more: LoadOptions = {}) {
   return loadCompose({
     files: texts.map((text, index) => ({ name: index === 0 ? "compose.yml" : `over${index}.yml`, text })),
     directory: "/stack",

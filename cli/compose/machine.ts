@@ -1,12 +1,12 @@
-import { fail, inside, type Place, warn } from "./place.ts";
-import { listOf, oneOfTexts, pairs, record, type Shape, text, textOrNumber } from "./shape.ts";
+import { childLocation, fail, type SourceLocation, warn } from "./place.ts";
+import { listOf, oneOfStrings, type Parser, pairs, record, stringOrNumber, text } from "./shape.ts";
 
 /*
  * Keys that give a container access to its host. Docker's API supports them only for standalone containers, so services
  * express them as container labels (docs/reference/labels.md).
  */
 
-interface OfMachine {
+interface HostAccess {
   readonly privileged?: boolean;
   readonly devices?: readonly string[];
   readonly gpus?: string | undefined;
@@ -21,97 +21,115 @@ interface OfMachine {
 const longDevice = record({ source: text, target: text, permissions: text });
 
 /** Parses `devices` into `docker run --device` syntax. */
-export const devices: Shape<readonly string[]> = listOf((value, place) => {
-  const device = typeof value === "string" ? value : deviceOf(value, place);
+export const devices: Parser<readonly string[]> = listOf((value, location) => {
+  const device = typeof value === "string" ? value : parseLongDevice(value, location);
   if (!/^\/[^:,]+(?::\/[^:,]+)?(?::[rwm]{1,3})?$/.test(device)) {
-    fail(place, `invalid device "${device}": expected a value such as /dev/ttyUSB0 or /dev/a:/dev/b:rwm`);
+    fail(location, `invalid device "${device}": expected a value such as /dev/ttyUSB0 or /dev/a:/dev/b:rwm`);
   }
   return device;
 });
 
-function deviceOf(value: unknown, place: Place): string {
-  const { source = fail(place, "source is required"), target = source, permissions = "rwm" } = longDevice(value, place);
+function parseLongDevice(value: unknown, location: SourceLocation): string {
+  const {
+    source = fail(location, "source is required"),
+    target = source,
+    permissions = "rwm",
+  } = longDevice(value, location);
   return `${source}:${target}:${permissions}`;
 }
 
-const request = record({
+const deviceRequest = record({
   driver: text,
-  count: textOrNumber,
+  count: stringOrNumber,
   device_ids: listOf(text),
   capabilities: listOf(text),
   options: pairs,
 });
 
 /** Parses device reservations into "all" or a count. Only GPUs are supported. */
-export const cards: Shape<string | undefined> = (value, place) => countCards(value, place, []);
+export const gpuReservations: Parser<string | undefined> = (value, location) => parseGpuCount(value, location, []);
 
-function countCards(value: unknown, place: Place, impliedCapabilities: readonly string[]): string | undefined {
+function parseGpuCount(
+  value: unknown,
+  location: SourceLocation,
+  impliedCapabilities: readonly string[],
+): string | undefined {
   const counts = listOf((item, at) => {
-    const { count: given = "all", device_ids: ids, capabilities = [], driver = "", options: more } = request(item, at);
+    const {
+      count: input = "all",
+      device_ids: ids,
+      capabilities = [],
+      driver = "",
+      options: more,
+    } = deviceRequest(item, at);
     if (![...impliedCapabilities, ...capabilities].includes("gpu")) {
-      const why =
+      const reason =
         capabilities.length === 0 ? "is required: add capabilities: [gpu]" : "only the gpu capability is supported";
-      fail(inside(at, "capabilities"), why);
+      fail(childLocation(at, "capabilities"), reason);
     }
-    if (ids !== undefined) fail(inside(at, "device_ids"), "not supported: use count, or reserve generic_resources");
+    if (ids !== undefined)
+      fail(childLocation(at, "device_ids"), "not supported: use count, or reserve generic_resources");
     if (!["", "nvidia"].includes(driver))
-      fail(inside(at, "driver"), `"${driver}" is not supported by services: the only supported driver is nvidia`);
-    if (more !== undefined) warn(inside(at, "options"), "ignored: services can only specify the number of GPUs");
-    const others = capabilities.filter((name) => !["gpu", "compute", "utility"].includes(name));
-    if (others.length > 0) {
+      fail(
+        childLocation(at, "driver"),
+        `"${driver}" is not supported by services: the only supported driver is nvidia`,
+      );
+    if (more !== undefined) warn(childLocation(at, "options"), "ignored: services can only specify the number of GPUs");
+    const extraCapabilities = capabilities.filter((name) => !["gpu", "compute", "utility"].includes(name));
+    if (extraCapabilities.length > 0) {
       warn(
-        inside(at, "capabilities"),
-        `${others.join(", ")} ignored: use the NVIDIA_DRIVER_CAPABILITIES environment variable`,
+        childLocation(at, "capabilities"),
+        `${extraCapabilities.join(", ")} ignored: use the NVIDIA_DRIVER_CAPABILITIES environment variable`,
       );
     }
-    const number = given === "-1" ? "all" : given;
+    const number = input === "-1" ? "all" : input;
     return /^(?:all|[1-9]\d?)$/.test(number)
       ? number
-      : fail(inside(at, "count"), `must be all or a number of GPUs, not ${given}`);
-  })(value, place);
-  if (counts.length > 1) fail(place, "only one device reservation is supported: use count to request several GPUs");
+      : fail(childLocation(at, "count"), `must be all or a number of GPUs, not ${input}`);
+  })(value, location);
+  if (counts.length > 1) fail(location, "only one device reservation is supported: use count to request several GPUs");
   return counts[0];
 }
 
 /** Parses `gpus`: "all", or device reservations with an implied gpu capability. */
-export const gpus: Shape<string | undefined> = (value, place) =>
-  typeof value === "string" ? oneOfTexts("all")(value, place) : countCards(value, place, ["gpu"]);
+export const gpus: Parser<string | undefined> = (value, location) =>
+  typeof value === "string" ? oneOfStrings("all")(value, location) : parseGpuCount(value, location, ["gpu"]);
 
 /** Converts a GPU count back to compose syntax. */
-export function writtenCards(asked: string) {
-  return [{ capabilities: ["gpu"], count: asked === "all" ? asked : Number(asked) }];
+export function serializeGpus(gpuCount: string) {
+  return [{ capabilities: ["gpu"], count: gpuCount === "all" ? gpuCount : Number(gpuCount) }];
 }
 
 /** Parses `ipc`: "host" or "none". Other values select the default private namespace. */
-export const ipc: Shape<string | undefined> = (value, place) => {
-  refuseShared(value, place);
-  const mode = oneOfTexts("host", "none", "private", "shareable", "")(value, place);
+export const ipc: Parser<string | undefined> = (value, location) => {
+  rejectSharedNamespace(value, location);
+  const mode = oneOfStrings("host", "none", "private", "shareable", "")(value, location);
   return mode === "host" || mode === "none" ? mode : undefined;
 };
 
 /** Parses `pid`: the host's PID namespace, or the default private namespace. */
-export const pid: Shape<string | undefined> = (value, place) => {
+export const pid: Parser<string | undefined> = (value, location) => {
   if (value === null || value === "") return undefined;
-  refuseShared(value, place);
-  return oneOfTexts("host")(value, place);
+  rejectSharedNamespace(value, location);
+  return oneOfStrings("host")(value, location);
 };
 
-function refuseShared(value: unknown, place: Place): void {
+function rejectSharedNamespace(value: unknown, location: SourceLocation): void {
   if (!/^(?:service|container):/.test(String(value))) return;
   fail(
-    place,
+    location,
     `"${value}" is not supported by services: the other container may run on another node. Run both processes in one container`,
   );
 }
 
 /** Converts a service's host access keys to container labels. */
-export function machineLabels(service: OfMachine): Readonly<Record<string, string>> {
+export function getHostAccessLabels(service: HostAccess): Readonly<Record<string, string>> {
   const reserved = service.deploy?.resources?.reservations?.devices;
-  const { gpus: asked = reserved } = service;
+  const { gpus: gpuCount = reserved } = service;
   return {
     ...(service.privileged === true ? { "skein.privileged": "true" } : {}),
     ...((service.devices ?? []).length === 0 ? {} : { "skein.devices": service.devices?.join(",") ?? "" }),
-    ...(asked === undefined ? {} : { "skein.gpus": asked }),
+    ...(gpuCount === undefined ? {} : { "skein.gpus": gpuCount }),
     ...(service.pid === undefined ? {} : { "skein.pid": service.pid }),
     ...(service.ipc === undefined ? {} : { "skein.ipc": service.ipc }),
     ...(service.shm_size === undefined ? {} : { "skein.shm-size": String(service.shm_size) }),

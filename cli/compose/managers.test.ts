@@ -5,14 +5,14 @@ import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../model
 import { validateServiceSpec } from "../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { parseConstraints } from "../../scheduler/constraint.ts";
-import { documentWith, everyKey, sentFor } from "./test/every-key.ts";
+import { buildDocumentWithKey, everyKey, getDeployRequests } from "./test/every-key.ts";
 
 /*
  * The CLI must catch everything that managers would reject before it changes anything. For any value of any key, either
  * the CLI rejects the file or managers accept all of its requests.
  */
 
-const odd = [
+const unusualValues = [
   ...[
     -1,
     0,
@@ -37,14 +37,14 @@ const odd = [
 ];
 
 test.each(everyKey)("%s: %s", (section, key) => {
-  for (const value of odd) {
-    const sent = sentFor(documentWith(section, key, value));
+  for (const value of unusualValues) {
+    const sent = getDeployRequests(buildDocumentWithKey(section, key, value));
     if (sent.problems !== "") expect(sent.problems).toMatch(/^(compose\.yml|\S+\.(env|yml)):\d+/);
-    expect({ value, refused: refusalOf(sent) }).toEqual({ value, refused: "" });
+    expect({ value, refused: getManagerError(sent) }).toEqual({ value, refused: "" });
   }
 });
 
-function refusalOf({ plan, services }: ReturnType<typeof sentFor>): string {
+function getManagerError({ plan, services }: ReturnType<typeof getDeployRequests>): string {
   try {
     for (const network of plan?.networks ?? []) validateNetworkSpec(parseNetworkSpec(network));
     for (const secret of plan?.secrets ?? []) validateSecretOrConfigSpec("secret", parseSecretOrConfigSpec(secret));

@@ -1,13 +1,13 @@
 import type { Labels } from "../../model/cluster/meta.ts";
 import { type Mount, omitEmpty } from "../api/service-spec.ts";
-import { withKey } from "../text/words.ts";
-import { objectName, stackLabels } from "./plan.ts";
+import { optionalField } from "../text/words.ts";
+import { getObjectName, withStackLabel } from "./plan.ts";
 import type { Compose, VolumeObject } from "./schema.ts";
 import { isExternal } from "./shape.ts";
 import type { Volume } from "./volume.ts";
 
 /** Converts a service's volumes to mounts. Nodes create named volumes on first use, with the options in the mount. */
-export function mountsOf(stack: string, volumes: readonly Volume[], declared: Compose["volumes"]): readonly Mount[] {
+export function toMounts(stack: string, volumes: readonly Volume[], declared: Compose["volumes"]): readonly Mount[] {
   return volumes.map((volume) => {
     const base = omitEmpty<Mount>({
       Type: volume.type ?? "volume",
@@ -16,30 +16,30 @@ export function mountsOf(stack: string, volumes: readonly Volume[], declared: Co
       Source: volume.source,
       Consistency: volume.consistency,
     });
-    return { ...base, ...optionsOf({ stack, volume, declared: declared ?? {} }) };
+    return { ...base, ...toMountOptions({ stack, volume, declared: declared ?? {} }) };
   });
 }
 
-interface Given {
+interface MountInput {
   readonly stack: string;
   readonly volume: Volume;
   readonly declared: NonNullable<Compose["volumes"]>;
 }
 
-function optionsOf(given: Given): Partial<Mount> {
-  const { volume } = given;
+function toMountOptions(input: MountInput): Partial<Mount> {
+  const { volume } = input;
   if (volume.type === "tmpfs" && volume.tmpfs !== undefined) {
     const { size, mode } = volume.tmpfs;
     return { TmpfsOptions: omitEmpty<NonNullable<Mount["TmpfsOptions"]>>({ SizeBytes: size, Mode: mode }) };
   }
-  if (volume.type === "bind") return volume.bind === undefined ? {} : { BindOptions: bindOptionsOf(volume.bind) };
-  return volume.type === "volume" ? namedVolume(given) : {};
+  if (volume.type === "bind") return volume.bind === undefined ? {} : { BindOptions: toBindOptions(volume.bind) };
+  return volume.type === "volume" ? toNamedVolumeOptions(input) : {};
 }
 
-function bindOptionsOf(bind: NonNullable<Volume["bind"]>): NonNullable<Mount["BindOptions"]> {
+function toBindOptions(bind: NonNullable<Volume["bind"]>): NonNullable<Mount["BindOptions"]> {
   const { propagation, recursive, create_host_path: isCreated } = bind;
   return {
-    ...withKey("Propagation", propagation),
+    ...optionalField("Propagation", propagation),
     ...(isCreated === true ? { CreateMountpoint: true } : {}),
     ...(recursive === "disabled" ? { NonRecursive: true } : {}),
     ...(recursive === "writable" ? { ReadOnlyNonRecursive: true } : {}),
@@ -47,20 +47,23 @@ function bindOptionsOf(bind: NonNullable<Volume["bind"]>): NonNullable<Mount["Bi
   };
 }
 
-function namedVolume({ stack, volume, declared }: Given): Partial<Mount> {
+function toNamedVolumeOptions({ stack, volume, declared }: MountInput): Partial<Mount> {
   if (volume.source === undefined || volume.source === "") return {};
   const object = declared[volume.source] ?? {};
-  const own = {
+  const volumeOptions = {
     ...(volume.volume?.nocopy === true ? { NoCopy: true } : {}),
-    ...withKey("Subpath", volume.volume?.subpath),
+    ...optionalField("Subpath", volume.volume?.subpath),
   };
-  const source = { Source: objectName(stack, volume.source, object) };
-  if (isExternal(object)) return { ...source, VolumeOptions: own };
-  const labels: Labels = stackLabels(stack, object.labels);
-  return { ...source, VolumeOptions: { ...own, Labels: labels, ...withKey("DriverConfig", driverOf(object)) } };
+  const source = { Source: getObjectName(stack, volume.source, object) };
+  if (isExternal(object)) return { ...source, VolumeOptions: volumeOptions };
+  const labels: Labels = withStackLabel(stack, object.labels);
+  return {
+    ...source,
+    VolumeOptions: { ...volumeOptions, Labels: labels, ...optionalField("DriverConfig", toDriverConfig(object)) },
+  };
 }
 
-function driverOf(object: VolumeObject) {
+function toDriverConfig(object: VolumeObject) {
   if (object.driver === undefined && object.driver_opts === undefined) return undefined;
-  return { ...withKey("Name", object.driver), ...withKey("Options", object.driver_opts) };
+  return { ...optionalField("Name", object.driver), ...optionalField("Options", object.driver_opts) };
 }

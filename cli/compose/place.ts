@@ -1,12 +1,12 @@
 import { assert } from "../../base/assert.ts";
-import { CliFailure } from "../failure.ts";
-import { ellipsis } from "../text/table.ts";
-import { type Effort, newEffort, TooMuch } from "./effort.ts";
+import { CliError } from "../failure.ts";
+import { truncate } from "../text/table.ts";
+import { createParseBudget, type ParseBudget, ParseLimitError } from "./effort.ts";
 
 export type Path = readonly (string | number)[];
 
 /** A location in a compose file, together with the lists that collect its errors and warnings. */
-export interface Place {
+export interface SourceLocation {
   readonly path: Path;
   readonly source: Source;
 }
@@ -14,7 +14,7 @@ export interface Place {
 export type Variables = Readonly<Record<string, string | undefined>>;
 
 /** The context in which a compose file is resolved: a directory, variables and other files. */
-export interface Setting {
+export interface LoadContext {
   /** The base directory for relative paths. */
   readonly directory: string;
   /** Used for ${VARIABLES}, and for environment variables that a container inherits from the caller. */
@@ -27,26 +27,26 @@ export interface Setting {
 }
 
 /** The errors, warnings and source locations collected while loading all files. */
-export interface Notes {
-  readonly problems: string[];
+export interface Diagnostics {
+  readonly errors: string[];
   readonly warnings: string[];
-  readonly effort: Effort;
+  readonly effort: ParseBudget;
   /** The source locations of list items and mapping values. Their object identity survives merging. */
-  readonly origins: WeakMap<object, Place>;
+  readonly origins: WeakMap<object, SourceLocation>;
   /** The merged files, in order. */
   readonly files: Source[];
 }
 
-export function newNotes(): Notes {
-  return { problems: [], warnings: [], effort: newEffort(), origins: new WeakMap(), files: [] };
+export function createDiagnostics(): Diagnostics {
+  return { errors: [], warnings: [], effort: createParseBudget(), origins: new WeakMap(), files: [] };
 }
 
 /** Limits the number of messages, because finding the line for each message is slow. */
-const notesMax = 1_000;
-const noteLengthMax = 2_000;
+const messagesMax = 1_000;
+const messageLengthMax = 2_000;
 
 /** A compose file that is being loaded. */
-export interface Source extends Setting, Notes {
+export interface Source extends LoadContext, Diagnostics {
   /** The file name shown in messages. */
   readonly file: string;
   readonly path: string;
@@ -58,78 +58,78 @@ export interface Source extends Setting, Notes {
    */
   readonly locate: (path: Path) => { readonly line: number; readonly column: number; readonly depth: number };
   /** Receives the keys or enum values allowed at a path, for editor completion. */
-  readonly onChoice?: (path: Path, kind: "key" | "value", words: readonly string[]) => void;
+  readonly onChoice?: (path: Path, kind: "key" | "value", choices: readonly string[]) => void;
 }
 
 /** Thrown by parsers and caught by the enclosing record, so that one invalid key does not hide errors in other keys. */
-class ComposeProblem extends Error {
+class ComposeError extends Error {
   override readonly name = "ComposeProblem";
 }
 
-export function inside(place: Place, key: string | number): Place {
-  return { ...place, path: [...place.path, key] };
+export function childLocation(location: SourceLocation, key: string | number): SourceLocation {
+  return { ...location, path: [...location.path, key] };
 }
 
 /** Records the value's source location for `findLocation`, and returns the value. */
-export function placed<Value>(value: Value, place: Place): Value {
-  if (typeof value === "object" && value !== null) place.source.origins.set(value, place);
+export function recordLocation<Value>(value: Value, location: SourceLocation): Value {
+  if (typeof value === "object" && value !== null) location.source.origins.set(value, location);
   return value;
 }
 
 /** Returns the recorded location of `part`, or else the location of the path in the last file that contains it. */
-export function placeOf(files: readonly Source[], path: Path, part?: unknown): Place {
-  const [first, ...others] = files.toReversed();
+export function findLocation(files: readonly Source[], path: Path, part?: unknown): SourceLocation {
+  const [first, ...rest] = files.toReversed();
   assert(first !== undefined, "a stack must have at least one file");
-  const own = typeof part === "object" && part !== null ? first.origins.get(part) : undefined;
-  if (own !== undefined) return own;
-  const depthIn = (source: Source): number => source.locate(path).depth;
-  const source = others.reduce((best, other) => (depthIn(other) > depthIn(best) ? other : best), first);
+  const recorded = typeof part === "object" && part !== null ? first.origins.get(part) : undefined;
+  if (recorded !== undefined) return recorded;
+  const getMatchDepth = (source: Source): number => source.locate(path).depth;
+  const source = rest.reduce((best, other) => (getMatchDepth(other) > getMatchDepth(best) ? other : best), first);
   return { path, source };
 }
 
 /** Records an error at the location and continues. */
-export function refuse(place: Place, what: string): void {
-  attempt(place, () => fail(place, what));
+export function addError(location: SourceLocation, message: string): void {
+  attempt(location, () => fail(location, message));
 }
 
 /** Stops parsing this value with an error such as `compose.yml:9:5 services.web.portz: unknown key`. */
-export function fail(place: Place, what: string): never {
-  throw new ComposeProblem(describe(place, what));
+export function fail(location: SourceLocation, message: string): never {
+  throw new ComposeError(formatMessage(location, message));
 }
 
 /** Records a warning about a setting that has no effect or an unexpected effect. */
-export function warn(place: Place, what: string): void {
-  if (place.source.warnings.length < notesMax) place.source.warnings.push(describe(place, what));
+export function warn(location: SourceLocation, message: string): void {
+  if (location.source.warnings.length < messagesMax) location.source.warnings.push(formatMessage(location, message));
 }
 
 /** Runs `read`. On failure, records the error and returns undefined. */
-export function attempt<Value>(place: Place, read: () => Value): Value | undefined {
-  if (place.source.problems.length >= notesMax) {
-    throw new TooMuch([...place.source.problems, "too many errors; stopped checking"].join("\n"));
+export function attempt<Value>(location: SourceLocation, read: () => Value): Value | undefined {
+  if (location.source.errors.length >= messagesMax) {
+    throw new ParseLimitError([...location.source.errors, "too many errors; stopped checking"].join("\n"));
   }
   try {
     return read();
   } catch (error) {
-    if (error instanceof TooMuch) throw error;
-    if (error instanceof ComposeProblem) place.source.problems.push(error.message);
-    else if (error instanceof CliFailure) place.source.problems.push(describe(place, error.message));
+    if (error instanceof ParseLimitError) throw error;
+    if (error instanceof ComposeError) location.source.errors.push(error.message);
+    else if (error instanceof CliError) location.source.errors.push(formatMessage(location, error.message));
     else throw error;
     return undefined;
   }
 }
 
 /** Formats a location as `compose.yml:9:5`. */
-export function whereIs({ source, path }: Place): string {
+export function formatLocation({ source, path }: SourceLocation): string {
   const { line, column } = source.locate(path);
   return `${source.file}:${line}:${column}`;
 }
 
-function describe(place: Place, what: string): string {
-  return `${whereIs(place)} ${nameOf(place.path)}: ${ellipsis(what, noteLengthMax)}`;
+function formatMessage(location: SourceLocation, message: string): string {
+  return `${formatLocation(location)} ${formatPath(location.path)}: ${truncate(message, messageLengthMax)}`;
 }
 
 /** Formats a path as `services.web.ports[0]`. An empty path refers to the whole file. */
-export function nameOf(path: Path): string {
+export function formatPath(path: Path): string {
   if (path.length === 0) return "the file";
   const name = path.map((key) => (typeof key === "number" ? `[${key}]` : `.${key}`)).join("");
   return name.replace(/^\./, "");

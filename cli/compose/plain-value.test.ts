@@ -1,12 +1,12 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { parse, stringify } from "yaml";
-import { newEffort } from "./effort.ts";
+import { createParseBudget } from "./effort.ts";
 import { readYaml } from "./read-yaml.ts";
 
 function read(text: string): unknown {
-  const notes = { problems: [], warnings: [], effort: newEffort() };
-  const setting = { directory: "/", variables: {}, readText: () => undefined, ...notes };
+  const diagnostics = { problems: [], warnings: [], effort: createParseBudget() };
+  const setting = { directory: "/", variables: {}, readText: () => undefined, ...diagnostics };
   return readYaml({ name: "compose.yml", path: "/compose.yml", text }, setting).value;
 }
 

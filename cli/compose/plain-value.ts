@@ -1,27 +1,27 @@
 import { isAlias, isMap, isNode, isScalar, isSeq, type YAMLMap } from "yaml";
-import { type Effort, spend } from "./effort.ts";
+import { consumeBudget, type ParseBudget } from "./effort.ts";
 import type { Path } from "./place.ts";
-import { isMapping, kindOf } from "./tree.ts";
+import { describeValue, isMapping } from "./tree.ts";
 
 const depthMax = 100;
 const entriesMax = 10_000;
 /** The budget cost of processing one value downstream, in characters. */
-const valueEffort = 100;
+const valueCost = 100;
 
-interface Reading {
-  readonly effort: Effort;
+interface ConversionContext {
+  readonly effort: ParseBudget;
   /** Must throw. A path means that the YAML syntax is valid but the value at that path is not. */
-  readonly refuse: (node: unknown, why: string, path?: Path) => never;
+  readonly reject: (node: unknown, reason: string, path?: Path) => never;
 }
 
 /** A node's path as a linked list. Most paths are never used, so this avoids building arrays. */
-interface Spot {
+interface PathNode {
   readonly key: string | number;
-  readonly above: Spot | undefined;
+  readonly above: PathNode | undefined;
   readonly depth: number;
 }
 
-interface Anchored {
+interface AnchorValue {
   readonly value: unknown;
   readonly effort: number;
 }
@@ -30,43 +30,43 @@ interface Anchored {
  * Converts a YAML node to a plain value, resolving anchors and merge keys. The library's own conversion takes cubic
  * time on a chain of merge keys.
  */
-export function plainValue(top: unknown, { effort, refuse }: Reading): unknown {
-  const anchors = new Map<string, Anchored>();
+export function toPlainValue(top: unknown, { effort, reject }: ConversionContext): unknown {
+  const anchors = new Map<string, AnchorValue>();
 
-  const read = (node: unknown, at: Spot | undefined): unknown => {
-    if ((at?.depth ?? 0) > depthMax) refuse(node, `lists and mappings are nested more than ${depthMax} levels deep`);
+  const read = (node: unknown, at: PathNode | undefined): unknown => {
+    if ((at?.depth ?? 0) > depthMax) reject(node, `lists and mappings are nested more than ${depthMax} levels deep`);
     if (isAlias(node)) {
       const found =
-        anchors.get(node.source) ?? refuse(node, `anchor &${node.source} must be defined before it is used`);
-      spend(effort, found.effort);
+        anchors.get(node.source) ?? reject(node, `anchor &${node.source} must be defined before it is used`);
+      consumeBudget(effort, found.effort);
       return found.value;
     }
-    const before = effort.left;
-    spend(effort, valueEffort);
-    const value = isMap(node) ? mapping(node, at) : isSeq(node) ? list(node, at) : scalar(node);
+    const before = effort.remaining;
+    consumeBudget(effort, valueCost);
+    const value = isMap(node) ? mapping(node, at) : isSeq(node) ? list(node, at) : toScalar(node);
     if (isNode(node) && "anchor" in node && typeof node.anchor === "string") {
-      anchors.set(node.anchor, { value, effort: before - effort.left });
+      anchors.set(node.anchor, { value, effort: before - effort.remaining });
     }
     return value;
   };
 
-  const list = (node: { readonly items: readonly unknown[] }, at: Spot | undefined): readonly unknown[] => {
+  const list = (node: { readonly items: readonly unknown[] }, at: PathNode | undefined): readonly unknown[] => {
     checkCount(node, node.items.length);
-    return node.items.map((item, index) => read(item, inside(at, index)));
+    return node.items.map((item, index) => read(item, childPath(at, index)));
   };
 
-  const mapping = (node: YAMLMap, at: Spot | undefined): object => {
+  const mapping = (node: YAMLMap, at: PathNode | undefined): object => {
     const entries = new Map<string, unknown>();
-    const own = new Set<unknown>();
+    const seenKeys = new Set<unknown>();
     checkCount(node, node.items.length);
     for (const { key, value } of node.items) {
       if (isScalar(key) && typeof key.value === "symbol") merge(entries, { key, value }, at);
       else {
-        const name = textOfKey(key) ?? read(key, inside(at, "?"));
-        if (typeof name === "object" && name !== null) refuse(key, "a key must be a string");
-        if (own.has(name)) refuse(key, "Map keys must be unique");
-        own.add(name);
-        entries.set(String(name ?? ""), read(value, inside(at, String(name ?? ""))));
+        const name = getKeySource(key) ?? read(key, childPath(at, "?"));
+        if (typeof name === "object" && name !== null) reject(key, "a key must be a string");
+        if (seenKeys.has(name)) reject(key, "Map keys must be unique");
+        seenKeys.add(name);
+        entries.set(String(name ?? ""), read(value, childPath(at, String(name ?? ""))));
       }
     }
     checkCount(node, entries.size);
@@ -74,38 +74,42 @@ export function plainValue(top: unknown, { effort, refuse }: Reading): unknown {
   };
 
   /** Applies `<<: *base` or `<<: [*one, *other]`. Existing keys take precedence. */
-  const merge = (entries: Map<string, unknown>, pair: { key: unknown; value: unknown }, at: Spot | undefined): void => {
-    const given = read(pair.value, inside(at, "<<"));
-    for (const [index, source] of (Array.isArray(given) ? (given as readonly unknown[]) : [given]).entries()) {
-      const mapped = isMapping(source) ? source : refuseMerge(pair, index, at);
+  const merge = (
+    entries: Map<string, unknown>,
+    pair: { key: unknown; value: unknown },
+    at: PathNode | undefined,
+  ): void => {
+    const input = read(pair.value, childPath(at, "<<"));
+    for (const [index, source] of (Array.isArray(input) ? (input as readonly unknown[]) : [input]).entries()) {
+      const mapped = isMapping(source) ? source : rejectMerge(pair, index, at);
       for (const [name, value] of Object.entries(mapped)) if (!entries.has(name)) entries.set(name, value);
     }
   };
 
-  const refuseMerge = (
+  const rejectMerge = (
     { key, value }: { key: unknown; value: unknown },
     index: number,
-    at: Spot | undefined,
+    at: PathNode | undefined,
   ): never => {
     const node = isSeq(value) ? value.items[index] : value;
-    const kind = kindOf(read(node, undefined));
-    return refuse(key, `<< requires a mapping, ${isAlias(node) ? `but ${node.source} is` : "not"} ${kind}`, pathOf(at));
+    const kind = describeValue(read(node, undefined));
+    return reject(key, `<< requires a mapping, ${isAlias(node) ? `but ${node.source} is` : "not"} ${kind}`, toPath(at));
   };
 
   const checkCount = (node: unknown, count: number): void => {
-    if (count > entriesMax) refuse(node, `a list or mapping has more than ${entriesMax} entries`);
+    if (count > entriesMax) reject(node, `a list or mapping has more than ${entriesMax} entries`);
   };
 
   return read(top, undefined);
 }
 
-function inside(above: Spot | undefined, key: string | number): Spot {
-  return { key, above, depth: (above?.depth ?? 0) + 1 };
+function childPath(ancestors: PathNode | undefined, key: string | number): PathNode {
+  return { key, above: ancestors, depth: (ancestors?.depth ?? 0) + 1 };
 }
 
-function pathOf(spot: Spot | undefined): Path {
+function toPath(pathNode: PathNode | undefined): Path {
   const path: (string | number)[] = [];
-  for (let at = spot; at !== undefined; at = at.above) path.unshift(at.key);
+  for (let at = pathNode; at !== undefined; at = at.above) path.unshift(at.key);
   return path;
 }
 
@@ -113,13 +117,13 @@ function pathOf(spot: Spot | undefined): Path {
  * Keys keep their source text even if they look like numbers or booleans, because a variable may be named TRUE and a
  * label 1.10.
  */
-export function textOfKey(key: unknown): string | undefined {
+export function getKeySource(key: unknown): string | undefined {
   if (!isScalar(key)) return undefined;
   const isText = typeof key.value === "string" || typeof key.value === "symbol" || key.value === null;
   return isText || key.source === undefined ? undefined : key.source;
 }
 
-function scalar(node: unknown): unknown {
+function toScalar(node: unknown): unknown {
   const value = isScalar(node) ? node.value : null;
   return typeof value === "bigint" ? Number(value) : value;
 }

@@ -1,7 +1,7 @@
 import type { SecretOrConfigSpec } from "../../model/service/secret.ts";
 import { omitEmpty } from "../api/service-spec.ts";
-import { base64Of } from "../text/base64.ts";
-import { withKey } from "../text/words.ts";
+import { toBase64 } from "../text/base64.ts";
+import { optionalField } from "../text/words.ts";
 import type { FileObject } from "./file-object.ts";
 import type { Network } from "./network.ts";
 import type { Compose } from "./schema.ts";
@@ -47,19 +47,19 @@ export interface NetworkRequest {
 
 /** Builds the requests for a stack's networks, secrets and configs. `readData` returns a file's content as base64. */
 export function planStack(stack: string, compose: Compose, readData: (file: string) => string): StackPlan {
-  const used = usedNetworks(compose);
+  const used = getUsedNetworks(compose);
   const declared = compose.networks ?? {};
   const isOwn = (key: string): boolean => !isExternal(declared[key] ?? {});
   return {
-    externalNetworks: used.filter((key) => !isOwn(key)).map((key) => objectName(stack, key, declared[key])),
-    networks: used.filter(isOwn).map((key) => networkRequest(stack, key, declared[key] ?? {})),
-    secrets: fileSpecs(stack, compose.secrets ?? {}, readData),
-    configs: fileSpecs(stack, compose.configs ?? {}, readData),
+    externalNetworks: used.filter((key) => !isOwn(key)).map((key) => getObjectName(stack, key, declared[key])),
+    networks: used.filter(isOwn).map((key) => toNetworkRequest(stack, key, declared[key] ?? {})),
+    secrets: toSecretOrConfigSpecs(stack, compose.secrets ?? {}, readData),
+    configs: toSecretOrConfigSpecs(stack, compose.configs ?? {}, readData),
   };
 }
 
 /** Returns the swarm name of the object that the file calls `key`. */
-export function objectName(
+export function getObjectName(
   stack: string,
   key: string,
   object: { readonly name?: string; readonly external?: Network["external"] } | undefined,
@@ -70,12 +70,12 @@ export function objectName(
 }
 
 /** Adds the stack namespace label. */
-export function stackLabels(stack: string, labels: Readonly<Record<string, string>> | undefined) {
+export function withStackLabel(stack: string, labels: Readonly<Record<string, string>> | undefined) {
   return { ...labels, [namespaceLabel]: stack };
 }
 
 /** Returns the sorted keys of the networks that services use. A service without networks uses "default". */
-function usedNetworks(compose: Compose): readonly string[] {
+function getUsedNetworks(compose: Compose): readonly string[] {
   const keys = Object.values(compose.services ?? {}).flatMap((service) => {
     if (service.network_mode !== undefined) return [];
     const named = Object.keys(service.networks ?? {});
@@ -84,22 +84,23 @@ function usedNetworks(compose: Compose): readonly string[] {
   return [...new Set(keys)].toSorted();
 }
 
-function networkRequest(stack: string, key: string, network: Network): NetworkRequest {
-  const pools = (network.ipam?.config ?? []).flatMap(({ subnet, gateway, ip_range: range, aux_addresses: taken }) =>
-    subnet === undefined
-      ? []
-      : [
-          {
-            Subnet: subnet,
-            ...withKey("Gateway", gateway),
-            ...withKey("IPRange", range),
-            ...withKey("AuxiliaryAddresses", taken),
-          },
-        ],
+function toNetworkRequest(stack: string, key: string, network: Network): NetworkRequest {
+  const pools = (network.ipam?.config ?? []).flatMap(
+    ({ subnet, gateway, ip_range: range, aux_addresses: auxiliaryAddresses }) =>
+      subnet === undefined
+        ? []
+        : [
+            {
+              Subnet: subnet,
+              ...optionalField("Gateway", gateway),
+              ...optionalField("IPRange", range),
+              ...optionalField("AuxiliaryAddresses", auxiliaryAddresses),
+            },
+          ],
   );
   const hasIpam = network.ipam?.driver !== undefined || pools.length > 0;
   return {
-    Name: objectName(stack, key, network),
+    Name: getObjectName(stack, key, network),
     Driver: network.driver ?? "overlay",
     Scope: (network.driver ?? "overlay") === "overlay" ? "" : "swarm",
     ...(hasIpam ? { IPAM: { Driver: network.ipam?.driver ?? "", Options: null, Config: pools } } : {}),
@@ -110,24 +111,27 @@ function networkRequest(stack: string, key: string, network: Network): NetworkRe
     ConfigOnly: false,
     ConfigFrom: null,
     Options: network.driver_opts ?? null,
-    Labels: stackLabels(stack, network.labels),
+    Labels: withStackLabel(stack, network.labels),
   };
 }
 
-function fileSpecs(
+function toSecretOrConfigSpecs(
   stack: string,
   objects: Readonly<Record<string, FileObject>>,
   readData: (file: string) => string,
 ): readonly SecretOrConfigSpec[] {
-  const own = Object.entries(objects).filter(([, object]) => !isExternal(object));
-  return own.map(([key, object]) => {
+  const stackObjects = Object.entries(objects).filter(([, object]) => !isExternal(object));
+  return stackObjects.map(([key, object]) => {
     const { content, file, value } = object;
-    const data = file === undefined ? base64Of(content ?? value ?? "") : readData(file);
+    const data = file === undefined ? toBase64(content ?? value ?? "") : readData(file);
     return {
-      Name: objectName(stack, key, object),
-      Labels: stackLabels(stack, object.labels),
+      Name: getObjectName(stack, key, object),
+      Labels: withStackLabel(stack, object.labels),
       ...omitEmpty<Pick<SecretOrConfigSpec, "Data">>({ Data: data }),
-      ...withKey("Templating", object.template_driver === undefined ? undefined : { Name: object.template_driver }),
+      ...optionalField(
+        "Templating",
+        object.template_driver === undefined ? undefined : { Name: object.template_driver },
+      ),
     };
   });
 }

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { getErrorMessage } from "../../base/error.ts";
-import { type Loaded, loadCompose } from "./load.ts";
+import { type LoadResult, loadCompose } from "./load.ts";
 
 type Files = Readonly<Record<string, string>>;
 
 /** Loads main.yml and the files in `more`. All files are in /stack. */
-function load(files: Files, ...more: readonly string[]): Loaded {
+function load(files: Files, ...more: readonly string[]): LoadResult {
   return loadCompose({
     files: ["main.yml", ...more].map((name) => ({ name, text: files[name] ?? "" })),
     directory: "/stack",
@@ -51,7 +51,7 @@ describe("extends", () => {
       variables: {},
       readText: () => "",
       profiles: ["template"], // The profile is inherited; otherwise `web` would be missing.
-    }).compose.services as NonNullable<Loaded["compose"]["services"]>;
+    }).compose.services as NonNullable<LoadResult["compose"]["services"]>;
     expect(web).toEqual({
       image: "nginx",
       command: ["c"],
@@ -171,7 +171,7 @@ describe("include", () => {
     ["[sub/a.yml]", "sub/a.yml:1:11 include[0]: include cycle: main.yml, sub/a.yml, main.yml"],
     ["[sub/bad.yml]", "sub/bad.yml:1:1 serwices: unknown key (did you mean services?)"],
   ])("rejects %s", (include, message) => {
-    const others = { "sub/a.yml": "include: [../main.yml]", "sub/bad.yml": "serwices: {}" };
-    expect(problem({ "main.yml": `include: ${include}`, ...others })).toBe(message);
+    const rest = { "sub/a.yml": "include: [../main.yml]", "sub/bad.yml": "serwices: {}" };
+    expect(problem({ "main.yml": `include: ${include}`, ...rest })).toBe(message);
   });
 });

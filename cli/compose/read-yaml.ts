@@ -1,17 +1,17 @@
 import { type Document, isMap, isNode, isPair, LineCounter, parseDocument, type ScalarTag } from "yaml";
-import { CliFailure } from "../failure.ts";
-import { spend } from "./effort.ts";
-import { type Notes, nameOf, type Path, type Setting, type Source } from "./place.ts";
-import { plainValue, textOfKey } from "./plain-value.ts";
-import { replacedPaths } from "./replace-tag.ts";
+import { CliError } from "../failure.ts";
+import { consumeBudget } from "./effort.ts";
+import { type Diagnostics, formatPath, type LoadContext, type Path, type Source } from "./place.ts";
+import { getKeySource, toPlainValue } from "./plain-value.ts";
+import { findReplacedPaths } from "./replace-tag.ts";
 import { findMisreadSpace, findYamlMistake } from "./yaml-mistakes.ts";
 
-export interface Read {
+export interface ParsedFile {
   readonly value: unknown;
   readonly source: Source;
 }
 
-interface Given {
+interface YamlInput {
   /** The file name shown in messages. */
   readonly name: string;
   readonly path: string;
@@ -21,38 +21,42 @@ interface Given {
 /** The maximum file length. Very large real-world files are about a tenth of this size. */
 const fileLengthMax = 1024 * 1024;
 /** The fixed budget cost of each file. */
-const fileEffort = 10_000;
+const fileCost = 10_000;
 
 /**
  * Parses YAML into plain values with anchors and merge keys resolved, plus a function that finds each value's position.
  */
-export function readYaml(given: Given, setting: Setting & Notes): Read {
-  const { name: file, path, text } = given;
-  if (text.length > fileLengthMax) throw new CliFailure(`${file}: file is longer than ${fileLengthMax} characters`);
-  spend(setting.effort, fileEffort + text.length);
+export function readYaml(input: YamlInput, context: LoadContext & Diagnostics): ParsedFile {
+  const { name: file, path, text } = input;
+  if (text.length > fileLengthMax) throw new CliError(`${file}: file is longer than ${fileLengthMax} characters`);
+  consumeBudget(context.effort, fileCost + text.length);
   const lines = new LineCounter();
-  const refuseAt = (offset: number, why: string): never => {
+  const rejectAt = (offset: number, reason: string): never => {
     const { line, col } = lines.linePos(offset);
-    throw new CliFailure(`${file}:${line}:${col} ${why}`);
+    throw new CliError(`${file}:${line}:${col} ${reason}`);
   };
-  const refuse = (node: unknown, why: string): never => refuseAt((isNode(node) ? node.range?.[0] : 0) ?? 0, why);
-  const document = parsed(text, lines, refuseAt);
-  const replaced = replacedPaths(document.contents, (item) =>
-    refuse(item, `${item.tag} can only be used on the value of a key, not on a list item`),
+  const reject = (node: unknown, reason: string): never => rejectAt((isNode(node) ? node.range?.[0] : 0) ?? 0, reason);
+  const document = parseYamlDocument(text, lines, rejectAt);
+  const replaced = findReplacedPaths(document.contents, (item) =>
+    reject(item, `${item.tag} can only be used on the value of a key, not on a list item`),
   );
-  const value = plainValue(document.contents, {
-    effort: setting.effort,
-    refuse: (node, why, at) => refuse(node, `${at === undefined ? "not valid YAML" : nameOf(at)}: ${why}`),
+  const value = toPlainValue(document.contents, {
+    effort: context.effort,
+    reject: (node, reason, at) => reject(node, `${at === undefined ? "not valid YAML" : formatPath(at)}: ${reason}`),
   });
   const locate = (at: Path) => {
-    const { offset, depth } = nearestTo(document, at);
+    const { offset, depth } = findNearestKey(document, at);
     const { line, col } = lines.linePos(offset);
     return { line, column: col, depth };
   };
-  return { value, source: { ...setting, file, path, replaced, locate } };
+  return { value, source: { ...context, file, path, replaced, locate } };
 }
 
-function parsed(text: string, lines: LineCounter, refuse: (offset: number, why: string) => never): Document {
+function parseYamlDocument(
+  text: string,
+  lines: LineCounter,
+  reject: (offset: number, reason: string) => never,
+): Document {
   const { stackTraceLimit } = Error;
   try {
     Error.stackTraceLimit = 0; // Some inputs produce one error per character, and capturing their stack traces takes minutes.
@@ -66,21 +70,21 @@ function parsed(text: string, lines: LineCounter, refuse: (offset: number, why: 
     const [problem] = document.errors;
     if (problem === undefined && isMap(document.contents)) {
       const misread = findMisreadSpace(document, text);
-      return misread === undefined ? document : refuse(misread.offset, misread.message);
+      return misread === undefined ? document : reject(misread.offset, misread.message);
     }
     // Some mistakes turn the whole file into one valid string or comment.
     const mistake = findYamlMistake(text, problem?.pos[0] ?? 0);
-    if (mistake !== undefined) return refuse(mistake.offset, `not valid YAML: ${mistake.message}`);
+    if (mistake !== undefined) return reject(mistake.offset, `not valid YAML: ${mistake.message}`);
     if (problem?.code === "MULTIPLE_DOCS") {
-      return refuse(
+      return reject(
         problem.pos[0],
         "the file has several YAML documents: remove this --- line, or pass each document with its own -c",
       );
     }
-    return problem === undefined ? document : refuse(problem.pos[0], `not valid YAML: ${problem.message}`);
+    return problem === undefined ? document : reject(problem.pos[0], `not valid YAML: ${problem.message}`);
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    return refuse(0, "not valid YAML: nested too deeply");
+    return reject(0, "not valid YAML: nested too deeply");
   } finally {
     Error.stackTraceLimit = stackTraceLimit;
   }
@@ -99,15 +103,15 @@ const octal: ScalarTag = {
  * Finds the position of the path's key. For a key that comes from a merge key or short syntax, uses the nearest
  * ancestor key.
  */
-function nearestTo(document: Document, path: Path): { readonly offset: number; readonly depth: number } {
+function findNearestKey(document: Document, path: Path): { readonly offset: number; readonly depth: number } {
   for (let depth = path.length; depth > 0; depth -= 1) {
-    const offset = keyOffset(document, path.slice(0, depth));
+    const offset = findKeyOffset(document, path.slice(0, depth));
     if (offset !== undefined) return { offset, depth };
   }
   return { offset: 0, depth: 0 };
 }
 
-function keyOffset(document: Document, path: Path): number | undefined {
+function findKeyOffset(document: Document, path: Path): number | undefined {
   const parent: unknown = path.length === 1 ? document.contents : document.getIn(path.slice(0, -1), true);
   const key = path.at(-1);
   if (typeof parent !== "object" || parent === null || !("items" in parent) || !Array.isArray(parent.items)) {
@@ -117,7 +121,7 @@ function keyOffset(document: Document, path: Path): number | undefined {
   const found =
     typeof key === "number"
       ? items[key]
-      : items.find((item) => isPair(item) && (textOfKey(item.key) ?? String(item.key)) === key);
+      : items.find((item) => isPair(item) && (getKeySource(item.key) ?? String(item.key)) === key);
   const node: unknown = isPair(found) ? found.key : found;
   return isNode(node) ? node.range?.[0] : undefined;
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { documentWith, sentFor } from "./test/every-key.ts";
+import { buildDocumentWithKey, getDeployRequests } from "./test/every-key.ts";
 
 test.each([
   ["stop_signal", "SIGNONSENSE", "stop_signal: ContainerSpec: invalid StopSignal"],
@@ -26,5 +26,5 @@ test.each([
   ],
   ["deploy.resources.limits.cpus", "0.005", "deploy.resources.limits: invalid cpu value 0.005: Must be at least 0.01"],
 ])("locates an invalid container setting at %s", (key, value, words) => {
-  expect(sentFor(documentWith("services", key, value)).problems).toContain(`services.web.${words}`);
+  expect(getDeployRequests(buildDocumentWithKey("services", key, value)).problems).toContain(`services.web.${words}`);
 });

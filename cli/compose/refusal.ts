@@ -7,14 +7,14 @@ import type { ServiceSpec } from "../api/service-spec.ts";
 import type { Path } from "./place.ts";
 import { valueAt, withoutValueAt } from "./tree.ts";
 
-interface Refusal {
+interface SpecError {
   readonly reason: string;
   /** The path of the offending key within the service. */
   readonly path: Path;
 }
 
 /** Runs the managers' validators that need only the spec. Returns undefined if the spec is valid. */
-export function refusalOf(sent: ServiceSpec): Refusal | undefined {
+export function findSpecError(sent: ServiceSpec): SpecError | undefined {
   const reason = validate(sent);
   return reason === undefined ? undefined : { reason, path: locateError(sent, reason) };
 }

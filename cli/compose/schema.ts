@@ -1,129 +1,129 @@
 import { isIP } from "node:net";
 import { cut } from "../text/words.ts";
-import { shortKeys, withoutShortKeys } from "./counterpart.ts";
+import { expandShorthandKeys, shorthandKeys } from "./counterpart.ts";
 import { dependsOn } from "./depends-on.ts";
 import { environment, environmentFiles, labelFiles } from "./environment.ts";
 import { configObject, secretObject } from "./file-object.ts";
-import { explainServiceKey, explainTopKey, ignoredKeys, uselessValue, warnIgnored } from "./keys.ts";
-import { cards, devices, gpus, ipc, pid } from "./machine.ts";
+import { explainServiceKey, explainTopKey, ignoredKeys, ignoredValue, warnIgnored } from "./keys.ts";
+import { devices, gpuReservations, gpus, ipc, pid } from "./machine.ts";
 import { tmpfs } from "./memory-mount.ts";
 import { network, networkMode, serviceNetworks } from "./network.ts";
-import { fail, inside, warn } from "./place.ts";
+import { childLocation, fail, warn } from "./place.ts";
 import { ports } from "./port.ts";
 import { cpus, memory, pids } from "./quantity.ts";
 import { securityOptions } from "./security.ts";
 import {
   between,
+  bool,
+  commandLine,
   count,
   decimal,
   duration,
   external,
   fileMode,
+  integer,
   isExternal,
   listOf,
   mapOf,
   nullable,
   objectName,
-  oneOfTexts,
+  oneOfIgnoringCase,
+  oneOfStrings,
   options,
+  type Parser,
+  type ParserOutput,
   pairs,
   record,
-  type Shape,
-  type Shaped,
   size,
+  stringOrList,
+  stringOrNumber,
   text,
-  textOrNumber,
-  texts,
-  truth,
-  whole,
-  wordOf,
-  words,
 } from "./shape.ts";
 import { skeinKeys } from "./skein-keys.ts";
 import { volume } from "./volume.ts";
 
-type FileUse = Shaped<typeof longFile>;
-export type Deploy = Shaped<typeof deploy>;
-export type UpdateSettings = Shaped<typeof updateSettings>;
-export type Service = ReturnType<typeof honouredRecord>;
-export type VolumeObject = Shaped<typeof volumeObject>;
-export type Compose = Shaped<typeof compose>;
+type FileReference = ParserOutput<typeof longFile>;
+export type Deploy = ParserOutput<typeof deploy>;
+export type UpdateSettings = ParserOutput<typeof updateSettings>;
+export type Service = ReturnType<typeof supportedRecord>;
+export type VolumeObject = ParserOutput<typeof volumeObject>;
+export type Compose = ParserOutput<typeof compose>;
 
-const owner: Shape<string> = (value, place) => {
-  const id = textOrNumber(value, place);
+const owner: Parser<string> = (value, location) => {
+  const id = stringOrNumber(value, location);
   return /^\d*$/.test(id)
     ? id
-    : fail(place, `must be a numeric ID, not "${id}": names can only be resolved inside the image`);
+    : fail(location, `must be a numeric ID, not "${id}": names can only be resolved inside the image`);
 };
 
 const longFile = record({ source: text, target: objectName, uid: owner, gid: owner, mode: fileMode });
-const fileUse: Shape<FileUse> = (value, place) => {
-  const use = typeof value === "string" ? { source: value } : longFile(value, place);
-  return use.source === undefined ? fail(place, "source is required") : use;
+const fileReference: Parser<FileReference> = (value, location) => {
+  const use = typeof value === "string" ? { source: value } : longFile(value, location);
+  return use.source === undefined ? fail(location, "source is required") : use;
 };
 
 const healthcheck = record({
-  disable: truth,
+  disable: bool,
   interval: duration,
   timeout: duration,
   start_period: duration,
   start_interval: duration,
   retries: count,
-  test: (value, place) => {
-    const words = typeof value === "string" ? ["CMD-SHELL", value] : listOf(text)(value, place);
-    const [first = "NONE"] = words;
-    if (["NONE", "CMD", "CMD-SHELL"].includes(first)) return words;
-    return fail(place, `the list must start with CMD, CMD-SHELL or NONE, not "${first}"`);
+  test: (value, location) => {
+    const args = typeof value === "string" ? ["CMD-SHELL", value] : listOf(text)(value, location);
+    const [first = "NONE"] = args;
+    if (["NONE", "CMD", "CMD-SHELL"].includes(first)) return args;
+    return fail(location, `the list must start with CMD, CMD-SHELL or NONE, not "${first}"`);
   },
 });
 
 const updateSettings = record({
   parallelism: count,
   delay: duration,
-  failure_action: wordOf("pause", "continue", "rollback"),
+  failure_action: oneOfIgnoringCase("pause", "continue", "rollback"),
   monitor: duration,
-  max_failure_ratio: (value, place) => {
-    const ratio = decimal(value, place);
-    return ratio >= 0 && ratio <= 1 ? ratio : fail(place, `must be between 0 and 1, not ${ratio}`);
+  max_failure_ratio: (value, location) => {
+    const ratio = decimal(value, location);
+    return ratio >= 0 && ratio <= 1 ? ratio : fail(location, `must be between 0 and 1, not ${ratio}`);
   },
-  order: oneOfTexts("start-first", "stop-first"),
+  order: oneOfStrings("start-first", "stop-first"),
 });
 
 const discrete = record({ kind: text, value: count });
 const longGeneric = record({ discrete_resource_spec: discrete });
-const generic = listOf((value, place) => {
-  const { discrete_resource_spec: spec } = longGeneric(value, place);
+const genericResources = listOf((value, location) => {
+  const { discrete_resource_spec: spec } = longGeneric(value, location);
   return (spec?.kind ?? "") === ""
-    ? fail(place, "requires a discrete_resource_spec with a kind")
+    ? fail(location, "requires a discrete_resource_spec with a kind")
     : { discrete_resource_spec: spec };
 });
 
-const constraint: Shape<string> = (value, place) => {
-  const given = text(value, place);
-  if (/[=!]=/.test(given)) return given;
-  return fail(place, `invalid constraint "${given}": must contain == or !=, as in "node.role == worker"`);
+const constraint: Parser<string> = (value, location) => {
+  const input = text(value, location);
+  if (/[=!]=/.test(input)) return input;
+  return fail(location, `invalid constraint "${input}": must contain == or !=, as in "node.role == worker"`);
 };
 
-const swarmCondition = wordOf("none", "on-failure", "any");
+const swarmCondition = oneOfIgnoringCase("none", "on-failure", "any");
 /** docker compose passes the condition to the engine, so it also accepts the engine's restart policies. */
 const conditionAliases: ReadonlyMap<string, string> = new Map([
   ["always", "any"],
   ["unless-stopped", "any"],
   ["no", "none"],
 ]);
-const restartCondition: typeof swarmCondition = (value, place) =>
-  swarmCondition(conditionAliases.get(String(value).toLowerCase()) ?? value, place);
+const restartCondition: typeof swarmCondition = (value, location) =>
+  swarmCondition(conditionAliases.get(String(value).toLowerCase()) ?? value, location);
 
 const deploy = record({
-  mode: oneOfTexts("replicated", "global", "replicated-job", "global-job"),
-  endpoint_mode: wordOf("vip", "dnsrr"),
+  mode: oneOfStrings("replicated", "global", "replicated-job", "global-job"),
+  endpoint_mode: oneOfIgnoringCase("vip", "dnsrr"),
   replicas: count,
   labels: pairs,
   update_config: updateSettings,
   rollback_config: updateSettings,
   resources: record({
     limits: record({ cpus, memory, pids }),
-    reservations: record({ cpus, memory, generic_resources: generic, devices: cards }),
+    reservations: record({ cpus, memory, generic_resources: genericResources, devices: gpuReservations }),
   }),
   restart_policy: record({
     condition: restartCondition,
@@ -138,78 +138,78 @@ const deploy = record({
   }),
 });
 
-const extraHosts: Shape<readonly string[]> = (value, place) => {
+const extraHosts: Parser<readonly string[]> = (value, location) => {
   const entries = Array.isArray(value)
-    ? listOf(text)(value, place).map((line) => cut(line, line.includes("=") ? "=" : ":"))
-    : Object.entries(mapOf(texts, /./)(value, place))
+    ? listOf(text)(value, location).map((line) => cut(line, line.includes("=") ? "=" : ":"))
+    : Object.entries(mapOf(stringOrList, /./)(value, location))
         .flatMap(([key, addresses]) => addresses.map((address) => ({ key, value: address })))
         .toSorted((left, right) => (left.key < right.key ? -1 : 1));
   return entries.map(({ key, value: address = "" }) => {
-    if (key.trim() === "" || address.trim() === "") fail(place, `"${key}" has no address: expected name:address`);
+    if (key.trim() === "" || address.trim() === "") fail(location, `"${key}" has no address: expected name:address`);
     return `${key}:${address.replace(/^\[(.+)\]$/, "$1")}`;
   });
 };
 
-const ulimit: Shape<{ readonly soft: number; readonly hard: number }> = (value, place) => {
-  if (typeof value !== "object") return { soft: whole(value, place), hard: whole(value, place) };
-  const { soft, hard } = record({ soft: whole, hard: whole })(value, place);
-  return soft === undefined || hard === undefined ? fail(place, "both soft and hard are required") : { soft, hard };
+const ulimit: Parser<{ readonly soft: number; readonly hard: number }> = (value, location) => {
+  if (typeof value !== "object") return { soft: integer(value, location), hard: integer(value, location) };
+  const { soft, hard } = record({ soft: integer, hard: integer })(value, location);
+  return soft === undefined || hard === undefined ? fail(location, "both soft and hard are required") : { soft, hard };
 };
 
-const pullPolicy: Shape<string | undefined> = (value, place) => {
-  const policy = text(value, place);
+const pullPolicy: Parser<string | undefined> = (value, location) => {
+  const policy = text(value, location);
   if (["always", "missing", "if_not_present"].includes(policy)) return policy;
   if (!/^(?:|never|build|refresh|daily|weekly|every_(?:\d+[wdhms])+)$/.test(policy)) {
-    fail(place, `must be always or missing, not "${policy}"`);
+    fail(location, `must be always or missing, not "${policy}"`);
   }
-  const usual = 'nodes resolve an image tag once per service version, or on every start with "always"';
-  return (policy === "" ? undefined : warn(place, `"${policy}" is ignored: ${usual}`)) as undefined; // `warn` returns nothing.
+  const explanation = 'nodes resolve an image tag once per service version, or on every start with "always"';
+  return (policy === "" ? undefined : warn(location, `"${policy}" is ignored: ${explanation}`)) as undefined; // `warn` returns nothing.
 };
 
-const restart: Shape<string> = (value, place) => {
-  const policy = value === false ? "no" : text(value, place); // YAML 1.1 parsers read `no` as false.
+const restart: Parser<string> = (value, location) => {
+  const policy = value === false ? "no" : text(value, location); // YAML 1.1 parsers read `no` as false.
   if (/^(?:|no|always|unless-stopped|on-failure(?::\d+)?)$/.test(policy)) return policy;
-  return fail(place, `must be no, always, on-failure, on-failure:5 or unless-stopped, not "${policy}"`);
+  return fail(location, `must be no, always, on-failure, on-failure:5 or unless-stopped, not "${policy}"`);
 };
 
-const address: Shape<string> = (value, place) => {
-  const given = text(value, place);
-  return isIP(given) === 0 ? fail(place, `must be an IP address, not "${given}"`) : given;
+const address: Parser<string> = (value, location) => {
+  const input = text(value, location);
+  return isIP(input) === 0 ? fail(location, `must be an IP address, not "${input}"`) : input;
 };
 
-const addresses: Shape<readonly string[]> = (value, place) =>
-  Array.isArray(value) ? listOf(address)(value, place) : [address(value, place)];
+const addresses: Parser<readonly string[]> = (value, location) =>
+  Array.isArray(value) ? listOf(address)(value, location) : [address(value, location)];
 
 /** The combined limit for memory and swap. -1 means no limit. */
-const swapLimit: Shape<number> = (value, place) => (Number(value) === -1 ? -1 : size(value, place));
+const swapLimit: Parser<number> = (value, location) => (Number(value) === -1 ? -1 : size(value, location));
 
 const longExtends = record({ service: text, file: text });
 
-const honoured = {
+const supportedKeys = {
   cap_add: listOf(text),
   cap_drop: listOf(text),
-  command: nullable(words),
-  configs: listOf(fileUse),
+  command: nullable(commandLine),
+  configs: listOf(fileReference),
   depends_on: dependsOn,
   deploy: nullable(deploy),
   devices,
   dns: addresses,
   dns_opt: listOf(text),
-  dns_search: texts,
-  entrypoint: nullable(words),
+  dns_search: stringOrList,
+  entrypoint: nullable(commandLine),
   env_file: environmentFiles,
   environment,
-  extends: ((value, place) =>
-    typeof value === "string" ? { service: value } : longExtends(value, place)) satisfies Shape<
-    Shaped<typeof longExtends>
+  extends: ((value, location) =>
+    typeof value === "string" ? { service: value } : longExtends(value, location)) satisfies Parser<
+    ParserOutput<typeof longExtends>
   >,
   extra_hosts: extraHosts,
   gpus,
-  group_add: listOf(textOrNumber),
+  group_add: listOf(stringOrNumber),
   healthcheck,
   hostname: text,
   image: text,
-  init: truth,
+  init: bool,
   ipc,
   label_file: labelFiles,
   labels: pairs,
@@ -223,58 +223,59 @@ const honoured = {
   pid,
   platform: text,
   ports,
-  privileged: truth,
+  privileged: bool,
   pull_policy: pullPolicy,
   profiles: listOf(text),
-  read_only: truth,
+  read_only: bool,
   restart,
   security_opt: securityOptions,
   shm_size: size,
-  secrets: listOf(fileUse),
-  stdin_open: truth,
+  secrets: listOf(fileReference),
+  stdin_open: bool,
   stop_grace_period: duration,
   stop_signal: text,
   sysctls: pairs,
   tmpfs,
-  tty: truth,
+  tty: bool,
   ulimits: mapOf(ulimit),
-  user: textOrNumber,
+  user: stringOrNumber,
   volumes: listOf(volume),
   working_dir: text,
   "x-skein": skeinKeys,
 };
 
-const honouredRecord = record(honoured);
-const withIgnored = record(
-  { ...honoured, ...shortKeys, ...Object.fromEntries(ignoredKeys.map((key) => [key, uselessValue(key)])) },
-  { explain: explainServiceKey, seen: warnIgnored },
+const supportedRecord = record(supportedKeys);
+const serviceRecord = record(
+  { ...supportedKeys, ...shorthandKeys, ...Object.fromEntries(ignoredKeys.map((key) => [key, ignoredValue(key)])) },
+  { explain: explainServiceKey, onKey: warnIgnored },
 );
 
-const service: Shape<Service> = (value, place) => withoutShortKeys(withIgnored(value, place), place) as Service; // Ignored keys produce no value, so the remaining fields match this type.
+const service: Parser<Service> = (value, location) =>
+  expandShorthandKeys(serviceRecord(value, location), location) as Service; // Ignored keys produce no value, so the remaining fields match this type.
 
 const volumeRecord = record({ name: objectName, driver: text, driver_opts: options, external, labels: pairs });
-const volumeObject: Shape<Shaped<typeof volumeRecord>> = (value, place) => {
+const volumeObject: Parser<ParserOutput<typeof volumeRecord>> = (value, location) => {
   if (value === null) return {};
-  const object = volumeRecord(value, place);
+  const object = volumeRecord(value, location);
   const name = object.name ?? (typeof object.external === "object" ? object.external.name : undefined);
-  if (name?.startsWith("/") === true) fail(place, `invalid volume name "${name}": use type: bind to mount a path`);
+  if (name?.startsWith("/") === true) fail(location, `invalid volume name "${name}": use type: bind to mount a path`);
   const extra = (["driver", "driver_opts", "labels"] as const).find((key) => object[key] !== undefined);
   if (extra !== undefined && isExternal(object)) {
-    fail(inside(place, extra), "cannot be combined with external, because an external volume already exists");
+    fail(childLocation(location, extra), "cannot be combined with external, because an external volume already exists");
   }
   return object;
 };
 
-const longInclude = record({ path: texts, project_directory: text, env_file: texts });
-const include: Shape<Shaped<typeof longInclude> & { readonly path: readonly string[] }> = (value, place) => {
-  const { path, ...rest } = typeof value === "string" ? { path: [value] } : longInclude(value, place);
-  return path === undefined || path.length === 0 ? fail(place, "path is required") : { ...rest, path };
+const longInclude = record({ path: stringOrList, project_directory: text, env_file: stringOrList });
+const include: Parser<ParserOutput<typeof longInclude> & { readonly path: readonly string[] }> = (value, location) => {
+  const { path, ...rest } = typeof value === "string" ? { path: [value] } : longInclude(value, location);
+  return path === undefined || path.length === 0 ? fail(location, "path is required") : { ...rest, path };
 };
 
 /** Parses a whole compose file into long syntax. */
 export const compose = record(
   {
-    version: textOrNumber,
+    version: stringOrNumber,
     name: text,
     include: listOf(include),
     services: mapOf(service),

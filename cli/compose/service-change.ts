@@ -7,7 +7,7 @@ import { getMode } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { describeChanges } from "../../model/service/spec-change.ts";
 import type { ServiceSpec as SentSpec } from "../api/service-spec.ts";
-import { CliFailure } from "../failure.ts";
+import { CliError } from "../failure.ts";
 import { imageLabel } from "./plan.ts";
 
 export interface ServiceChange {
@@ -20,24 +20,24 @@ export interface ServiceChange {
 }
 
 /** Predicts the effect of replacing `stored` with `sent`. Both specs must reference networks in the same way. */
-export function serviceChange(stored: ServiceSpec | undefined, sent: SentSpec): ServiceChange {
-  const asked = parseServiceSpec(sent);
+export function diffService(stored: ServiceSpec | undefined, sent: SentSpec): ServiceChange {
+  const requested = parseServiceSpec(sent);
   if (stored === undefined)
-    return { effect: "create", details: [asked.TaskTemplate.ContainerSpec.Image], after: asked };
+    return { effect: "create", details: [requested.TaskTemplate.ContainerSpec.Image], after: requested };
   const before = parseServiceSpec(stored);
-  const [was, mode] = [getMode(before.Mode), getMode(asked.Mode)];
-  if (was.kind !== mode.kind) {
-    throw new CliFailure(
-      `cannot change the mode of service ${asked.Name} from ${was.kind} to ${mode.kind}: remove the service first`,
+  const [previousMode, mode] = [getMode(before.Mode), getMode(requested.Mode)];
+  if (previousMode.kind !== mode.kind) {
+    throw new CliError(
+      `cannot change the mode of service ${requested.Name} from ${previousMode.kind} to ${mode.kind}: remove the service first`,
     );
   }
-  const after = mode.kind === "replicated" ? withReplicas(asked, before) : asked;
+  const after = mode.kind === "replicated" ? withReplicas(requested, before) : requested;
   if (isSameSpec(before, after)) return { effect: "keep", details: [] };
-  const effect = restarts(before, after) ? "restart" : "change";
-  const changes = describeChanges(comparable(before, after), comparable(after, after));
+  const effect = requiresRestart(before, after) ? "restart" : "change";
+  const changes = describeChanges(normalizeForDiff(before, after), normalizeForDiff(after, after));
   const details = [
-    ...changes.map((words) =>
-      words === "placement" ? "placement (tasks move off nodes that no longer match)" : words,
+    ...changes.map((detail) =>
+      detail === "placement" ? "placement (tasks move off nodes that no longer match)" : detail,
     ),
     ...(isStopped(before) && !isStopped(after) ? ["starts the stopped service"] : []),
   ];
@@ -46,18 +46,21 @@ export function serviceChange(stored: ServiceSpec | undefined, sent: SentSpec): 
 }
 
 /** An autoscaled service keeps its replica count unless the file sets one. */
-function withReplicas(asked: ServiceSpec, before: ServiceSpec): ServiceSpec {
-  if (asked.Mode.Replicated?.Replicas !== undefined) return asked;
-  return { ...asked, Mode: parseAutoscale(asked) === undefined ? { Replicated: { Replicas: 1 } } : before.Mode };
+function withReplicas(requested: ServiceSpec, before: ServiceSpec): ServiceSpec {
+  if (requested.Mode.Replicated?.Replicas !== undefined) return requested;
+  return {
+    ...requested,
+    Mode: parseAutoscale(requested) === undefined ? { Replicated: { Replicas: 1 } } : before.Mode,
+  };
 }
 
-function restarts(before: ServiceSpec, after: ServiceSpec): boolean {
+function requiresRestart(before: ServiceSpec, after: ServiceSpec): boolean {
   if (isStopped(after)) return false;
   // Any change reruns a job, unless the job is scheduled.
   if (getMode(after.Mode).kind.endsWith("job")) return parseSchedule(after.Labels) === undefined;
   if (hasSameTasks(before, after)) return false;
   // An image keeps its digest only if nothing else in the task spec changes.
-  return isUnpinned(before, after) || !hasSameTasks(ofContainers(before), ofContainers(after));
+  return isUnpinned(before, after) || !hasSameTasks(toContainerSettings(before), toContainerSettings(after));
 }
 
 function isUnpinned(before: ServiceSpec, after: ServiceSpec): boolean {
@@ -65,13 +68,13 @@ function isUnpinned(before: ServiceSpec, after: ServiceSpec): boolean {
 }
 
 /** Strips the settings that can change without restarting containers: placement and routing mesh ports. */
-function ofContainers(spec: ServiceSpec): ServiceSpec {
+function toContainerSettings(spec: ServiceSpec): ServiceSpec {
   const Ports = spec.EndpointSpec?.Ports?.filter(({ PublishMode }) => PublishMode === "host") ?? [];
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement: {} }, EndpointSpec: { Ports } };
 }
 
 /** Normalizes the spec to hide differences from `other` that have no effect or only repeat the image change. */
-function comparable(spec: ServiceSpec, other: ServiceSpec): ServiceSpec {
+function normalizeForDiff(spec: ServiceSpec, other: ServiceSpec): ServiceSpec {
   const { TaskTemplate, EndpointSpec } = hasSameTasks(spec, other) ? other : spec;
   const Labels = { ...spec.Labels, [imageLabel]: "" };
   return { ...spec, Labels, TaskTemplate, EndpointSpec: { Mode: "vip", ...EndpointSpec } };

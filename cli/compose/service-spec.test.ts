@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { loadCompose } from "./load.ts";
 import { planStack } from "./plan.ts";
-import { serviceSpec } from "./service-spec.ts";
+import { toServiceSpec } from "./service-spec.ts";
 
 function loaded(text: string) {
   const files = [{ name: "compose.yml", text }];
@@ -10,7 +10,7 @@ function loaded(text: string) {
 
 function specOf(lines: string) {
   const compose = loaded(`services:\n  web:\n    image: nginx\n${lines.replace(/^/gm, "    ")}`);
-  return serviceSpec("shop", "web", compose, { secrets: [], configs: [] });
+  return toServiceSpec("shop", "web", compose, { secrets: [], configs: [] });
 }
 
 test("converts tmpfs to a mount unless a volume has the same target", () => {
@@ -73,8 +73,8 @@ test.each([
   ["linux/arm64/v8", { OS: "linux", Architecture: "arm64" }],
   ["linux/arm/v7", { OS: "linux" }],
   ["linux", { OS: "linux" }],
-])("converts platform %s to a placement platform", (platform, wanted) => {
-  expect(specOf(`platform: ${platform}`).TaskTemplate.Placement).toEqual({ Platforms: [wanted] });
+])("converts platform %s to a placement platform", (platform, requested) => {
+  expect(specOf(`platform: ${platform}`).TaskTemplate.Placement).toEqual({ Platforms: [requested] });
 });
 
 test.each([

@@ -2,6 +2,7 @@ import {
   type ConfigReference,
   type ContainerSpec,
   type Healthcheck,
+  nonEmptyLabels,
   omitEmpty,
   type Placement,
   type PortConfig,
@@ -10,22 +11,21 @@ import {
   type SecretReference,
   type ServiceMode,
   type ServiceSpec,
-  someLabels,
   type UpdateConfig,
 } from "../api/service-spec.ts";
-import type { WantedFile } from "../service/attachment.ts";
-import { effectiveCapabilities } from "../service/capability.ts";
+import type { RequestedFile } from "../service/attachment.ts";
+import { resolveCapabilities } from "../service/capability.ts";
 import { parseDuration } from "../text/duration.ts";
 import { parseCpus } from "../text/size.ts";
-import { byText, cut, withKey } from "../text/words.ts";
+import { compareStrings, cut, optionalField } from "../text/words.ts";
 import type { FileObject } from "./file-object.ts";
-import { machineLabels } from "./machine.ts";
-import { allVolumes } from "./memory-mount.ts";
-import { mountsOf } from "./mounts.ts";
-import { imageLabel, objectName, stackLabels } from "./plan.ts";
-import { addressLabels, distinctPorts } from "./port.ts";
+import { getHostAccessLabels } from "./machine.ts";
+import { getAllVolumes } from "./memory-mount.ts";
+import { toMounts } from "./mounts.ts";
+import { getObjectName, imageLabel, withStackLabel } from "./plan.ts";
+import { distinctPorts, getAddressLabels } from "./port.ts";
 import type { Compose, Deploy, Service, UpdateSettings } from "./schema.ts";
-import { skeinLabels } from "./skein-keys.ts";
+import { toSkeinLabels } from "./skein-keys.ts";
 
 export interface References {
   readonly secrets: readonly SecretReference[];
@@ -33,10 +33,10 @@ export interface References {
 }
 
 /** Returns the secrets and configs that a service references, by their swarm names. */
-export function wantedFiles(stack: string, service: Service, compose: Compose) {
+export function getRequestedFiles(stack: string, service: Service, compose: Compose) {
   return {
-    secrets: (service.secrets ?? []).map((use) => wanted(stack, use, compose.secrets)),
-    configs: (service.configs ?? []).map((use) => wanted(stack, use, compose.configs)),
+    secrets: (service.secrets ?? []).map((use) => toRequestedFile(stack, use, compose.secrets)),
+    configs: (service.configs ?? []).map((use) => toRequestedFile(stack, use, compose.configs)),
   };
 }
 
@@ -44,46 +44,46 @@ export function wantedFiles(stack: string, service: Service, compose: Compose) {
  * Builds the same service spec as docker stack deploy. `key` is the service's name in the file. The stack must already
  * have passed `checkStack`.
  */
-export function serviceSpec(stack: string, key: string, compose: Compose, references: References): ServiceSpec {
+export function toServiceSpec(stack: string, key: string, compose: Compose, references: References): ServiceSpec {
   const service = compose.services?.[key] ?? {};
   const deploy = service.deploy ?? {};
   const { image = "" } = service;
   return {
     Name: `${stack}_${key}`,
     Labels: {
-      ...pullLabels(service.pull_policy),
-      ...addressLabels(service.ports),
-      ...skeinLabels(service["x-skein"]),
-      ...stackLabels(stack, deploy.labels),
+      ...toPullLabels(service.pull_policy),
+      ...getAddressLabels(service.ports),
+      ...toSkeinLabels(service["x-skein"]),
+      ...withStackLabel(stack, deploy.labels),
       [imageLabel]: image,
     },
     TaskTemplate: {
-      ContainerSpec: containerOf(stack, service, compose, references),
-      Resources: resourcesOf(service, deploy),
-      ...withKey("RestartPolicy", restartPolicyOf(service, deploy)),
-      Placement: placementOf(deploy, service.platform),
-      Networks: networksOf(stack, key, service, compose),
-      ...withKey("LogDriver", loggingOf(service)),
+      ContainerSpec: toContainerSpec(stack, service, compose, references),
+      Resources: toResources(service, deploy),
+      ...optionalField("RestartPolicy", toRestartPolicy(service, deploy)),
+      Placement: toPlacement(deploy, service.platform),
+      Networks: toNetworkAttachments(stack, key, service, compose),
+      ...optionalField("LogDriver", toLogDriver(service)),
       ForceUpdate: 0,
     },
-    Mode: modeOf(deploy),
-    ...withKey("UpdateConfig", updateConfigOf(deploy.update_config)),
-    ...withKey("RollbackConfig", updateConfigOf(deploy.rollback_config)),
-    EndpointSpec: omitEmpty({ Mode: deploy.endpoint_mode?.toLowerCase(), Ports: portsOf(service) }),
+    Mode: toServiceMode(deploy),
+    ...optionalField("UpdateConfig", toUpdateConfig(deploy.update_config)),
+    ...optionalField("RollbackConfig", toUpdateConfig(deploy.rollback_config)),
+    EndpointSpec: omitEmpty({ Mode: deploy.endpoint_mode?.toLowerCase(), Ports: toPortConfigs(service) }),
   };
 }
 
-function containerOf(stack: string, service: Service, compose: Compose, references: References): ContainerSpec {
-  const capabilities = effectiveCapabilities(service.cap_add ?? [], service.cap_drop ?? []);
+function toContainerSpec(stack: string, service: Service, compose: Compose, references: References): ContainerSpec {
+  const capabilities = resolveCapabilities(service.cap_add ?? [], service.cap_drop ?? []);
   const dns = omitEmpty({ Nameservers: service.dns, Search: service.dns_search, Options: service.dns_opt });
   return {
     ...omitEmpty<ContainerSpec>({
       Image: service.image ?? "",
-      Labels: { ...machineLabels(service), ...stackLabels(stack, service.labels) },
+      Labels: { ...getHostAccessLabels(service), ...withStackLabel(stack, service.labels) },
       Command: service.entrypoint ?? undefined,
       Args: service.command ?? undefined,
       Hostname: service.hostname,
-      Env: environmentOf(service),
+      Env: toEnvironment(service),
       Dir: service.working_dir,
       User: service.user,
       Groups: service.group_add,
@@ -93,51 +93,51 @@ function containerOf(stack: string, service: Service, compose: Compose, referenc
       TTY: service.tty,
       OpenStdin: service.stdin_open,
       ReadOnly: service.read_only,
-      Mounts: mountsOf(stack, allVolumes(service), compose.volumes),
+      Mounts: toMounts(stack, getAllVolumes(service), compose.volumes),
       StopGracePeriod: undefined,
-      Healthcheck: healthcheckOf(service),
+      Healthcheck: toHealthcheck(service),
       Hosts: (service.extra_hosts ?? []).map((line) => cut(line, ":")).map(({ key, value }) => `${value ?? ""} ${key}`),
       DNSConfig: Object.keys(dns).length === 0 ? undefined : dns,
-      Secrets: references.secrets.toSorted((left, right) => byText(left.SecretName, right.SecretName)),
-      Configs: references.configs.toSorted((left, right) => byText(left.ConfigName, right.ConfigName)),
-      Sysctls: someLabels(service.sysctls),
+      Secrets: references.secrets.toSorted((left, right) => compareStrings(left.SecretName, right.SecretName)),
+      Configs: references.configs.toSorted((left, right) => compareStrings(left.ConfigName, right.ConfigName)),
+      Sysctls: nonEmptyLabels(service.sysctls),
       CapabilityAdd: capabilities.add,
       CapabilityDrop: capabilities.drop,
-      Ulimits: ulimitsOf(service),
+      Ulimits: toUlimits(service),
       OomScoreAdj: service.oom_score_adj,
     }),
-    ...withKey("Init", service.init),
-    ...withKey("StopGracePeriod", nanos(service.stop_grace_period)),
+    ...optionalField("Init", service.init),
+    ...optionalField("StopGracePeriod", toNanos(service.stop_grace_period)),
   };
 }
 
-function environmentOf(service: Service): readonly string[] {
+function toEnvironment(service: Service): readonly string[] {
   const lines = Object.entries(service.environment ?? {}).map(([key, value]) =>
     value === null ? key : `${key}=${value}`,
   );
-  return lines.toSorted(byText);
+  return lines.toSorted(compareStrings);
 }
 
-function healthcheckOf({ healthcheck: check }: Service): Healthcheck | undefined {
+function toHealthcheck({ healthcheck: check }: Service): Healthcheck | undefined {
   if (check === undefined) return undefined;
   if (check.disable === true) return { Test: ["NONE"] };
   return omitEmpty<Healthcheck>({
     Test: check.test,
-    Interval: nanos(check.interval),
-    Timeout: nanos(check.timeout),
-    StartPeriod: nanos(check.start_period),
-    StartInterval: nanos(check.start_interval),
+    Interval: toNanos(check.interval),
+    Timeout: toNanos(check.timeout),
+    StartPeriod: toNanos(check.start_period),
+    StartInterval: toNanos(check.start_interval),
     Retries: check.retries,
   });
 }
 
-function ulimitsOf(service: Service): ContainerSpec["Ulimits"] {
+function toUlimits(service: Service): ContainerSpec["Ulimits"] {
   return Object.entries(service.ulimits ?? {})
     .map(([Name, { hard, soft }]) => ({ Name, Hard: hard, Soft: soft }))
-    .toSorted((left, right) => byText(left.Name, right.Name));
+    .toSorted((left, right) => compareStrings(left.Name, right.Name));
 }
 
-function resourcesOf({ memswap_limit: total, mem_swappiness: swappiness }: Service, { resources }: Deploy): Resources {
+function toResources({ memswap_limit: total, mem_swappiness: swappiness }: Service, { resources }: Deploy): Resources {
   const limits = resources?.limits;
   const reservations = resources?.reservations;
   const generic = (reservations?.generic_resources ?? []).map(({ discrete_resource_spec: spec }) =>
@@ -146,36 +146,36 @@ function resourcesOf({ memswap_limit: total, mem_swappiness: swappiness }: Servi
   return {
     ...(limits === undefined
       ? {}
-      : { Limits: omitEmpty({ NanoCPUs: cpus(limits.cpus), MemoryBytes: limits.memory, Pids: limits.pids }) }),
+      : { Limits: omitEmpty({ NanoCPUs: toNanoCpus(limits.cpus), MemoryBytes: limits.memory, Pids: limits.pids }) }),
     ...(reservations === undefined
       ? {}
       : {
           Reservations: omitEmpty({
-            NanoCPUs: cpus(reservations.cpus),
+            NanoCPUs: toNanoCpus(reservations.cpus),
             MemoryBytes: reservations.memory,
             GenericResources: generic,
           }),
         }),
-    ...withKey("SwapBytes", swapOf(total, limits?.memory)),
-    ...withKey("MemorySwappiness", swappiness),
+    ...optionalField("SwapBytes", toSwapBytes(total, limits?.memory)),
+    ...optionalField("MemorySwappiness", swappiness),
   };
 }
 
 /** Converts compose's combined memory and swap limit to the swap-only limit that the API uses. */
-function swapOf(total: number | undefined, memory = 0): number | undefined {
+function toSwapBytes(total: number | undefined, memory = 0): number | undefined {
   if (total === undefined || total === 0) return undefined;
   return total < 0 ? total : total - memory;
 }
 
 /** Uses deploy.restart_policy, or falls back to the older `restart` key. */
-function restartPolicyOf(service: Service, deploy: Deploy): RestartPolicy | undefined {
+function toRestartPolicy(service: Service, deploy: Deploy): RestartPolicy | undefined {
   const policy = deploy.restart_policy;
   if (policy !== undefined) {
     return {
       ...(policy.condition === undefined ? {} : { Condition: policy.condition }),
-      ...withKey("Delay", nanos(policy.delay)),
-      ...withKey("MaxAttempts", policy.max_attempts),
-      ...withKey("Window", nanos(policy.window)),
+      ...optionalField("Delay", toNanos(policy.delay)),
+      ...optionalField("MaxAttempts", policy.max_attempts),
+      ...optionalField("Window", toNanos(policy.window)),
     };
   }
   const { key: name, value: attempts } = cut(service.restart ?? "", ":");
@@ -184,16 +184,16 @@ function restartPolicyOf(service: Service, deploy: Deploy): RestartPolicy | unde
   return { Condition: name === "on-failure" ? name : "any", ...max };
 }
 
-function placementOf({ placement }: Deploy, platform: string | undefined): Placement {
+function toPlacement({ placement }: Deploy, platform: string | undefined): Placement {
   return omitEmpty<Placement>({
     Constraints: placement?.constraints,
     Preferences: (placement?.preferences ?? []).map(({ spread }) => ({ Spread: { SpreadDescriptor: spread ?? "" } })),
     MaxReplicas: placement?.max_replicas_per_node,
-    Platforms: platform === undefined ? [] : [platformOf(platform)],
+    Platforms: platform === undefined ? [] : [toPlatform(platform)],
   });
 }
 
-function pullLabels(policy: string | undefined): Readonly<Record<string, string>> {
+function toPullLabels(policy: string | undefined): Readonly<Record<string, string>> {
   if (policy === "always") return { "skein.pull": "always" };
   return policy === "missing" || policy === "if_not_present" ? { "skein.pull": "missing" } : {};
 }
@@ -202,57 +202,60 @@ function pullLabels(policy: string | undefined): Readonly<Record<string, string>
  * Parses a platform such as "linux/arm64/v8". Nodes report 32-bit ARM under many names, so only the OS is kept for it,
  * as when pinning an image.
  */
-function platformOf(platform: string): NonNullable<Placement["Platforms"]>[number] {
+function toPlatform(platform: string): NonNullable<Placement["Platforms"]>[number] {
   const [OS = "", Architecture] = platform.split("/");
   return { OS, ...(Architecture === undefined || Architecture === "arm" ? {} : { Architecture }) };
 }
 
-function networksOf(stack: string, key: string, service: Service, compose: Compose) {
+function toNetworkAttachments(stack: string, key: string, service: Service, compose: Compose) {
   const used = Object.entries(service.networks ?? {});
   const { network_mode: mode } = service;
   if (mode !== undefined) return [{ Target: mode }];
   const attachments = (used.length === 0 ? [["default", null] as const] : used).map(([name, settings]) => {
     const declared = compose.networks?.[name];
-    const target = objectName(stack, name, declared);
+    const target = getObjectName(stack, name, declared);
     // The engine's predefined networks have no service discovery and reject aliases.
-    const own = ["bridge", "host", "none", "default"].includes(target) || target.startsWith("container:") ? [] : [key];
-    const aliases = [...(settings?.aliases ?? []), ...own];
+    const defaultAliases =
+      ["bridge", "host", "none", "default"].includes(target) || target.startsWith("container:") ? [] : [key];
+    const aliases = [...(settings?.aliases ?? []), ...defaultAliases];
     return {
       Target: target,
       ...(aliases.length === 0 ? {} : { Aliases: aliases }),
-      ...withKey("DriverOpts", someLabels(settings?.driver_opts)),
+      ...optionalField("DriverOpts", nonEmptyLabels(settings?.driver_opts)),
     };
   });
-  return attachments.toSorted((left, right) => byText(left.Target, right.Target));
+  return attachments.toSorted((left, right) => compareStrings(left.Target, right.Target));
 }
 
-function loggingOf({ logging }: Service) {
+function toLogDriver({ logging }: Service) {
   if (logging === undefined) return undefined;
-  return { ...withKey("Name", logging.driver), ...withKey("Options", someLabels(logging.options)) };
+  return { ...optionalField("Name", logging.driver), ...optionalField("Options", nonEmptyLabels(logging.options)) };
 }
 
-function modeOf({ mode = "replicated", replicas }: Deploy): ServiceMode {
+function toServiceMode({ mode = "replicated", replicas }: Deploy): ServiceMode {
   if (mode === "global") return { Global: {} };
   if (mode === "global-job") return { GlobalJob: {} };
-  if (mode === "replicated") return { Replicated: withKey("Replicas", replicas) };
-  return { ReplicatedJob: { ...withKey("MaxConcurrent", replicas), ...withKey("TotalCompletions", replicas) } };
+  if (mode === "replicated") return { Replicated: optionalField("Replicas", replicas) };
+  return {
+    ReplicatedJob: { ...optionalField("MaxConcurrent", replicas), ...optionalField("TotalCompletions", replicas) },
+  };
 }
 
-function updateConfigOf(settings: UpdateSettings | undefined): UpdateConfig | undefined {
+function toUpdateConfig(settings: UpdateSettings | undefined): UpdateConfig | undefined {
   if (settings === undefined) return undefined;
   return {
     Parallelism: settings.parallelism ?? 1,
     ...omitEmpty<Pick<UpdateConfig, "Delay" | "FailureAction" | "Monitor">>({
-      Delay: nanos(settings.delay),
+      Delay: toNanos(settings.delay),
       FailureAction: settings.failure_action,
-      Monitor: nanos(settings.monitor),
+      Monitor: toNanos(settings.monitor),
     }),
     MaxFailureRatio: settings.max_failure_ratio ?? 0,
     Order: settings.order ?? "",
   };
 }
 
-function portsOf(service: Service): readonly PortConfig[] {
+function toPortConfigs(service: Service): readonly PortConfig[] {
   return distinctPorts(service.ports ?? [])
     .map((port) =>
       omitEmpty<PortConfig>({
@@ -265,20 +268,20 @@ function portsOf(service: Service): readonly PortConfig[] {
     .toSorted((left, right) => (left.PublishedPort ?? 0) - (right.PublishedPort ?? 0));
 }
 
-function wanted(
+function toRequestedFile(
   stack: string,
   use: NonNullable<Service["secrets"]>[number],
   declared: Readonly<Record<string, FileObject>> | undefined,
-): WantedFile {
+): RequestedFile {
   const key = use.source ?? "";
   const File = { Name: use.target ?? key, UID: use.uid ?? "0", GID: use.gid ?? "0", Mode: use.mode ?? 0o444 };
-  return { source: objectName(stack, key, declared?.[key]), reference: { File } };
+  return { source: getObjectName(stack, key, declared?.[key]), reference: { File } };
 }
 
-function nanos(text: string | undefined): number | undefined {
+function toNanos(text: string | undefined): number | undefined {
   return text === undefined ? undefined : parseDuration(text);
 }
 
-function cpus(text: string | undefined): number | undefined {
+function toNanoCpus(text: string | undefined): number | undefined {
   return text === undefined ? undefined : parseCpus(text);
 }

@@ -13,10 +13,10 @@ export function withValueAt(value: unknown, [key, ...rest]: Path, item: unknown)
 }
 
 /** Returns a copy without the value at the path. */
-export function withoutValueAt<Whole>(value: Whole, [key, ...rest]: Path): Whole {
+export function withoutValueAt<Tree>(value: Tree, [key, ...rest]: Path): Tree {
   if (!isMapping(value) || key === undefined || !Object.hasOwn(value, key)) return value;
   const { [key]: inner, ...others } = value;
-  return (rest.length === 0 ? others : { ...value, [key]: withoutValueAt(inner, rest) }) as Whole; // All keys are optional.
+  return (rest.length === 0 ? others : { ...value, [key]: withoutValueAt(inner, rest) }) as Tree; // All keys are optional.
 }
 
 export function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
@@ -24,7 +24,7 @@ export function isMapping(value: unknown): value is Readonly<Record<string, unkn
 }
 
 /** Describes a value's type for error messages: "the string …", "a list". */
-export function kindOf(value: unknown): string {
+export function describeValue(value: unknown): string {
   if (value === null || value === undefined) return "an empty value";
   if (Array.isArray(value)) return "a list";
   return typeof value === "object" ? "a mapping" : typeof value === "string" ? `the string "${value}"` : String(value);

@@ -1,4 +1,4 @@
-import { counterpartOf } from "./counterpart.ts";
+import { getCanonicalPath } from "./counterpart.ts";
 import type { Path } from "./place.ts";
 import type { Compose } from "./schema.ts";
 import { withoutValueAt } from "./tree.ts";
@@ -6,7 +6,7 @@ import { withoutValueAt } from "./tree.ts";
 /** Removes from the earlier files' result the values that a later file overrides or resets. */
 export function withoutReplaced(earlier: Compose, replaced: readonly Path[]): Compose {
   const kept = replaced.map((path) =>
-    path[0] === "services" ? [...path.slice(0, 2), ...counterpartOf(path.slice(2))] : path,
+    path[0] === "services" ? [...path.slice(0, 2), ...getCanonicalPath(path.slice(2))] : path,
   );
   return kept.reduce(withoutValueAt<Compose>, earlier);
 }

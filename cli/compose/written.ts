@@ -1,19 +1,19 @@
 import { stringify } from "yaml";
-import { withKey } from "../text/words.ts";
+import { optionalField } from "../text/words.ts";
 import { withoutValues } from "./file-object.ts";
-import { writtenCards } from "./machine.ts";
-import { writtenTmpfs } from "./memory-mount.ts";
+import { serializeGpus } from "./machine.ts";
+import { serializeTmpfs } from "./memory-mount.ts";
 import type { Compose, Deploy, Service } from "./schema.ts";
-import { writtenSecurity } from "./security.ts";
+import { serializeSecurityOptions } from "./security.ts";
 import { isMapping } from "./tree.ts";
 
 /**
  * Serializes a stack as a portable compose file. If `hasVariables` is set, $ still starts a variable. Otherwise it is
  * escaped as a literal dollar sign.
  */
-export function written(compose: Compose, hasVariables: boolean): string {
-  const services = Object.entries(compose.services ?? {}).map(([name, service]) => [name, writtenService(service)]);
-  const whole = {
+export function serializeCompose(compose: Compose, hasVariables: boolean): string {
+  const services = Object.entries(compose.services ?? {}).map(([name, service]) => [name, serializeService(service)]);
+  const document = {
     version: "3.13",
     ...compose,
     services: Object.fromEntries(services) as unknown,
@@ -22,29 +22,35 @@ export function written(compose: Compose, hasVariables: boolean): string {
   };
   // Anchors would be valid but would make the output hard to read.
   const options = { sortMapEntries: true, lineWidth: 0, aliasDuplicateObjects: false };
-  return stringify(hasVariables ? whole : withDollars(whole), options);
+  return stringify(hasVariables ? document : escapeDollars(document), options);
 }
 
-function writtenService({ tmpfs, security_opt: security, gpus, deploy, ...service }: Service): object {
+function serializeService({ tmpfs, security_opt: security, gpus, deploy, ...service }: Service): object {
   return {
     ...service,
-    ...withKey("deploy", deploy?.resources?.reservations?.devices === undefined ? deploy : writtenDeploy(deploy)),
-    ...withKey("gpus", gpus === undefined || gpus === "all" ? gpus : writtenCards(gpus)),
-    ...withKey("security_opt", security === undefined ? undefined : writtenSecurity(security)),
-    ...withKey("tmpfs", tmpfs === undefined ? undefined : writtenTmpfs(tmpfs)),
+    ...optionalField(
+      "deploy",
+      deploy?.resources?.reservations?.devices === undefined ? deploy : serializeDeploy(deploy),
+    ),
+    ...optionalField("gpus", gpus === undefined || gpus === "all" ? gpus : serializeGpus(gpus)),
+    ...optionalField("security_opt", security === undefined ? undefined : serializeSecurityOptions(security)),
+    ...optionalField("tmpfs", tmpfs === undefined ? undefined : serializeTmpfs(tmpfs)),
   };
 }
 
-function writtenDeploy({ resources, ...deploy }: Deploy): object {
+function serializeDeploy({ resources, ...deploy }: Deploy): object {
   const { devices, ...reservations } = resources?.reservations ?? {};
-  const written = { ...reservations, ...withKey("devices", devices === undefined ? undefined : writtenCards(devices)) };
+  const written = {
+    ...reservations,
+    ...optionalField("devices", devices === undefined ? undefined : serializeGpus(devices)),
+  };
   return { ...deploy, resources: { ...resources, reservations: written } };
 }
 
 /** Escapes dollar signs in values. Keys are never interpolated. */
-export function withDollars(value: unknown): unknown {
+export function escapeDollars(value: unknown): unknown {
   if (typeof value === "string") return value.replaceAll("$", "$$$$");
-  if (Array.isArray(value)) return value.map(withDollars);
+  if (Array.isArray(value)) return value.map(escapeDollars);
   if (!isMapping(value)) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, withDollars(item)]));
+  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, escapeDollars(item)]));
 }

@@ -1,26 +1,28 @@
 import type { NetworkCreateResponse } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
-import { list, present, text } from "../flag.ts";
-import { networkRequest } from "./request.ts";
+import { boolFlag, stringFlag, stringListFlag } from "../flag.ts";
+import { buildNetworkRequest } from "./request.ts";
 
 export const networkFlags = {
-  driver: text('Driver to manage the network (default "overlay", unlike docker\'s "bridge")', "d"),
-  attachable: present("Allow standalone containers to attach to the network"),
-  ingress: present("Create the routing mesh (ingress) network"),
-  internal: present("Restrict external access to the network"),
-  ipv4: present("Enable or disable IPv4 address assignment (default true)"),
-  ipv6: present("Enable or disable IPv6 address assignment"),
-  scope: text('Network scope ("swarm", "local"); services can use swarm-scoped macvlan, ipvlan and bridge networks'),
-  subnet: list("Subnet in CIDR format"),
-  gateway: list("IPv4 or IPv6 gateway for the subnet"),
-  "ip-range": list("Allocate container IPs from a sub-range"),
-  "aux-address": list("Auxiliary IP address to reserve (NAME=IP)"),
-  "ipam-driver": text('IP address management (IPAM) driver (default "default")'),
-  "ipam-opt": list("Set IPAM driver options (KEY=VALUE)"),
-  opt: list("Set driver-specific options (KEY=VALUE)", { short: "o" }),
-  label: list("Set metadata on the network (KEY=VALUE)"),
-  "config-only": present("Create a configuration-only network"),
-  "config-from": text("Network from which to copy the configuration"),
+  driver: stringFlag('Driver to manage the network (default "overlay", unlike docker\'s "bridge")', "d"),
+  attachable: boolFlag("Allow standalone containers to attach to the network"),
+  ingress: boolFlag("Create the routing mesh (ingress) network"),
+  internal: boolFlag("Restrict external access to the network"),
+  ipv4: boolFlag("Enable or disable IPv4 address assignment (default true)"),
+  ipv6: boolFlag("Enable or disable IPv6 address assignment"),
+  scope: stringFlag(
+    'Network scope ("swarm", "local"); services can use swarm-scoped macvlan, ipvlan and bridge networks',
+  ),
+  subnet: stringListFlag("Subnet in CIDR format"),
+  gateway: stringListFlag("IPv4 or IPv6 gateway for the subnet"),
+  "ip-range": stringListFlag("Allocate container IPs from a sub-range"),
+  "aux-address": stringListFlag("Auxiliary IP address to reserve (NAME=IP)"),
+  "ipam-driver": stringFlag('IP address management (IPAM) driver (default "default")'),
+  "ipam-opt": stringListFlag("Set IPAM driver options (KEY=VALUE)"),
+  opt: stringListFlag("Set driver-specific options (KEY=VALUE)", { short: "o" }),
+  label: stringListFlag("Set metadata on the network (KEY=VALUE)"),
+  "config-only": boolFlag("Create a configuration-only network"),
+  "config-from": stringFlag("Network from which to copy the configuration"),
 };
 
 export const create = command({
@@ -37,7 +39,7 @@ export const create = command({
   flags: networkFlags,
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [name = ""]) => {
-    const body = networkRequest(name, values);
+    const body = buildNetworkRequest(name, values);
     const { Id, Warning } = await api.post<NetworkCreateResponse>("/networks/create", { body });
     terminal.print(`${Id}\n`);
     if (Warning !== "") terminal.warn(`${Warning}\n`);

@@ -1,5 +1,5 @@
 import { command } from "../command.ts";
-import { present, text } from "../flag.ts";
+import { boolFlag, stringFlag } from "../flag.ts";
 import { inspectEach, inspectFlags } from "../inspect-each.ts";
 
 export const inspect = command({
@@ -14,8 +14,8 @@ export const inspect = command({
   next: "run 'skein network rm NAME' to remove an unused network",
   flags: {
     ...inspectFlags,
-    scope: text('Network scope ("swarm", "local"), if two networks have the same name'),
-    verbose: present("Include attached services and tasks", "v"),
+    scope: stringFlag('Network scope ("swarm", "local"), if two networks have the same name'),
+    verbose: boolFlag("Include attached services and tasks", "v"),
   },
   arguments: { min: 1 },
   run: (context, values, names) =>

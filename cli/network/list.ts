@@ -1,10 +1,10 @@
 import type { Network } from "../../model/api/responses.ts";
-import { filtersOf } from "../api/filters.ts";
+import { encodeFilters } from "../api/filters.ts";
 import { command } from "../command.ts";
-import { list as listFlag, present, text } from "../flag.ts";
+import { boolFlag, stringListFlag as listFlag, stringFlag } from "../flag.ts";
 import { type Listing, printList } from "../template/list.ts";
 import { shortId } from "../text/table.ts";
-import { naturalOrder } from "../text/words.ts";
+import { compareNatural } from "../text/words.ts";
 
 export const list = command({
   usage: "network ls [OPTIONS]",
@@ -20,20 +20,20 @@ export const list = command({
       short: "f",
       placeholder: "filter",
     }),
-    format: text("Format output: 'table', 'json' or a Go template such as '{{.Name}} {{.Scope}}'"),
-    "no-trunc": present("Do not truncate output"),
-    quiet: present("Only display IDs", "q"),
+    format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.Name}} {{.Scope}}'"),
+    "no-trunc": boolFlag("Do not truncate output"),
+    quiet: boolFlag("Only display IDs", "q"),
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
-    const networks = await api.get<readonly Network[]>("/networks", { filters: filtersOf(values.filter) });
-    printList(terminal, networkListing(networks, values["no-trunc"] !== true), values);
+    const networks = await api.get<readonly Network[]>("/networks", { filters: encodeFilters(values.filter) });
+    printList(terminal, buildNetworkListing(networks, values["no-trunc"] !== true), values);
     return 0;
   },
 });
 
 /** Builds the same table as `docker network ls`. */
-export function networkListing(networks: readonly Network[], isTruncated: boolean): Listing {
+export function buildNetworkListing(networks: readonly Network[], isTruncated: boolean): Listing {
   return {
     titles: {
       ID: "NETWORK ID",
@@ -48,7 +48,7 @@ export function networkListing(networks: readonly Network[], isTruncated: boolea
     },
     table: "{{.ID}}\t{{.Name}}\t{{.Driver}}\t{{.Scope}}",
     rows: networks
-      .toSorted((left, right) => naturalOrder(left.Name, right.Name))
+      .toSorted((left, right) => compareNatural(left.Name, right.Name))
       .map((network) => ({
         CreatedAt: network.Created ?? "",
         Driver: network.Driver,

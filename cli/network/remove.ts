@@ -1,6 +1,6 @@
-import { ApiFailure } from "../api/client.ts";
+import { ApiError } from "../api/client.ts";
 import { command } from "../command.ts";
-import { present } from "../flag.ts";
+import { boolFlag } from "../flag.ts";
 import { removeEach } from "../for-each-name.ts";
 
 export const remove = command({
@@ -12,14 +12,14 @@ export const remove = command({
     ["skein network rm -f old1 old2", "Remove several networks, ignoring any that do not exist"],
   ],
   next: "skein network ls",
-  flags: { force: present("Do not fail if the network does not exist", "f") },
+  flags: { force: boolFlag("Do not fail if the network does not exist", "f") },
   arguments: { min: 1 },
   run: (context, values, names) =>
     removeEach(context, names, async (name) => {
       try {
         await context.api.delete(`/networks/${encodeURIComponent(name)}`);
       } catch (error) {
-        const isMissing = error instanceof ApiFailure && error.status === 404;
+        const isMissing = error instanceof ApiError && error.status === 404;
         if (!isMissing || values.force !== true) throw error;
       }
     }),

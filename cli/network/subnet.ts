@@ -1,23 +1,23 @@
-import { CliFailure } from "../failure.ts";
+import { CliError } from "../failure.ts";
 
 /** Whether the CIDR `subnet` contains an address, or the first address of another CIDR. */
-export function contains(subnet: string, address: string): boolean {
+export function subnetContains(subnet: string, address: string): boolean {
   const [network = "", prefix] = subnet.split("/");
-  const outer = bitsOf(network);
+  const outer = toBitString(network);
   const length = Number(prefix);
   if (outer === undefined || prefix === undefined || !/^\d+$/.test(prefix) || length > outer.length) {
-    throw new CliFailure(`invalid subnet ${subnet}: expected CIDR notation, such as 10.9.0.0/24`);
+    throw new CliError(`invalid subnet ${subnet}: expected CIDR notation, such as 10.9.0.0/24`);
   }
-  const inner = bitsOf(address.split("/")[0] ?? "");
-  if (inner === undefined) throw new CliFailure(`invalid address ${address}`);
+  const inner = toBitString(address.split("/")[0] ?? "");
+  if (inner === undefined) throw new CliError(`invalid address ${address}`);
   return inner.length === outer.length && inner.startsWith(outer.slice(0, length));
 }
 
 /** Converts an address to a string of 32 or 128 binary digits. */
-function bitsOf(address: string): string | undefined {
+function toBitString(address: string): string | undefined {
   if (/^\d+(\.\d+){3}$/.test(address)) {
     const bytes = address.split(".").map(Number);
-    return bytes.every((byte) => byte < 256) ? bytes.map((byte) => bits(byte, 8)).join("") : undefined;
+    return bytes.every((byte) => byte < 256) ? bytes.map((byte) => toBinary(byte, 8)).join("") : undefined;
   }
   if (!/^[0-9a-f:]+$/i.test(address) || !address.includes(":")) return undefined;
   const [head = "", tail] = address.split("::");
@@ -26,9 +26,9 @@ function bitsOf(address: string): string | undefined {
   const missing = 8 - left.length - right.length;
   if (tail === undefined ? missing !== 0 : missing < 1) return undefined;
   const groups = [...left, ...Array<string>(tail === undefined ? 0 : missing).fill("0"), ...right];
-  return groups.map((group) => bits(Number.parseInt(group, 16), 16)).join("");
+  return groups.map((group) => toBinary(Number.parseInt(group, 16), 16)).join("");
 }
 
-function bits(value: number, width: number): string {
+function toBinary(value: number, width: number): string {
   return value.toString(2).padStart(width, "0");
 }

@@ -1,10 +1,14 @@
 import type { Node } from "../../model/api/responses.ts";
 import type { NodeSpec } from "../../model/node/node.ts";
 import type { Api } from "../api/client.ts";
-import type { Sent } from "../api/service-spec.ts";
+import type { RequestForm } from "../api/service-spec.ts";
 
 /** Applies `change` to a node's spec and saves it. Returns the node as it was before the update. */
-export async function changeNode(api: Api, name: string, change: (spec: NodeSpec) => Sent<NodeSpec>): Promise<Node> {
+export async function changeNode(
+  api: Api,
+  name: string,
+  change: (spec: NodeSpec) => RequestForm<NodeSpec>,
+): Promise<Node> {
   const node = await api.get<Node>(`/nodes/${encodeURIComponent(name)}`);
   const after = change(node.Spec);
   if (after !== node.Spec) {

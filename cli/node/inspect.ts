@@ -1,9 +1,9 @@
 import type { Node } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { inspectEach, prettyFlags } from "../inspect-each.ts";
-import { humanBytes } from "../text/size.ts";
-import { capitalized, titledLines } from "../text/table.ts";
-import { nodeReference } from "./self.ts";
+import { formatBytes } from "../text/size.ts";
+import { capitalize, formatFields } from "../text/table.ts";
+import { resolveNodeName } from "./self.ts";
 
 export const inspect = command({
   usage: "node inspect [OPTIONS] self|NODE [NODE...]",
@@ -19,14 +19,14 @@ export const inspect = command({
   run: (context, values, names) =>
     inspectEach(context, {
       names,
-      fetch: async (name) => context.api.get(`/nodes/${encodeURIComponent(await nodeReference(context.api, name))}`),
+      fetch: async (name) => context.api.get(`/nodes/${encodeURIComponent(await resolveNodeName(context.api, name))}`),
       format: values.format,
-      pretty: values.pretty === true ? (found) => prettyNode(found as Node) : undefined, // The response of GET /nodes/{id}.
+      pretty: values.pretty === true ? (found) => formatNode(found as Node) : undefined, // The response of GET /nodes/{id}.
     }),
 });
 
 /** Formats a node for --pretty. */
-export function prettyNode(node: Node): string {
+export function formatNode(node: Node): string {
   const { Description: description, ManagerStatus: manager } = node;
   const labels = Object.entries(node.Spec.Labels ?? {}).map(([key, value]) => `${key}=${value}`);
   const resources = description.Resources;
@@ -35,18 +35,17 @@ export function prettyNode(node: Node): string {
     ["Labels:", labels.join(" ")],
     ["Hostname:", description.Hostname],
     ["Joined at:", node.CreatedAt],
-    ["Status:", [capitalized(node.Status.State), node.Status.Message].filter(Boolean).join(", ")],
-    ["Availability:", capitalized(node.Spec.Availability)],
+    ["Status:", [capitalize(node.Status.State), node.Status.Message].filter(Boolean).join(", ")],
+    ["Availability:", capitalize(node.Spec.Availability)],
     ["Address:", node.Status.Addr],
     [
       "Manager:",
-      manager &&
-        `${manager.Leader === true ? "Leader" : capitalized(manager.Reachability ?? "")} ${manager.Addr ?? ""}`,
+      manager && `${manager.Leader === true ? "Leader" : capitalize(manager.Reachability ?? "")} ${manager.Addr ?? ""}`,
     ],
     ["Platform:", `${description.Platform?.OS ?? ""}/${description.Platform?.Architecture ?? ""}`],
     ["CPUs:", resources?.NanoCPUs === undefined ? undefined : String(resources.NanoCPUs / 1e9)],
-    ["Memory:", resources?.MemoryBytes === undefined ? undefined : humanBytes(resources.MemoryBytes)],
+    ["Memory:", resources?.MemoryBytes === undefined ? undefined : formatBytes(resources.MemoryBytes)],
     ["Engine Version:", description.Engine?.EngineVersion],
   ];
-  return titledLines(lines);
+  return formatFields(lines);
 }

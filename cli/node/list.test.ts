@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Node } from "../../model/api/responses.ts";
 import { printList } from "../template/list.ts";
 import { createTerminal } from "../terminal.ts";
-import { nodeListing } from "./list.ts";
+import { buildNodeListing } from "./list.ts";
 
 function node(hostname: string, labels: Readonly<Record<string, string>>): Node {
   return {
@@ -14,7 +14,7 @@ function node(hostname: string, labels: Readonly<Record<string, string>>): Node 
   };
 }
 
-function printed(nodes: readonly Node[]): readonly string[] {
+function formatNodes(nodes: readonly Node[]): readonly string[] {
   let text = "";
   const exact = {
     print: (words: string) => {
@@ -23,12 +23,12 @@ function printed(nodes: readonly Node[]): readonly string[] {
     warn: () => {},
   };
   const about = { exact, isInteractive: false, isWarned: false, width: 200, height: 20 };
-  printList(createTerminal(about), nodeListing(nodes, undefined), {});
+  printList(createTerminal(about), buildNodeListing(nodes, undefined), {});
   return text.trimEnd().split("\n");
 }
 
 test("shows each node's version during a rolling upgrade", () => {
-  const lines = printed([node("w1", { "skein.version": "0.2.0" }), node("w2", { disk: "ssd" })]);
+  const lines = formatNodes([node("w1", { "skein.version": "0.2.0" }), node("w2", { disk: "ssd" })]);
   expect(lines[0]).toMatch(/ENGINE VERSION +SKEIN VERSION$/);
   expect(lines[1]).toMatch(/28\.0\.1 +0\.2\.0$/);
   expect(lines[2]).toMatch(/28\.0\.1$/);
@@ -36,9 +36,9 @@ test("shows each node's version during a rolling upgrade", () => {
 
 test("shows an empty hostname for a node that has not reported its description", () => {
   const { Description: _, ...unnamed } = node("w2", {});
-  expect(printed([node("w1", {}), { ...unnamed, Description: {} }])[1]).toMatch(/^id-w2 +Ready/);
+  expect(formatNodes([node("w1", {}), { ...unnamed, Description: {} }])[1]).toMatch(/^id-w2 +Ready/);
 });
 
 test("matches docker's table when no node reports a version", () => {
-  expect(printed([node("w1", {})])[0]).toMatch(/ENGINE VERSION$/);
+  expect(formatNodes([node("w1", {})])[0]).toMatch(/ENGINE VERSION$/);
 });

@@ -1,10 +1,10 @@
 import type { Info, Node } from "../../model/api/responses.ts";
-import { filtersOf } from "../api/filters.ts";
+import { encodeFilters } from "../api/filters.ts";
 import { command } from "../command.ts";
-import { list as listFlag, present, text } from "../flag.ts";
+import { boolFlag, stringListFlag as listFlag, stringFlag } from "../flag.ts";
 import { type Listing, printList } from "../template/list.ts";
-import { capitalized } from "../text/table.ts";
-import { naturalOrder } from "../text/words.ts";
+import { capitalize } from "../text/table.ts";
+import { compareNatural } from "../text/words.ts";
 
 export const list = command({
   usage: "node ls [OPTIONS]",
@@ -23,15 +23,15 @@ export const list = command({
       short: "f",
       placeholder: "filter",
     }),
-    format: text("Format output: 'table', 'json' or a Go template such as '{{.Hostname}} {{.Status}}'"),
-    quiet: present("Only display IDs", "q"),
+    format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.Hostname}} {{.Status}}'"),
+    quiet: boolFlag("Only display IDs", "q"),
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
-    const nodes = await api.get<readonly Node[]>("/nodes", { filters: filtersOf(values.filter) });
+    const nodes = await api.get<readonly Node[]>("/nodes", { filters: encodeFilters(values.filter) });
     const needsInfo = nodes.length > 0 && values.quiet !== true;
     const info = needsInfo ? await api.get<Info>("/info") : undefined;
-    printList(terminal, nodeListing(nodes, info?.Swarm), values);
+    printList(terminal, buildNodeListing(nodes, info?.Swarm), values);
     return 0;
   },
 });
@@ -40,9 +40,9 @@ const dockerTable =
   "{{.ID}} {{if .Self}}*{{else}} {{end}}\t{{.Hostname}}\t{{.Status}}\t{{.Availability}}\t{{.ManagerStatus}}\t{{.EngineVersion}}";
 
 /** Builds the same table as `docker node ls`, sorted by hostname. Adds a version column during a rolling upgrade. */
-export function nodeListing(nodes: readonly Node[], self: Info["Swarm"] | undefined): Listing {
-  const isVersioned = nodes.some((node) => skeinVersion(node) !== "");
-  const hasProblems = nodes.some((node) => problemText(node) !== "");
+export function buildNodeListing(nodes: readonly Node[], self: Info["Swarm"] | undefined): Listing {
+  const isVersioned = nodes.some((node) => getSkeinVersion(node) !== "");
+  const hasProblems = nodes.some((node) => getProblem(node) !== "");
   const optionalColumns = [isVersioned ? "\t{{.SkeinVersion}}" : "", hasProblems ? "\t{{.Problem}}" : ""];
   return {
     titles: {
@@ -59,28 +59,28 @@ export function nodeListing(nodes: readonly Node[], self: Info["Swarm"] | undefi
     },
     table: dockerTable + optionalColumns.join(""),
     rows: nodes
-      .toSorted((left, right) => naturalOrder(hostnameOf(left), hostnameOf(right)))
+      .toSorted((left, right) => compareNatural(getHostname(left), getHostname(right)))
       .map((node) => ({
-        Availability: capitalized(node.Spec.Availability),
+        Availability: capitalize(node.Spec.Availability),
         EngineVersion: node.Description.Engine?.EngineVersion ?? "",
-        Hostname: hostnameOf(node),
+        Hostname: getHostname(node),
         ID: node.ID,
-        ManagerStatus: managerText(node),
-        ...(hasProblems && { Problem: problemText(node) }),
-        ...(isVersioned && { SkeinVersion: skeinVersion(node) }),
+        ManagerStatus: formatManagerStatus(node),
+        ...(hasProblems && { Problem: getProblem(node) }),
+        ...(isVersioned && { SkeinVersion: getSkeinVersion(node) }),
         Self: node.ID === self?.NodeID,
-        Status: capitalized(node.Status.State),
-        TLSStatus: tlsText(node, self),
+        Status: capitalize(node.Status.State),
+        TLSStatus: formatTlsStatus(node, self),
       })),
   };
 }
 
-function hostnameOf({ Description: { Hostname = "" } }: Node): string {
+function getHostname({ Description: { Hostname = "" } }: Node): string {
   return Hostname;
 }
 
 /** Returns the node's Skein version, or "" if the node does not report it. */
-function skeinVersion({ Description: { Engine: engine } }: Node): string {
+function getSkeinVersion({ Description: { Engine: engine } }: Node): string {
   return engine?.Labels?.["skein.version"] ?? "";
 }
 
@@ -88,20 +88,20 @@ function skeinVersion({ Description: { Engine: engine } }: Node): string {
  * Returns the problem that a ready node reports, such as a full disk. For other nodes, the status column shows the
  * problem.
  */
-function problemText({ Status: status }: Node): string {
+function getProblem({ Status: status }: Node): string {
   return status.State === "ready" ? (status.Message ?? "") : "";
 }
 
-function managerText({ ManagerStatus: status }: Node): string {
+function formatManagerStatus({ ManagerStatus: status }: Node): string {
   if (status === undefined) return "";
-  return status.Leader === true ? "Leader" : capitalized(status.Reachability ?? "unknown");
+  return status.Leader === true ? "Leader" : capitalize(status.Reachability ?? "unknown");
 }
 
 /** Reports whether the node's certificate was issued by the current root CA. */
-function tlsText(node: Node, self: Info["Swarm"] | undefined): string {
-  const own = node.Description.TLSInfo;
-  const wanted = self?.Cluster?.TLSInfo;
-  if (own?.TrustRoot === undefined || wanted === undefined) return "Unknown";
+function formatTlsStatus(node: Node, self: Info["Swarm"] | undefined): string {
+  const nodeTls = node.Description.TLSInfo;
+  const clusterTls = self?.Cluster?.TLSInfo;
+  if (nodeTls?.TrustRoot === undefined || clusterTls === undefined) return "Unknown";
   const keys = ["TrustRoot", "CertIssuerSubject", "CertIssuerPublicKey"] as const;
-  return keys.every((key) => own[key] === wanted[key]) ? "Ready" : "Needs Rotation";
+  return keys.every((key) => nodeTls[key] === clusterTls[key]) ? "Ready" : "Needs Rotation";
 }

@@ -1,11 +1,11 @@
 import type { Outage, ServiceOutage } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
-import { CliFailure } from "../failure.ts";
-import { present, text } from "../flag.ts";
+import { CliError } from "../failure.ts";
+import { boolFlag, stringFlag } from "../flag.ts";
 import { type Listing, printList } from "../template/list.ts";
-import { visibleLine } from "../text/visible.ts";
-import { naturalOrder } from "../text/words.ts";
-import { nodeReference } from "./self.ts";
+import { escapeLine } from "../text/visible.ts";
+import { compareNatural } from "../text/words.ts";
+import { resolveNodeName } from "./self.ts";
 
 export const outage = command({
   usage: "node outage [OPTIONS] self|NODE",
@@ -19,34 +19,34 @@ export const outage = command({
   ],
   next: "run 'skein node update --availability drain NODE' to move the tasks before you shut down the node",
   flags: {
-    drain: present("Simulate draining the node instead of a failure"),
-    format: text("Format output: 'table', 'json' or a Go template such as '{{.Service}} {{.Lost}} {{.Reasons}}'"),
+    drain: boolFlag("Simulate draining the node instead of a failure"),
+    format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.Service}} {{.Lost}} {{.Reasons}}'"),
   },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [name = ""]) => {
-    const reference = encodeURIComponent(await nodeReference(api, name));
+    const reference = encodeURIComponent(await resolveNodeName(api, name));
     const query = values.drain === true ? { drain: "true" } : {};
     const found = await api.get<Outage>(`/skein/v1/nodes/${reference}/outage`, query);
     if (values.drain === true && found.Drain !== true)
-      throw new CliFailure("the leader's version does not support --drain: upgrade the managers");
-    printList(terminal, listing(found.Services), values);
+      throw new CliError("the leader's version does not support --drain: upgrade the managers");
+    printList(terminal, buildOutageListing(found.Services), values);
     if (!found.KeepsMajority) {
       terminal.warn(
-        `The managers would lose quorum. Running tasks would continue, but until ${visibleLine(found.Hostname)} ` +
+        `The managers would lose quorum. Running tasks would continue, but until ${escapeLine(found.Hostname)} ` +
           "returns, the cluster could not be changed and failed tasks would not be rescheduled.\n",
       );
-      for (const manager of found.UnhealthyManagers ?? []) terminal.warn(`Unhealthy manager ${visibleLine(manager)}\n`);
+      for (const manager of found.UnhealthyManagers ?? []) terminal.warn(`Unhealthy manager ${escapeLine(manager)}\n`);
     }
     return 0;
   },
 });
 
-function listing(services: readonly ServiceOutage[]): Listing {
+function buildOutageListing(services: readonly ServiceOutage[]): Listing {
   return {
     titles: { Service: "SERVICE", Tasks: "TASKS", Moves: "MOVED TO", Lost: "MISSING", Reasons: "REASONS", ID: "ID" },
     table: "{{.Service}}\t{{.Tasks}}\t{{.Moves}}\t{{.Lost}}\t{{.Reasons}}",
     rows: services
-      .toSorted((left, right) => naturalOrder(left.ServiceName, right.ServiceName))
+      .toSorted((left, right) => compareNatural(left.ServiceName, right.ServiceName))
       .map(({ ServiceID, ServiceName, Tasks, Moves, Reasons }) => ({
         ID: ServiceID,
         Lost: Tasks - Moves.reduce((sum, move) => sum + move.Tasks, 0),

@@ -1,7 +1,7 @@
 import type { VolumeCopy } from "../../model/api/volume-responses.ts";
 import { type Context, command } from "../command.ts";
-import { CliFailure } from "../failure.ts";
-import { present } from "../flag.ts";
+import { CliError } from "../failure.ts";
+import { boolFlag } from "../flag.ts";
 import { removeEach } from "../for-each-name.ts";
 
 export const remove = command({
@@ -14,19 +14,19 @@ export const remove = command({
     ["skein node rm --force w2", "Remove a permanently failed node (its volume data becomes unavailable)"],
   ],
   next: "skein node ls",
-  flags: { force: present("Force remove a node that has not left the swarm", "f") },
+  flags: { force: boolFlag("Force remove a node that has not left the swarm", "f") },
   arguments: { min: 1 },
   run: (context, values, names) =>
     removeEach(context, names, async (name) => {
-      const volumes = await volumesWithData(context, name);
+      const volumes = await findVolumesWithData(context, name);
       await context.api.delete(`/nodes/${encodeURIComponent(name)}`, {
         force: values.force === true ? "1" : undefined,
       });
-      if (volumes.length > 0) context.terminal.warn(dataWarning(name, volumes));
+      if (volumes.length > 0) context.terminal.warn(formatDataWarning(name, volumes));
     }),
 });
 
-async function volumesWithData({ api }: Context, node: string): Promise<readonly VolumeCopy[]> {
+async function findVolumesWithData({ api }: Context, node: string): Promise<readonly VolumeCopy[]> {
   try {
     const copies = await api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node });
     return copies.filter(
@@ -35,12 +35,12 @@ async function volumesWithData({ api }: Context, node: string): Promise<readonly
     );
   } catch (error) {
     // Older managers do not have this route. Any other error is reported by the remove request.
-    if (error instanceof CliFailure) return [];
+    if (error instanceof CliError) return [];
     throw error;
   }
 }
 
-function dataWarning(node: string, volumes: readonly VolumeCopy[]): string {
+function formatDataWarning(node: string, volumes: readonly VolumeCopy[]): string {
   const lines = volumes
     .slice(0, 20)
     .map(({ Name, Services }) => `  ${Name}${Services.length === 0 ? "" : ` (used by ${Services.join(", ")})`}\n`);

@@ -1,11 +1,11 @@
 import type { Info } from "../../model/api/responses.ts";
 import type { Api } from "../api/client.ts";
-import { CliFailure } from "../failure.ts";
+import { CliError } from "../failure.ts";
 
 /** Resolves `self` to the current node's ID. Other names are returned unchanged. */
-export async function nodeReference(api: Api, name: string): Promise<string> {
+export async function resolveNodeName(api: Api, name: string): Promise<string> {
   if (name !== "self") return name;
   const info = await api.get<Info>("/info");
   if (info.Swarm.NodeID !== "") return info.Swarm.NodeID;
-  throw new CliFailure("cannot resolve 'self': this node is not part of a swarm");
+  throw new CliError("cannot resolve 'self': this node is not part of a swarm");
 }

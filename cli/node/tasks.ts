@@ -1,9 +1,9 @@
 import type { Node, Task } from "../../model/api/responses.ts";
-import { filtersOf } from "../api/filters.ts";
+import { encodeFilters } from "../api/filters.ts";
 import { command } from "../command.ts";
 import { printTasks } from "../task-list.ts";
 import { taskListFlags } from "../task-rows.ts";
-import { nodeReference } from "./self.ts";
+import { resolveNodeName } from "./self.ts";
 
 export const tasks = command({
   usage: "node ps [OPTIONS] [NODE...]",
@@ -19,9 +19,9 @@ export const tasks = command({
   run: async (context, values, names) => {
     const found: Task[] = [];
     for (const name of names.length === 0 ? ["self"] : names) {
-      const reference = await nodeReference(context.api, name);
+      const reference = await resolveNodeName(context.api, name);
       const node = await context.api.get<Node>(`/nodes/${encodeURIComponent(reference)}`);
-      const filters = filtersOf(values.filter, { node: [node.ID] });
+      const filters = encodeFilters(values.filter, { node: [node.ID] });
       found.push(...(await context.api.get<readonly Task[]>("/tasks", { filters })));
     }
     await printTasks(context, found, values);

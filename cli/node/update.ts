@@ -1,18 +1,18 @@
 import type { NodeSpec } from "../../model/node/node.ts";
-import type { Sent } from "../api/service-spec.ts";
+import type { RequestForm } from "../api/service-spec.ts";
 import { command } from "../command.ts";
-import { list, text, type Values } from "../flag.ts";
-import { keysGone } from "../service/removal.ts";
-import { pairs } from "../text/words.ts";
+import { type FlagValues, stringFlag, stringListFlag } from "../flag.ts";
+import { resolveRemovedKeys } from "../service/removal.ts";
+import { parseKeyValues } from "../text/words.ts";
 import { changeNode } from "./change.ts";
 
 const flags = {
-  availability: text(
+  availability: stringFlag(
     'Availability of the node: "active" (accepts tasks), "pause" (accepts no new tasks) or "drain" (moves its tasks to other nodes)',
   ),
-  role: text('Role of the node ("worker", "manager")'),
-  "label-add": list("Add or update a node label (KEY=VALUE), available in constraints as node.labels.KEY"),
-  "label-rm": list("Remove a node label by its key"),
+  role: stringFlag('Role of the node ("worker", "manager")'),
+  "label-add": stringListFlag("Add or update a node label (KEY=VALUE), available in constraints as node.labels.KEY"),
+  "label-rm": stringListFlag("Remove a node label by its key"),
 };
 
 export const update = command({
@@ -28,18 +28,21 @@ export const update = command({
   flags,
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [name = ""]) => {
-    await changeNode(api, name, (spec) => changedNode(spec, values));
+    await changeNode(api, name, (spec) => applyNodeFlags(spec, values));
     terminal.print(`${name}\n`);
     return 0;
   },
 });
 
 /** Applies the flags to a node spec. */
-export function changedNode(spec: NodeSpec, values: Values<typeof flags>): Sent<NodeSpec> {
-  const { Labels: had = {} } = spec;
-  const added = pairs(values["label-add"]);
-  const gone = keysGone("label-rm", values["label-rm"], { had: Object.keys(had), added: Object.keys(added) });
-  const kept = Object.entries(had).filter(([key]) => !gone.includes(key));
+export function applyNodeFlags(spec: NodeSpec, values: FlagValues<typeof flags>): RequestForm<NodeSpec> {
+  const { Labels: currentLabels = {} } = spec;
+  const added = parseKeyValues(values["label-add"]);
+  const gone = resolveRemovedKeys("label-rm", values["label-rm"], {
+    current: Object.keys(currentLabels),
+    added: Object.keys(added),
+  });
+  const kept = Object.entries(currentLabels).filter(([key]) => !gone.includes(key));
   return {
     ...spec,
     Labels: { ...Object.fromEntries(kept), ...added },

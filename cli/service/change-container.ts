@@ -3,22 +3,22 @@ import {
   type ConfigReference,
   type ContainerSpec,
   type CredentialSpec,
+  completeCredentialSpec,
   type Healthcheck,
   type Mount,
   type NetworkAttachment,
   omitEmpty,
   type PortConfig,
   type SecretReference,
-  wholeCredentialSpec,
 } from "../api/service-spec.ts";
-import { CliFailure } from "../failure.ts";
-import { byText, cut, pairs, withKey } from "../text/words.ts";
-import { updatedCapabilities } from "./capability.ts";
+import { CliError } from "../failure.ts";
+import { compareStrings, cut, optionalField, parseKeyValues } from "../text/words.ts";
+import { updateCapabilities } from "./capability.ts";
 import { containerFields, healthcheckFields } from "./flag-fields.ts";
 import type { UpdateValues } from "./flags.ts";
 import { parseMount } from "./mount.ts";
-import { isWritten, type Removals, unmatched, without } from "./removal.ts";
-import { healthcheckFrom } from "./spec.ts";
+import { applyRemovals, formatUnmatched, matchesSourceAndTarget, type Removals } from "./removal.ts";
+import { buildHealthcheck } from "./spec.ts";
 
 /** Values that must be resolved before a spec can be updated. */
 export interface LookedForChange {
@@ -36,23 +36,23 @@ export interface LookedForChange {
 }
 
 /** Applies the `service update` flags to a container spec. */
-export function changedContainer(before: ContainerSpec, values: UpdateValues, looked: LookedForChange): ContainerSpec {
-  const removals = { values, warn: looked.warn };
+export function updateContainer(before: ContainerSpec, values: UpdateValues, resolved: LookedForChange): ContainerSpec {
+  const removals = { values, warn: resolved.warn };
   const after = {
     ...before,
     ...containerFields(values),
-    ...withKey("Args", values.args),
-    ...withKey("Labels", changedMap(before.Labels, "container-label", values, looked)),
-    ...withKey("Env", changedEnvironment(before.Env, removals, looked.environment)),
-    ...withKey("Groups", changedGroups(before.Groups, values, removals)),
-    ...withKey("Mounts", changedMounts(before.Mounts, values, looked)),
-    ...withKey("Healthcheck", changedHealthcheck(before.Healthcheck, values)),
-    ...withKey("Hosts", changedHosts(before.Hosts, values, removals)),
-    ...withKey("DNSConfig", changedDns(before.DNSConfig, values, removals)),
-    ...withKey("Sysctls", changedMap(before.Sysctls, "sysctl", values, looked)),
-    ...withKey("Ulimits", changedUlimits(before.Ulimits, values, removals)),
-    ...changedCapabilities(before, values),
-    ...changedFiles(before, values, looked),
+    ...optionalField("Args", values.args),
+    ...optionalField("Labels", updateMap(before.Labels, "container-label", values, resolved)),
+    ...optionalField("Env", updateEnvironment(before.Env, removals, resolved.environment)),
+    ...optionalField("Groups", updateGroups(before.Groups, values, removals)),
+    ...optionalField("Mounts", updateMounts(before.Mounts, values, resolved)),
+    ...optionalField("Healthcheck", updateHealthcheck(before.Healthcheck, values)),
+    ...optionalField("Hosts", updateHosts(before.Hosts, values, removals)),
+    ...optionalField("DNSConfig", updateDns(before.DNSConfig, values, removals)),
+    ...optionalField("Sysctls", updateMap(before.Sysctls, "sysctl", values, resolved)),
+    ...optionalField("Ulimits", updateUlimits(before.Ulimits, values, removals)),
+    ...applyCapabilityFlags(before, values),
+    ...updateFileReferences(before, values, resolved),
   };
   const isEmptied = (value: unknown): boolean => Array.isArray(value) && value.length === 0;
   // Like the docker CLI, omit lists that have become empty.
@@ -60,13 +60,13 @@ export function changedContainer(before: ContainerSpec, values: UpdateValues, lo
 }
 
 /** Applies --X-add KEY=VALUE and --X-rm KEY to a map. */
-export function changedMap(
+export function updateMap(
   before: Readonly<Record<string, string>> | undefined,
   name: "label" | "container-label" | "sysctl",
   values: UpdateValues,
   { warn }: Pick<LookedForChange, "warn">,
 ): Readonly<Record<string, string>> | undefined {
-  const kept = without(
+  const kept = applyRemovals(
     Object.entries(before ?? {}),
     `${name}-rm`,
     { values, warn },
@@ -76,31 +76,31 @@ export function changedMap(
       text: ([key]) => key,
     },
   );
-  const added = Object.entries(pairs(values[`${name}-add`]));
+  const added = Object.entries(parseKeyValues(values[`${name}-add`]));
   return before === undefined && added.length === 0 ? undefined : Object.fromEntries([...kept, ...added]);
 }
 
-function changedEnvironment(before: readonly string[] | undefined, removals: Removals, add: readonly string[]) {
+function updateEnvironment(before: readonly string[] | undefined, removals: Removals, add: readonly string[]) {
   if (add.length + removals.values["env-rm"].length === 0) return before;
   const nameOf = (line: string): string => cut(line, "=").key;
-  const kept = without(before ?? [], "env-rm", removals, {
+  const kept = applyRemovals(before ?? [], "env-rm", removals, {
     ways: [(line, value) => nameOf(line) === value],
     text: nameOf,
   });
   return [...new Map([...kept, ...add].map((line) => [nameOf(line), line])).values()];
 }
 
-function changedGroups(
+function updateGroups(
   before: readonly string[] | undefined,
   values: UpdateValues,
   removals: Removals,
 ): readonly string[] | undefined {
   const add = values["group-add"];
   if (add.length + values["group-rm"].length === 0) return before;
-  return [...without(before ?? [], "group-rm", removals, plain), ...add].toSorted(byText);
+  return [...applyRemovals(before ?? [], "group-rm", removals, exactMatcher), ...add].toSorted(compareStrings);
 }
 
-function changedMounts(
+function updateMounts(
   before: readonly Mount[] | undefined,
   values: UpdateValues,
   { resolvePath, warn }: LookedForChange,
@@ -108,9 +108,9 @@ function changedMounts(
   const add = values["mount-add"].map((text) => parseMount(text, resolvePath));
   if (add.length + values["mount-rm"].length === 0) return before;
   const targets = new Set(add.map((mount) => mount.Target));
-  if (targets.size < add.length) throw new CliFailure("duplicate mount target");
+  if (targets.size < add.length) throw new CliError("duplicate mount target");
   const targetOf = ({ Target = "" }: Mount): string => Target;
-  const kept = without(
+  const kept = applyRemovals(
     before ?? [],
     "mount-rm",
     { values, warn },
@@ -118,29 +118,30 @@ function changedMounts(
       ways: [
         (mount, value) => targetOf(mount) === value,
         (mount, value) => posix.join(targetOf(mount), "/") === posix.join(value, "/"),
-        (mount, value) => isWritten(value, { source: mount.Source ?? "", target: targetOf(mount) }),
+        (mount, value) => matchesSourceAndTarget(value, { source: mount.Source ?? "", target: targetOf(mount) }),
       ],
       text: targetOf,
     },
   );
   return [...add, ...kept.filter((mount) => !targets.has(mount.Target))].toSorted(
-    (left, right) => byText(left.Source ?? "", right.Source ?? "") || byText(left.Target ?? "", right.Target ?? ""),
+    (left, right) =>
+      compareStrings(left.Source ?? "", right.Source ?? "") || compareStrings(left.Target ?? "", right.Target ?? ""),
   );
 }
 
-const plain = { ways: [(item: string, value: string) => item === value], text: (item: string) => item };
+const exactMatcher = { ways: [(item: string, value: string) => item === value], text: (item: string) => item };
 
-function changedHealthcheck(before: Healthcheck | undefined, values: UpdateValues): Healthcheck | undefined {
-  if (values["no-healthcheck"] === true) return healthcheckFrom(values);
-  const given = healthcheckFields(values);
+function updateHealthcheck(before: Healthcheck | undefined, values: UpdateValues): Healthcheck | undefined {
+  if (values["no-healthcheck"] === true) return buildHealthcheck(values);
+  const input = healthcheckFields(values);
   const command = values["health-cmd"];
-  if (Object.keys(given).length === 0 && command === undefined) return before;
+  if (Object.keys(input).length === 0 && command === undefined) return before;
   const kept = before?.Test?.[0] === "NONE" ? [] : before?.Test;
-  const asked = command === "" ? [] : ["CMD-SHELL", command ?? ""];
-  return omitEmpty<Healthcheck>({ ...before, ...given, Test: command === undefined ? kept : asked });
+  const requestedTest = command === "" ? [] : ["CMD-SHELL", command ?? ""];
+  return omitEmpty<Healthcheck>({ ...before, ...input, Test: command === undefined ? kept : requestedTest });
 }
 
-function changedHosts(
+function updateHosts(
   before: readonly string[] | undefined,
   values: UpdateValues,
   removals: Removals,
@@ -152,7 +153,7 @@ function changedHosts(
     return names.map((name) => ({ name, address }));
   });
   const kept = new Set(
-    without(lines.flat(), "host-rm", removals, {
+    applyRemovals(lines.flat(), "host-rm", removals, {
       ways: [({ name, address }, value) => value === name || value === `${name}:${address}`],
       text: ({ name, address }) => `${name}:${address}`,
     }),
@@ -164,14 +165,14 @@ function changedHosts(
   return [...new Set([...written, ...add])];
 }
 
-function changedDns(
+function updateDns(
   before: ContainerSpec["DNSConfig"],
   values: UpdateValues,
   removals: Removals,
 ): ContainerSpec["DNSConfig"] {
-  const changed = (had: readonly string[] | undefined, name: "dns" | "dns-search" | "dns-option") => {
-    const kept = without(had ?? [], `${name}-rm`, removals, plain);
-    return [...new Set([...kept, ...values[`${name}-add`]])].toSorted(byText);
+  const changed = (current: readonly string[] | undefined, name: "dns" | "dns-search" | "dns-option") => {
+    const kept = applyRemovals(current ?? [], `${name}-rm`, removals, exactMatcher);
+    return [...new Set([...kept, ...values[`${name}-add`]])].toSorted(compareStrings);
   };
   const names = ["dns", "dns-search", "dns-option"] as const;
   if (names.every((name) => values[`${name}-add`].length + values[`${name}-rm`].length === 0)) return before;
@@ -182,48 +183,52 @@ function changedDns(
   });
 }
 
-function changedUlimits(
+function updateUlimits(
   before: ContainerSpec["Ulimits"],
   values: UpdateValues,
   removals: Removals,
 ): ContainerSpec["Ulimits"] {
   const add = values["ulimit-add"];
   if (add.length + values["ulimit-rm"].length === 0) return before;
-  const kept = without(before ?? [], "ulimit-rm", removals, {
+  const kept = applyRemovals(before ?? [], "ulimit-rm", removals, {
     ways: [({ Name }, value) => Name === cut(value, "=").key],
     text: ({ Name }) => Name,
   });
   const byName = new Map([...kept, ...add].map((limit) => [limit.Name, limit]));
-  return [...byName.values()].toSorted((left, right) => byText(left.Name, right.Name));
+  return [...byName.values()].toSorted((left, right) => compareStrings(left.Name, right.Name));
 }
 
-function changedCapabilities(before: ContainerSpec, values: UpdateValues) {
+function applyCapabilityFlags(before: ContainerSpec, values: UpdateValues) {
   const add = values["cap-add"];
   const drop = values["cap-drop"];
   if (add.length + drop.length === 0) return {};
-  const had = { add: before.CapabilityAdd ?? [], drop: before.CapabilityDrop ?? [] };
-  const after = updatedCapabilities(had, add, drop);
+  const current = { add: before.CapabilityAdd ?? [], drop: before.CapabilityDrop ?? [] };
+  const after = updateCapabilities(current, add, drop);
   return { CapabilityAdd: after.add, CapabilityDrop: after.drop };
 }
 
-function changedFiles(before: ContainerSpec, values: UpdateValues, looked: LookedForChange): Partial<ContainerSpec> {
+function updateFileReferences(
+  before: ContainerSpec,
+  values: UpdateValues,
+  resolved: LookedForChange,
+): Partial<ContainerSpec> {
   const credential = values["credential-spec"];
-  const removals = { values, warn: looked.warn };
-  const secretsKept = without(before.Secrets ?? [], "secret-rm", removals, fileNaming("/run/secrets"));
+  const removals = { values, warn: resolved.warn };
+  const secretsKept = applyRemovals(before.Secrets ?? [], "secret-rm", removals, createFileMatcher("/run/secrets"));
   const isRuntime = (file: ConfigReference): boolean => file.Runtime !== undefined;
   const mounted = (before.Configs ?? []).filter((file) => !isRuntime(file));
-  const configsLeft = new Set(without(mounted, "config-rm", removals, fileNaming("/")));
+  const configsLeft = new Set(applyRemovals(mounted, "config-rm", removals, createFileMatcher("/")));
   const configsKept = (before.Configs ?? []).filter((file) =>
-    isRuntime(file) ? isNamedBy(credential, file, before) : configsLeft.has(file),
+    isRuntime(file) ? isReferencedByCredentialSpec(credential, file, before) : configsLeft.has(file),
   );
-  const configs = [...configsKept, ...looked.configsNew];
+  const configs = [...configsKept, ...resolved.configsNew];
   if (credential !== undefined && Object.keys(credential).length === 0 && !before.Privileges?.CredentialSpec) {
-    looked.warn(unmatched("credential-spec", '""', []));
+    resolved.warn(formatUnmatched("credential-spec", '""', []));
   }
   return {
-    Secrets: [...secretsKept, ...looked.secretsNew],
+    Secrets: [...secretsKept, ...resolved.secretsNew],
     Configs: configs,
-    ...(credential === undefined ? {} : { Privileges: privilegesWith(before, credential, configs) }),
+    ...(credential === undefined ? {} : { Privileges: withCredentialSpec(before, credential, configs) }),
   };
 }
 
@@ -233,7 +238,7 @@ const idLengthMin = 12;
 type FileReference = SecretReference | ConfigReference;
 
 /** Matches a secret or config by name, ID or target path. Relative targets are resolved against `directory`. */
-function fileNaming(folder: string) {
+function createFileMatcher(folder: string) {
   const idOf = (file: FileReference): string => ("SecretID" in file ? file.SecretID : file.ConfigID);
   const nameOf = (file: FileReference): string => ("SecretName" in file ? file.SecretName : file.ConfigName);
   return {
@@ -244,25 +249,29 @@ function fileNaming(folder: string) {
       (file: FileReference, value: string): boolean =>
         file.File !== undefined && posix.resolve(folder, file.File.Name) === posix.resolve(folder, value),
       (file: FileReference, value: string): boolean =>
-        isWritten(value, { source: nameOf(file), target: file.File?.Name ?? "" }),
+        matchesSourceAndTarget(value, { source: nameOf(file), target: file.File?.Name ?? "" }),
     ],
     text: nameOf,
   };
 }
 
 /** Whether the credential spec refers to this config. A runtime config is kept only while it is referenced. */
-function isNamedBy(credential: CredentialSpec | undefined, file: ConfigReference, before: ContainerSpec): boolean {
+function isReferencedByCredentialSpec(
+  credential: CredentialSpec | undefined,
+  file: ConfigReference,
+  before: ContainerSpec,
+): boolean {
   if (credential !== undefined) return file.ConfigName === credential.Config;
   return file.ConfigID === before.Privileges?.CredentialSpec?.Config;
 }
 
-function privilegesWith(
+function withCredentialSpec(
   before: ContainerSpec,
   credential: CredentialSpec,
   configs: readonly ConfigReference[],
 ): NonNullable<ContainerSpec["Privileges"]> {
-  const { CredentialSpec: _, ...others } = before.Privileges ?? {};
-  if (Object.keys(credential).length === 0) return others;
+  const { CredentialSpec: _, ...rest } = before.Privileges ?? {};
+  if (Object.keys(credential).length === 0) return rest;
   const id = configs.find((file) => file.ConfigName === credential.Config)?.ConfigID;
-  return { ...others, CredentialSpec: wholeCredentialSpec({ ...credential, ...withKey("Config", id) }) };
+  return { ...rest, CredentialSpec: completeCredentialSpec({ ...credential, ...optionalField("Config", id) }) };
 }

@@ -6,49 +6,49 @@ import {
   type ServiceSpec,
   type TaskSpec,
 } from "../api/service-spec.ts";
-import { CliFailure } from "../failure.ts";
+import { CliError } from "../failure.ts";
 import { withTag } from "../text/image.ts";
-import { byText, withKey } from "../text/words.ts";
-import { changedContainer, changedMap, type LookedForChange } from "./change-container.ts";
+import { compareStrings, optionalField } from "../text/words.ts";
+import { type LookedForChange, updateContainer, updateMap } from "./change-container.ts";
 import { limitFields, reservationFields } from "./flag-fields.ts";
 import type { UpdateValues } from "./flags.ts";
-import { changedGeneric } from "./generic-resource.ts";
+import { updateGenericResources } from "./generic-resource.ts";
 import { comparePorts, parsePublish } from "./publish.ts";
-import { without } from "./removal.ts";
-import { logDriverFrom, restartPolicyFrom, updateConfigFrom } from "./spec.ts";
+import { applyRemovals } from "./removal.ts";
+import { buildLogDriver, buildRestartPolicy, buildUpdateConfig } from "./spec.ts";
 
 /** Applies the `service update` flags to a spec. All other fields are preserved. */
-export function changedSpec(before: ServiceSpec, values: UpdateValues, looked: LookedForChange): ServiceSpec {
+export function applyUpdateFlags(before: ServiceSpec, values: UpdateValues, resolved: LookedForChange): ServiceSpec {
   return {
     ...before,
-    Labels: changedMap(before.Labels, "label", values, looked) ?? {},
-    TaskTemplate: changedTask(before.TaskTemplate, values, looked),
-    Mode: changedMode(before, values),
-    ...withKey("UpdateConfig", updateConfigFrom(values, "update", before.UpdateConfig)),
-    ...withKey("RollbackConfig", updateConfigFrom(values, "rollback", before.RollbackConfig)),
-    ...withKey("EndpointSpec", changedEndpoint(before, values, looked)),
+    Labels: updateMap(before.Labels, "label", values, resolved) ?? {},
+    TaskTemplate: updateTask(before.TaskTemplate, values, resolved),
+    Mode: updateMode(before, values),
+    ...optionalField("UpdateConfig", buildUpdateConfig(values, "update", before.UpdateConfig)),
+    ...optionalField("RollbackConfig", buildUpdateConfig(values, "rollback", before.RollbackConfig)),
+    ...optionalField("EndpointSpec", updateEndpoint(before, values, resolved)),
   };
 }
 
-function changedTask(before: TaskSpec, values: UpdateValues, looked: LookedForChange): TaskSpec {
-  const container = changedContainer(before.ContainerSpec, values, looked);
+function updateTask(before: TaskSpec, values: UpdateValues, resolved: LookedForChange): TaskSpec {
+  const container = updateContainer(before.ContainerSpec, values, resolved);
   return {
     ...before,
-    ContainerSpec: { ...container, Image: imageOf(container, values) },
-    ...withKey("Resources", changedResources(before.Resources, values)),
-    ...withKey("RestartPolicy", restartPolicyFrom(values, before.RestartPolicy)),
-    ...withKey("Placement", changedPlacement(before, values, looked)),
-    ...withKey("Networks", changedNetworks(before, values, looked)),
-    ...withKey("LogDriver", logDriverFrom(values) ?? before.LogDriver),
+    ContainerSpec: { ...container, Image: resolveImage(container, values) },
+    ...optionalField("Resources", updateResources(before.Resources, values)),
+    ...optionalField("RestartPolicy", buildRestartPolicy(values, before.RestartPolicy)),
+    ...optionalField("Placement", updatePlacement(before, values, resolved)),
+    ...optionalField("Networks", updateNetworks(before, values, resolved)),
+    ...optionalField("LogDriver", buildLogDriver(values) ?? before.LogDriver),
     ForceUpdate: (before.ForceUpdate ?? 0) + (values.force === true ? 1 : 0),
   };
 }
 
-function imageOf(container: ContainerSpec, values: UpdateValues): string {
+function resolveImage(container: ContainerSpec, values: UpdateValues): string {
   return withTag(values.image ?? container.Image);
 }
 
-function changedResources(before: Resources | undefined, values: UpdateValues): Resources | undefined {
+function updateResources(before: Resources | undefined, values: UpdateValues): Resources | undefined {
   const limits = limitFields(values);
   const reservations = reservationFields(values);
   const add = values["generic-resource-add"];
@@ -61,88 +61,91 @@ function changedResources(before: Resources | undefined, values: UpdateValues): 
     Reservations: omitEmpty({
       ...before?.Reservations,
       ...reservations,
-      GenericResources: changedGeneric(before?.Reservations?.GenericResources ?? [], add, remove),
+      GenericResources: updateGenericResources(before?.Reservations?.GenericResources ?? [], add, remove),
     }),
   };
 }
 
-function changedPlacement(before: TaskSpec, values: UpdateValues, looked: LookedForChange): TaskSpec["Placement"] {
+function updatePlacement(before: TaskSpec, values: UpdateValues, resolved: LookedForChange): TaskSpec["Placement"] {
   const placement = before.Placement;
   const add = values["constraint-add"];
-  const preferencesNew = values["placement-pref-add"];
+  const addedPreferences = values["placement-pref-add"];
   const max = values["replicas-max-per-node"];
   const isConstrained = add.length + values["constraint-rm"].length > 0;
-  const isPreferred = preferencesNew.length + values["placement-pref-rm"].length > 0;
+  const isPreferred = addedPreferences.length + values["placement-pref-rm"].length > 0;
   if (!isConstrained && !isPreferred && max === undefined) return placement;
-  const removals = { values, warn: looked.warn };
-  const constraints = without(placement?.Constraints ?? [], "constraint-rm", removals, {
-    ways: [(constraint, value) => constraint === value, (constraint, value) => tight(constraint) === tight(value)],
+  const removals = { values, warn: resolved.warn };
+  const constraints = applyRemovals(placement?.Constraints ?? [], "constraint-rm", removals, {
+    ways: [
+      (constraint, value) => constraint === value,
+      (constraint, value) => normalizeConstraint(constraint) === normalizeConstraint(value),
+    ],
     text: (constraint) => constraint,
   });
-  const preferences = without(placement?.Preferences ?? [], "placement-pref-rm", removals, {
-    ways: [(preference, value) => spreadText(preference) === value],
-    text: spreadText,
+  const preferences = applyRemovals(placement?.Preferences ?? [], "placement-pref-rm", removals, {
+    ways: [(preference, value) => formatPreference(preference) === value],
+    text: formatPreference,
   });
   return omitEmpty({
     ...placement,
-    Constraints: isConstrained ? [...constraints, ...add].toSorted(byText) : placement?.Constraints,
-    Preferences: [...preferences, ...preferencesNew],
+    Constraints: isConstrained ? [...constraints, ...add].toSorted(compareStrings) : placement?.Constraints,
+    Preferences: [...preferences, ...addedPreferences],
     MaxReplicas: max ?? placement?.MaxReplicas,
   });
 }
 
 /** Normalizes "node.role == worker" to "node.role==worker", which managers treat as equivalent. */
-function tight(constraint: string): string {
+function normalizeConstraint(constraint: string): string {
   return constraint.trim().replace(/\s*([!=]=)\s*/, "$1");
 }
 
-function spreadText(preference: { readonly Spread?: { readonly SpreadDescriptor: string } }): string {
+function formatPreference(preference: { readonly Spread?: { readonly SpreadDescriptor: string } }): string {
   return `spread=${preference.Spread?.SpreadDescriptor ?? ""}`;
 }
 
-function changedNetworks(before: TaskSpec, values: UpdateValues, looked: LookedForChange): TaskSpec["Networks"] {
+function updateNetworks(before: TaskSpec, values: UpdateValues, resolved: LookedForChange): TaskSpec["Networks"] {
   if (values["network-add"].length + values["network-rm"].length === 0) return before.Networks;
-  const kept = (before.Networks ?? []).filter((network) => !looked.networksGone.includes(network.Target));
+  const kept = (before.Networks ?? []).filter((network) => !resolved.networksGone.includes(network.Target));
   const seen = new Set(kept.map((network) => network.Target));
-  for (const [index, network] of looked.networksNew.entries()) {
+  for (const [index, network] of resolved.networksNew.entries()) {
     if (seen.has(network.Target)) {
       const name = values["network-add"][index]?.Target ?? network.Target;
-      throw new CliFailure(`service is already attached to network ${name}`);
+      throw new CliError(`service is already attached to network ${name}`);
     }
     seen.add(network.Target);
   }
-  return [...kept, ...looked.networksNew].toSorted((left, right) => byText(left.Target, right.Target));
+  return [...kept, ...resolved.networksNew].toSorted((left, right) => compareStrings(left.Target, right.Target));
 }
 
-function changedMode(before: ServiceSpec, values: UpdateValues): ServiceSpec["Mode"] {
+function updateMode(before: ServiceSpec, values: UpdateValues): ServiceSpec["Mode"] {
   if (values.replicas === undefined) return before.Mode;
-  if (before.Mode.Replicated === undefined) throw new CliFailure("replicas can only be used with replicated mode");
+  if (before.Mode.Replicated === undefined) throw new CliError("replicas can only be used with replicated mode");
   return { ...before.Mode, Replicated: { Replicas: values.replicas } };
 }
 
-function changedEndpoint(
+function updateEndpoint(
   before: ServiceSpec,
   values: UpdateValues,
-  looked: LookedForChange,
+  resolved: LookedForChange,
 ): ServiceSpec["EndpointSpec"] {
   const add = values["publish-add"].flat();
   const isPublished = add.length + values["publish-rm"].length > 0;
   const mode = values["endpoint-mode"];
   if (!isPublished && mode === undefined) return before.EndpointSpec;
-  const kept = without(
+  const kept = applyRemovals(
     before.EndpointSpec?.Ports ?? [],
     "publish-rm",
-    { values, warn: looked.warn },
+    { values, warn: resolved.warn },
     {
-      ways: [(port, value) => parsePublish(value).some((gone) => isMeant(port, gone, looked.portsNow))],
-      text: portText,
+      ways: [(port, value) => parsePublish(value).some((pattern) => matchesPort(port, pattern, resolved.portsNow))],
+      text: formatPort,
     },
   );
-  const known = new Set(kept.map(portText));
-  const after = [...kept, ...add.filter((port) => !known.has(portText(port)))];
+  const known = new Set(kept.map(formatPort));
+  const after = [...kept, ...add.filter((port) => !known.has(formatPort(port)))];
   return {
     ...before.EndpointSpec,
-    ...withKey("Mode", mode),
+    ...optionalField("Mode", mode),
     ...(isPublished ? { Ports: after.toSorted(comparePorts) } : {}),
   };
 }
@@ -150,19 +153,21 @@ function changedEndpoint(
 /**
  * "80" matches every port with target 80. "8080:80" matches only that mapping, even if 8080 was assigned automatically.
  */
-function isMeant(port: PortConfig, gone: PortConfig, portsNow: readonly PortConfig[]): boolean {
-  const isAlike = (one: PortConfig): boolean =>
-    one.TargetPort === gone.TargetPort &&
-    (one.Protocol ?? "tcp") === gone.Protocol &&
-    (one.PublishMode ?? "ingress") === gone.PublishMode;
-  if (!isAlike(port)) return false;
-  if (gone.PublishedPort === undefined || gone.PublishedPort === port.PublishedPort) return true;
-  const isChosen = (port.PublishedPort ?? 0) === 0;
-  return isChosen && portsNow.some((one) => isAlike(one) && one.PublishedPort === gone.PublishedPort);
+function matchesPort(port: PortConfig, pattern: PortConfig, currentPorts: readonly PortConfig[]): boolean {
+  const hasSameTarget = (item: PortConfig): boolean =>
+    item.TargetPort === pattern.TargetPort &&
+    (item.Protocol ?? "tcp") === pattern.Protocol &&
+    (item.PublishMode ?? "ingress") === pattern.PublishMode;
+  if (!hasSameTarget(port)) return false;
+  if (pattern.PublishedPort === undefined || pattern.PublishedPort === port.PublishedPort) return true;
+  const isAutoAssigned = (port.PublishedPort ?? 0) === 0;
+  return (
+    isAutoAssigned && currentPorts.some((item) => hasSameTarget(item) && item.PublishedPort === pattern.PublishedPort)
+  );
 }
 
 /** Formats a port in --publish syntax. */
-function portText({ PublishedPort = 0, TargetPort, Protocol = "tcp", PublishMode = "ingress" }: PortConfig): string {
+function formatPort({ PublishedPort = 0, TargetPort, Protocol = "tcp", PublishMode = "ingress" }: PortConfig): string {
   if (PublishMode === "ingress") return `${PublishedPort === 0 ? "" : `${PublishedPort}:`}${TargetPort}/${Protocol}`;
   const published = PublishedPort === 0 ? "" : `,published=${PublishedPort}`;
   return `target=${TargetPort}${published},protocol=${Protocol},mode=${PublishMode}`;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Node, Service, Task } from "../../model/api/responses.ts";
-import { viewOf } from "./convergence.ts";
+import { computeConvergence } from "./convergence.ts";
 
 const nodes: readonly Node[] = ["n1", "n2"].map((ID) => ({
   ID,
@@ -114,29 +114,34 @@ test.each([
   ],
   ["global job done", { GlobalJob: {} }, "none", ["n1 complete complete", "n2 complete complete"], "2/2 settled"],
 ])("%s", (_, mode, condition, tasks, expected) => {
-  const view = viewOf({ awaited: { id: "s" }, service: service(mode, condition), tasks: tasks.map(task), nodes });
-  const why = view.verdict.kind === "failed" ? `: ${view.verdict.why}` : "";
-  expect(`${view.running}/${view.wanted} ${view.verdict.kind}${why}`).toBe(expected);
+  const view = computeConvergence({
+    target: { id: "s" },
+    service: service(mode, condition),
+    tasks: tasks.map(task),
+    nodes,
+  });
+  const reason = view.status.kind === "failed" ? `: ${view.status.reason}` : "";
+  expect(`${view.running}/${view.desired} ${view.status.kind}${reason}`).toBe(expected);
 });
 
 test("names global tasks after their nodes and sorts slots in natural order", () => {
-  const global = viewOf({
-    awaited: { id: "s" },
+  const global = computeConvergence({
+    target: { id: "s" },
     service: service({ Global: {} }),
     tasks: [task("n2 running running")],
     nodes,
   });
   expect(global.slots.map(({ name }) => name)).toEqual(["web.host-n2"]);
   const tasks = ["10 running running", "9 running running"].map(task);
-  const many = viewOf({ awaited: { id: "s" }, service: service(two), tasks, nodes });
+  const many = computeConvergence({ target: { id: "s" }, service: service(two), tasks, nodes });
   expect(many.slots.map(({ name }) => name)).toEqual(["web.9", "web.10"]);
 });
 
 test("does not wait for a scheduled job", () => {
   const job = service({ ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } });
   const scheduled = { ...job, Spec: { ...job.Spec, Labels: { "skein.schedule": "@daily" } } };
-  const verdicts = [job, scheduled].map((one) => {
-    return viewOf({ awaited: { id: "s" }, service: one, tasks: [], nodes }).verdict.kind;
+  const verdicts = [job, scheduled].map((item) => {
+    return computeConvergence({ target: { id: "s" }, service: item, tasks: [], nodes }).status.kind;
   });
   expect(verdicts).toEqual(["working", "settled"]);
 });
@@ -144,12 +149,16 @@ test("does not wait for a scheduled job", () => {
 test("treats a job's first slot as the same slot when it is retried on another node", () => {
   const job = service({ ReplicatedJob: { TotalCompletions: 1 } }, "on-failure");
   const tasks = [task("0 shutdown failed boom"), { ...task("0 complete running"), NodeID: "n2" }];
-  const { verdict, aim, slots } = viewOf({ awaited: { id: "s" }, service: job, tasks, nodes });
+  const {
+    status: verdict,
+    targetState: aim,
+    slots,
+  } = computeConvergence({ target: { id: "s" }, service: job, tasks, nodes });
   expect([verdict.kind, aim, slots.map(({ name }) => name)]).toEqual(["working", "complete", ["web.0"]]);
 });
 
 test("shows the error of a task that is waiting to retry after its image was not found", () => {
   const tasks = [task("1 ready rejected missing")];
-  const { slots } = viewOf({ awaited: { id: "s" }, service: service(two), tasks, nodes });
+  const { slots } = computeConvergence({ target: { id: "s" }, service: service(two), tasks, nodes });
   expect(slots).toMatchObject([{ name: "web.1", error: "missing", isLost: false }]);
 });

@@ -1,17 +1,17 @@
 import { resolve } from "node:path";
 import type { ServiceCreateResponse } from "../../model/api/responses.ts";
 import { pinImage } from "../api/image.ts";
-import { registryAuth } from "../api/registry-auth.ts";
+import { getRegistryAuthHeader } from "../api/registry-auth.ts";
 import { type Context, command } from "../command.ts";
-import { CliFailure } from "../failure.ts";
-import { readWhole } from "../read-whole.ts";
-import { isImage, withTag } from "../text/image.ts";
-import { quoted } from "../text/visible.ts";
-import type { WantedConfig } from "./attachment.ts";
-import { envFileLines, filledFrom } from "./environment.ts";
+import { CliError } from "../failure.ts";
+import { readFileLimited } from "../read-whole.ts";
+import { isImageReference, withTag } from "../text/image.ts";
+import { indentContinuationLines } from "../text/visible.ts";
+import type { RequestedConfig } from "./attachment.ts";
+import { expandBareVariable, parseEnvFile } from "./environment.ts";
 import { type CreateValues, createFlags } from "./flags.ts";
-import { fileReferences, networkIds } from "./look-up.ts";
-import { specFrom } from "./spec.ts";
+import { resolveFileReferences, resolveNetworkIds } from "./look-up.ts";
+import { buildServiceSpec } from "./spec.ts";
 import { waitForServices } from "./wait.ts";
 
 /**
@@ -40,49 +40,48 @@ export const create = command({
   run: async (context, values, rest) => {
     const { api, terminal } = context;
     const image = rest[0] ?? "";
-    if (!isImage(withTag(image))) throw new CliFailure(`"${image}" is not a valid image reference`);
-    const auth = values["with-registry-auth"] === true ? await registryAuth(image, context.environment) : undefined;
-    const spec = specFrom(values, rest, await lookUp(context, values));
+    if (!isImageReference(withTag(image))) throw new CliError(`"${image}" is not a valid image reference`);
+    const auth =
+      values["with-registry-auth"] === true ? await getRegistryAuthHeader(image, context.environment) : undefined;
+    const spec = buildServiceSpec(values, rest, await resolveInputs(context, values));
     const pinned =
       values["no-resolve-image"] === true ? { task: spec.TaskTemplate } : await pinImage(api, spec.TaskTemplate, auth);
-    const answer = await api.post<ServiceCreateResponse>("/services/create", {
+    const response = await api.post<ServiceCreateResponse>("/services/create", {
       body: { ...spec, TaskTemplate: pinned.task },
       headers: auth === undefined ? {} : { "x-registry-auth": auth },
     });
     for (const warning of [
-      ...(answer.Warnings ?? []).map(quoted),
+      ...(response.Warnings ?? []).map(indentContinuationLines),
       ...("warning" in pinned && pinned.warning !== undefined ? [pinned.warning] : []),
     ]) {
       terminal.warn(`${warning}\n`);
     }
-    terminal.print(`${answer.ID}\n`);
-    return values.detach === true ? 0 : waitForServices(context, [answer.ID], values);
+    terminal.print(`${response.ID}\n`);
+    return values.detach === true ? 0 : waitForServices(context, [response.ID], values);
   },
 });
 
-async function lookUp(context: Context, values: CreateValues) {
+async function resolveInputs(context: Context, values: CreateValues) {
   const { api, environment, directory } = context;
   const lines: string[] = [];
-  for (const file of values["env-file"]) lines.push(...envFileLines(textOf(file, directory), environment, file));
+  for (const file of values["env-file"]) lines.push(...parseEnvFile(readEnvFile(file, directory), environment, file));
   const credential = values["credential-spec"]?.Config;
-  const runtime: readonly WantedConfig[] =
+  const runtime: readonly RequestedConfig[] =
     credential === undefined ? [] : [{ source: credential, reference: { Runtime: {} } }];
   return {
-    networks: await networkIds(api, values.network),
-    secrets: await fileReferences(api, "secret", values.secret),
-    configs: await fileReferences(api, "config", [...values.config, ...runtime]),
-    environment: [...lines, ...values.env.map((line) => filledFrom(environment, line))],
+    networks: await resolveNetworkIds(api, values.network),
+    secrets: await resolveFileReferences(api, "secret", values.secret),
+    configs: await resolveFileReferences(api, "config", [...values.config, ...runtime]),
+    environment: [...lines, ...values.env.map((line) => expandBareVariable(environment, line))],
     resolvePath: (path: string) => resolve(directory, path),
   };
 }
 
-function textOf(file: string, directory: string): string {
+function readEnvFile(file: string, directory: string): string {
   try {
-    return readWhole(resolve(directory, file), file).toString("utf8");
+    return readFileLimited(resolve(directory, file), file).toString("utf8");
   } catch (error) {
-    if (error instanceof CliFailure) throw error;
-    throw new CliFailure(
-      `failed to read --env-file ${file}: ${error instanceof Error ? error.message : String(error)}`,
-    );
+    if (error instanceof CliError) throw error;
+    throw new CliError(`failed to read --env-file ${file}: ${error instanceof Error ? error.message : String(error)}`);
   }
 }

@@ -1,8 +1,8 @@
 import type { Explanation } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
-import { text } from "../flag.ts";
+import { stringFlag } from "../flag.ts";
 import { type Listing, printList } from "../template/list.ts";
-import { naturalOrder } from "../text/words.ts";
+import { compareNatural } from "../text/words.ts";
 
 export const explain = command({
   usage: "service explain [OPTIONS] SERVICE",
@@ -16,21 +16,23 @@ export const explain = command({
   ],
   next: "run 'skein service ps NAME' to list pending tasks, or 'skein node update' to change a node's labels or availability",
   flags: {
-    format: text("Format output: 'table', 'json' or a Go template such as '{{.Hostname}} {{.Fits}} {{.Reasons}}'"),
+    format: stringFlag(
+      "Format output: 'table', 'json' or a Go template such as '{{.Hostname}} {{.Fits}} {{.Reasons}}'",
+    ),
   },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [name = ""]) => {
-    const answer = await api.get<Explanation>(`/skein/v1/services/${encodeURIComponent(name)}/explain`);
-    printList(terminal, listing(answer), values);
+    const response = await api.get<Explanation>(`/skein/v1/services/${encodeURIComponent(name)}/explain`);
+    printList(terminal, buildExplanationListing(response), values);
     return 0;
   },
 });
 
-function listing({ Nodes }: Explanation): Listing {
+function buildExplanationListing({ Nodes }: Explanation): Listing {
   return {
     titles: { Hostname: "NODE", Fits: "FITS", Tasks: "TASKS", Reasons: "REASONS", NodeID: "NODE ID" },
     table: "{{.Hostname}}\t{{.Fits}}\t{{.Tasks}}\t{{.Reasons}}",
-    rows: Nodes.toSorted((left, right) => naturalOrder(left.Hostname, right.Hostname)).map((node) => ({
+    rows: Nodes.toSorted((left, right) => compareNatural(left.Hostname, right.Hostname)).map((node) => ({
       Fits: node.Fits ? "yes" : "no",
       Hostname: node.Hostname,
       NodeID: node.NodeID,

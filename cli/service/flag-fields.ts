@@ -65,6 +65,6 @@ export function updateFields(values: CommonValues, which: "update" | "rollback")
 }
 
 function omitUndefined<Shape extends object>(fields: Shape): { [Key in keyof Shape]?: Exclude<Shape[Key], undefined> } {
-  const given = Object.entries(fields).filter(([, value]) => value !== undefined);
-  return Object.fromEntries(given) as { [Key in keyof Shape]?: Exclude<Shape[Key], undefined> }; // Undefined values were filtered out above.
+  const input = Object.entries(fields).filter(([, value]) => value !== undefined);
+  return Object.fromEntries(input) as { [Key in keyof Shape]?: Exclude<Shape[Key], undefined> }; // Undefined values were filtered out above.
 }

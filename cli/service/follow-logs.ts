@@ -12,8 +12,8 @@ import {
   type TimedLine,
   timestampNanos,
 } from "../../base/log-position.ts";
-import { chunksOf } from "../api/client.ts";
-import { AwayFailure } from "../api/outage.ts";
+import { readChunks } from "../api/client.ts";
+import { UnavailableError } from "../api/outage.ts";
 import type { Context } from "../command.ts";
 import { type Frame, frameReader, parseLogLine } from "./log-frames.ts";
 
@@ -43,10 +43,10 @@ export async function* followFrames(
       if (!isConnected) terminal.warn("skein: warning: reconnected to the daemon; resuming logs\n");
       isConnected = true;
       const framesIn = frameReader();
-      for await (const chunk of chunksOf(response)) yield* progress.accept(framesIn(chunk));
+      for await (const chunk of readChunks(response)) yield* progress.accept(framesIn(chunk));
       return;
     } catch (error) {
-      if (!(error instanceof AwayFailure) || progress === undefined || signal.aborted) throw error;
+      if (!(error instanceof UnavailableError) || progress === undefined || signal.aborted) throw error;
     }
     if (isConnected)
       terminal.warn("skein: warning: lost the connection to the daemon; logs will resume when it is available\n");

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parseGenericResource } from "./attachment.ts";
-import { changedGeneric } from "./generic-resource.ts";
+import { updateGenericResources } from "./generic-resource.ts";
 
 const read = (texts: readonly string[]) => texts.map(parseGenericResource);
 
@@ -14,12 +14,12 @@ test.each<[readonly string[], readonly string[], readonly string[]]>([
   ],
   [["gpu=u1", "gpu=u2"], ["gpu=1"], ["gpu=1"]],
 ])("%j with %j is %j", (before, add, after) => {
-  expect(changedGeneric(read(before), read(add), [])).toEqual(read(after));
+  expect(updateGenericResources(read(before), read(add), [])).toEqual(read(after));
 });
 
 test("removes all resources of a kind, and fails if there are none", () => {
-  expect(changedGeneric(read(["gpu=u1", "gpu=u2", "disk=3"]), [], ["gpu"])).toEqual(read(["disk=3"]));
-  expect(() => changedGeneric(read(["disk=3"]), [], ["gpu"])).toThrow(
+  expect(updateGenericResources(read(["gpu=u1", "gpu=u2", "disk=3"]), [], ["gpu"])).toEqual(read(["disk=3"]));
+  expect(() => updateGenericResources(read(["disk=3"]), [], ["gpu"])).toThrow(
     "--generic-resource-rm gpu matches nothing (current values: disk)",
   );
 });

@@ -1,16 +1,19 @@
 import type { GenericResource } from "../api/service-spec.ts";
-import { keysGone } from "./removal.ts";
+import { resolveRemovedKeys } from "./removal.ts";
 
 /** Applies --generic-resource-rm (by kind) and then --generic-resource-add. */
-export function changedGeneric(
+export function updateGenericResources(
   before: readonly GenericResource[],
   add: readonly GenericResource[],
   remove: readonly string[],
 ): readonly GenericResource[] {
-  const gone = keysGone("generic-resource-rm", remove, { had: before.map(kindOf), added: add.map(kindOf) });
+  const removed = resolveRemovedKeys("generic-resource-rm", remove, {
+    current: before.map(getKind),
+    added: add.map(getKind),
+  });
   return add.reduce(
-    withGeneric,
-    before.filter((item) => !gone.includes(kindOf(item))),
+    addGenericResource,
+    before.filter((item) => !removed.includes(getKind(item))),
   );
 }
 
@@ -18,13 +21,13 @@ export function changedGeneric(
  * Adds a resource request. A count replaces all requests of its kind. A name replaces a count, but is appended to other
  * names.
  */
-function withGeneric(before: readonly GenericResource[], item: GenericResource): readonly GenericResource[] {
+function addGenericResource(before: readonly GenericResource[], item: GenericResource): readonly GenericResource[] {
   const name = item.NamedResourceSpec?.Value;
-  const isOther = ({ NamedResourceSpec: named }: GenericResource): boolean =>
+  const hasDifferentName = ({ NamedResourceSpec: named }: GenericResource): boolean =>
     name !== undefined && named !== undefined && named.Value !== name;
-  return [...before.filter((other) => kindOf(other) !== kindOf(item) || isOther(other)), item];
+  return [...before.filter((other) => getKind(other) !== getKind(item) || hasDifferentName(other)), item];
 }
 
-function kindOf({ DiscreteResourceSpec: discrete, NamedResourceSpec: named }: GenericResource): string {
+function getKind({ DiscreteResourceSpec: discrete, NamedResourceSpec: named }: GenericResource): string {
   return discrete?.Kind ?? named?.Kind ?? "";
 }

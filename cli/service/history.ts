@@ -1,8 +1,8 @@
 import type { Revision } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
-import { present, text } from "../flag.ts";
+import { boolFlag, stringFlag } from "../flag.ts";
 import { type Listing, printList } from "../template/list.ts";
-import { humanDuration } from "../text/duration.ts";
+import { formatApproximateDuration } from "../text/duration.ts";
 import { withoutDigest } from "../text/image.ts";
 
 export const history = command({
@@ -17,18 +17,18 @@ export const history = command({
   ],
   next: "run 'skein service rollback --to REVISION NAME' to roll back to a revision",
   flags: {
-    format: text("Format output: 'table', 'json' or a Go template such as '{{.Revision}} {{.Changes}}'"),
-    quiet: present("Only display revision numbers", "q"),
+    format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.Revision}} {{.Changes}}'"),
+    quiet: boolFlag("Only display revision numbers", "q"),
   },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal, now }, values, [name = ""]) => {
     const revisions = await api.get<readonly Revision[]>(`/skein/v1/services/${encodeURIComponent(name)}/history`);
-    printList(terminal, listing(revisions, now()), values);
+    printList(terminal, buildRevisionListing(revisions, now()), values);
     return 0;
   },
 });
 
-function listing(revisions: readonly Revision[], now: number): Listing {
+function buildRevisionListing(revisions: readonly Revision[], now: number): Listing {
   return {
     titles: {
       ID: "ID",
@@ -44,7 +44,7 @@ function listing(revisions: readonly Revision[], now: number): Listing {
       ID: number,
       Revision: number,
       Running,
-      Created: `${humanDuration(now - Date.parse(CreatedAt))} ago`,
+      Created: `${formatApproximateDuration(now - Date.parse(CreatedAt))} ago`,
       By,
       Image: withoutDigest(Spec.TaskTemplate.ContainerSpec.Image),
       Changes: Changes.join(", "),

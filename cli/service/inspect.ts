@@ -3,9 +3,9 @@ import type { ServiceSpec } from "../api/service-spec.ts";
 import { command } from "../command.ts";
 import { inspectEach, prettyFlags } from "../inspect-each.ts";
 import { formatDuration } from "../text/duration.ts";
-import { humanBytes } from "../text/size.ts";
-import { titledLines } from "../text/table.ts";
-import { portsText } from "./rows.ts";
+import { formatBytes } from "../text/size.ts";
+import { formatFields } from "../text/table.ts";
+import { formatPorts } from "./rows.ts";
 
 export const inspect = command({
   usage: "service inspect [OPTIONS] SERVICE [SERVICE...]",
@@ -26,27 +26,27 @@ export const inspect = command({
       names,
       fetch: (name) => context.api.get(`/services/${encodeURIComponent(name)}`, { insertDefaults: "true" }),
       format: values.format,
-      pretty: values.pretty === true ? (found) => prettyService(found as Service) : undefined, // The response of GET /services/{id}.
+      pretty: values.pretty === true ? (found) => formatService(found as Service) : undefined, // The response of GET /services/{id}.
     }),
 });
 
 /** Formats a service for --pretty, omitting empty fields. */
-export function prettyService(service: Service): string {
+export function formatService(service: Service): string {
   const { Spec: spec } = service;
   const task = spec.TaskTemplate;
   const container = task.ContainerSpec;
   const lines: readonly (readonly [string, string | undefined])[] = [
     ["ID:", service.ID],
     ["Name:", spec.Name],
-    ["Labels:", labelsText(spec.Labels)],
-    ["Service Mode:", modeText(spec)],
+    ["Labels:", formatLabels(spec.Labels)],
+    ["Service Mode:", formatMode(spec)],
     [
       "Update status:",
       service.UpdateStatus?.State && `${service.UpdateStatus.State}: ${service.UpdateStatus.Message ?? ""}`,
     ],
-    ["Placement:", [...(task.Placement?.Constraints ?? []), ...maxText(spec)].join(", ")],
-    ["UpdateConfig:", updateText(spec.UpdateConfig)],
-    ["RollbackConfig:", updateText(spec.RollbackConfig)],
+    ["Placement:", [...(task.Placement?.Constraints ?? []), ...formatMaxReplicas(spec)].join(", ")],
+    ["UpdateConfig:", formatUpdateConfig(spec.UpdateConfig)],
+    ["RollbackConfig:", formatUpdateConfig(spec.RollbackConfig)],
     ["Image:", container.Image],
     ["Command:", [...(container.Command ?? []), ...(container.Args ?? [])].join(" ")],
     ["Env:", container.Env?.join(" ")],
@@ -54,45 +54,45 @@ export function prettyService(service: Service): string {
     ["Mounts:", container.Mounts?.map((mount) => `${mount.Type} ${mount.Source ?? ""} → ${mount.Target}`).join(", ")],
     ["Secrets:", container.Secrets?.map((file) => `${file.SecretName} → ${file.File?.Name}`).join(", ")],
     ["Configs:", container.Configs?.map((file) => `${file.ConfigName} → ${file.File?.Name ?? "(runtime)"}`).join(", ")],
-    ["Limits:", resourcesText(task.Resources?.Limits)],
-    ["Reservations:", resourcesText(task.Resources?.Reservations)],
+    ["Limits:", formatResources(task.Resources?.Limits)],
+    ["Reservations:", formatResources(task.Resources?.Reservations)],
     ["Networks:", task.Networks?.map((network) => network.Target).join(" ")],
     ["Endpoint Mode:", spec.EndpointSpec?.Mode],
-    ["Ports:", portsText(service.Endpoint?.Ports ?? [])],
+    ["Ports:", formatPorts(service.Endpoint?.Ports ?? [])],
   ];
-  return titledLines(lines);
+  return formatFields(lines);
 }
 
-function labelsText(labels: Readonly<Record<string, string>> | undefined): string {
+function formatLabels(labels: Readonly<Record<string, string>> | undefined): string {
   return Object.entries(labels ?? {})
     .map(([key, value]) => `${key}=${value}`)
     .join(" ");
 }
 
-function modeText({ Mode }: ServiceSpec): string {
+function formatMode({ Mode }: ServiceSpec): string {
   if (Mode.Global !== undefined) return "Global";
   if (Mode.GlobalJob !== undefined) return "GlobalJob";
   if (Mode.ReplicatedJob !== undefined) return `ReplicatedJob, ${Mode.ReplicatedJob.TotalCompletions ?? 1} completions`;
   return `Replicated, ${Mode.Replicated?.Replicas ?? 1} tasks`;
 }
 
-function maxText(spec: ServiceSpec): readonly string[] {
+function formatMaxReplicas(spec: ServiceSpec): readonly string[] {
   const max = spec.TaskTemplate.Placement?.MaxReplicas ?? 0;
   return max === 0 ? [] : [`at most ${max} per node`];
 }
 
-function updateText(config: ServiceSpec["UpdateConfig"]): string | undefined {
+function formatUpdateConfig(config: ServiceSpec["UpdateConfig"]): string | undefined {
   if (config === undefined) return undefined;
   const delay = config.Delay === undefined ? "" : `, every ${formatDuration(config.Delay)}`;
   return `${config.Parallelism} at a time${delay}, ${config.Order || "stop-first"}, on failure ${config.FailureAction ?? "pause"}`;
 }
 
-function resourcesText(
+function formatResources(
   resources: { readonly NanoCPUs?: number; readonly MemoryBytes?: number } | undefined,
 ): string | undefined {
   const parts = [
     ...(resources?.NanoCPUs === undefined ? [] : [`${resources.NanoCPUs / 1e9} CPU`]),
-    ...(resources?.MemoryBytes === undefined ? [] : [humanBytes(resources.MemoryBytes)]),
+    ...(resources?.MemoryBytes === undefined ? [] : [formatBytes(resources.MemoryBytes)]),
   ];
   return parts.join(", ");
 }

@@ -1,19 +1,19 @@
 import type { Context } from "../command.ts";
-import { visibleLine } from "../text/visible.ts";
-import type { Awaited, Convergence } from "./convergence.ts";
+import { escapeLine } from "../text/visible.ts";
+import type { Convergence, WaitTarget } from "./convergence.ts";
 
 /** Returns the exit code: 1 if a service keeps its previous image, so that a CI pipeline does not report a release. */
-export function reportKeptImages({ terminal }: Context, targets: readonly Awaited[]): number {
+export function reportKeptImages({ terminal }: Context, targets: readonly WaitTarget[]): number {
   const images = [...new Set(targets.flatMap(({ keptImage }) => keptImage ?? []))];
-  for (const image of images) terminal.warn(`image not updated, still running ${visibleLine(image)}\n`);
+  for (const image of images) terminal.warn(`image not updated, still running ${escapeLine(image)}\n`);
   return images.length === 0 ? 0 : 1;
 }
 
 /** Prints each distinct warning once. It goes to stderr, so `--quiet` does not hide it. */
-export function warnOfCachedImages({ terminal }: Context, views: readonly Convergence[]): void {
+export function warnAboutCachedImages({ terminal }: Context, views: readonly Convergence[]): void {
   const slots = views.flatMap((view) => view.slots).filter((slot) => slot.imageWarning !== undefined);
   for (const [warning, affected] of Map.groupBy(slots, (slot) => slot.imageWarning)) {
     const more = affected.length > 1 ? ` and ${affected.length - 1} more` : "";
-    terminal.warn(`${visibleLine(`warning: ${affected[0]?.name}${more}: ${warning}`)}\n`);
+    terminal.warn(`${escapeLine(`warning: ${affected[0]?.name}${more}: ${warning}`)}\n`);
   }
 }

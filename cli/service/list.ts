@@ -1,14 +1,14 @@
 import type { Service } from "../../model/api/responses.ts";
-import { filtersOf } from "../api/filters.ts";
+import { encodeFilters } from "../api/filters.ts";
 import { command } from "../command.ts";
-import { list as listFlag, present, text } from "../flag.ts";
+import { boolFlag, stringListFlag as listFlag, stringFlag } from "../flag.ts";
 import { printList } from "../template/list.ts";
-import { serviceListing } from "./rows.ts";
+import { buildServiceListing } from "./rows.ts";
 
 export const serviceListFlags = {
   filter: listFlag("Filter output by id, label, mode or name (KEY=VALUE)", { short: "f", placeholder: "filter" }),
-  format: text("Format output: 'table', 'json' or a Go template such as '{{.Name}} {{.Replicas}}'"),
-  quiet: present("Only display IDs", "q"),
+  format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.Name}} {{.Replicas}}'"),
+  quiet: boolFlag("Only display IDs", "q"),
 };
 
 export const list = command({
@@ -27,8 +27,8 @@ export const list = command({
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
     const status = values.quiet === true && values.format === undefined ? undefined : "true";
-    const services = await api.get<readonly Service[]>("/services", { filters: filtersOf(values.filter), status });
-    printList(terminal, serviceListing(services), values);
+    const services = await api.get<readonly Service[]>("/services", { filters: encodeFilters(values.filter), status });
+    printList(terminal, buildServiceListing(services), values);
     return 0;
   },
 });

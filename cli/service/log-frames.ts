@@ -1,5 +1,5 @@
 import { type LogFrame, LogFrameDecoder } from "../../base/docker/log-frames.ts";
-import { CliFailure } from "../failure.ts";
+import { CliError } from "../failure.ts";
 
 const detailsLengthMax = 64 * 1024;
 const textDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
@@ -12,7 +12,7 @@ export interface Frame {
 /** Returns a function that takes the next chunk of a log stream and returns the frames that the chunk completes. */
 export function frameReader(): (chunk: Buffer) => readonly Frame[] {
   const frames = new LogFrameDecoder({
-    createError: () => new CliFailure("the log stream is not in Docker's multiplexed format"),
+    createError: () => new CliError("the log stream is not in Docker's multiplexed format"),
   });
   return (chunk) => frames.push(chunk).map(({ stream, payload }) => ({ stream, text: textDecoder.decode(payload) }));
 }
@@ -32,8 +32,8 @@ export interface LogLine {
 export function parseLogLine(line: string, hasTimestamp: boolean): LogLine {
   const pattern = hasTimestamp ? /^(\S+) (\S*) ([\s\S]*)$/ : /^()(\S*) ([\s\S]*)$/;
   const [, timestamp, details = "", text = ""] = pattern.exec(line) ?? [];
-  if (timestamp === undefined) throw new CliFailure(`invalid context in log message: ${line}`);
-  if (details.length > detailsLengthMax) throw new CliFailure("a log message has too many details");
+  if (timestamp === undefined) throw new CliError(`invalid context in log message: ${line}`);
+  if (details.length > detailsLengthMax) throw new CliError("a log message has too many details");
   const given = new Map(
     details.split(",").map((pair): [string, string] => {
       const [key = "", value = ""] = pair.split("=");

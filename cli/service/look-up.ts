@@ -1,23 +1,24 @@
 import type { Network, SecretOrConfig } from "../../model/api/responses.ts";
-import { type Api, ApiFailure } from "../api/client.ts";
-import { filtersOf } from "../api/filters.ts";
+import { type Api, ApiError } from "../api/client.ts";
+import { encodeFilters } from "../api/filters.ts";
 import type { ConfigReference, NetworkAttachment, SecretReference } from "../api/service-spec.ts";
-import { CliFailure } from "../failure.ts";
-import type { WantedConfig, WantedFile } from "./attachment.ts";
-import { type Removals, singles, unmatched } from "./removal.ts";
+import { CliError } from "../failure.ts";
+import type { RequestedConfig, RequestedFile } from "./attachment.ts";
+import { formatUnmatched, type Removals, splitRemovalValue } from "./removal.ts";
 
 /** Resolves the name or ID of a swarm-scoped network to its ID. */
-async function networkId(api: Api, name: string): Promise<string> {
+async function resolveNetworkId(api: Api, name: string): Promise<string> {
   return (await api.get<Network>(`/networks/${encodeURIComponent(name)}`, { scope: "swarm" })).Id;
 }
 
 /** Resolves the attachments' network names to IDs. */
-export async function networkIds(
+export async function resolveNetworkIds(
   api: Api,
-  wanted: readonly NetworkAttachment[],
+  requested: readonly NetworkAttachment[],
 ): Promise<readonly NetworkAttachment[]> {
   const found: NetworkAttachment[] = [];
-  for (const attachment of wanted) found.push({ ...attachment, Target: await networkId(api, attachment.Target) });
+  for (const attachment of requested)
+    found.push({ ...attachment, Target: await resolveNetworkId(api, attachment.Target) });
   return found;
 }
 
@@ -25,30 +26,30 @@ export async function networkIds(
  * Resolves the --network-rm values to IDs. As in the docker CLI, a nonexistent network is an error, but a network that
  * the service is not attached to is not.
  */
-export async function networksGone(
+export async function resolveRemovedNetworks(
   api: Api,
   attached: readonly string[],
   { values, warn }: Removals,
 ): Promise<readonly string[]> {
-  const meant = async (value: string): Promise<readonly string[]> => {
-    const id = (await networkIfAny(api, value))?.Id;
-    const parts = singles(value);
-    if (id === undefined && parts.length > 1) return (await Promise.all(parts.map(meant))).flat();
+  const resolveValue = async (value: string): Promise<readonly string[]> => {
+    const id = (await findNetwork(api, value))?.Id;
+    const parts = splitRemovalValue(value);
+    if (id === undefined && parts.length > 1) return (await Promise.all(parts.map(resolveValue))).flat();
     if (id !== undefined && attached.includes(id)) return [id];
-    const names = attached.map(async (target) => (await networkIfAny(api, target))?.Name ?? target);
-    const text = unmatched("network-rm", value, await Promise.all(names));
-    if (id === undefined) throw new CliFailure(text);
+    const names = attached.map(async (target) => (await findNetwork(api, target))?.Name ?? target);
+    const text = formatUnmatched("network-rm", value, await Promise.all(names));
+    if (id === undefined) throw new CliError(text);
     warn(text);
     return [];
   };
-  return (await Promise.all(values["network-rm"].map(meant))).flat();
+  return (await Promise.all(values["network-rm"].map(resolveValue))).flat();
 }
 
-async function networkIfAny(api: Api, name: string): Promise<Network | undefined> {
+async function findNetwork(api: Api, name: string): Promise<Network | undefined> {
   try {
     return await api.get<Network>(`/networks/${encodeURIComponent(name)}`, { scope: "swarm" });
   } catch (error) {
-    if (error instanceof ApiFailure && error.status === 404) return undefined;
+    if (error instanceof ApiError && error.status === 404) return undefined;
     throw error;
   }
 }
@@ -56,46 +57,51 @@ async function networkIfAny(api: Api, name: string): Promise<Network | undefined
 type FileReference = Partial<SecretReference> & Partial<ConfigReference>;
 
 /** Resolves secret or config names to references with IDs. The error lists all missing objects. */
-export async function fileReferences(
+export async function resolveFileReferences(
   api: Api,
   kind: "secret",
-  wanted: readonly WantedFile[],
+  requested: readonly RequestedFile[],
 ): Promise<readonly SecretReference[]>;
-export async function fileReferences(
+export async function resolveFileReferences(
   api: Api,
   kind: "config",
-  wanted: readonly WantedConfig[],
+  requested: readonly RequestedConfig[],
 ): Promise<readonly ConfigReference[]>;
-export async function fileReferences(
+export async function resolveFileReferences(
   api: Api,
   kind: "secret" | "config",
-  wanted: readonly WantedConfig[],
+  requested: readonly RequestedConfig[],
 ): Promise<readonly FileReference[]> {
-  if (wanted.length === 0) return [];
-  const targets = wanted.flatMap(({ reference }) => (reference.File === undefined ? [] : [reference.File.Name]));
-  const twice = targets.find((target, index) => targets.indexOf(target) !== index);
-  if (twice !== undefined) throw new CliFailure(`duplicate ${kind} target for ${twice} not allowed`);
-  const named = await storedBy(api, kind, { name: wanted.map(({ source }) => source) });
+  if (requested.length === 0) return [];
+  const targets = requested.flatMap(({ reference }) => (reference.File === undefined ? [] : [reference.File.Name]));
+  const duplicate = targets.find((target, index) => targets.indexOf(target) !== index);
+  if (duplicate !== undefined) throw new CliError(`duplicate ${kind} target for ${duplicate} not allowed`);
+  const named = await listSecretsOrConfigs(api, kind, { name: requested.map(({ source }) => source) });
   const objects = new Map(named.map((object) => [object.Spec.Name, object]));
-  const others = wanted.map(({ source }) => source).filter((source) => !objects.has(source));
-  if (others.length > 0) for (const object of await storedBy(api, kind, { id: others })) objects.set(object.ID, object);
-  const missing = others.filter((source) => !objects.has(source));
-  if (missing.length > 0) throw new CliFailure(`${kind} not found: ${[...new Set(missing)].join(", ")}`);
-  return wanted.flatMap(({ source, reference }) => {
+  const unresolved = requested.map(({ source }) => source).filter((source) => !objects.has(source));
+  if (unresolved.length > 0)
+    for (const object of await listSecretsOrConfigs(api, kind, { id: unresolved })) objects.set(object.ID, object);
+  const missing = unresolved.filter((source) => !objects.has(source));
+  if (missing.length > 0) throw new CliError(`${kind} not found: ${[...new Set(missing)].join(", ")}`);
+  return requested.flatMap(({ source, reference }) => {
     const object = objects.get(source);
-    return object === undefined ? [] : [referenceTo(kind, object, { source, reference })];
+    return object === undefined ? [] : [toFileReference(kind, object, { source, reference })];
   });
 }
 
-function storedBy(api: Api, kind: "secret" | "config", wanted: Readonly<Record<string, readonly string[]>>) {
-  return api.get<readonly SecretOrConfig[]>(`/${kind}s`, { filters: filtersOf([], wanted) });
+function listSecretsOrConfigs(
+  api: Api,
+  kind: "secret" | "config",
+  requested: Readonly<Record<string, readonly string[]>>,
+) {
+  return api.get<readonly SecretOrConfig[]>(`/${kind}s`, { filters: encodeFilters([], requested) });
 }
 
 /** The default target is the object's name, even if the user specified its ID. */
-function referenceTo(
+function toFileReference(
   kind: "secret" | "config",
   { ID, Spec: { Name } }: SecretOrConfig,
-  { source, reference }: WantedConfig,
+  { source, reference }: RequestedConfig,
 ): FileReference {
   const { File } = reference;
   const file = File?.Name === source ? { ...reference, File: { ...File, Name } } : reference;

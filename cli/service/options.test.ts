@@ -8,11 +8,11 @@ import {
   parsePreference,
   parseUlimit,
 } from "./attachment.ts";
-import { updatedCapabilities } from "./capability.ts";
-import { envFileLines, lastWins } from "./environment.ts";
+import { updateCapabilities } from "./capability.ts";
+import { dedupeEnvironment, parseEnvFile } from "./environment.ts";
 import { parseMount } from "./mount.ts";
 import { parsePublish } from "./publish.ts";
-import { portsText } from "./rows.ts";
+import { formatPorts } from "./rows.ts";
 
 const port = (PublishedPort: number, TargetPort: number, Protocol = "tcp") => ({
   Protocol,
@@ -66,25 +66,25 @@ test.each<[string, () => unknown, string]>([
   ["host", () => parseHost("db"), "bad format for add-host"],
   ["preference", () => parsePreference("pack=a"), "unsupported placement preference pack"],
   ["credential", () => parseCredentialSpec("x://y"), "value must be prefixed with"],
-  ["environment file", () => envFileLines("A=1\nB C=2\n", {}, "f.env"), "f.env:2: variable name 'B C'"],
+  ["environment file", () => parseEnvFile("A=1\nB C=2\n", {}, "f.env"), "f.env:2: variable name 'B C'"],
 ])("rejects %s", (_, read, message) => {
   expect(read).toThrow(message);
 });
 
 test("parses an env file, skipping comments and reading bare names from the environment", () => {
-  const lines = envFileLines("# c\n\n A=1 # not a comment\nHERE\nABSENT\nQ='q'\n", { HERE: "h" }, "f");
+  const lines = parseEnvFile("# c\n\n A=1 # not a comment\nHERE\nABSENT\nQ='q'\n", { HERE: "h" }, "f");
   expect(lines).toEqual(["A=1 # not a comment", "HERE=h", "Q='q'"]);
 });
 
 test("keeps the last value of a duplicate environment variable", () => {
-  expect(lastWins(["A=1", "B=2", "A=3", "B=2"])).toEqual(["B=2", "A=3"]);
+  expect(dedupeEnvironment(["A=1", "B=2", "A=3", "B=2"])).toEqual(["B=2", "A=3"]);
 });
 
 test("cancels, adds and resets capabilities in an update", () => {
   const before = { add: ["CAP_A"], drop: ["CAP_B"] };
-  expect(updatedCapabilities(before, ["b"], [])).toEqual({ add: ["CAP_A"], drop: [] });
-  expect(updatedCapabilities(before, ["c"], ["a"])).toEqual({ add: ["CAP_C"], drop: ["CAP_B"] });
-  expect(updatedCapabilities(before, ["RESET"], [])).toEqual({ add: [], drop: ["CAP_B"] });
+  expect(updateCapabilities(before, ["b"], [])).toEqual({ add: ["CAP_A"], drop: [] });
+  expect(updateCapabilities(before, ["c"], ["a"])).toEqual({ add: ["CAP_C"], drop: ["CAP_B"] });
+  expect(updateCapabilities(before, ["RESET"], [])).toEqual({ add: [], drop: ["CAP_B"] });
 });
 
 test("shows consecutive ports as ranges", () => {
@@ -96,5 +96,5 @@ test("shows consecutive ports as ranges", () => {
     port(53, 53, "udp"),
     { ...port(99, 99), PublishMode: "host" },
   ];
-  expect(portsText(ports)).toBe("*:80-81->80-81/tcp, *:90-91->90/tcp, *:53->53/udp");
+  expect(formatPorts(ports)).toBe("*:80-81->80-81/tcp, *:90-91->90/tcp, *:53->53/udp");
 });

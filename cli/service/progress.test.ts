@@ -1,22 +1,22 @@
 import { expect, test } from "vitest";
 import type { Convergence } from "./convergence.ts";
-import { news } from "./progress.ts";
+import { formatProgressChanges } from "./progress.ts";
 
 const view = (error: string): Convergence => ({
   name: "web",
   running: 0,
-  wanted: 1,
-  aim: "running",
+  desired: 1,
+  targetState: "running",
   note: "",
-  watchMs: 0,
-  verdict: { kind: "working" },
-  slots: [{ name: "web.1", state: "ready", error, isRunning: false, isLost: false }],
+  monitorMs: 0,
+  status: { kind: "working" },
+  slots: [{ name: "web.1", state: "ready", error, isRunning: false, hasFailedPermanently: false }],
 });
 
 test("logs each restart attempt once, not on every countdown tick", () => {
   const errors = ["", "restarting in 1m5s, attempt 1: boom", "restarting in 59s, attempt 1: boom"];
   const views = [...errors, "restarting in 2m, attempt 2: boom"].map(view);
-  const lines = views.flatMap((after, at) => news(at === 0 ? [] : [views[at - 1] ?? after], [after]));
+  const lines = views.flatMap((after, at) => formatProgressChanges(at === 0 ? [] : [views[at - 1] ?? after], [after]));
   expect(lines).toEqual([
     "web: 0/1 running",
     "web.1: restarting in 1m5s, attempt 1: boom",

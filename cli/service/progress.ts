@@ -1,5 +1,5 @@
-import { ellipsis } from "../text/table.ts";
-import { visibleLine } from "../text/visible.ts";
+import { truncate } from "../text/table.ts";
+import { escapeLine } from "../text/visible.ts";
 import type { Convergence, SlotView } from "./convergence.ts";
 
 const slotsShownMax = 20;
@@ -8,55 +8,58 @@ const slotsShownMax = 20;
  * Renders progress for an interactive terminal: one line per service, followed by one per task. The output never
  * exceeds the terminal height.
  */
-export function picture(
+export function renderProgress(
   views: readonly Convergence[],
   { width, height }: { readonly width: number; readonly height: number },
 ): readonly string[] {
   const lines = views.flatMap((view) => {
     const hidden = view.slots.length - slotsShownMax;
-    const slots = view.slots.slice(0, slotsShownMax).map((slot) => ellipsis(`  ${slotLine(slot)}`, width));
-    return [ellipsis(headLine(view), width), ...slots, ...(hidden > 0 ? [`  and ${hidden} more`] : [])];
+    const slots = view.slots.slice(0, slotsShownMax).map((slot) => truncate(`  ${formatSlotLine(slot)}`, width));
+    return [truncate(formatServiceLine(view), width), ...slots, ...(hidden > 0 ? [`  and ${hidden} more`] : [])];
   });
   if (lines.length <= height) return lines;
-  const heads = views.map((view) => ellipsis(headLine(view), width));
+  const heads = views.map((view) => truncate(formatServiceLine(view), width));
   return heads.length <= height ? heads : [...heads.slice(0, height - 1), `and ${heads.length - height + 1} more`];
 }
 
 /** Formats the changes between two polls, for non-interactive output that cannot be redrawn. */
-export function news(before: readonly Convergence[], after: readonly Convergence[]): readonly string[] {
+export function formatProgressChanges(
+  before: readonly Convergence[],
+  after: readonly Convergence[],
+): readonly string[] {
   const byName = new Map(before.map((view) => [view.name, view]));
   return after.flatMap((view) => {
     const old = byName.get(view.name);
-    const oldErrors = new Set(old?.slots.map((slot) => withoutCountdown(errorLine(slot))));
+    const oldErrors = new Set(old?.slots.map((slot) => withoutCountdown(formatSlotError(slot))));
     const errors = view.slots
-      .map(errorLine)
+      .map(formatSlotError)
       .filter((line) => line !== undefined && !oldErrors.has(withoutCountdown(line)));
     const oldProgress = new Map(old?.slots.map((slot) => [slot.name, slot.pullProgress]));
     const pulls = view.slots.filter(({ name, pullProgress }) => pullProgress && pullProgress !== oldProgress.get(name));
-    const head = headLine(view);
+    const head = formatServiceLine(view);
     return [
-      ...(old !== undefined && headLine(old) === head ? [] : [head]),
+      ...(old !== undefined && formatServiceLine(old) === head ? [] : [head]),
       ...errors.filter((line) => line !== undefined),
-      ...pulls.slice(0, slotsShownMax).map((slot) => visibleLine(`${slot.name}: ${slot.pullProgress}`)),
+      ...pulls.slice(0, slotsShownMax).map((slot) => escapeLine(`${slot.name}: ${slot.pullProgress}`)),
     ];
   });
 }
 
 /** Explains why a service has not converged, for the timeout error. */
-export function complaint(view: Convergence): string {
-  const waiting = view.slots.filter((slot) => !slot.isRunning).map((slot) => `  ${slotLine(slot)}`);
-  return [visibleLine(`${view.name}: ${view.running} of ${view.wanted} ${view.aim}`), ...waiting].join("\n");
+export function describeUnconverged(view: Convergence): string {
+  const waiting = view.slots.filter((slot) => !slot.isRunning).map((slot) => `  ${formatSlotLine(slot)}`);
+  return [escapeLine(`${view.name}: ${view.running} of ${view.desired} ${view.targetState}`), ...waiting].join("\n");
 }
 
-function headLine(view: Convergence): string {
+function formatServiceLine(view: Convergence): string {
   const note = view.note === "" ? "" : ` (${view.note})`;
-  return visibleLine(`${view.name}: ${view.running}/${view.wanted} ${view.aim}${note}`);
+  return escapeLine(`${view.name}: ${view.running}/${view.desired} ${view.targetState}${note}`);
 }
 
-function slotLine(slot: SlotView): string {
+function formatSlotLine(slot: SlotView): string {
   const error = slot.error === "" || slot.isRunning ? "" : `: ${slot.error}`;
   const progress = slot.pullProgress === undefined ? "" : ` (${slot.pullProgress})`;
-  return visibleLine(`${slot.name} ${slot.state}${progress}${error}`);
+  return escapeLine(`${slot.name} ${slot.state}${progress}${error}`);
 }
 
 /**
@@ -67,6 +70,6 @@ function withoutCountdown(line: string | undefined): string | undefined {
   return line?.replace(/ (?:\d+[dhms])+,/, ",");
 }
 
-function errorLine(slot: SlotView): string | undefined {
-  return slot.error === "" ? undefined : visibleLine(`${slot.name}: ${slot.error}`);
+function formatSlotError(slot: SlotView): string | undefined {
+  return slot.error === "" ? undefined : escapeLine(`${slot.name}: ${slot.error}`);
 }

@@ -12,7 +12,7 @@ beforeEach(async () => {
     ID: "secret2aaaaaaaaaaaaaaaaaa",
     Spec: { Name: "keys", Labels: {} },
   });
-  await run("create", "--no-resolve-image", "--name", "web", ...everything, "nginx");
+  await run("create", "--no-resolve-image", "--name", "web", ...allFlags, "nginx");
 });
 afterEach(() => stub.stop());
 
@@ -21,7 +21,7 @@ const run = (...words: readonly string[]) => {
   return skein(["service", verb, "-d", ...rest], { host: stub.host });
 };
 
-const everything = [
+const allFlags = [
   ...["-l", "a=1", "-l", "ab=1", "-l", "b,c=1", "--container-label", "c=1", "-e", "A=1", "-e", "AB=1"],
   ...["--constraint", "node.role==worker", "--placement-pref", "spread=node.labels.zone"],
   ...["--secret", "key", "--secret", "source=keys,target=other", "--config", "source=key,target=/etc/app.conf"],
@@ -34,24 +34,26 @@ const everything = [
 
 /** Runs an update and returns the list and map items that it removed from and added to the spec, as strings. */
 async function change(...words: readonly string[]) {
-  const before = itemsOf(specNow());
+  const before = flattenItems(getCurrentSpec());
   const { exitCode, stderr } = await run("update", ...words, "web");
-  const after = itemsOf(specNow());
-  const gone = before.filter((item) => !after.includes(item));
-  return { exitCode, stderr, gone, come: after.filter((item) => !before.includes(item)) };
+  const after = flattenItems(getCurrentSpec());
+  const removed = before.filter((item) => !after.includes(item));
+  return { exitCode, stderr, gone: removed, come: after.filter((item) => !before.includes(item)) };
 }
 
-const specNow = (): Row => [...stub.state.services.values()][0]?.["Spec"] as Row; // The service was created above.
+const getCurrentSpec = (): Row => [...stub.state.services.values()][0]?.["Spec"] as Row; // The service was created above.
 
-function itemsOf(value: unknown): readonly string[] {
+function flattenItems(value: unknown): readonly string[] {
   if (typeof value !== "object" || value === null) return [];
   return Object.entries(value).flatMap(([key, member]) => {
     const isBranch = typeof member === "object" && member !== null && /^(\D+)$/.test(key);
-    return isBranch && key !== "File" ? itemsOf(member) : [`${/^\d+$/.test(key) ? "" : `${key} `}${textOf(member)}`];
+    return isBranch && key !== "File"
+      ? flattenItems(member)
+      : [`${/^\d+$/.test(key) ? "" : `${key} `}${describeItem(member)}`];
   });
 }
 
-function textOf(member: unknown): string {
+function describeItem(member: unknown): string {
   if (typeof member !== "object" || member === null) return String(member);
   const { SecretName, ConfigName, File, Target, PublishedPort, TargetPort, ...rest } = member as Row; // Null and strings were handled above.
   if (File !== undefined) return `${String(SecretName ?? ConfigName)} at ${String((File as Row)["Name"])}`;
@@ -102,9 +104,9 @@ describe("removes only the specified item", () => {
     ["--sysctl-rm a.b", ["a.b 1"]],
     ["--sysctl-rm a.b=1", ["a.b 1"]],
     ["--ulimit-rm nofile", ['{"Name":"nofile","Hard":6,"Soft":5}']],
-  ])("%s", async (line, gone) => {
+  ])("%s", async (line, removed) => {
     const words = line.split(" ").map((word) => word.replaceAll("\u00a0", " "));
-    expect(await change(...words)).toEqual({ exitCode: 0, stderr: "", gone, come: [] });
+    expect(await change(...words)).toEqual({ exitCode: 0, stderr: "", gone: removed, come: [] });
   });
 
   test("matches an automatically assigned published port", async () => {
@@ -196,13 +198,13 @@ describe("removing and adding the same item in one command", () => {
       ['{"DiscreteResourceSpec":{"Kind":"gpu","Value":3}}'],
     ],
     ["--sysctl-rm a.b --sysctl-add a.b=2", ["a.b 1"], ["a.b 2"]],
-  ])("%s", async (line, gone, come) => {
-    expect(await change(...line.split(" "))).toEqual({ exitCode: 0, stderr: "", gone, come });
+  ])("%s", async (line, removed, come) => {
+    expect(await change(...line.split(" "))).toEqual({ exitCode: 0, stderr: "", gone: removed, come });
   });
 
   test("replaces a mount", async () => {
     await run("update", "--mount-rm", "/data", "--mount-add", "type=volume,source=new,target=/data", "web");
-    expect(specNow()).toMatchObject({
+    expect(getCurrentSpec()).toMatchObject({
       TaskTemplate: {
         ContainerSpec: {
           Mounts: [
@@ -226,11 +228,11 @@ describe("removing and adding the same item in one command", () => {
 test("keeps named resources of one kind when another limit changes", async () => {
   const [id, row = {}] = [...stub.state.services][0] ?? [""];
   const GenericResources = ["one", "two"].map((Value) => ({ NamedResourceSpec: { Kind: "gpu", Value } }));
-  const spec = specNow();
+  const spec = getCurrentSpec();
   const TaskTemplate = { ...(spec["TaskTemplate"] as Row), Resources: { Reservations: { GenericResources } } };
   stub.state.services.set(id, { ...row, Spec: { ...spec, TaskTemplate } });
   await run("update", "--limit-pids", "5", "web");
-  expect(specNow()).toMatchObject({ TaskTemplate: { Resources: { Reservations: { GenericResources } } } });
+  expect(getCurrentSpec()).toMatchObject({ TaskTemplate: { Resources: { Reservations: { GenericResources } } } });
 });
 
 describe("node update --label-rm", () => {

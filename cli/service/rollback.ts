@@ -1,7 +1,7 @@
 import type { Service } from "../../model/api/responses.ts";
 import type { Api } from "../api/client.ts";
 import { command } from "../command.ts";
-import { whole } from "../flag.ts";
+import { uintFlag } from "../flag.ts";
 import { waitFlags } from "./flags.ts";
 import { sendSpec } from "./send-spec.ts";
 import { waitForServices } from "./wait.ts";
@@ -17,19 +17,19 @@ export const rollback = command({
     ["skein service rollback --to 3 web", "Roll back to revision 3"],
   ],
   next: "run 'skein service history NAME' to list the revisions",
-  flags: { ...waitFlags, to: whole("Revision to roll back to (default: the previous spec)") },
+  flags: { ...waitFlags, to: uintFlag("Revision to roll back to (default: the previous spec)") },
   arguments: { min: 1, max: 1 },
   run: async (context, values, [name = ""]) => {
     const service = await context.api.get<Service>(`/services/${encodeURIComponent(name)}`);
-    const before = await askFor(context.api, service, values.to);
+    const before = await requestRollback(context.api, service, values.to);
     context.terminal.print(`${name}\n`);
-    const awaited = { id: service.ID, olderUpdate: before.UpdateStatus?.StartedAt, isRollback: true };
-    return values.detach === true ? 0 : waitForServices(context, [awaited], values);
+    const waitTarget = { id: service.ID, olderUpdate: before.UpdateStatus?.StartedAt, isRollback: true };
+    return values.detach === true ? 0 : waitForServices(context, [waitTarget], values);
   },
 });
 
 /** Requests the rollback. Returns the service as it was before the request. */
-async function askFor(api: Api, service: Service, revision: number | undefined): Promise<Service> {
+async function requestRollback(api: Api, service: Service, revision: number | undefined): Promise<Service> {
   if (revision !== undefined) {
     await api.post(`/skein/v1/services/${service.ID}/rollback`, { query: { to: String(revision) } });
     return service;

@@ -3,10 +3,10 @@ import type { PortConfig } from "../api/service-spec.ts";
 import type { Listing, Row } from "../template/list.ts";
 import { withoutDigest } from "../text/image.ts";
 import { shortId } from "../text/table.ts";
-import { byText, naturalOrder } from "../text/words.ts";
+import { compareNatural, compareStrings } from "../text/words.ts";
 
 /** Builds the table for `service ls` and `stack services`. */
-export function serviceListing(services: readonly Service[]): Listing {
+export function buildServiceListing(services: readonly Service[]): Listing {
   return {
     titles: {
       ID: "ID",
@@ -18,19 +18,20 @@ export function serviceListing(services: readonly Service[]): Listing {
       Label: "LABEL",
     },
     table: "{{.ID}}\t{{.Name}}\t{{.Mode}}\t{{.Replicas}}\t{{.Image}}\t{{.Ports}}",
-    rows: services.toSorted((left, right) => naturalOrder(left.Spec.Name, right.Spec.Name)).map(rowOf),
+    rows: services.toSorted((left, right) => compareNatural(left.Spec.Name, right.Spec.Name)).map(toRow),
   };
 }
 
 /**
  * Formats ports as "*:8080->80/tcp", merging consecutive ports into ranges. Host-mode ports are shown per task instead.
  */
-export function portsText(ports: readonly PortConfig[]): string {
+export function formatPorts(ports: readonly PortConfig[]): string {
   const ingress = ports
     .filter((port) => port.PublishMode === "ingress" && (port.PublishedPort ?? 0) > 0)
     .toSorted(
       (left, right) =>
-        byText(left.Protocol ?? "", right.Protocol ?? "") || (left.PublishedPort ?? 0) - (right.PublishedPort ?? 0),
+        compareStrings(left.Protocol ?? "", right.Protocol ?? "") ||
+        (left.PublishedPort ?? 0) - (right.PublishedPort ?? 0),
     );
   const ranges: Range[] = [];
   for (const port of ingress) {
@@ -38,7 +39,7 @@ export function portsText(ports: readonly PortConfig[]): string {
     const target = port.TargetPort ?? 0;
     const range = ranges.at(-1);
     const protocol = port.Protocol ?? "tcp";
-    if (range !== undefined && continues(range, { published, target, protocol })) {
+    if (range !== undefined && extendsRange(range, { published, target, protocol })) {
       range.publishedEnd = published;
       range.targetEnd = target;
     } else ranges.push({ published, publishedEnd: published, target, targetEnd: target, protocol });
@@ -46,7 +47,7 @@ export function portsText(ports: readonly PortConfig[]): string {
   return ranges
     .map(
       (range) =>
-        `*:${span(range.published, range.publishedEnd)}->${span(range.target, range.targetEnd)}/${range.protocol}`,
+        `*:${formatRange(range.published, range.publishedEnd)}->${formatRange(range.target, range.targetEnd)}/${range.protocol}`,
     )
     .join(", ");
 }
@@ -59,35 +60,35 @@ interface Range {
   targetEnd: number;
 }
 
-function continues(range: Range, next: { published: number; target: number; protocol: string }): boolean {
+function extendsRange(range: Range, next: { published: number; target: number; protocol: string }): boolean {
   if (next.protocol !== range.protocol || next.published - range.publishedEnd > 1) return false;
   const isManyToOne = range.targetEnd === range.target;
   if (next.target === range.targetEnd) return isManyToOne;
   return next.target === range.targetEnd + 1 && range.publishedEnd - range.published === range.targetEnd - range.target;
 }
 
-function span(start: number, end: number): string {
+function formatRange(start: number, end: number): string {
   return end > start ? `${start}-${end}` : String(start);
 }
 
-function rowOf(service: Service): Row {
+function toRow(service: Service): Row {
   return {
     ID: shortId(service.ID),
     Image: withoutDigest(service.Spec.TaskTemplate.ContainerSpec.Image),
-    Mode: modeText(service),
+    Mode: formatMode(service),
     Name: service.Spec.Name,
-    Ports: portsText(service.Endpoint?.Ports ?? []),
-    Replicas: replicasText(service),
+    Ports: formatPorts(service.Endpoint?.Ports ?? []),
+    Replicas: formatReplicas(service),
   };
 }
 
-function modeText({ Spec: { Mode } }: Service): string {
+function formatMode({ Spec: { Mode } }: Service): string {
   if (Mode.Global !== undefined) return "global";
   if (Mode.ReplicatedJob !== undefined) return "replicated job";
   return Mode.GlobalJob === undefined ? "replicated" : "global job";
 }
 
-function replicasText(service: Service): string {
+function formatReplicas(service: Service): string {
   const { RunningTasks, DesiredTasks, CompletedTasks } = service.ServiceStatus ?? {
     RunningTasks: 0,
     DesiredTasks: 0,

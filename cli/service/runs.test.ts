@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { formatList } from "../template/list.ts";
-import { runListing } from "./runs.ts";
+import { buildRunListing } from "./runs.ts";
 
 test("lists job runs and leaves missing fields empty", () => {
-  const listing = runListing([
+  const listing = buildRunListing([
     { Due: "2026-01-01T01:00:00Z", Outcome: "missed" },
     {
       Due: "2026-01-01T02:00:00Z",

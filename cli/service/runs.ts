@@ -1,6 +1,6 @@
 import type { JobRun } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
-import { text } from "../flag.ts";
+import { stringFlag } from "../flag.ts";
 import { type Listing, printList } from "../template/list.ts";
 
 export const runs = command({
@@ -13,21 +13,21 @@ export const runs = command({
     ["skein service runs --format '{{.Due}} {{.Outcome}}' backup", "Show the scheduled time and outcome of each run"],
   ],
   next: "run 'skein service update --force NAME' to start a run now",
-  flags: { format: text("Format output: 'table', 'json' or a Go template such as '{{.Due}} {{.Outcome}}'") },
+  flags: { format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.Due}} {{.Outcome}}'") },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [name = ""]) => {
-    const answer = await api.get<readonly JobRun[]>(`/skein/v1/services/${encodeURIComponent(name)}/runs`);
-    printList(terminal, runListing(answer), values);
+    const response = await api.get<readonly JobRun[]>(`/skein/v1/services/${encodeURIComponent(name)}/runs`);
+    printList(terminal, buildRunListing(response), values);
     return 0;
   },
 });
 
 /** Builds the table of job runs. Missing fields are left empty. */
-export function runListing(answer: readonly JobRun[]): Listing {
+export function buildRunListing(response: readonly JobRun[]): Listing {
   return {
     titles: { Run: "RUN", Due: "DUE", Started: "STARTED", Ended: "ENDED", Outcome: "OUTCOME", Error: "ERROR" },
     table: "{{.Run}}\t{{.Due}}\t{{.Started}}\t{{.Ended}}\t{{.Outcome}}\t{{.Error}}",
-    rows: answer.map((run) => ({
+    rows: response.map((run) => ({
       Run: run.JobIteration?.Index ?? "",
       Due: run.Due,
       Started: run.StartedAt ?? "",

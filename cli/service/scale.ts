@@ -1,8 +1,8 @@
 import type { Service } from "../../model/api/responses.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import { command } from "../command.ts";
-import { CliFailure } from "../failure.ts";
-import type { Awaited } from "./convergence.ts";
+import { CliError } from "../failure.ts";
+import type { WaitTarget } from "./convergence.ts";
 import { waitFlags } from "./flags.ts";
 import { sendSpec } from "./send-spec.ts";
 import { waitForServices } from "./wait.ts";
@@ -21,32 +21,32 @@ export const scale = command({
   arguments: { min: 1 },
   run: async (context, values, rest) => {
     const { api, terminal } = context;
-    const wanted = rest.map(wish);
-    const awaited: Awaited[] = [];
-    for (const { name, replicas } of wanted) {
+    const requested = rest.map(parseScaleArgument);
+    const waitTargets: WaitTarget[] = [];
+    for (const { name, replicas } of requested) {
       const service = await api.get<Service>(`/services/${encodeURIComponent(name)}`);
-      const { before } = await sendSpec(api, service, scaled(service.Spec, replicas));
+      const { before } = await sendSpec(api, service, withReplicas(service.Spec, replicas));
       terminal.print(`${name} scaled to ${replicas}\n`);
-      awaited.push({ id: service.ID, olderUpdate: before.UpdateStatus?.StartedAt });
+      waitTargets.push({ id: service.ID, olderUpdate: before.UpdateStatus?.StartedAt });
     }
-    return values.detach === true ? 0 : waitForServices(context, awaited, values);
+    return values.detach === true ? 0 : waitForServices(context, waitTargets, values);
   },
 });
 
 /** Returns the spec with a new replica count. Throws for global services. */
-export function scaled(spec: ServiceSpec, replicas: number): ServiceSpec {
+export function withReplicas(spec: ServiceSpec, replicas: number): ServiceSpec {
   const { Mode } = spec;
   if (Mode.Replicated !== undefined)
     return { ...spec, Mode: { Replicated: { ...Mode.Replicated, Replicas: replicas } } };
   if (Mode.ReplicatedJob === undefined) {
-    throw new CliFailure(`${spec.Name}: scale can only be used with replicated or replicated-job mode`);
+    throw new CliError(`${spec.Name}: scale can only be used with replicated or replicated-job mode`);
   }
   return { ...spec, Mode: { ReplicatedJob: { ...Mode.ReplicatedJob, TotalCompletions: replicas } } };
 }
 
-function wish(text: string): { readonly name: string; readonly replicas: number } {
+function parseScaleArgument(text: string): { readonly name: string; readonly replicas: number } {
   const [, name, replicas] = /^([^=]+)=(\d+)$/.exec(text) ?? [];
   if (name === undefined)
-    throw new CliFailure(`invalid scale specifier '${text}': expected SERVICE=REPLICAS, such as web=3`);
+    throw new CliError(`invalid scale specifier '${text}': expected SERVICE=REPLICAS, such as web=3`);
   return { name, replicas: Number(replicas) };
 }

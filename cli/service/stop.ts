@@ -1,7 +1,7 @@
 import type { Service } from "../../model/api/responses.ts";
 import { type Context, command } from "../command.ts";
 import { forEachName } from "../for-each-name.ts";
-import type { Awaited } from "./convergence.ts";
+import type { WaitTarget } from "./convergence.ts";
 import { waitFlags } from "./flags.ts";
 import { type WaitOptions, waitForServices } from "./wait.ts";
 
@@ -18,7 +18,7 @@ export const stop = command({
   next: "run 'skein service start NAME' to start the service again",
   flags: waitFlags,
   arguments: { min: 1 },
-  run: (context, values, names) => actOnEach(context, values, { verb: "stop", names }),
+  run: (context, values, names) => runActionOnServices(context, values, { verb: "stop", names }),
 });
 
 export const start = command({
@@ -32,7 +32,7 @@ export const start = command({
   next: "run 'skein service ps NAME' to see where the tasks are running",
   flags: waitFlags,
   arguments: { min: 1 },
-  run: (context, values, names) => actOnEach(context, values, { verb: "start", names }),
+  run: (context, values, names) => runActionOnServices(context, values, { verb: "start", names }),
 });
 
 export const restart = command({
@@ -51,7 +51,7 @@ export const restart = command({
   next: "run 'skein service ps NAME' to list the old and new tasks",
   flags: waitFlags,
   arguments: { min: 1 },
-  run: (context, values, names) => actOnEach(context, values, { verb: "restart", names }),
+  run: (context, values, names) => runActionOnServices(context, values, { verb: "restart", names }),
 });
 
 interface Action {
@@ -59,18 +59,18 @@ interface Action {
   readonly names: readonly string[];
 }
 
-async function actOnEach(
+async function runActionOnServices(
   context: Context,
   values: WaitOptions & { readonly detach?: boolean | undefined },
   { verb, names }: Action,
 ): Promise<number> {
-  const awaited: Awaited[] = [];
+  const waitTargets: WaitTarget[] = [];
   const exitCode = await forEachName(context, names, async (name) => {
     const service = await context.api.get<Service>(`/services/${encodeURIComponent(name)}`);
     await context.api.post(`/skein/v1/services/${service.ID}/${verb}`);
-    awaited.push({ id: service.ID, olderUpdate: service.UpdateStatus?.StartedAt });
+    waitTargets.push({ id: service.ID, olderUpdate: service.UpdateStatus?.StartedAt });
     return name;
   });
   if (exitCode !== 0 || values.detach === true) return exitCode;
-  return waitForServices(context, awaited, values);
+  return waitForServices(context, waitTargets, values);
 }

@@ -1,8 +1,8 @@
 import type { Info, Service, Task } from "../../model/api/responses.ts";
 import type { Api } from "../api/client.ts";
-import { filtersOf } from "../api/filters.ts";
+import { encodeFilters } from "../api/filters.ts";
 import { command } from "../command.ts";
-import { CliFailure } from "../failure.ts";
+import { CliError } from "../failure.ts";
 import { printTasks } from "../task-list.ts";
 import { taskListFlags } from "../task-rows.ts";
 
@@ -22,32 +22,32 @@ export const tasks = command({
   flags: taskListFlags,
   arguments: { min: 1 },
   run: async (context, values, names) => {
-    const { ids, missing } = await found(context.api, names);
-    const filters = filtersOf(await withSelf(context.api, values.filter), { service: ids });
+    const { ids, missing } = await resolveServiceIds(context.api, names);
+    const filters = encodeFilters(await resolveSelfFilter(context.api, values.filter), { service: ids });
     if (ids.length > 0)
       await printTasks(context, await context.api.get<readonly Task[]>("/tasks", { filters }), values);
     if (missing.length === 0) return 0;
-    throw new CliFailure(missing.map((name) => `no such service: ${name}`).join("\n"));
+    throw new CliError(missing.map((name) => `no such service: ${name}`).join("\n"));
   },
 });
 
 /** Replaces the `node=self` filter with the current node's ID, because only the client can resolve `self`. */
-export async function withSelf(api: Api, filters: readonly string[]): Promise<readonly string[]> {
+export async function resolveSelfFilter(api: Api, filters: readonly string[]): Promise<readonly string[]> {
   if (!filters.includes("node=self")) return filters;
   const info = await api.get<Info>("/info");
   return filters.map((filter) => (filter === "node=self" ? `node=${info.Swarm.NodeID}` : filter));
 }
 
-async function found(api: Api, names: readonly string[]) {
-  const byId = await api.get<readonly Service[]>("/services", { filters: filtersOf([], { id: names }) });
-  const byName = await api.get<readonly Service[]>("/services", { filters: filtersOf([], { name: names }) });
+async function resolveServiceIds(api: Api, names: readonly string[]) {
+  const byId = await api.get<readonly Service[]>("/services", { filters: encodeFilters([], { id: names }) });
+  const byName = await api.get<readonly Service[]>("/services", { filters: encodeFilters([], { name: names }) });
   const ids: string[] = [];
   const missing: string[] = [];
   for (const name of names) {
     const exact = byId.find((service) => service.ID === name) ?? byName.find((service) => service.Spec.Name === name);
     const prefixed = byId.filter((service) => service.ID.startsWith(name));
     if (exact === undefined && prefixed.length > 1) {
-      throw new CliFailure(`multiple services found with provided prefix: ${name}`);
+      throw new CliError(`multiple services found with provided prefix: ${name}`);
     }
     const service = exact ?? prefixed[0];
     if (service === undefined) missing.push(name);

@@ -1,15 +1,15 @@
 import { resolve } from "node:path";
 import type { Service } from "../../model/api/responses.ts";
 import { pinImage } from "../api/image.ts";
-import { registryAuth } from "../api/registry-auth.ts";
+import { getRegistryAuthHeader } from "../api/registry-auth.ts";
 import { type Context, command } from "../command.ts";
-import { CliFailure } from "../failure.ts";
-import type { WantedConfig } from "./attachment.ts";
-import { changedSpec } from "./change.ts";
-import { filledFrom } from "./environment.ts";
+import { CliError } from "../failure.ts";
+import type { RequestedConfig } from "./attachment.ts";
+import { applyUpdateFlags } from "./change.ts";
+import { expandBareVariable } from "./environment.ts";
 import { type UpdateValues, updateFlags } from "./flags.ts";
 import { reportKeptImages } from "./kept-images.ts";
-import { fileReferences, networkIds, networksGone } from "./look-up.ts";
+import { resolveFileReferences, resolveNetworkIds, resolveRemovedNetworks } from "./look-up.ts";
 import { sendSpec } from "./send-spec.ts";
 import { waitForServices } from "./wait.ts";
 
@@ -33,12 +33,14 @@ export const update = command({
   run: async (context, values, [name = ""]) => {
     const { api, terminal } = context;
     const service = await api.get<Service>(`/services/${encodeURIComponent(name)}`);
-    if (values.rollback === true) refuseOtherFlags(values);
-    const spec = changedSpec(service.Spec, values, await lookUp(context, values, service));
-    const asksAuth = values["with-registry-auth"] === true;
-    const auth = asksAuth ? await registryAuth(spec.TaskTemplate.ContainerSpec.Image, context.environment) : undefined;
-    const asksRegistry = values.image !== undefined && values["no-resolve-image"] !== true;
-    const pinned = asksRegistry ? await pinImage(api, spec.TaskTemplate, auth) : { task: spec.TaskTemplate };
+    if (values.rollback === true) rejectFlagsWithRollback(values);
+    const spec = applyUpdateFlags(service.Spec, values, await resolveInputs(context, values, service));
+    const sendsAuth = values["with-registry-auth"] === true;
+    const auth = sendsAuth
+      ? await getRegistryAuthHeader(spec.TaskTemplate.ContainerSpec.Image, context.environment)
+      : undefined;
+    const resolvesImage = values.image !== undefined && values["no-resolve-image"] !== true;
+    const pinned = resolvesImage ? await pinImage(api, spec.TaskTemplate, auth) : { task: spec.TaskTemplate };
     const isRollback = values.rollback === true;
     const query = {
       registryAuthFrom: auth === undefined ? "spec" : undefined,
@@ -49,36 +51,38 @@ export const update = command({
     const ownWarnings = "warning" in pinned && keptImage === undefined ? [pinned.warning ?? []].flat() : [];
     for (const warning of [...sent.warnings, ...ownWarnings]) terminal.warn(`${warning}\n`);
     terminal.print(`${name}\n`);
-    const awaited = { id: service.ID, olderUpdate: sent.before.UpdateStatus?.StartedAt, isRollback, keptImage };
-    return values.detach === true ? reportKeptImages(context, [awaited]) : waitForServices(context, [awaited], values);
+    const waitTarget = { id: service.ID, olderUpdate: sent.before.UpdateStatus?.StartedAt, isRollback, keptImage };
+    return values.detach === true
+      ? reportKeptImages(context, [waitTarget])
+      : waitForServices(context, [waitTarget], values);
   },
 });
 
-function refuseOtherFlags(values: UpdateValues): void {
+function rejectFlagsWithRollback(values: UpdateValues): void {
   const allowed = ["rollback", "detach", "quiet", "timeout"];
-  const others = Object.entries(values).filter(([name, value]) => {
+  const rest = Object.entries(values).filter(([name, value]) => {
     const isGiven = Array.isArray(value) ? value.length > 0 : value !== undefined;
     return isGiven && !allowed.includes(name);
   });
-  if (others.length > 0) throw new CliFailure("other flags may not be combined with --rollback");
+  if (rest.length > 0) throw new CliError("other flags may not be combined with --rollback");
 }
 
-async function lookUp(context: Context, values: UpdateValues, { Spec: before, Endpoint }: Service) {
+async function resolveInputs(context: Context, values: UpdateValues, { Spec: before, Endpoint }: Service) {
   const { api, environment, directory, terminal } = context;
   const warn = (text: string): void => terminal.warn(`warning: ${text}\n`);
   const attached = (before.TaskTemplate.Networks ?? []).map(({ Target }) => Target);
   const credential = values["credential-spec"]?.Config;
-  const hasIt = before.TaskTemplate.ContainerSpec.Configs?.some(
+  const hasCredentialConfig = before.TaskTemplate.ContainerSpec.Configs?.some(
     (file) => file.Runtime !== undefined && file.ConfigName === credential,
   );
-  const isNew = credential !== undefined && hasIt !== true;
-  const runtime: readonly WantedConfig[] = isNew ? [{ source: credential, reference: { Runtime: {} } }] : [];
+  const isNew = credential !== undefined && hasCredentialConfig !== true;
+  const runtime: readonly RequestedConfig[] = isNew ? [{ source: credential, reference: { Runtime: {} } }] : [];
   return {
-    networksGone: await networksGone(api, attached, { values, warn }),
-    networksNew: await networkIds(api, values["network-add"]),
-    secretsNew: await fileReferences(api, "secret", values["secret-add"]),
-    configsNew: await fileReferences(api, "config", [...values["config-add"], ...runtime]),
-    environment: values["env-add"].map((line) => filledFrom(environment, line)),
+    networksGone: await resolveRemovedNetworks(api, attached, { values, warn }),
+    networksNew: await resolveNetworkIds(api, values["network-add"]),
+    secretsNew: await resolveFileReferences(api, "secret", values["secret-add"]),
+    configsNew: await resolveFileReferences(api, "config", [...values["config-add"], ...runtime]),
+    environment: values["env-add"].map((line) => expandBareVariable(environment, line)),
     resolvePath: (path: string) => resolve(directory, path),
     portsNow: Endpoint?.Ports ?? [],
     warn,

@@ -1,11 +1,11 @@
 import { command } from "../command.ts";
 import { checkStack } from "../compose/check.ts";
-import { written } from "../compose/written.ts";
-import { present } from "../flag.ts";
-import { composeFlags, dataReader, loadFiles } from "./files.ts";
+import { serializeCompose } from "../compose/written.ts";
+import { boolFlag } from "../flag.ts";
+import { composeFlags, createDataReader, loadFiles } from "./files.ts";
 
 /** A placeholder for the stack name. */
-const anyName = "x";
+const placeholderName = "x";
 
 export const config = command({
   usage: "stack config [OPTIONS]",
@@ -19,7 +19,7 @@ export const config = command({
   next: "skein stack deploy -c FILE STACK",
   flags: {
     ...composeFlags,
-    "skip-interpolation": present("Skip interpolation and only merge the files"),
+    "skip-interpolation": boolFlag("Skip interpolation and only merge the files"),
   },
   arguments: { min: 0, max: 0 },
   run: async (context, values) => {
@@ -27,10 +27,11 @@ export const config = command({
     const loaded = await loadFiles(context, values, { skipInterpolation });
     for (const warning of loaded.warnings) context.terminal.warn(`warning: ${warning}\n`);
     // Names cannot be validated without interpolation.
-    if (!skipInterpolation) checkStack(loaded, loaded.compose.name ?? anyName, dataReader(context.directory));
+    if (!skipInterpolation)
+      checkStack(loaded, loaded.compose.name ?? placeholderName, createDataReader(context.directory));
     // Redirected output must be exact, because escaping a control character could change its meaning.
     const { print } = context.terminal.isInteractive ? context.terminal : context.terminal.exact;
-    print(written(loaded.compose, skipInterpolation));
+    print(serializeCompose(loaded.compose, skipInterpolation));
     return 0;
   },
 });

@@ -3,13 +3,13 @@ import type { Context } from "../command.ts";
 import { namespaceLabel } from "../compose/plan.ts";
 import { reportKeptImages } from "../service/kept-images.ts";
 import { waitForServices } from "../service/wait.ts";
-import { checkExternal } from "./networks.ts";
+import { checkExternalNetworks } from "./networks.ts";
 import { pruneObjects } from "./prune.ts";
-import { stackServices } from "./put-services.ts";
-import { putStack, type Request } from "./put-stack.ts";
-import { removeIfThere } from "./remove.ts";
+import { listStackServices } from "./put-services.ts";
+import { applyStack, type DeployRequest } from "./put-stack.ts";
+import { removeIfExists } from "./remove.ts";
 
-export type StackRequest = Request & {
+export type StackRequest = DeployRequest & {
   /** Services that are defined in the files but belong to inactive profiles. */
   readonly disabled: readonly string[];
   readonly options: { readonly prune?: boolean | undefined };
@@ -22,15 +22,19 @@ export type StackRequest = Request & {
 export async function deployStack(context: Context, request: StackRequest): Promise<number> {
   const { api, terminal } = context;
   const { stack, plan, options } = request;
-  for (const { ID, Spec } of options.prune === true ? orphansOf(await stackServices(api, stack), request) : []) {
+  for (const { ID, Spec } of options.prune === true
+    ? findOrphanedServices(await listStackServices(api, stack), request)
+    : []) {
     terminal.printLine(`Removing service ${Spec.Name}`);
-    await removeIfThere(api, `/services/${ID}`);
+    await removeIfExists(api, `/services/${ID}`);
   }
-  await checkExternal(api, plan.externalNetworks);
-  const awaited = await putStack(context, request);
-  if (awaited === undefined) return 1;
+  await checkExternalNetworks(api, plan.externalNetworks);
+  const waitTargets = await applyStack(context, request);
+  if (waitTargets === undefined) return 1;
   const exitCode =
-    options.detach === true ? reportKeptImages(context, awaited) : await waitForServices(context, awaited, options);
+    options.detach === true
+      ? reportKeptImages(context, waitTargets)
+      : await waitForServices(context, waitTargets, options);
   // After a failed deploy, a rollback may need the objects of the previous compose file.
   if (exitCode === 0 && options.prune === true) await pruneObjects(context, request);
   return exitCode;
@@ -40,7 +44,7 @@ export async function deployStack(context: Context, request: StackRequest): Prom
  * Returns the services that are no longer in the file. As with `docker compose --remove-orphans`, services in inactive
  * profiles are not orphans.
  */
-export function orphansOf(
+export function findOrphanedServices(
   services: readonly Service[],
   { stack, compose, disabled }: StackRequest,
 ): readonly Service[] {

@@ -1,26 +1,26 @@
 import type { Info } from "../../model/api/responses.ts";
 import type { Api } from "../api/client.ts";
-import { registryAuth } from "../api/registry-auth.ts";
+import { getRegistryAuthHeader } from "../api/registry-auth.ts";
 import { type Context, command } from "../command.ts";
 import { checkStack } from "../compose/check.ts";
 import type { Compose } from "../compose/schema.ts";
-import { CliFailure } from "../failure.ts";
-import { present, text } from "../flag.ts";
+import { CliError } from "../failure.ts";
+import { boolFlag, stringFlag } from "../flag.ts";
 import { waitFlags } from "../service/flags.ts";
 import { deployStack, type StackRequest } from "./deploy-stack.ts";
-import { composeFlags, dataReader, loadFiles } from "./files.ts";
-import { stackServices } from "./put-services.ts";
+import { composeFlags, createDataReader, loadFiles } from "./files.ts";
+import { listStackServices } from "./put-services.ts";
 import { isViewer } from "./viewer.ts";
 
 const flags = {
   ...waitFlags,
   ...composeFlags,
-  "dry-run": present("Show what would be created, updated, restarted or removed without making changes"),
-  prune: present("Remove services, networks, secrets and configs that are no longer referenced"),
-  "resolve-image": text(
+  "dry-run": boolFlag("Show what would be created, updated, restarted or removed without making changes"),
+  prune: boolFlag("Remove services, networks, secrets and configs that are no longer referenced"),
+  "resolve-image": stringFlag(
     'Query the registry to resolve image digests ("always", "changed", "never") (default "always")',
   ),
-  "with-registry-auth": present("Send registry credentials to the nodes that pull the images"),
+  "with-registry-auth": boolFlag("Send registry credentials to the nodes that pull the images"),
 };
 
 export const deploy = command({
@@ -43,44 +43,44 @@ export const deploy = command({
   next: "run 'skein stack ps STACK' to list the tasks, or 'skein stack config -c FILE' to view the resolved file",
   flags,
   arguments: { min: 0, max: 1 },
-  run: async (context, values, [given]) => {
-    if (given !== undefined) checkName(given);
+  run: async (context, values, [input]) => {
+    if (input !== undefined) checkName(input);
     if (!["always", "changed", "never"].includes(values["resolve-image"] ?? "always")) {
-      throw new CliFailure(`invalid option ${values["resolve-image"]} for flag --resolve-image`);
+      throw new CliError(`invalid option ${values["resolve-image"]} for flag --resolve-image`);
     }
-    const loaded = await loadFiles(context, values, { stack: given });
+    const loaded = await loadFiles(context, values, { stack: input });
     const { compose, disabled, warnings } = loaded;
-    const stack = given ?? nameIn(compose);
+    const stack = input ?? getStackName(compose);
     for (const warning of warnings) context.terminal.warn(`warning: ${warning}\n`);
-    const plan = checkStack(loaded, stack, dataReader(context.directory));
+    const plan = checkStack(loaded, stack, createDataReader(context.directory));
     if (Object.keys(compose.services ?? {}).length === 0 && disabled.length > 0) {
-      throw new CliFailure(`no services to deploy: use --profile to enable the profiles of ${disabled.join(", ")}`);
+      throw new CliError(`no services to deploy: use --profile to enable the profiles of ${disabled.join(", ")}`);
     }
-    await mustBeManager(context.api, stack);
-    const loginFor = (image: string): Promise<string> => registryAuth(image, context.environment);
+    await requireManager(context.api, stack);
+    const getRegistryAuth = (image: string): Promise<string> => getRegistryAuthHeader(image, context.environment);
     const request = {
       stack,
       compose,
       disabled,
       plan,
       options: values,
-      ...(values["with-registry-auth"] && { loginFor }),
+      ...(values["with-registry-auth"] && { loginFor: getRegistryAuth }),
     };
     return values["dry-run"] === true ? printPreview(context, request) : deployStack(context, request);
   },
 });
 
 function checkName(stack: string): void {
-  if (/^['"\s]*$/.test(stack)) throw new CliFailure(`invalid stack name: "${stack}"`);
+  if (/^['"\s]*$/.test(stack)) throw new CliError(`invalid stack name: "${stack}"`);
 }
 
 /**
  * Returns the stack name from the file. Unlike docker compose, never falls back to the directory name, because a
  * checkout in another directory would then deploy to a different stack.
  */
-function nameIn({ name }: Compose): string {
+function getStackName({ name }: Compose): string {
   if (name === undefined) {
-    throw new CliFailure(
+    throw new CliError(
       'a stack name is required: run "skein stack deploy NAME", or add a top-level name: NAME to the Compose file',
     );
   }
@@ -88,13 +88,13 @@ function nameIn({ name }: Compose): string {
   return name;
 }
 
-async function mustBeManager(api: Api, stack: string): Promise<void> {
+async function requireManager(api: Api, stack: string): Promise<void> {
   const { Swarm: swarm } = await api.get<Info>("/info");
   // The swarm error may be transient, as during an election. This request either succeeds by now or fails with the
   // actual cause.
-  if ((swarm.Error ?? "") !== "") await stackServices(api, stack);
+  if ((swarm.Error ?? "") !== "") await listStackServices(api, stack);
   else if (!swarm.ControlAvailable) {
-    throw new CliFailure(
+    throw new CliError(
       swarm.LocalNodeState === "inactive"
         ? 'this node is not a swarm manager. Use "skein swarm init" or "skein swarm join" to connect this node to swarm and try again'
         : 'this node is not a swarm manager: run this command on a manager, or promote this node with "skein node promote"',
@@ -104,7 +104,7 @@ async function mustBeManager(api: Api, stack: string): Promise<void> {
 
 async function printPreview(context: Context, request: StackRequest): Promise<number> {
   if (await isViewer(context.api))
-    throw new CliFailure("--dry-run requires the deploy role, because the view role cannot read the values to compare");
+    throw new CliError("--dry-run requires the deploy role, because the view role cannot read the values to compare");
   const { previewStack } = await import("./preview.ts");
   for (const { effect, kind, name, details } of await previewStack(context, request)) {
     context.terminal.printLine(

@@ -1,8 +1,8 @@
 import { command } from "../command.ts";
 import { exportCompose } from "../compose/export.ts";
-import { CliFailure } from "../failure.ts";
-import { networksOf } from "./networks.ts";
-import { stackServices } from "./put-services.ts";
+import { CliError } from "../failure.ts";
+import { fetchReferencedNetworks } from "./networks.ts";
+import { listStackServices } from "./put-services.ts";
 import { isViewer } from "./viewer.ts";
 
 export const exportStack = command({
@@ -19,14 +19,14 @@ export const exportStack = command({
   flags: {},
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, _values, [stack = ""]) => {
-    const specs = (await stackServices(api, stack)).map(({ Spec }) => Spec);
-    if (specs.length === 0) throw new CliFailure(`nothing found in stack: ${stack}`);
+    const specs = (await listStackServices(api, stack)).map(({ Spec }) => Spec);
+    if (specs.length === 0) throw new CliError(`nothing found in stack: ${stack}`);
     const { print } = terminal.isInteractive ? terminal : terminal.exact;
     if (await isViewer(api))
       print(
         "# The view role cannot read environment variable values or driver options. Fill them in before deploying.\n",
       );
-    print(exportCompose(specs, await networksOf(api, specs)));
+    print(exportCompose(specs, await fetchReferencedNetworks(api, specs)));
     return 0;
   },
 });

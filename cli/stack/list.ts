@@ -1,10 +1,10 @@
 import type { Service } from "../../model/api/responses.ts";
-import { filtersOf } from "../api/filters.ts";
+import { encodeFilters } from "../api/filters.ts";
 import { command } from "../command.ts";
 import { namespaceLabel } from "../compose/plan.ts";
-import { text } from "../flag.ts";
+import { stringFlag } from "../flag.ts";
 import { printList } from "../template/list.ts";
-import { naturalOrder } from "../text/words.ts";
+import { compareNatural } from "../text/words.ts";
 
 export const list = command({
   usage: "stack ls [OPTIONS]",
@@ -15,15 +15,15 @@ export const list = command({
     ["skein stack ls --format '{{.Name}} {{.Services}}'", "Show the name and service count without headers"],
   ],
   next: "run 'skein stack services STACK' or 'skein stack ps STACK' for details",
-  flags: { format: text("Format output: 'table', 'json' or a Go template such as '{{.Name}}'") },
+  flags: { format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.Name}}'") },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
     const services = await api.get<readonly Service[]>("/services", {
-      filters: filtersOf([], { label: [namespaceLabel] }),
+      filters: encodeFilters([], { label: [namespaceLabel] }),
     });
     const byStack = Map.groupBy(services, (service) => service.Spec.Labels[namespaceLabel] ?? "");
     const rows = [...byStack]
-      .toSorted(([left], [right]) => naturalOrder(left, right))
+      .toSorted(([left], [right]) => compareNatural(left, right))
       .map(([name, own]) => ({ Name: name, Services: String(own.length) }));
     const titles = { Name: "NAME", Services: "SERVICES" };
     printList(terminal, { titles, table: "{{.Name}}\t{{.Services}}", rows }, values);

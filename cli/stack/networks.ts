@@ -1,19 +1,19 @@
 import type { Network } from "../../model/api/responses.ts";
-import { type Api, ApiFailure } from "../api/client.ts";
+import { type Api, ApiError } from "../api/client.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import type { NetworkRequest } from "../compose/plan.ts";
-import { CliFailure } from "../failure.ts";
+import { CliError } from "../failure.ts";
 
-export async function checkExternal(api: Api, names: readonly string[]): Promise<void> {
+export async function checkExternalNetworks(api: Api, names: readonly string[]): Promise<void> {
   for (const name of names.filter((name) => !["bridge", "host", "none", "default"].includes(name))) {
     const network = await findNetwork(api, name);
     if (network === undefined) {
-      throw new CliFailure(
+      throw new CliError(
         `network "${name}" is declared as external, but could not be found. You need to create a swarm-scoped network before the stack is deployed`,
       );
     }
     if (network.Scope !== "swarm") {
-      throw new CliFailure(
+      throw new CliError(
         `network "${name}" is declared as external, but it is not in the right scope: "${network.Scope}" instead of "swarm"`,
       );
     }
@@ -24,13 +24,13 @@ export async function findNetwork(api: Api, name: string, scope?: "swarm"): Prom
   try {
     return await api.get<Network>(`/networks/${encodeURIComponent(name)}`, { scope });
   } catch (error) {
-    if (error instanceof ApiFailure && error.status === 404) return undefined;
+    if (error instanceof ApiError && error.status === 404) return undefined;
     throw error;
   }
 }
 
 /** Fetches the networks that the specs reference, skipping any that were removed or are hidden from the caller. */
-export async function networksOf(api: Api, specs: readonly ServiceSpec[]): Promise<readonly Network[]> {
+export async function fetchReferencedNetworks(api: Api, specs: readonly ServiceSpec[]): Promise<readonly Network[]> {
   const attachments = specs.flatMap(({ TaskTemplate, Networks }) => TaskTemplate.Networks ?? Networks ?? []);
   const targets = [...new Set(attachments.map(({ Target }) => Target))];
   const found = await Promise.all(targets.map((target) => findNetwork(api, target, "swarm")));
@@ -38,17 +38,19 @@ export async function networksOf(api: Api, specs: readonly ServiceSpec[]): Promi
 }
 
 /** Returns the compose keys whose values differ from the existing network. */
-export function differingKeys(found: Network, wanted: NetworkRequest): readonly string[] {
+export function findDifferingKeys(found: Network, requested: NetworkRequest): readonly string[] {
   const differs = {
-    driver: found.Driver !== wanted.Driver,
-    enable_ipv6: wanted.EnableIPv6 === true && !found.EnableIPv6,
-    internal: found.Internal !== wanted.Internal,
-    attachable: found.Attachable !== wanted.Attachable,
-    ipam: (wanted.IPAM?.Config ?? []).some(({ Subnet }) => !found.IPAM.Config.some((pool) => pool.Subnet === Subnet)),
+    driver: found.Driver !== requested.Driver,
+    enable_ipv6: requested.EnableIPv6 === true && !found.EnableIPv6,
+    internal: found.Internal !== requested.Internal,
+    attachable: found.Attachable !== requested.Attachable,
+    ipam: (requested.IPAM?.Config ?? []).some(
+      ({ Subnet }) => !found.IPAM.Config.some((pool) => pool.Subnet === Subnet),
+    ),
   };
-  const meaning = (value: string | undefined): string => (value === "" ? "true" : (value ?? "false"));
-  const options = Object.entries(wanted.Options ?? {}).filter(
-    ([key, value]) => meaning(found.Options?.[key]) !== meaning(value),
+  const normalizeOption = (value: string | undefined): string => (value === "" ? "true" : (value ?? "false"));
+  const options = Object.entries(requested.Options ?? {}).filter(
+    ([key, value]) => normalizeOption(found.Options?.[key]) !== normalizeOption(value),
   );
   return [
     ...Object.entries(differs).flatMap(([key, isDifferent]) => (isDifferent ? [key] : [])),

@@ -20,8 +20,8 @@ afterEach(async () => {
   rmSync(directory, { recursive: true });
 });
 
-async function run(...words) {
-  const { exitCode, stdout, stderr } = await skein(words, { host: cluster.host, directory });
+async function run(...args) {
+  const { exitCode, stdout, stderr } = await skein(args, { host: cluster.host, directory });
   if (exitCode !== 0) throw new Error(stderr);
   return stdout;
 }

@@ -3,16 +3,16 @@ import type { Api } from "../api/client.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import type { Context } from "../command.ts";
 import { type NetworkRequest, namespaceLabel } from "../compose/plan.ts";
-import { type ServiceChange, serviceChange } from "../compose/service-change.ts";
-import { serviceSpec, wantedFiles } from "../compose/service-spec.ts";
-import { CliFailure } from "../failure.ts";
-import type { WantedFile } from "../service/attachment.ts";
-import { fileReferences } from "../service/look-up.ts";
-import { orphansOf, type StackRequest } from "./deploy-stack.ts";
+import { diffService, type ServiceChange } from "../compose/service-change.ts";
+import { getRequestedFiles, toServiceSpec } from "../compose/service-spec.ts";
+import { CliError } from "../failure.ts";
+import type { RequestedFile } from "../service/attachment.ts";
+import { resolveFileReferences } from "../service/look-up.ts";
+import { findOrphanedServices, type StackRequest } from "./deploy-stack.ts";
 import { hasFailedRun } from "./failed-job.ts";
-import { checkExternal, differingKeys, findNetwork } from "./networks.ts";
+import { checkExternalNetworks, findDifferingKeys, findNetwork } from "./networks.ts";
 import { findUnusedObjects } from "./prune.ts";
-import { specToSend, stackServices } from "./put-services.ts";
+import { listStackServices, prepareSpec } from "./put-services.ts";
 import { type FilePreview, previewFile } from "./store-file.ts";
 
 /** The change that a deploy would make to one object. */
@@ -29,80 +29,89 @@ type Files = Map<string, FilePreview>;
 export async function previewStack(context: Context, request: StackRequest): Promise<readonly StackChange[]> {
   const { api } = context;
   const { stack, compose, plan, options } = request;
-  await checkExternal(api, plan.externalNetworks);
-  const existing = await stackServices(api, stack);
+  await checkExternalNetworks(api, plan.externalNetworks);
+  const existing = await listStackServices(api, stack);
   const files: Record<"secret" | "config", Files> = { secret: new Map(), config: new Map() };
   for (const kind of ["secret", "config"] as const) {
     for (const spec of plan[`${kind}s`]) files[kind].set(spec.Name, await previewFile(api, kind, spec));
   }
   const services: StackChange[] = [];
   for (const [key, service] of Object.entries(compose.services ?? {})) {
-    const spec = serviceSpec(stack, key, compose, await referencesOf(api, wantedFiles(stack, service, compose), files));
+    const spec = toServiceSpec(
+      stack,
+      key,
+      compose,
+      await previewReferences(api, getRequestedFiles(stack, service, compose), files),
+    );
     const before = existing.find(({ Spec }) => Spec.Name === spec.Name);
-    const auth = await request.loginFor?.(spec.TaskTemplate.ContainerSpec.Image);
-    const sent = await specToSend(context, before, { spec, auth, resolve: options["resolve-image"] ?? "always" });
-    const change = serviceChange(before?.Spec, await withNetworkIds(api, sent));
+    const auth = await request.getRegistryAuth?.(spec.TaskTemplate.ContainerSpec.Image);
+    const sent = await prepareSpec(context, before, { spec, auth, resolve: options["resolve-image"] ?? "always" });
+    const change = diffService(before?.Spec, await withNetworkIds(api, sent));
     services.push({
       kind: "service",
       name: spec.Name,
       ...change,
-      ...resumed(before, change),
-      ...(await rerun(api, before, change)),
+      ...previewResume(before, change),
+      ...(await previewRerun(api, before, change)),
     });
   }
   return [
     ...services,
-    ...orphansOf(existing, request).map(({ Spec }) =>
-      plain("service", Spec.Name, options.prune === true ? "remove" : "keep", "not in the file"),
+    ...findOrphanedServices(existing, request).map(({ Spec }) =>
+      createChange("service", Spec.Name, options.prune === true ? "remove" : "keep", "not in the file"),
     ),
-    ...(await Promise.all(plan.networks.map((network) => networkChange(api, network)))),
-    ...fileChanges("secret", files.secret),
-    ...fileChanges("config", files.config),
-    ...(options.prune === true ? await pruneChanges(api, request, existing) : []),
+    ...(await Promise.all(plan.networks.map((network) => previewNetwork(api, network)))),
+    ...previewFileChanges("secret", files.secret),
+    ...previewFileChanges("config", files.config),
+    ...(options.prune === true ? await previewPrune(api, request, existing) : []),
   ];
 }
 
-async function pruneChanges(
+async function previewPrune(
   api: Api,
   request: StackRequest,
   existing: readonly Service[],
 ): Promise<readonly StackChange[]> {
   const deployed = Object.keys(request.compose.services ?? {}).map((key) => `${request.stack}_${key}`);
-  const replaced = new Set([...deployed, ...orphansOf(existing, request).map(({ Spec }) => Spec.Name)]);
+  const replaced = new Set([...deployed, ...findOrphanedServices(existing, request).map(({ Spec }) => Spec.Name)]);
   const unused = await findUnusedObjects(api, request, ({ Spec }) => !replaced.has(Spec.Name));
-  return unused.map(({ kind, name }) => plain(kind, name, "remove", "unused"));
+  return unused.map(({ kind, name }) => createChange(kind, name, "remove", "unused"));
 }
 
-async function rerun(api: Api, before: Service | undefined, { effect }: ServiceChange): Promise<Partial<StackChange>> {
+async function previewRerun(
+  api: Api,
+  before: Service | undefined,
+  { effect }: ServiceChange,
+): Promise<Partial<StackChange>> {
   const isRerun = effect === "keep" && before !== undefined && (await hasFailedRun(api, before));
   return isRerun ? { effect: "restart", details: ["the last run failed"] } : {};
 }
 
-async function networkChange(api: Api, wanted: NetworkRequest): Promise<StackChange> {
-  const { Name, Labels } = wanted;
+async function previewNetwork(api: Api, requested: NetworkRequest): Promise<StackChange> {
+  const { Name, Labels } = requested;
   const found = await findNetwork(api, Name, "swarm");
-  if (found?.Name !== Name) return plain("network", Name, "create");
+  if (found?.Name !== Name) return createChange("network", Name, "create");
   if (found.Labels?.[namespaceLabel] !== Labels[namespaceLabel]) {
-    throw new CliFailure(
+    throw new CliError(
       `network ${Name} already exists and does not belong to this stack: declare it as external or rename it`,
     );
   }
-  const isAsWanted = differingKeys(found, wanted).length === 0;
-  return plain(
+  const isUnchanged = findDifferingKeys(found, requested).length === 0;
+  return createChange(
     "network",
     Name,
     "keep",
-    ...(isAsWanted ? [] : ["differs from the file, but networks cannot be changed"]),
+    ...(isUnchanged ? [] : ["differs from the file, but networks cannot be changed"]),
   );
 }
 
 /** Sending the same spec again resumes a paused update. */
-function resumed(before: Service | undefined, { effect, details }: ServiceChange): Partial<StackChange> {
+function previewResume(before: Service | undefined, { effect, details }: ServiceChange): Partial<StackChange> {
   const isResumed = effect !== "restart" && before?.UpdateStatus?.State.endsWith("paused") === true;
   return isResumed ? { effect: "restart", details: [...details, "resumes the paused update"] } : {};
 }
 
-function plain(
+function createChange(
   kind: StackChange["kind"],
   name: string,
   effect: StackChange["effect"],
@@ -111,38 +120,38 @@ function plain(
   return { kind, name, effect, details };
 }
 
-function fileChanges(kind: "secret" | "config", files: Files): readonly StackChange[] {
+function previewFileChanges(kind: "secret" | "config", files: Files): readonly StackChange[] {
   return [...files].flatMap(([first, { name, effect, older }]) => [
-    plain(
+    createChange(
       kind,
       name,
       effect,
       ...{ create: name === first ? [] : ["new content"], change: ["labels"], keep: [] }[effect],
     ),
-    ...older.map(({ Spec }) => plain(kind, Spec.Name, "remove", "superseded by newer versions")),
+    ...older.map(({ Spec }) => createChange(kind, Spec.Name, "remove", "superseded by newer versions")),
   ]);
 }
 
-async function referencesOf(
+async function previewReferences(
   api: Api,
-  wanted: ReturnType<typeof wantedFiles>,
+  requested: ReturnType<typeof getRequestedFiles>,
   files: Record<"secret" | "config", Files>,
 ) {
-  const split = (uses: readonly WantedFile[], own: Files) => ({
+  const split = (uses: readonly RequestedFile[], own: Files) => ({
     external: uses.filter(({ source }) => !own.has(source)),
     own: uses.flatMap(({ source, reference }) => {
       const file = own.get(source);
       return file === undefined ? [] : [{ reference, name: file.name, id: file.id ?? "new" }];
     }),
   });
-  const [secrets, configs] = [split(wanted.secrets, files.secret), split(wanted.configs, files.config)];
+  const [secrets, configs] = [split(requested.secrets, files.secret), split(requested.configs, files.config)];
   return {
     secrets: [
-      ...(await fileReferences(api, "secret", secrets.external)),
+      ...(await resolveFileReferences(api, "secret", secrets.external)),
       ...secrets.own.map(({ reference, name, id }) => ({ ...reference, SecretID: id, SecretName: name })),
     ],
     configs: [
-      ...(await fileReferences(api, "config", configs.external)),
+      ...(await resolveFileReferences(api, "config", configs.external)),
       ...configs.own.map(({ reference, name, id }) => ({ ...reference, ConfigID: id, ConfigName: name })),
     ],
   };

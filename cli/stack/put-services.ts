@@ -1,28 +1,28 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Service, ServiceCreateResponse } from "../../model/api/responses.ts";
-import { type Api, ApiFailure } from "../api/client.ts";
-import { filtersOf } from "../api/filters.ts";
+import { type Api, ApiError } from "../api/client.ts";
+import { encodeFilters } from "../api/filters.ts";
 import { pinImage } from "../api/image.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import type { Context } from "../command.ts";
-import { dependenciesOf, startOrder } from "../compose/depends-on.ts";
+import { getDependencies, getStartOrder } from "../compose/depends-on.ts";
 import { imageLabel, namespaceLabel } from "../compose/plan.ts";
 import type { Compose } from "../compose/schema.ts";
-import { serviceSpec, wantedFiles } from "../compose/service-spec.ts";
-import { CliFailure } from "../failure.ts";
-import type { Awaited } from "../service/convergence.ts";
-import { fileReferences } from "../service/look-up.ts";
+import { getRequestedFiles, toServiceSpec } from "../compose/service-spec.ts";
+import { CliError } from "../failure.ts";
+import type { WaitTarget } from "../service/convergence.ts";
+import { resolveFileReferences } from "../service/look-up.ts";
 import { sendSpec } from "../service/send-spec.ts";
 import { type WaitOptions, waitForServices } from "../service/wait.ts";
 import { withTag } from "../text/image.ts";
-import { quoted } from "../text/visible.ts";
+import { indentContinuationLines } from "../text/visible.ts";
 import { hasFailedRun } from "./failed-job.ts";
-import { newestOf, type Stock } from "./store-file.ts";
+import { type StoredVersions, withNewestVersions } from "./store-file.ts";
 
 /** The progress of a deploy. */
-export interface Progress {
+export interface DeployProgress {
   /** API paths of the objects that this deploy has created or updated. */
-  readonly made: string[];
+  readonly touchedPaths: string[];
   /** Whether the deploy has waited for a service. If so, concurrent changes to the stack are newer than this deploy. */
   hasWaited: boolean;
 }
@@ -30,35 +30,40 @@ export interface Progress {
 export interface Deployment {
   readonly stack: string;
   readonly compose: Compose;
-  readonly secrets: Stock;
-  readonly configs: Stock;
-  readonly progress: Progress;
+  readonly secrets: StoredVersions;
+  readonly configs: StoredVersions;
+  readonly progress: DeployProgress;
   readonly options: WaitOptions & {
     readonly detach?: boolean | undefined;
     readonly "resolve-image"?: string | undefined;
   };
   /** Returns the X-Registry-Auth header for an image. Set only with --with-registry-auth. */
-  readonly loginFor?: (image: string) => Promise<string | undefined>;
+  readonly getRegistryAuth?: (image: string) => Promise<string | undefined>;
 }
 
 /**
  * Creates or updates the services in dependency order. If a dependency fails to start, returns undefined and leaves the
  * remaining services unchanged.
  */
-export async function putServices(context: Context, deployment: Deployment): Promise<readonly Awaited[] | undefined> {
+export async function deployServices(
+  context: Context,
+  deployment: Deployment,
+): Promise<readonly WaitTarget[] | undefined> {
   const { stack, compose, options, progress } = deployment;
   const services = compose.services ?? {};
-  const specs = await specsOf(context.api, deployment);
-  const existing = new Map((await stackServices(context.api, stack)).map((service) => [service.Spec.Name, service]));
-  const awaited = new Map<string, Awaited>();
-  const groups = options.detach === true ? [Object.keys(services)] : startOrder(services);
-  for (const [at, group] of groups.entries()) {
-    const needed = new Set(at === 0 ? [] : group.flatMap((key) => dependenciesOf(key, services)));
-    const first = [...needed].flatMap((key) => awaited.get(key) ?? []);
+  const specs = await buildSpecs(context.api, deployment);
+  const existing = new Map(
+    (await listStackServices(context.api, stack)).map((service) => [service.Spec.Name, service]),
+  );
+  const waitTargets = new Map<string, WaitTarget>();
+  const groups = options.detach === true ? [Object.keys(services)] : getStartOrder(services);
+  for (const [groupIndex, group] of groups.entries()) {
+    const needed = new Set(groupIndex === 0 ? [] : group.flatMap((key) => getDependencies(key, services)));
+    const first = [...needed].flatMap((key) => waitTargets.get(key) ?? []);
     progress.hasWaited ||= first.length > 0;
-    if ((await waitForServices(context, first, { ...options, isFirst: true })) !== 0) {
+    if ((await waitForServices(context, first, { ...options, skipsMonitor: true })) !== 0) {
       const left = groups
-        .slice(at)
+        .slice(groupIndex)
         .flat()
         .map((key) => `${stack}_${key}`);
       context.terminal.warn(`services not deployed: ${left.join(", ")}\n`);
@@ -68,74 +73,82 @@ export async function putServices(context: Context, deployment: Deployment): Pro
       const spec = specs.get(key);
       if (spec === undefined) continue;
       const before = existing.get(spec.Name);
-      if (before !== undefined) progress.made.push(`/services/${before.ID}`);
-      const put = await putService(context, before, spec, deployment);
-      progress.made.push(`/services/${put.id}`);
-      awaited.set(key, put);
+      if (before !== undefined) progress.touchedPaths.push(`/services/${before.ID}`);
+      const deployed = await deployService(context, before, spec, deployment);
+      progress.touchedPaths.push(`/services/${deployed.id}`);
+      waitTargets.set(key, deployed);
     }
   }
-  return [...awaited.values()];
+  return [...waitTargets.values()];
 }
 
-async function specsOf(api: Api, deployment: Deployment): Promise<ReadonlyMap<string, ServiceSpec>> {
+async function buildSpecs(api: Api, deployment: Deployment): Promise<ReadonlyMap<string, ServiceSpec>> {
   const { stack, compose } = deployment;
   const specs = new Map<string, ServiceSpec>();
   for (const [key, service] of Object.entries(compose.services ?? {})) {
-    const wanted = wantedFiles(stack, service, compose);
-    const secrets = await fileReferences(api, "secret", newestOf(wanted.secrets, deployment.secrets));
-    const configs = await fileReferences(api, "config", newestOf(wanted.configs, deployment.configs));
-    specs.set(key, serviceSpec(stack, key, compose, { secrets, configs }));
+    const requested = getRequestedFiles(stack, service, compose);
+    const secrets = await resolveFileReferences(
+      api,
+      "secret",
+      withNewestVersions(requested.secrets, deployment.secrets),
+    );
+    const configs = await resolveFileReferences(
+      api,
+      "config",
+      withNewestVersions(requested.configs, deployment.configs),
+    );
+    specs.set(key, toServiceSpec(stack, key, compose, { secrets, configs }));
   }
   return specs;
 }
 
-async function putService(
+async function deployService(
   context: Context,
   before: Service | undefined,
   spec: ServiceSpec,
-  { stack, options, loginFor, progress: { hasWaited } }: Deployment,
-): Promise<Awaited> {
-  const auth = await loginFor?.(spec.TaskTemplate.ContainerSpec.Image);
+  { stack, options, getRegistryAuth, progress: { hasWaited } }: Deployment,
+): Promise<WaitTarget> {
+  const auth = await getRegistryAuth?.(spec.TaskTemplate.ContainerSpec.Image);
   const resolve = options["resolve-image"] ?? "always";
   const update = { stack, spec, auth, resolve, hasWaited };
   if (before !== undefined) return updateService(context, before, update);
   try {
     return { id: await createService(context, update) };
   } catch (error) {
-    if (!(error instanceof ApiFailure)) throw error;
-    if (hasWaited && error.reason.includes("update out of sequence")) throw madeMeanwhile(spec);
+    if (!(error instanceof ApiError)) throw error;
+    if (hasWaited && error.reason.includes("update out of sequence")) throw concurrentCreateError(spec);
     if (hasWaited || error.status !== 409) throw error;
     // A concurrent deploy created the service first.
-    const now = (await stackServices(context.api, stack)).find(({ Spec }) => Spec.Name === spec.Name);
-    if (now === undefined) throw error;
-    return updateService(context, now, update);
+    const current = (await listStackServices(context.api, stack)).find(({ Spec }) => Spec.Name === spec.Name);
+    if (current === undefined) throw error;
+    return updateService(context, current, update);
   }
 }
 
-function madeMeanwhile({ Name }: ServiceSpec): CliFailure {
-  return new CliFailure(`service ${Name} was created by a concurrent deploy and was left unchanged`);
+function concurrentCreateError({ Name }: ServiceSpec): CliError {
+  return new CliError(`service ${Name} was created by a concurrent deploy and was left unchanged`);
 }
 
 /** After a wait, a later deploy's changes must not be overwritten. */
-function queryOf({ hasWaited }: Update): Readonly<Record<string, string>> {
+function getOverwriteQuery({ hasWaited }: ServiceUpdate): Readonly<Record<string, string>> {
   return hasWaited ? { overwrite: "false" } : {};
 }
 
-async function createService(context: Context, update: Update): Promise<string> {
+async function createService(context: Context, update: ServiceUpdate): Promise<string> {
   const { spec, auth } = update;
   const { api, terminal } = context;
   terminal.printLine(`Creating service ${spec.Name}`);
-  const body = await specToSend(context, undefined, update);
+  const body = await prepareSpec(context, undefined, update);
   const { ID, Warnings } = await api.post<ServiceCreateResponse>("/services/create", {
-    query: queryOf(update),
+    query: getOverwriteQuery(update),
     body,
     headers: auth === undefined ? {} : { "x-registry-auth": auth },
   });
-  for (const warning of Warnings ?? []) terminal.warn(`${quoted(warning)}\n`);
+  for (const warning of Warnings ?? []) terminal.warn(`${indentContinuationLines(warning)}\n`);
   return ID;
 }
 
-interface Update {
+interface ServiceUpdate {
   readonly stack: string;
   readonly hasWaited: boolean;
   readonly spec: ServiceSpec;
@@ -143,35 +156,35 @@ interface Update {
   readonly resolve: string;
 }
 
-async function updateService(context: Context, before: Service, update: Update): Promise<Awaited> {
+async function updateService(context: Context, before: Service, update: ServiceUpdate): Promise<WaitTarget> {
   const { spec, auth } = update;
   const { api, terminal } = context;
   terminal.printLine(`Updating service ${spec.Name} (id: ${before.ID})`);
-  const body = await specToSend(context, before, update);
+  const body = await prepareSpec(context, before, update);
   try {
     const rerun = before.JobStatus === undefined ? undefined : String(await hasFailedRun(api, before));
-    const query = { ...queryOf(update), ...(rerun !== undefined && { rerun }) };
+    const query = { ...getOverwriteQuery(update), ...(rerun !== undefined && { rerun }) };
     const sent = await sendSpec(api, before, body, { auth, query });
     for (const warning of sent.warnings) terminal.warn(`${warning}\n`);
     return { id: before.ID, olderUpdate: sent.before.UpdateStatus?.StartedAt, keptImage: sent.keptImage };
   } catch (error) {
-    if (!(error instanceof CliFailure) || update.hasWaited) throw error;
+    if (!(error instanceof CliError) || update.hasWaited) throw error;
     // The file defines the whole service, so overwrite any change from a concurrent deploy.
-    const now = (await stackServices(api, update.stack)).find(({ ID }) => ID === before.ID);
-    if (now === undefined || isDeepStrictEqual(now.Spec, before.Spec)) throw error;
-    return updateService(context, now, update);
+    const current = (await listStackServices(api, update.stack)).find(({ ID }) => ID === before.ID);
+    if (current === undefined || isDeepStrictEqual(current.Spec, before.Spec)) throw error;
+    return updateService(context, current, update);
   }
 }
 
 /** Returns the file's spec with the image digest and the fields carried over from the existing service. */
-export async function specToSend(
+export async function prepareSpec(
   context: Context,
   before: Service | undefined,
-  { spec, auth, resolve }: Pick<Update, "spec" | "auth" | "resolve">,
+  { spec, auth, resolve }: Pick<ServiceUpdate, "spec" | "auth" | "resolve">,
 ): Promise<ServiceSpec> {
-  if (before === undefined) return tagged(resolve === "never" ? spec : await pinnedSpec(context, spec, auth));
+  if (before === undefined) return withImageTag(resolve === "never" ? spec : await pinSpecImage(context, spec, auth));
   const isSameImage = before.Spec.Labels[imageLabel] === spec.Labels[imageLabel];
-  const asks = resolve === "always" || (resolve === "changed" && !isSameImage);
+  const shouldResolve = resolve === "always" || (resolve === "changed" && !isSameImage);
   const image = before.Spec.TaskTemplate.ContainerSpec.Image;
   const kept: ServiceSpec = {
     ...spec,
@@ -179,34 +192,34 @@ export async function specToSend(
       ...spec.TaskTemplate,
       // Keep the force-update counter, because changing it would restart all tasks.
       ForceUpdate: before.Spec.TaskTemplate.ForceUpdate ?? 0,
-      ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, ...(isSameImage && !asks ? { Image: image } : {}) },
+      ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, ...(isSameImage && !shouldResolve ? { Image: image } : {}) },
     },
   };
-  return tagged(asks ? await pinnedSpec(context, kept, auth) : kept);
+  return withImageTag(shouldResolve ? await pinSpecImage(context, kept, auth) : kept);
 }
 
-async function pinnedSpec(
+async function pinSpecImage(
   { api, terminal }: Context,
   spec: ServiceSpec,
   auth: string | undefined,
 ): Promise<ServiceSpec> {
   const { task, warning } = await pinImage(api, spec.TaskTemplate, auth);
   if (warning !== undefined) terminal.warn(`${warning}\n`);
-  const wanted = spec.TaskTemplate.Placement?.Platforms ?? [];
+  const requested = spec.TaskTemplate.Placement?.Platforms ?? [];
   // A platform in the compose file overrides the image's platforms.
-  const placement = wanted.length === 0 ? {} : { Placement: { ...task.Placement, Platforms: wanted } };
+  const placement = requested.length === 0 ? {} : { Placement: { ...task.Placement, Platforms: requested } };
   return { ...spec, TaskTemplate: { ...task, ...placement } };
 }
 
 /** Fetches the stack's current services. */
-export function stackServices(api: Api, stack: string): Promise<readonly Service[]> {
+export function listStackServices(api: Api, stack: string): Promise<readonly Service[]> {
   return api.get<readonly Service[]>("/services", {
-    filters: filtersOf([], { label: [`${namespaceLabel}=${stack}`] }),
+    filters: encodeFilters([], { label: [`${namespaceLabel}=${stack}`] }),
   });
 }
 
 /** Adds the default image tag. Stored specs always have a tag, whether or not the registry was queried. */
-function tagged(spec: ServiceSpec): ServiceSpec {
+function withImageTag(spec: ServiceSpec): ServiceSpec {
   const container = spec.TaskTemplate.ContainerSpec;
   return {
     ...spec,

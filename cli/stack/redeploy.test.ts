@@ -20,10 +20,10 @@ afterEach(async () => {
 
 type Client = "skein" | "docker";
 
-async function run(client: Client, ...words: string[]): Promise<string> {
+async function run(client: Client, ...args: string[]): Promise<string> {
   const outcome = await (client === "skein"
-    ? skein(words, { host: cluster.host, directory })
-    : cluster.docker(words, directory));
+    ? skein(args, { host: cluster.host, directory })
+    : cluster.docker(args, directory));
   if (outcome.exitCode !== 0) throw new Error(outcome.stderr);
   return outcome.stdout.replace(/ +/g, " ");
 }
@@ -41,7 +41,7 @@ describe.each(["replicated-job", "global-job"])("an unchanged %s", (mode) => {
   });
   const iteration = (): number | undefined => cluster.world.state.serviceByName("shop_migrate")?.jobIteration;
   const deployUntil = async (client: Client, state: string): Promise<void> => {
-    const created = cluster.restingWith("shop_migrate");
+    const created = cluster.pauseUntilServiceExists("shop_migrate");
     await deploy(client, file());
     await created;
     cluster.play(`report shop_migrate.m1a=${state}`);
@@ -87,8 +87,8 @@ describe.each(["replicated-job", "global-job"])("an unchanged %s", (mode) => {
 
   test.runIf(hasDocker)("runs again only once when two deploys overlap", async () => {
     await deployUntil("docker", "failed:1");
-    const words = ["stack", "deploy", "-d", "--resolve-image=never", "-c", "compose.yml", "shop"];
-    const outcomes = await cluster.together([1, 2].map(() => () => cluster.docker(words, directory)));
+    const args = ["stack", "deploy", "-d", "--resolve-image=never", "-c", "compose.yml", "shop"];
+    const outcomes = await cluster.runConcurrently([1, 2].map(() => () => cluster.docker(args, directory)));
     expect(outcomes.map(({ exitCode }) => exitCode)).toEqual([0, 0]);
     expect(iteration()).toBe(1);
   });
@@ -116,11 +116,11 @@ describe("a deploy right after stack rm", () => {
         const file = { services: { web: { image: "web:1" } }, networks: { default: network } };
         const states = (): string[] => [...cluster.world.state.tasks()].map(({ status }) => status.state);
         await deploy(client, file);
-        await cluster.restingWith("shop_web");
+        await cluster.pauseUntilServiceExists("shop_web");
         await run(client, "stack", "rm", "shop");
         await deploy(client, file);
         expect(states()).toEqual(["running", "new"]);
-        cluster.work();
+        cluster.runTasks();
         expect(states()).toEqual(["running"]);
       },
     );
@@ -184,7 +184,7 @@ describe("--prune", () => {
 
   test("with --detach keeps the objects that an automatic rollback needs", async () => {
     await deploy("skein", before);
-    await cluster.restingWith("shop_web");
+    await cluster.pauseUntilServiceExists("shop_web");
     const web = { ...after.services.web, deploy: { update_config: { failure_action: "rollback" } } };
     await deploy("skein", { ...after, services: { web } }, "--prune");
     expect(names()).toEqual(all);

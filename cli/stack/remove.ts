@@ -1,13 +1,13 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Network, SecretOrConfig, Service, Task } from "../../model/api/responses.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
-import { type Api, ApiFailure } from "../api/client.ts";
-import { filtersOf } from "../api/filters.ts";
+import { type Api, ApiError } from "../api/client.ts";
+import { encodeFilters } from "../api/filters.ts";
 import { type Context, command } from "../command.ts";
 import { namespaceLabel } from "../compose/plan.ts";
-import { CliFailure } from "../failure.ts";
-import { present } from "../flag.ts";
-import { byText } from "../text/words.ts";
+import { CliError } from "../failure.ts";
+import { boolFlag } from "../flag.ts";
+import { compareStrings } from "../text/words.ts";
 
 const pollMs = 200;
 /** Lower than the number of deploy attempts, so that a concurrent deploy wins. */
@@ -23,7 +23,7 @@ export const remove = command({
     ["skein stack rm --detach=false shop", "Remove a stack and wait for its tasks to stop"],
   ],
   next: "skein stack ls",
-  flags: { detach: present("Do not wait for the tasks to stop (default true)", "d") },
+  flags: { detach: boolFlag("Do not wait for the tasks to stop (default true)", "d") },
   arguments: { min: 1 },
   run: async (context, values, stacks) => {
     let exitCode = 0;
@@ -45,7 +45,7 @@ export async function removeStack(context: Context, stack: string): Promise<"rem
   const seen = new Set<string>();
   let failures: readonly string[] = [];
   for (let rounds = 0; ; rounds += 1) {
-    const objects = await objectsOf(api, stack);
+    const objects = await listStackObjects(api, stack);
     if (objects.length === 0 && rounds === 0) terminal.warn(`Nothing found in stack: ${stack}\n`);
     if (objects.length === 0) return "removed";
     const isNew = objects.some(({ id }) => !seen.has(id));
@@ -71,33 +71,35 @@ export interface StackObject {
 }
 
 /** Lists the stack's objects. Services come first, because managers do not remove objects that are in use. */
-export async function objectsOf(api: Api, stack: string): Promise<readonly StackObject[]> {
-  const filters = filtersOf([], { label: [`${namespaceLabel}=${stack}`] });
+export async function listStackObjects(api: Api, stack: string): Promise<readonly StackObject[]> {
+  const filters = encodeFilters([], { label: [`${namespaceLabel}=${stack}`] });
   // Check the label again, so that a daemon or proxy that ignores the filter cannot cause other stacks' objects to be
   // removed.
-  const isOwn = (labels: Labels | null | undefined): boolean => labels?.[namespaceLabel] === stack;
+  const belongsToStack = (labels: Labels | null | undefined): boolean => labels?.[namespaceLabel] === stack;
   const services = (await api.get<readonly Service[]>("/services", { filters })).filter(({ Spec }) =>
-    isOwn(Spec.Labels),
+    belongsToStack(Spec.Labels),
   );
-  const networks = (await api.get<readonly Network[]>("/networks", { filters })).filter(({ Labels }) => isOwn(Labels));
+  const networks = (await api.get<readonly Network[]>("/networks", { filters })).filter(({ Labels }) =>
+    belongsToStack(Labels),
+  );
   const secrets = (await api.get<readonly SecretOrConfig[]>("/secrets", { filters })).filter(({ Spec }) =>
-    isOwn(Spec.Labels),
+    belongsToStack(Spec.Labels),
   );
   const configs = (await api.get<readonly SecretOrConfig[]>("/configs", { filters })).filter(({ Spec }) =>
-    isOwn(Spec.Labels),
+    belongsToStack(Spec.Labels),
   );
-  const objectOf = (
+  const toStackObject = (
     kind: StackObject["kind"],
     id: string,
     spec: { Name: string; Labels: Labels | null },
   ): StackObject => ({ kind, id, name: spec.Name, labels: spec.Labels ?? {} });
   return [
     ...services
-      .toSorted((left, right) => byText(left.Spec.Name, right.Spec.Name))
-      .map(({ ID, Spec }) => objectOf("service", ID, Spec)),
-    ...secrets.map(({ ID, Spec }) => objectOf("secret", ID, Spec)),
-    ...configs.map(({ ID, Spec }) => objectOf("config", ID, Spec)),
-    ...networks.map((network) => objectOf("network", network.Id, network)),
+      .toSorted((left, right) => compareStrings(left.Spec.Name, right.Spec.Name))
+      .map(({ ID, Spec }) => toStackObject("service", ID, Spec)),
+    ...secrets.map(({ ID, Spec }) => toStackObject("secret", ID, Spec)),
+    ...configs.map(({ ID, Spec }) => toStackObject("config", ID, Spec)),
+    ...networks.map((network) => toStackObject("network", network.Id, network)),
   ];
 }
 
@@ -107,9 +109,9 @@ async function removeAll({ api, terminal }: Context, objects: readonly StackObje
   for (const { kind, id, name } of objects) {
     terminal.printLine(`Removing ${kind} ${name}`);
     try {
-      await removeIfThere(api, `/${kind}s/${id}`);
+      await removeIfExists(api, `/${kind}s/${id}`);
     } catch (error) {
-      if (!(error instanceof CliFailure)) throw error;
+      if (!(error instanceof CliError)) throw error;
       failures.push(`Failed to remove ${kind} ${id}: ${error.message}`);
     }
   }
@@ -117,20 +119,20 @@ async function removeAll({ api, terminal }: Context, objects: readonly StackObje
 }
 
 /** Ignores an object that has already been removed. */
-export async function removeIfThere(api: Api, path: string): Promise<void> {
+export async function removeIfExists(api: Api, path: string): Promise<void> {
   try {
     await api.delete(path);
   } catch (error) {
-    if (!(error instanceof ApiFailure) || error.status !== 404) throw error;
+    if (!(error instanceof ApiError) || error.status !== 404) throw error;
   }
 }
 
 async function waitForTasks({ api, signal }: Context, stack: string): Promise<void> {
-  const ended = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
+  const terminalStates = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
   for (;;) {
-    const filters = filtersOf([], { label: [`${namespaceLabel}=${stack}`] });
+    const filters = encodeFilters([], { label: [`${namespaceLabel}=${stack}`] });
     const tasks = await api.get<readonly Task[]>("/tasks", { filters });
-    if (tasks.every((task) => ended.includes(task.Status.State))) return;
+    if (tasks.every((task) => terminalStates.includes(task.Status.State))) return;
     await pause(pollMs, undefined, { signal });
   }
 }

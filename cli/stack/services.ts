@@ -1,9 +1,9 @@
 import type { Service } from "../../model/api/responses.ts";
-import { filtersOf } from "../api/filters.ts";
+import { encodeFilters } from "../api/filters.ts";
 import { command } from "../command.ts";
 import { namespaceLabel } from "../compose/plan.ts";
 import { serviceListFlags } from "../service/list.ts";
-import { serviceListing } from "../service/rows.ts";
+import { buildServiceListing } from "../service/rows.ts";
 import { printList } from "../template/list.ts";
 
 export const services = command({
@@ -18,10 +18,10 @@ export const services = command({
   flags: serviceListFlags,
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [stack = ""]) => {
-    const filters = filtersOf(values.filter, { label: [`${namespaceLabel}=${stack}`] });
+    const filters = encodeFilters(values.filter, { label: [`${namespaceLabel}=${stack}`] });
     const found = await api.get<readonly Service[]>("/services", { filters, status: "true" });
     if (found.length === 0) terminal.warn(`Nothing found in stack: ${stack}\n`);
-    else printList(terminal, serviceListing(found), values);
+    else printList(terminal, buildServiceListing(found), values);
     return 0;
   },
 });

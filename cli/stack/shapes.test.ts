@@ -16,7 +16,7 @@ import { type Stub, startStub } from "../test/stub.ts";
  * `problem` and `warnings` are prefixes of the expected messages.
  */
 
-interface Shape {
+interface Example {
   readonly compose: string;
   /** Other files in the compose file's directory, by name. */
   readonly files?: Readonly<Record<string, string>>;
@@ -44,9 +44,11 @@ async function makeExternal(compose: Compose): Promise<void> {
 }
 
 const folder = new URL("../compose/test/shapes/", import.meta.url);
-const shapes = readdirSync(folder).flatMap((name) => {
-  const entries = Object.entries(parse(readFileSync(new URL(name, folder), "utf8")) as Readonly<Record<string, Shape>>); // The fixture format described above.
-  return entries.map(([title, shape]) => [`${name}: ${title}`, shape] as const);
+const examples = readdirSync(folder).flatMap((name) => {
+  const entries = Object.entries(
+    parse(readFileSync(new URL(name, folder), "utf8")) as Readonly<Record<string, Example>>,
+  ); // The fixture format described above.
+  return entries.map(([title, example]) => [`${name}: ${title}`, example] as const);
 });
 
 let root: string;
@@ -61,53 +63,56 @@ afterAll(async () => {
 });
 
 test("covers a hundred example files", () => {
-  expect(shapes.length).toBeGreaterThanOrEqual(100);
+  expect(examples.length).toBeGreaterThanOrEqual(100);
 });
 
-describe.each(shapes)("%s", (title, { compose, files = {}, environment = {}, means = {}, problem, warnings = [] }) => {
-  const directory = () => join(root, title.replaceAll(/\W/g, "-"), "stack");
-  const run = async (...words: readonly string[]) => {
-    const options = { host: stub.host, directory: directory(), environment: { HOME: "/home/me", ...environment } };
-    const { exitCode, stdout, stderr } = await skein(["stack", ...words], options);
-    return { exitCode, stdout, said: stderr.split("\n").filter((line) => line !== "") };
-  };
+describe.each(examples)(
+  "%s",
+  (title, { compose, files = {}, environment = {}, means = {}, problem, warnings = [] }) => {
+    const directory = () => join(root, title.replaceAll(/\W/g, "-"), "stack");
+    const run = async (...args: readonly string[]) => {
+      const options = { host: stub.host, directory: directory(), environment: { HOME: "/home/me", ...environment } };
+      const { exitCode, stdout, stderr } = await skein(["stack", ...args], options);
+      return { exitCode, stdout, said: stderr.split("\n").filter((line) => line !== "") };
+    };
 
-  test("produces the expected output", async () => {
-    for (const [name, text] of Object.entries({ "compose.yml": compose, ...files })) {
-      mkdirSync(dirname(join(directory(), name)), { recursive: true });
-      writeFileSync(join(directory(), name), text);
-    }
-    const { exitCode, stdout, said } = await run("config");
-    const expected = [...warnings, ...[problem ?? []].flat()];
-    expect(said).toEqual(expected.map((text) => expect.stringContaining(text)));
-    expect(exitCode).toBe(problem === undefined ? 0 : 1);
-    const read = parse(stdout.replaceAll(dirname(directory()), "")) as object | null;
-    expect(read ?? {}).toMatchObject(means);
-  });
-
-  if (problem !== undefined) return; // An invalid file is neither printed nor deployed.
-
-  test("produces output that parses back to the same configuration", async () => {
-    const { stdout } = await run("config");
-    writeFileSync(join(directory(), "printed.yml"), stdout);
-    expect(await run("config", "-c", "printed.yml")).toEqual({ exitCode: 0, stdout, said: [] });
-  });
-
-  test("passes the managers' validation", async () => {
-    await makeExternal(parse((await run("config")).stdout) as Compose); // The output format of `stack config`.
-    stub.requests.length = 0;
-    const { exitCode, said } = await run("deploy", "-d", "--resolve-image", "never", "test");
-    // The stub already has this network, regardless of the file's settings.
-    const ofFile = said.filter((line) => !line.startsWith("network test_default differs"));
-    expect({ exitCode, said: ofFile }).toEqual({
-      exitCode: 0,
-      said: warnings.map((text) => expect.stringContaining(text)),
+    test("produces the expected output", async () => {
+      for (const [name, text] of Object.entries({ "compose.yml": compose, ...files })) {
+        mkdirSync(dirname(join(directory(), name)), { recursive: true });
+        writeFileSync(join(directory(), name), text);
+      }
+      const { exitCode, stdout, said: messages } = await run("config");
+      const expected = [...warnings, ...[problem ?? []].flat()];
+      expect(messages).toEqual(expected.map((text) => expect.stringContaining(text)));
+      expect(exitCode).toBe(problem === undefined ? 0 : 1);
+      const read = parse(stdout.replaceAll(dirname(directory()), "")) as object | null;
+      expect(read ?? {}).toMatchObject(means);
     });
-    for (const { call, body } of stub.writes()) {
-      if (call === "POST /networks/create") validateNetworkSpec(parseNetworkSpec(body));
-      if (call === "POST /secrets/create") validateSecretOrConfigSpec("secret", parseSecretOrConfigSpec(body));
-      if (call === "POST /configs/create") validateSecretOrConfigSpec("config", parseSecretOrConfigSpec(body));
-      if (call === "POST /services/create") validateServiceSpec(parseServiceSpec(body));
-    }
-  });
-});
+
+    if (problem !== undefined) return; // An invalid file is neither printed nor deployed.
+
+    test("produces output that parses back to the same configuration", async () => {
+      const { stdout } = await run("config");
+      writeFileSync(join(directory(), "printed.yml"), stdout);
+      expect(await run("config", "-c", "printed.yml")).toEqual({ exitCode: 0, stdout, said: [] });
+    });
+
+    test("passes the managers' validation", async () => {
+      await makeExternal(parse((await run("config")).stdout) as Compose); // The output format of `stack config`.
+      stub.requests.length = 0;
+      const { exitCode, said: messages } = await run("deploy", "-d", "--resolve-image", "never", "test");
+      // The stub already has this network, regardless of the file's settings.
+      const fileWarnings = messages.filter((line) => !line.startsWith("network test_default differs"));
+      expect({ exitCode, said: fileWarnings }).toEqual({
+        exitCode: 0,
+        said: warnings.map((text) => expect.stringContaining(text)),
+      });
+      for (const { call, body } of stub.writes()) {
+        if (call === "POST /networks/create") validateNetworkSpec(parseNetworkSpec(body));
+        if (call === "POST /secrets/create") validateSecretOrConfigSpec("secret", parseSecretOrConfigSpec(body));
+        if (call === "POST /configs/create") validateSecretOrConfigSpec("config", parseSecretOrConfigSpec(body));
+        if (call === "POST /services/create") validateServiceSpec(parseServiceSpec(body));
+      }
+    });
+  },
+);

@@ -25,14 +25,14 @@ function write(files: Readonly<Record<string, string>>): void {
   }
 }
 
-const run = (...words: readonly string[]) => skein(["stack", ...words], { host: stub.host, directory });
-const deploy = (...words: readonly string[]) => run("deploy", "-d", "--resolve-image", "never", ...words);
+const run = (...args: readonly string[]) => skein(["stack", ...args], { host: stub.host, directory });
+const deploy = (...args: readonly string[]) => run("deploy", "-d", "--resolve-image", "never", ...args);
 
 const specs = () => [...stub.state.services.values()].map((service) => service["Spec"]);
 
 /** Runs `stack config`, which must succeed, and parses its output. */
-async function understood(...words: readonly string[]): Promise<unknown> {
-  const { exitCode, stdout, stderr } = await run("config", ...words);
+async function readStackConfig(...args: readonly string[]): Promise<unknown> {
+  const { exitCode, stdout, stderr } = await run("config", ...args);
   expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: "" });
   return parse(stdout);
 }
@@ -46,19 +46,19 @@ describe("without -c", () => {
       "docker-compose.yml": "services: { old: { image: old } }",
       "compose.override.yaml": "services: { web: { hostname: over } }",
     });
-    expect(await understood()).toMatchObject({ services: { web: { image: "nginx", hostname: "over" } } });
+    expect(await readStackConfig()).toMatchObject({ services: { web: { image: "nginx", hostname: "over" } } });
   });
 
   test("ignores the override file when a file is specified", async () => {
     write({ "compose.yaml": web, "compose.override.yaml": "services: { web: { hostname: over } }" });
-    expect(await understood("-c", "compose.yaml")).toHaveProperty("services", { web: { image: "nginx" } });
+    expect(await readStackConfig("-c", "compose.yaml")).toHaveProperty("services", { web: { image: "nginx" } });
   });
 
   test("prefers the files in COMPOSE_FILE", async () => {
     write({ "compose.yaml": web, "a.yaml": web, "b.yaml": "services: { web: { hostname: b } }" });
     write({ ".env": "COMPOSE_FILE=a.yaml:b.yaml" });
-    expect(await understood()).toHaveProperty("services", { web: { image: "nginx", hostname: "b" } });
-    expect(await understood("-c", "a.yaml")).toHaveProperty("services", { web: { image: "nginx" } });
+    expect(await readStackConfig()).toHaveProperty("services", { web: { image: "nginx", hostname: "b" } });
+    expect(await readStackConfig("-c", "a.yaml")).toHaveProperty("services", { web: { image: "nginx" } });
   });
 
   test("lists the default file names when no file exists", async () => {
@@ -91,8 +91,8 @@ describe("profiles", () => {
 
   test("come from --profile, or else from COMPOSE_PROFILES", async () => {
     write({ "compose.yaml": withShell, ".env": "COMPOSE_PROFILES=test, debug" });
-    expect(await understood()).toMatchObject({ services: { shell: { image: "busybox" } } });
-    expect(await understood("--profile", "test")).toHaveProperty("services", { web: { image: "nginx" } });
+    expect(await readStackConfig()).toMatchObject({ services: { shell: { image: "busybox" } } });
+    expect(await readStackConfig("--profile", "test")).toHaveProperty("services", { web: { image: "nginx" } });
   });
 
   test("prunes services removed from the file but keeps services in inactive profiles", async () => {
@@ -152,7 +152,7 @@ describe("secrets and configs", () => {
 
   test("are printed with the variable name instead of its value", async () => {
     write({ "compose.yaml": text, ".env": "TOKEN=hush\nUSER_NAME=me" });
-    expect(await understood()).toMatchObject({
+    expect(await readStackConfig()).toMatchObject({
       secrets: { token: { environment: "TOKEN" } },
       configs: { inline: { content: "user=me" } },
     });
@@ -170,7 +170,7 @@ describe("secrets and configs", () => {
 
 test("ignores a directory named .env", async () => {
   write({ "compose.yaml": web, ".env/bin/python": "" });
-  expect(await understood()).toMatchObject({ services: { web: { image: "nginx" } } });
+  expect(await readStackConfig()).toMatchObject({ services: { web: { image: "nginx" } } });
 });
 
 describe("a service that changes during the deploy", () => {
@@ -178,7 +178,7 @@ describe("a service that changes during the deploy", () => {
     `services: { web: { image: "${image}", deploy: { labels: { skein.autoscale: 2..10 } } } }`;
 
   /** Deploys nginx:2 over nginx:1, and changes `part` of the spec just before the update arrives. */
-  const deployedWhile = async (part: Row) => {
+  const deployDuringChange = async (part: Row) => {
     write({ "compose.yaml": running("nginx:1") });
     await deploy("shop");
     write({ "compose.yaml": running("nginx:2") });
@@ -193,12 +193,12 @@ describe("a service that changes during the deploy", () => {
     ["an update has finished or a scheduled run is due", {}],
     ["it was autoscaled", { Mode: { Replicated: { Replicas: 5 } } }],
   ])("is still updated when %s", async (_, part) => {
-    expect(await deployedWhile(part)).toMatchObject({ exitCode: 0, stderr: "" });
+    expect(await deployDuringChange(part)).toMatchObject({ exitCode: 0, stderr: "" });
     expect(specs()).toMatchObject([{ TaskTemplate: { ContainerSpec: { Image: "nginx:2" } }, ...part }]);
   });
 
   test("is left unchanged when another client has modified it", async () => {
-    const { exitCode, stderr } = await deployedWhile({ Labels: {} });
+    const { exitCode, stderr } = await deployDuringChange({ Labels: {} });
     expect(exitCode).toBe(1);
     expect(stderr).toContain("service shop_web was modified concurrently by another client or a rollback");
     expect(specs()).toMatchObject([{ TaskTemplate: { ContainerSpec: { Image: "nginx:1" } } }]);

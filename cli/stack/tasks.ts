@@ -1,9 +1,9 @@
 import type { Task } from "../../model/api/responses.ts";
-import { filtersOf } from "../api/filters.ts";
+import { encodeFilters } from "../api/filters.ts";
 import { command } from "../command.ts";
 import { namespaceLabel } from "../compose/plan.ts";
-import { CliFailure } from "../failure.ts";
-import { withSelf } from "../service/tasks.ts";
+import { CliError } from "../failure.ts";
+import { resolveSelfFilter } from "../service/tasks.ts";
 import { printTasks } from "../task-list.ts";
 import { taskListFlags } from "../task-rows.ts";
 
@@ -19,9 +19,11 @@ export const tasks = command({
   flags: taskListFlags,
   arguments: { min: 1, max: 1 },
   run: async (context, values, [stack = ""]) => {
-    const filters = filtersOf(await withSelf(context.api, values.filter), { label: [`${namespaceLabel}=${stack}`] });
+    const filters = encodeFilters(await resolveSelfFilter(context.api, values.filter), {
+      label: [`${namespaceLabel}=${stack}`],
+    });
     const found = await context.api.get<readonly Task[]>("/tasks", { filters });
-    if (found.length === 0) throw new CliFailure(`nothing found in stack: ${stack}`);
+    if (found.length === 0) throw new CliError(`nothing found in stack: ${stack}`);
     await printTasks(context, found, values);
     return 0;
   },

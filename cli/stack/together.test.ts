@@ -40,18 +40,18 @@ configs: { app: { file: ./app } }
 }
 
 const deploy = ["stack", "deploy", "--detach", "--resolve-image", "never", "-c", "stack.yml", "shop"];
-const bySkein =
-  (folder: string, words: readonly string[] = deploy) =>
+const deployWithSkein =
+  (folder: string, args: readonly string[] = deploy) =>
   (): Promise<Outcome> =>
-    skein(words, { host: cluster.host, directory: folder });
-const byDocker =
-  (folder: string, words: readonly string[] = deploy) =>
+    skein(args, { host: cluster.host, directory: folder });
+const deployWithDocker =
+  (folder: string, args: readonly string[] = deploy) =>
   (): Promise<Outcome> =>
-    cluster.docker(words, folder);
+    cluster.docker(args, folder);
 
-const well = { exitCode: 0, stderr: "" };
+const success = { exitCode: 0, stderr: "" };
 /** Returns a service's image tag and config content. */
-function contentOf(name: string): string {
+function describeDeployed(name: string): string {
   const { state } = cluster.world;
   const { Image = "", Configs = [] } = state.serviceByName(name)?.spec.TaskTemplate.ContainerSpec ?? {};
   const contents = Configs.map(({ ConfigID }) => state.get("config", ConfigID)?.spec.Data ?? "");
@@ -64,24 +64,33 @@ const names = () => {
   const seen = rows.filter((row) => !("removedAt" in row) && row.spec.Name.startsWith("shop"));
   return seen.map(({ spec }) => spec.Name);
 };
-const whole = ["shop_front", "shop_back", "shop_key", "shop_app", "shop_web", "shop_api"];
+const completeStack = ["shop_front", "shop_back", "shop_key", "shop_app", "shop_web", "shop_api"];
 
 describe("concurrent deploys of the same files", () => {
   test("succeed for a new stack and for an existing stack", async () => {
     const folders = [checkout("a", "1"), checkout("b", "1")];
     for (let round = 0; round < 2; round += 1) {
-      expect(await cluster.together(folders.map((folder) => bySkein(folder)))).toMatchObject([well, well]);
-      expect(names().toSorted()).toEqual(whole.toSorted());
+      expect(await cluster.runConcurrently(folders.map((folder) => deployWithSkein(folder)))).toMatchObject([
+        success,
+        success,
+      ]);
+      expect(names().toSorted()).toEqual(completeStack.toSorted());
     }
   });
 
   test.runIf(existsSync(docker))("succeed when one or both use the docker CLI", async () => {
     const folders = [checkout("a", "1"), checkout("b", "1")] as const;
-    expect(await cluster.together([bySkein(folders[0]), byDocker(folders[1])])).toMatchObject([well, well]);
-    await bySkein(directory, ["stack", "rm", "shop"])();
+    expect(await cluster.runConcurrently([deployWithSkein(folders[0]), deployWithDocker(folders[1])])).toMatchObject([
+      success,
+      success,
+    ]);
+    await deployWithSkein(directory, ["stack", "rm", "shop"])();
     for (let round = 0; round < 2; round += 1) {
-      expect(await cluster.together(folders.map((folder) => byDocker(folder)))).toMatchObject([well, well]);
-      expect(names().toSorted()).toEqual(whole.toSorted());
+      expect(await cluster.runConcurrently(folders.map((folder) => deployWithDocker(folder)))).toMatchObject([
+        success,
+        success,
+      ]);
+      expect(names().toSorted()).toEqual(completeStack.toSorted());
     }
   });
 });
@@ -90,16 +99,16 @@ describe("concurrent deploys of different files", () => {
   test("succeed and leave each service matching one of the files", async () => {
     const folders = [checkout("1"), checkout("2")];
     for (let round = 0; round < 2; round += 1) {
-      const outcomes = await cluster.together(folders.map((folder) => bySkein(folder)));
+      const outcomes = await cluster.runConcurrently(folders.map((folder) => deployWithSkein(folder)));
       expect(outcomes).toMatchObject([{ exitCode: 0 }, { exitCode: 0 }]);
-      for (const name of ["shop_web", "shop_api"]) expect(contentOf(name)).toMatch(/^(:1 1|:2 2)$/);
+      for (const name of ["shop_web", "shop_api"]) expect(describeDeployed(name)).toMatch(/^(:1 1|:2 2)$/);
     }
   });
 
   test("warn when one deploy overwrites the other deploy's change", async () => {
     const folders = [checkout("1", "1", "same"), checkout("2", "2", "same")];
     for (let round = 0; round < 2; round += 1) {
-      const outcomes = await cluster.together(folders.map((folder) => bySkein(folder)));
+      const outcomes = await cluster.runConcurrently(folders.map((folder) => deployWithSkein(folder)));
       expect(outcomes).toMatchObject([{ exitCode: 0 }, { exitCode: 0 }]);
       const said = outcomes.map(({ stderr }) => stderr).join("");
       expect(said).toContain("service shop_web was modified concurrently; this deploy overwrote that change");
@@ -118,24 +127,24 @@ describe("a deploy that waits for a dependency", () => {
 
   test("succeeds alongside another deploy of the same file", async () => {
     const folders = [ordered("a", "1"), ordered("b", "1")];
-    const outcomes = await cluster.together(folders.map((folder) => bySkein(folder, attached)));
-    expect(outcomes).toMatchObject([well, well]);
+    const outcomes = await cluster.runConcurrently(folders.map((folder) => deployWithSkein(folder, attached)));
+    expect(outcomes).toMatchObject([success, success]);
   });
 
   test("preserves the changes of a later deploy", async () => {
-    const early = bySkein(ordered("a", "1"), attached)();
-    await cluster.restingWith("shop_db");
-    expect(await bySkein(ordered("b", "2"))()).toMatchObject(well);
-    cluster.work();
+    const early = deployWithSkein(ordered("a", "1"), attached)();
+    await cluster.pauseUntilServiceExists("shop_db");
+    expect(await deployWithSkein(ordered("b", "2"))()).toMatchObject(success);
+    cluster.runTasks();
     const stderr = "service shop_web was created by a concurrent deploy and was left unchanged\n";
     expect(await early).toMatchObject({ exitCode: 1, stderr });
-    expect(contentOf("shop_web")).toBe(":2 ");
+    expect(describeDeployed("shop_web")).toBe(":2 ");
   });
 
   test("does not recreate objects that were removed during the wait", async () => {
-    const early = bySkein(ordered("a", "1"), attached)();
-    await cluster.restingWith("shop_db");
-    expect(await bySkein(directory, ["stack", "rm", "shop"])()).toMatchObject(well);
+    const early = deployWithSkein(ordered("a", "1"), attached)();
+    await cluster.pauseUntilServiceExists("shop_db");
+    expect(await deployWithSkein(directory, ["stack", "rm", "shop"])()).toMatchObject(success);
     expect(await early).toMatchObject({ exitCode: 1 });
     expect(names()).toEqual([]);
   });
@@ -145,10 +154,10 @@ describe("a stack that is removed during its deploy", () => {
   test("ends up either complete or absent", async () => {
     const folder = checkout("1");
     for (let round = 0; round < 3; round += 1) {
-      const remove = bySkein(folder, ["stack", "rm", "shop"]);
-      const [deployed, removed] = await cluster.together([bySkein(folder), remove]);
+      const remove = deployWithSkein(folder, ["stack", "rm", "shop"]);
+      const [deployed, removed] = await cluster.runConcurrently([deployWithSkein(folder), remove]);
       expect({ deployed, removed }).toMatchObject({ deployed: { exitCode: 0 }, removed: { exitCode: 0 } });
-      expect([[], whole.toSorted()]).toContainEqual(names().toSorted());
+      expect([[], completeStack.toSorted()]).toContainEqual(names().toSorted());
     }
   });
 });

@@ -61,8 +61,8 @@ test.each([
   ["always", "any"],
   ["unless-stopped", "any"],
   ["no", "none"],
-])("reads the restart condition %s as %s", async (given, condition) => {
-  const service = await webService(web(`deploy: { restart_policy: { condition: ${given} } }`));
+])("reads the restart condition %s as %s", async (input, condition) => {
+  const service = await webService(web(`deploy: { restart_policy: { condition: ${input} } }`));
   expect(service).toMatchObject({ deploy: { restart_policy: { condition } } });
 });
 

@@ -1,12 +1,12 @@
 import type { Whoami } from "../../model/api/responses.ts";
-import { type Api, ApiFailure } from "../api/client.ts";
+import { type Api, ApiError } from "../api/client.ts";
 
 /** Whether the caller has the view role, which hides environment variable values and driver options. */
 export async function isViewer(api: Api): Promise<boolean> {
   try {
     return (await api.get<Whoami>("/skein/v1/access/whoami")).Role === "view";
   } catch (error) {
-    if (error instanceof ApiFailure && error.status === 404) return false; // Docker Swarm has no roles.
+    if (error instanceof ApiError && error.status === 404) return false; // Docker Swarm has no roles.
     throw error;
   }
 }

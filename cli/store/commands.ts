@@ -1,24 +1,24 @@
 import type { Command } from "../command.ts";
-import { storeCreate } from "./create.ts";
-import { storeInspect } from "./inspect.ts";
-import { storeList } from "./list.ts";
-import { storeRemove } from "./remove.ts";
+import { defineCreateCommand } from "./create.ts";
+import { defineInspectCommand } from "./inspect.ts";
+import { defineListCommand } from "./list.ts";
+import { defineRemoveCommand } from "./remove.ts";
 
-export type StoreKind = "secret" | "config";
+export type SecretConfigKind = "secret" | "config";
 
 /** Secrets and configs share the same command implementations. */
-export const storeCommands: Readonly<
-  Record<StoreKind, Readonly<Record<"create" | "list" | "inspect" | "remove", Command>>>
+export const secretConfigCommands: Readonly<
+  Record<SecretConfigKind, Readonly<Record<"create" | "list" | "inspect" | "remove", Command>>>
 > = {
-  secret: commandsOf("secret"),
-  config: commandsOf("config"),
+  secret: defineCommands("secret"),
+  config: defineCommands("config"),
 };
 
-function commandsOf(kind: StoreKind) {
+function defineCommands(kind: SecretConfigKind) {
   return {
-    create: storeCreate(kind),
-    list: storeList(kind),
-    inspect: storeInspect(kind),
-    remove: storeRemove(kind),
+    create: defineCreateCommand(kind),
+    list: defineListCommand(kind),
+    inspect: defineInspectCommand(kind),
+    remove: defineRemoveCommand(kind),
   };
 }

@@ -1,12 +1,12 @@
 import { resolve } from "node:path";
 import type { CreateResponse } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
-import { CliFailure } from "../failure.ts";
-import { list, text } from "../flag.ts";
-import { readStdin, readWhole } from "../read-whole.ts";
-import { pairs } from "../text/words.ts";
+import { CliError } from "../failure.ts";
+import { stringFlag, stringListFlag } from "../flag.ts";
+import { readFileLimited, readStdin } from "../read-whole.ts";
+import { parseKeyValues } from "../text/words.ts";
 
-export function storeCreate(kind: "secret" | "config") {
+export function defineCreateCommand(kind: "secret" | "config") {
   return command({
     usage: `${kind} create [OPTIONS] ${kind.toUpperCase()} [file|-]`,
     summary: `Create a ${kind} from a file or stdin`,
@@ -19,24 +19,24 @@ export function storeCreate(kind: "secret" | "config") {
     ],
     next: `skein service create --${kind} NAME …`,
     flags: {
-      label: list("Set labels (KEY=VALUE)", { short: "l" }),
-      driver: text("Secret driver (secrets only)", "d"),
-      "template-driver": text("Template driver"),
+      label: stringListFlag("Set labels (KEY=VALUE)", { short: "l" }),
+      driver: stringFlag("Secret driver (secrets only)", "d"),
+      "template-driver": stringFlag("Template driver"),
     },
     arguments: { min: 1, max: 2 },
     run: async ({ api, terminal, directory }, values, [name = "", file]) => {
       if (values.driver !== undefined && kind === "config")
-        throw new CliFailure("--driver is not supported for configs", 125);
+        throw new CliError("--driver is not supported for configs", 125);
       if (values.driver !== undefined && file !== undefined) {
-        throw new CliFailure("when using secret driver secret data must be empty");
+        throw new CliError("when using secret driver secret data must be empty");
       }
       if (values.driver === undefined && file === undefined)
-        throw new CliFailure(`a file is required: specify a path, or "-" to read from stdin`);
-      const data = file === undefined ? undefined : await contentOf(file, directory);
+        throw new CliError(`a file is required: specify a path, or "-" to read from stdin`);
+      const data = file === undefined ? undefined : await readContent(file, directory);
       const { ID } = await api.post<CreateResponse>(`/${kind}s/create`, {
         body: {
           Name: name,
-          Labels: pairs(values.label),
+          Labels: parseKeyValues(values.label),
           ...(data === undefined || data.length === 0 ? {} : { Data: data.toString("base64") }),
           ...(values.driver === undefined ? {} : { Driver: { Name: values.driver } }),
           ...(values["template-driver"] === undefined ? {} : { Templating: { Name: values["template-driver"] } }),
@@ -48,12 +48,12 @@ export function storeCreate(kind: "secret" | "config") {
   });
 }
 
-async function contentOf(file: string, directory: string): Promise<Buffer> {
+async function readContent(file: string, directory: string): Promise<Buffer> {
   if (file === "-") return readStdin();
   try {
-    return readWhole(resolve(directory, file), file);
+    return readFileLimited(resolve(directory, file), file);
   } catch (error) {
-    if (error instanceof CliFailure) throw error;
-    throw new CliFailure(`failed to read ${file}: ${error instanceof Error ? error.message : String(error)}`);
+    if (error instanceof CliError) throw error;
+    throw new CliError(`failed to read ${file}: ${error instanceof Error ? error.message : String(error)}`);
   }
 }

@@ -1,9 +1,9 @@
 import type { SecretOrConfig } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { inspectEach, prettyFlags } from "../inspect-each.ts";
-import { visibleLine } from "../text/visible.ts";
+import { escapeLine } from "../text/visible.ts";
 
-export function storeInspect(kind: "secret" | "config") {
+export function defineInspectCommand(kind: "secret" | "config") {
   return command({
     usage: `${kind} inspect [OPTIONS] ${kind.toUpperCase()} [${kind.toUpperCase()}...]`,
     summary: `Display detailed information on one or more ${kind}s`,
@@ -22,17 +22,17 @@ export function storeInspect(kind: "secret" | "config") {
         names,
         fetch: (name) => context.api.get(`/${kind}s/${encodeURIComponent(name)}`),
         format: values.format,
-        pretty: values.pretty === true ? (found) => pretty(found as SecretOrConfig) : undefined, // The response of GET /secrets/{id} or GET /configs/{id}.
+        pretty: values.pretty === true ? (found) => formatSecretOrConfig(found as SecretOrConfig) : undefined, // The response of GET /secrets/{id} or GET /configs/{id}.
       }),
   });
 }
 
-function pretty(object: SecretOrConfig): string {
-  const labels = Object.entries(object.Spec.Labels).map(([key, value]) => `\n - ${visibleLine(`${key}=${value}`)}`);
+function formatSecretOrConfig(object: SecretOrConfig): string {
+  const labels = Object.entries(object.Spec.Labels).map(([key, value]) => `\n - ${escapeLine(`${key}=${value}`)}`);
   const data =
     object.Spec.Data === undefined ? "" : `\nData:\n${Buffer.from(object.Spec.Data, "base64").toString("utf8")}`;
   return (
-    `ID:             ${object.ID}\nName:           ${visibleLine(object.Spec.Name)}\nLabels:${labels.join("")}\n` +
+    `ID:             ${object.ID}\nName:           ${escapeLine(object.Spec.Name)}\nLabels:${labels.join("")}\n` +
     `Created at:     ${object.CreatedAt}\nUpdated at:     ${object.UpdatedAt}${data}`
   );
 }

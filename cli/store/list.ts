@@ -1,12 +1,12 @@
 import type { SecretOrConfig } from "../../model/api/responses.ts";
-import { filtersOf } from "../api/filters.ts";
+import { encodeFilters } from "../api/filters.ts";
 import { command } from "../command.ts";
-import { list, present, text } from "../flag.ts";
+import { boolFlag, stringFlag, stringListFlag } from "../flag.ts";
 import { type Listing, printList } from "../template/list.ts";
-import { humanDuration } from "../text/duration.ts";
-import { naturalOrder } from "../text/words.ts";
+import { formatApproximateDuration } from "../text/duration.ts";
+import { compareNatural } from "../text/words.ts";
 
-export function storeList(kind: "secret" | "config") {
+export function defineListCommand(kind: "secret" | "config") {
   return command({
     usage: `${kind} ls [OPTIONS]`,
     summary: `List ${kind}s`,
@@ -17,22 +17,22 @@ export function storeList(kind: "secret" | "config") {
     ],
     next: `skein ${kind} inspect NAME`,
     flags: {
-      filter: list("Filter output by id, label or name (KEY=VALUE)", { short: "f", placeholder: "filter" }),
-      format: text("Format output: 'table', 'json' or a Go template such as '{{.Name}}'"),
-      quiet: present("Only display IDs", "q"),
+      filter: stringListFlag("Filter output by id, label or name (KEY=VALUE)", { short: "f", placeholder: "filter" }),
+      format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.Name}}'"),
+      quiet: boolFlag("Only display IDs", "q"),
     },
     arguments: { min: 0, max: 0 },
     run: async ({ api, terminal, now }, values) => {
-      const stored = await api.get<readonly SecretOrConfig[]>(`/${kind}s`, { filters: filtersOf(values.filter) });
-      printList(terminal, storedListing(kind, stored, now()), values);
+      const stored = await api.get<readonly SecretOrConfig[]>(`/${kind}s`, { filters: encodeFilters(values.filter) });
+      printList(terminal, buildListing(kind, stored, now()), values);
       return 0;
     },
   });
 }
 
 /** Builds the same table as `docker secret ls` or `docker config ls`. */
-function storedListing(kind: "secret" | "config", stored: readonly SecretOrConfig[], now: number): Listing {
-  const ago = (time: string): string => `${humanDuration(now - Date.parse(time))} ago`;
+function buildListing(kind: "secret" | "config", stored: readonly SecretOrConfig[], now: number): Listing {
+  const ago = (time: string): string => `${formatApproximateDuration(now - Date.parse(time))} ago`;
   const isSecret = kind === "secret";
   return {
     titles: {
@@ -45,7 +45,7 @@ function storedListing(kind: "secret" | "config", stored: readonly SecretOrConfi
     },
     table: `{{.ID}}\t{{.Name}}\t${isSecret ? "{{.Driver}}\t" : ""}{{.CreatedAt}}\t{{.UpdatedAt}}`,
     rows: stored
-      .toSorted((left, right) => naturalOrder(left.Spec.Name, right.Spec.Name))
+      .toSorted((left, right) => compareNatural(left.Spec.Name, right.Spec.Name))
       .map((object) => ({
         CreatedAt: ago(object.CreatedAt),
         ...(isSecret ? { Driver: object.Spec.Driver?.Name ?? "" } : {}),

@@ -1,7 +1,7 @@
 import { command } from "../command.ts";
 import { removeEach } from "../for-each-name.ts";
 
-export function storeRemove(kind: "secret" | "config") {
+export function defineRemoveCommand(kind: "secret" | "config") {
   return command({
     usage: `${kind} rm ${kind.toUpperCase()} [${kind.toUpperCase()}...]`,
     summary: `Remove one or more ${kind}s`,

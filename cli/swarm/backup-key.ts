@@ -1,22 +1,22 @@
 import { resolve } from "node:path";
 import { getErrorMessage } from "../../base/error.ts";
-import { CliFailure } from "../failure.ts";
-import { readWhole } from "../read-whole.ts";
+import { CliError } from "../failure.ts";
+import { readFileLimited } from "../read-whole.ts";
 
 /** Extracts the age secret keys from a key file or a pasted line. `source` names the input in the error. */
-export function secretKeysIn(text: string, source: string): readonly string[] {
+export function parseSecretKeys(text: string, source: string): readonly string[] {
   const keys = text.match(/AGE-SECRET-KEY-(?:PQ-)?1[0-9A-Z]+/g);
-  if (keys === null) throw new CliFailure(`${source} contains no backup key: a key starts with AGE-SECRET-KEY-`);
+  if (keys === null) throw new CliError(`${source} contains no backup key: a key starts with AGE-SECRET-KEY-`);
   return keys;
 }
 
 export function readKeyFile(path: string, directory: string): readonly string[] {
   let bytes: Buffer;
   try {
-    bytes = readWhole(resolve(directory, path), path);
+    bytes = readFileLimited(resolve(directory, path), path);
   } catch (error) {
-    throw new CliFailure(`failed to read --key-file ${path}: ${getErrorMessage(error)}`);
+    throw new CliError(`failed to read --key-file ${path}: ${getErrorMessage(error)}`);
   }
   // Windows editors and PowerShell may have saved the file as UTF-16.
-  return secretKeysIn(bytes.toString("latin1").replaceAll("\0", ""), `--key-file ${path}`);
+  return parseSecretKeys(bytes.toString("latin1").replaceAll("\0", ""), `--key-file ${path}`);
 }

@@ -4,10 +4,10 @@ import { dirname, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { getErrorMessage } from "../../base/error.ts";
-import { chunksOf } from "../api/client.ts";
+import { readChunks } from "../api/client.ts";
 import { command } from "../command.ts";
-import { CliFailure } from "../failure.ts";
-import { list } from "../flag.ts";
+import { CliError } from "../failure.ts";
+import { stringListFlag } from "../flag.ts";
 
 export const backup = command({
   usage: "swarm backup [OPTIONS] FILE",
@@ -24,26 +24,26 @@ export const backup = command({
     ],
   ],
   next: "copy the file off the cluster; 'skein swarm restore' can restore it on any host",
-  flags: { recipient: list("Encrypt to this age public key (age1…)", { short: "r" }) },
+  flags: { recipient: stringListFlag("Encrypt to this age public key (age1…)", { short: "r" }) },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal, directory, signal }, values, [file = ""]) => {
     const isStdout = file === "-";
     if (isStdout && terminal.isInteractive) {
-      throw new CliFailure("cannot write a backup to a terminal: redirect standard output or specify a file");
+      throw new CliError("cannot write a backup to a terminal: redirect standard output or specify a file");
     }
     const key = values.recipient.length === 0 ? await generateX25519Identity() : undefined;
     const recipients = key === undefined ? values.recipient : [await identityToRecipient(key)];
     if (recipients.some((recipient) => !recipient.startsWith("age1"))) {
-      throw new CliFailure("invalid --recipient: specify an age public key, which starts with age1");
+      throw new CliError("invalid --recipient: specify an age public key, which starts with age1");
     }
     const query = new URLSearchParams(recipients.map((recipient): [string, string] => ["recipient", recipient]));
     const download = async function* (): AsyncGenerator<Buffer> {
-      yield* chunksOf(await api.stream(`/skein/v1/backup?${query}`, {}, signal));
+      yield* readChunks(await api.stream(`/skein/v1/backup?${query}`, {}, signal));
     };
     if (isStdout) await pipeline(download(), process.stdout, { end: false });
     else await writeAtomically(resolve(directory, file), download());
     if (!isStdout) terminal.printLine(`Backup written to ${file}.`);
-    if (key !== undefined) (isStdout ? terminal.warn : terminal.print)(newKeyText(key, recipients.join()));
+    if (key !== undefined) (isStdout ? terminal.warn : terminal.print)(formatNewKeyNotice(key, recipients.join()));
     return 0;
   },
 });
@@ -56,7 +56,7 @@ async function writeAtomically(path: string, content: AsyncIterable<Buffer>): Pr
   const temporary = `${path}.${process.pid}.tmp`;
   try {
     if (statSync(path, { throwIfNoEntry: false })?.isFile() === false) {
-      throw new CliFailure(`${path} is not a regular file: specify a file name, or - for standard output`);
+      throw new CliError(`${path} is not a regular file: specify a file name, or - for standard output`);
     }
     await writeFile(temporary, content, { flag: "wx", mode: 0o600, flush: true });
     await rename(temporary, path);
@@ -64,11 +64,11 @@ async function writeAtomically(path: string, content: AsyncIterable<Buffer>): Pr
     await parent.sync().finally(() => parent.close());
   } catch (error) {
     await rm(temporary, { force: true }).catch(() => undefined); // Report the original error, not a cleanup error.
-    throw error instanceof CliFailure ? error : new CliFailure(`failed to write ${path}: ${getErrorMessage(error)}`);
+    throw error instanceof CliError ? error : new CliError(`failed to write ${path}: ${getErrorMessage(error)}`);
   }
 }
 
-function newKeyText(key: string, recipient: string): string {
+function formatNewKeyNotice(key: string, recipient: string): string {
   return `
 The backup can be restored only with this key. Store it outside the cluster, for example in a password manager:
 

@@ -1,17 +1,17 @@
 import type { Node, Swarm } from "../../model/api/responses.ts";
 import type { CaConfig } from "../../model/cluster/cluster.ts";
 import { command } from "../command.ts";
-import { CliFailure } from "../failure.ts";
-import { present, type Values } from "../flag.ts";
-import { pemFile } from "./pem-file.ts";
-import { waitForRoot } from "./root-wait.ts";
+import { CliError } from "../failure.ts";
+import { boolFlag, type FlagValues } from "../flag.ts";
+import { pemFileFlag } from "./pem-file.ts";
+import { waitForCaRotation } from "./root-wait.ts";
 import { specFlags } from "./spec-flags.ts";
 
 const caFlags = {
   "cert-expiry": specFlags["cert-expiry"],
   "external-ca": specFlags["external-ca"],
-  "ca-cert": pemFile("Path to the PEM-formatted root CA certificate to rotate to (default: generate a new CA)"),
-  "ca-key": pemFile("Path to the PEM-formatted root CA key to rotate to"),
+  "ca-cert": pemFileFlag("Path to the PEM-formatted root CA certificate to rotate to (default: generate a new CA)"),
+  "ca-key": pemFileFlag("Path to the PEM-formatted root CA key to rotate to"),
 };
 
 export const ca = command({
@@ -29,9 +29,9 @@ export const ca = command({
   ],
   flags: {
     ...caFlags,
-    rotate: present("Rotate the root CA"),
-    detach: present("Exit immediately instead of waiting for the rotation to converge", "d"),
-    quiet: present("Suppress progress output", "q"),
+    rotate: boolFlag("Rotate the root CA"),
+    detach: boolFlag("Exit immediately instead of waiting for the rotation to converge", "d"),
+    quiet: boolFlag("Suppress progress output", "q"),
   },
   arguments: { min: 0, max: 0 },
   run: async (context, values) => {
@@ -39,11 +39,11 @@ export const ca = command({
     const swarm = await api.get<Swarm>("/swarm");
     if (values.rotate !== true) {
       requireRotate(values);
-      terminal.print(rootOf(swarm));
+      terminal.print(getRootCertificate(swarm));
       return 0;
     }
     const { Spec, Version } = swarm;
-    const CAConfig = changedConfig(Spec.CAConfig, values);
+    const CAConfig = buildRotationConfig(Spec.CAConfig, values);
     const query = {
       version: String(Version.Index),
       rotateWorkerToken: "false",
@@ -52,43 +52,43 @@ export const ca = command({
     };
     await api.post("/swarm/update", { query, body: { ...Spec, CAConfig } });
     if (values.detach === true) return 0;
-    const look = async () => ({
+    const fetchState = async () => ({
       swarm: await api.get<Swarm>("/swarm"),
       nodes: await api.get<readonly Node[]>("/nodes"),
     });
-    terminal.print(rootOf(await waitForRoot(context, look, values.quiet === true)));
+    terminal.print(getRootCertificate(await waitForCaRotation(context, fetchState, values.quiet === true)));
     return 0;
   },
 });
 
-function rootOf({ TLSInfo }: Swarm): string {
-  if (TLSInfo?.TrustRoot === undefined) throw new CliFailure("No CA information available");
+function getRootCertificate({ TLSInfo }: Swarm): string {
+  if (TLSInfo?.TrustRoot === undefined) throw new CliError("No CA information available");
   return `${TLSInfo.TrustRoot.trimEnd()}\n`;
 }
 
-function requireRotate(values: Values<typeof caFlags>): void {
+function requireRotate(values: FlagValues<typeof caFlags>): void {
   for (const name of Object.keys(caFlags) as (keyof typeof caFlags)[]) {
     const value = values[name];
     if (value === undefined || (Array.isArray(value) && value.length === 0)) continue;
-    throw new CliFailure(`--${name} requires --rotate`);
+    throw new CliError(`--${name} requires --rotate`);
   }
 }
 
 /** Builds the CA config that triggers a root CA rotation. */
-function changedConfig(before: CaConfig, values: Values<typeof caFlags>): CaConfig {
+function buildRotationConfig(before: CaConfig, values: FlagValues<typeof caFlags>): CaConfig {
   const { "ca-cert": certificate, "ca-key": key, "cert-expiry": expiry, "external-ca": external } = values;
   if (external.length > 0 && certificate === undefined) {
-    const other = "to use an external signer for the current root CA, run: skein swarm update --external-ca";
-    throw new CliFailure(`--external-ca requires --ca-cert with the external CA's root certificate; ${other}`);
+    const hint = "to use an external signer for the current root CA, run: skein swarm update --external-ca";
+    throw new CliError(`--external-ca requires --ca-cert with the external CA's root certificate; ${hint}`);
   }
   if (certificate !== undefined && key === undefined && external.length === 0) {
-    throw new CliFailure("--ca-cert requires either --ca-key or --external-ca");
+    throw new CliError("--ca-cert requires either --ca-key or --external-ca");
   }
   return {
     ...before,
     ...(expiry !== undefined && { NodeCertExpiry: expiry }),
     ...(external.length > 0 && {
-      ExternalCAs: external.map((one) => ({ ...one, CACert: one.CACert || (certificate ?? "") })),
+      ExternalCAs: external.map((item) => ({ ...item, CACert: item.CACert || (certificate ?? "") })),
     }),
     ...(certificate !== undefined && { SigningCACert: certificate }),
     ...(key !== undefined && { SigningCAKey: key }),

@@ -1,9 +1,9 @@
 import { command } from "../command.ts";
-import { list, present, text, whole } from "../flag.ts";
-import { changedLabels, encryptionFlags } from "./encryption-flags.ts";
-import { joinLine } from "./join-line.ts";
-import { availabilityOf, changedSwarmSpec, emptySwarmSpec, listenAddress, specFlags } from "./spec-flags.ts";
-import { unlockLine } from "./unlock-line.ts";
+import { boolFlag, stringFlag, stringListFlag, uintFlag } from "../flag.ts";
+import { applyEncryptionFlags, encryptionFlags } from "./encryption-flags.ts";
+import { formatJoinInstructions } from "./join-line.ts";
+import { applySwarmFlags, emptySwarmSpec, parseAvailability, parseListenAddress, specFlags } from "./spec-flags.ts";
+import { fetchUnlockInstructions } from "./unlock-line.ts";
 
 export const init = command({
   usage: "swarm init [OPTIONS]",
@@ -23,15 +23,15 @@ export const init = command({
   flags: {
     ...specFlags,
     ...encryptionFlags,
-    "advertise-addr": text("Advertised address (format: <ip|interface>[:port])"),
-    "listen-addr": text("Listen address (default 0.0.0.0:2377)"),
-    "data-path-addr": text("Address or interface to use for data path traffic"),
-    "data-path-port": whole("UDP port to use for data path traffic (1024-49151) (default 4789)"),
-    "default-addr-pool": list("Default address pool for networks, in CIDR format (default 10.0.0.0/8)"),
-    "default-addr-pool-mask-length": whole("Subnet mask length for the default address pool (default 24)"),
-    availability: text('Availability of the node ("active", "pause", "drain") (default "active")'),
-    autolock: present("Enable manager autolocking (requires an unlock key to start a stopped manager)"),
-    "force-new-cluster": present(
+    "advertise-addr": stringFlag("Advertised address (format: <ip|interface>[:port])"),
+    "listen-addr": stringFlag("Listen address (default 0.0.0.0:2377)"),
+    "data-path-addr": stringFlag("Address or interface to use for data path traffic"),
+    "data-path-port": uintFlag("UDP port to use for data path traffic (1024-49151) (default 4789)"),
+    "default-addr-pool": stringListFlag("Default address pool for networks, in CIDR format (default 10.0.0.0/8)"),
+    "default-addr-pool-mask-length": uintFlag("Subnet mask length for the default address pool (default 24)"),
+    availability: stringFlag('Availability of the node ("active", "pause", "drain") (default "active")'),
+    autolock: boolFlag("Enable manager autolocking (requires an unlock key to start a stopped manager)"),
+    "force-new-cluster": boolFlag(
       "Force create a new cluster from this manager's current state, to recover from loss of quorum",
     ),
   },
@@ -39,37 +39,37 @@ export const init = command({
   run: async ({ api, terminal }, values) => {
     const pools = values["default-addr-pool"].flatMap((pool) => pool.split(","));
     const autolock = values.autolock === true;
-    const spec = { ...changedSwarmSpec(emptySwarmSpec, values), Labels: changedLabels(null, values) };
+    const spec = { ...applySwarmFlags(emptySwarmSpec, values), Labels: applyEncryptionFlags(null, values) };
     const nodeId = await api.post<string>("/swarm/init", {
       body: {
-        ListenAddr: listenAddress(values["listen-addr"]),
+        ListenAddr: parseListenAddress(values["listen-addr"]),
         AdvertiseAddr: values["advertise-addr"] ?? "",
         DataPathAddr: values["data-path-addr"] ?? "",
         DataPathPort: values["data-path-port"] ?? 0,
         ForceNewCluster: values["force-new-cluster"] ?? false,
         Spec: { ...spec, EncryptionConfig: { AutoLockManagers: autolock } },
         AutoLockManagers: autolock,
-        Availability: availabilityOf(values.availability),
+        Availability: parseAvailability(values.availability),
         DefaultAddrPool: pools,
         SubnetSize: values["default-addr-pool-mask-length"] ?? 24,
         ...(values["force-new-cluster"] === true &&
-          explicitDefaults(values.autolock, values["default-addr-pool-mask-length"])),
+          getExplicitDefaults(values.autolock, values["default-addr-pool-mask-length"])),
       },
     });
     terminal.printLine(`Swarm initialized: current node (${nodeId}) is now a manager.`);
     terminal.print("\n");
-    terminal.print(await joinLine(api, nodeId, "worker"));
+    terminal.print(await formatJoinInstructions(api, nodeId, "worker"));
     terminal.print(
       "To add a manager to this swarm, run 'skein swarm join-token manager' and follow the instructions.\n",
     );
-    const line = autolock ? await unlockLine(api) : undefined;
+    const line = autolock ? await fetchUnlockInstructions(api) : undefined;
     if (line !== undefined) terminal.print(line.text);
     return 0;
   },
 });
 
 /** Lists the fields that the user explicitly set to the value that the docker CLI sends by default. */
-function explicitDefaults(
+function getExplicitDefaults(
   autolock: boolean | undefined,
   maskLength: number | undefined,
 ): { ExplicitFields?: string[] } {

@@ -1,8 +1,8 @@
 import type { Info, Swarm } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
-import { CliFailure } from "../failure.ts";
-import { present } from "../flag.ts";
-import { joinLine } from "./join-line.ts";
+import { CliError } from "../failure.ts";
+import { boolFlag } from "../flag.ts";
+import { formatJoinInstructions } from "./join-line.ts";
 
 export const joinToken = command({
   usage: "swarm join-token [OPTIONS] (worker|manager)",
@@ -14,11 +14,10 @@ export const joinToken = command({
     ["skein swarm join-token --rotate -q manager", "Rotate the manager token and print only the new token"],
   ],
   next: "run the printed command on the new host",
-  flags: { quiet: present("Only display the token", "q"), rotate: present("Rotate the join token") },
+  flags: { quiet: boolFlag("Only display the token", "q"), rotate: boolFlag("Rotate the join token") },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [role = ""]) => {
-    if (role !== "worker" && role !== "manager")
-      throw new CliFailure(`unknown role ${role}: must be worker or manager`);
+    if (role !== "worker" && role !== "manager") throw new CliError(`unknown role ${role}: must be worker or manager`);
     if (values.rotate === true) {
       const before = await api.get<Swarm>("/swarm");
       const query = {
@@ -36,7 +35,7 @@ export const joinToken = command({
       return 0;
     }
     const info = await api.get<Info>("/info");
-    terminal.print(await joinLine(api, info.Swarm.NodeID, role));
+    terminal.print(await formatJoinInstructions(api, info.Swarm.NodeID, role));
     return 0;
   },
 });

@@ -1,7 +1,7 @@
 import type { Info } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
-import { text } from "../flag.ts";
-import { availabilityOf, listenAddress } from "./spec-flags.ts";
+import { stringFlag } from "../flag.ts";
+import { parseAvailability, parseListenAddress } from "./spec-flags.ts";
 
 export const join = command({
   usage: "swarm join [OPTIONS] HOST:PORT",
@@ -18,22 +18,22 @@ export const join = command({
   ],
   next: "run 'skein node ls' on a manager to check that the node has joined",
   flags: {
-    token: text("Join token from 'swarm init' or 'swarm join-token'"),
-    "advertise-addr": text("Advertised address (format: <ip|interface>[:port])"),
-    "listen-addr": text("Listen address (default 0.0.0.0:2377)"),
-    "data-path-addr": text("Address or interface to use for data path traffic"),
-    availability: text('Availability of the node ("active", "pause", "drain") (default "active")'),
+    token: stringFlag("Join token from 'swarm init' or 'swarm join-token'"),
+    "advertise-addr": stringFlag("Advertised address (format: <ip|interface>[:port])"),
+    "listen-addr": stringFlag("Listen address (default 0.0.0.0:2377)"),
+    "data-path-addr": stringFlag("Address or interface to use for data path traffic"),
+    availability: stringFlag('Availability of the node ("active", "pause", "drain") (default "active")'),
   },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [remote = ""]) => {
     await api.post("/swarm/join", {
       body: {
-        ListenAddr: listenAddress(values["listen-addr"]),
+        ListenAddr: parseListenAddress(values["listen-addr"]),
         AdvertiseAddr: values["advertise-addr"] ?? "",
         DataPathAddr: values["data-path-addr"] ?? "",
         RemoteAddrs: [remote],
         JoinToken: values.token ?? "",
-        Availability: availabilityOf(values.availability),
+        Availability: parseAvailability(values.availability),
       },
     });
     const info = await api.get<Info>("/info");

@@ -1,5 +1,5 @@
 import { command } from "../command.ts";
-import { present } from "../flag.ts";
+import { boolFlag } from "../flag.ts";
 
 export const leave = command({
   usage: "swarm leave [OPTIONS]",
@@ -11,7 +11,7 @@ export const leave = command({
     ["skein swarm leave --force", "Leave as a manager, even if the swarm loses quorum"],
   ],
   next: "run 'skein node rm NAME' on a manager to remove the node from the node list",
-  flags: { force: present("Force this node to leave the swarm even if it is a manager", "f") },
+  flags: { force: boolFlag("Force this node to leave the swarm even if it is a manager", "f") },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
     await api.post("/swarm/leave", { query: { force: values.force === true ? "1" : undefined } });

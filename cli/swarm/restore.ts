@@ -4,13 +4,13 @@ import type { Readable } from "node:stream";
 import { getErrorMessage } from "../../base/error.ts";
 import type { RestoredNode, RestoreResult } from "../../model/cluster/backup.ts";
 import { type Context, command } from "../command.ts";
-import { CliFailure } from "../failure.ts";
-import { text } from "../flag.ts";
+import { CliError } from "../failure.ts";
+import { stringFlag } from "../flag.ts";
 import { readPassword } from "../read-password.ts";
 import { readStdin } from "../read-whole.ts";
-import { visibleLine } from "../text/visible.ts";
-import { readKeyFile, secretKeysIn } from "./backup-key.ts";
-import { availabilityOf, listenAddress } from "./spec-flags.ts";
+import { escapeLine } from "../text/visible.ts";
+import { parseSecretKeys, readKeyFile } from "./backup-key.ts";
+import { parseAvailability, parseListenAddress } from "./spec-flags.ts";
 
 export const restore = command({
   usage: "swarm restore [OPTIONS] FILE",
@@ -28,26 +28,28 @@ export const restore = command({
   ],
   next: "follow the printed steps, then run 'skein node ls' to see which nodes have reconnected",
   flags: {
-    "key-file": text("File with the backup's secret key (AGE-SECRET-KEY-…)"),
-    "advertise-addr": text("Advertised address (format: <ip|interface>[:port])"),
-    "listen-addr": text("Listen address (default 0.0.0.0:2377)"),
-    "data-path-addr": text("Address or interface to use for data path traffic"),
-    availability: text('Availability of the node ("active", "pause", "drain") (default "active")'),
+    "key-file": stringFlag("File with the backup's secret key (AGE-SECRET-KEY-…)"),
+    "advertise-addr": stringFlag("Advertised address (format: <ip|interface>[:port])"),
+    "listen-addr": stringFlag("Listen address (default 0.0.0.0:2377)"),
+    "data-path-addr": stringFlag("Address or interface to use for data path traffic"),
+    availability: stringFlag('Availability of the node ("active", "pause", "drain") (default "active")'),
   },
   arguments: { min: 1, max: 1 },
   run: async (context, values, [file = ""]) => {
     const { api, terminal, directory, signal } = context;
     const query = {
-      listenAddr: listenAddress(values["listen-addr"]),
+      listenAddr: parseListenAddress(values["listen-addr"]),
       advertiseAddr: values["advertise-addr"],
       dataPathAddr: values["data-path-addr"],
-      availability: availabilityOf(values.availability),
+      availability: parseAvailability(values.availability),
     };
     const upload = file === "-" ? process.stdin : await openFile(resolve(directory, file));
     try {
-      const keys = await keysOf(context, { keyFile: values["key-file"], file });
+      const keys = await readBackupKeys(context, { keyFile: values["key-file"], file });
       const headers = { "content-type": "application/vnd.skein.backup", "skein-backup-key": keys.join(",") };
-      terminal.print(reportOf(await api.post<RestoreResult>("/skein/v1/restore", { query, headers, upload, signal })));
+      terminal.print(
+        formatRestoreReport(await api.post<RestoreResult>("/skein/v1/restore", { query, headers, upload, signal })),
+      );
     } finally {
       upload.destroy();
     }
@@ -62,46 +64,46 @@ async function openFile(path: string): Promise<Readable> {
     await file.close();
     throw new Error("it is a directory");
   } catch (error) {
-    throw new CliFailure(`failed to read the backup ${path}: ${getErrorMessage(error)}`);
+    throw new CliError(`failed to read the backup ${path}: ${getErrorMessage(error)}`);
   }
 }
 
-async function keysOf(
+async function readBackupKeys(
   { terminal, directory, signal }: Context,
   { keyFile, file }: { readonly keyFile: string | undefined; readonly file: string },
 ): Promise<readonly string[]> {
   if (keyFile !== undefined) return readKeyFile(keyFile, directory);
-  if (file === "-") throw new CliFailure("--key-file is required when the backup is read from standard input");
+  if (file === "-") throw new CliError("--key-file is required when the backup is read from standard input");
   // Read all input, because a piped key file starts with comment lines.
-  if (!process.stdin.isTTY) return secretKeysIn((await readStdin()).toString("latin1"), "standard input");
-  return secretKeysIn(await readPassword("Enter backup key: ", terminal, signal), "the input");
+  if (!process.stdin.isTTY) return parseSecretKeys((await readStdin()).toString("latin1"), "standard input");
+  return parseSecretKeys(await readPassword("Enter backup key: ", terminal, signal), "the input");
 }
 
-function reportOf(result: RestoreResult): string {
+function formatRestoreReport(result: RestoreResult): string {
   const { NodeID, Address, BackupCreatedAt, Services, SuspendedJobs, OtherNodes } = result;
   const replaced = OtherNodes.filter((node) => node.IsReplaced);
-  const others = OtherNodes.filter((node) => !node.IsReplaced);
-  const managers = others.filter((node) => node.WasManager);
+  const otherNodes = OtherNodes.filter((node) => !node.IsReplaced);
+  const managers = otherNodes.filter((node) => node.WasManager);
   const reconnect = `    skein swarm reconnect ${Address}`;
   const paragraphs = [
     `Restored the backup of ${BackupCreatedAt} (services: ${Services}). This node (${NodeID}) is now the only manager.`,
-    others.length > 0 &&
+    otherNodes.length > 0 &&
       (result.IsKnownAddress
-        ? `The other nodes (${namesOf(others)}) already have this address and will reconnect automatically. If a node stays down, run this command on it:\n\n${reconnect}`
-        : `The manager address has changed. Run this command on each of the other nodes (${namesOf(others)}); their containers keep running:\n\n${reconnect}`),
+        ? `The other nodes (${formatNodeNames(otherNodes)}) already have this address and will reconnect automatically. If a node stays down, run this command on it:\n\n${reconnect}`
+        : `The manager address has changed. Run this command on each of the other nodes (${formatNodeNames(otherNodes)}); their containers keep running:\n\n${reconnect}`),
     managers.length > 0 &&
-      `The previous managers (${namesOf(managers)}) are now workers. Do not start a quorum of them together: they would continue as a separate ` +
+      `The previous managers (${formatNodeNames(managers)}) are now workers. Do not start a quorum of them together: they would continue as a separate ` +
         'cluster. Use "skein node promote" to have three managers again.',
     replaced.length > 0 &&
       `This node has inherited the labels of the previous node with its hostname. Remove the previous entry once it is down:\n\n    skein node rm ${replaced.map(({ ID }) => ID).join(" ")}`,
     SuspendedJobs.length > 0 &&
-      `Scheduled jobs are suspended (${visibleLine(SuspendedJobs.join(", "))}). Unless this is a drill, resume them:\n\n    skein swarm resume`,
+      `Scheduled jobs are suspended (${escapeLine(SuspendedJobs.join(", "))}). Unless this is a drill, resume them:\n\n    skein swarm resume`,
     result.Autolock && 'Autolock is on. Run "skein swarm unlock-key" and store the key before you restart this node.',
     "Join tokens and access grants are as they were at the time of the backup. Repeat any later rotation or revocation.",
   ];
   return `${paragraphs.filter((paragraph) => paragraph !== false).join("\n\n")}\n`;
 }
 
-function namesOf(nodes: readonly RestoredNode[]): string {
-  return visibleLine(nodes.map(({ Hostname, ID }) => Hostname || ID).join(", "));
+function formatNodeNames(nodes: readonly RestoredNode[]): string {
+  return escapeLine(nodes.map(({ Hostname, ID }) => Hostname || ID).join(", "));
 }

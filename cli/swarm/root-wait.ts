@@ -4,7 +4,7 @@ import type { Context } from "../command.ts";
 
 const pollMs = 200;
 
-interface Seen {
+interface RotationState {
   readonly swarm: Swarm;
   readonly nodes: readonly Node[];
 }
@@ -13,18 +13,18 @@ interface Seen {
  * Waits until all nodes trust only the new root CA. Progress goes to stderr, so that stdout contains only the
  * certificate.
  */
-export async function waitForRoot(
+export async function waitForCaRotation(
   { terminal, signal }: Pick<Context, "terminal" | "signal">,
-  look: () => Promise<Seen>,
+  fetchState: () => Promise<RotationState>,
   isQuiet: boolean,
 ): Promise<Swarm> {
-  for (let said = ""; ; ) {
-    const { swarm, nodes } = await look();
-    const { certified, moved } = countsOf(swarm, nodes);
+  for (let lastMessage = ""; ; ) {
+    const { swarm, nodes } = await fetchState();
+    const { certified, moved } = countRotatedNodes(swarm, nodes);
     const isDone = swarm.RootRotationInProgress !== true && moved === nodes.length;
     const text = `${certified} of ${nodes.length} nodes have a new certificate, ${moved} trust only the new root CA\n`;
-    if (!isQuiet && text !== said) terminal.warn(text);
-    said = text;
+    if (!isQuiet && text !== lastMessage) terminal.warn(text);
+    lastMessage = text;
     if (isDone) return swarm;
     try {
       await pause(pollMs, undefined, { signal });
@@ -37,14 +37,14 @@ export async function waitForRoot(
   }
 }
 
-function countsOf(
+function countRotatedNodes(
   { TLSInfo, RootRotationInProgress }: Swarm,
   nodes: readonly Node[],
 ): Record<"certified" | "moved", number> {
   const certified = nodes.filter(({ Description }) => {
-    const own = Description?.TLSInfo;
-    const isIssued = own?.CertIssuerPublicKey === TLSInfo?.CertIssuerPublicKey;
-    return isIssued && own?.CertIssuerSubject === TLSInfo?.CertIssuerSubject;
+    const nodeTls = Description?.TLSInfo;
+    const isIssued = nodeTls?.CertIssuerPublicKey === TLSInfo?.CertIssuerPublicKey;
+    return isIssued && nodeTls?.CertIssuerSubject === TLSInfo?.CertIssuerSubject;
   });
   const moved = certified.filter(({ Description }) => Description?.TLSInfo?.TrustRoot === TLSInfo?.TrustRoot);
   return { certified: certified.length, moved: RootRotationInProgress === true ? 0 : moved.length };

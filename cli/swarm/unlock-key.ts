@@ -1,8 +1,8 @@
 import type { Swarm } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
-import { CliFailure } from "../failure.ts";
-import { present } from "../flag.ts";
-import { unlockLine } from "./unlock-line.ts";
+import { CliError } from "../failure.ts";
+import { boolFlag } from "../flag.ts";
+import { fetchUnlockInstructions } from "./unlock-line.ts";
 
 export const unlockKey = command({
   usage: "swarm unlock-key [OPTIONS]",
@@ -15,13 +15,13 @@ export const unlockKey = command({
     ["skein swarm unlock-key --rotate -q", "Rotate the key and print only the new key"],
   ],
   next: "store the key outside the swarm, for example in a password manager",
-  flags: { quiet: present("Only display the key", "q"), rotate: present("Rotate the unlock key") },
+  flags: { quiet: boolFlag("Only display the key", "q"), rotate: boolFlag("Rotate the unlock key") },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
     if (values.rotate === true) {
       const swarm = await api.get<Swarm>("/swarm");
       if (swarm.Spec.EncryptionConfig?.AutoLockManagers !== true) {
-        throw new CliFailure("cannot rotate because autolock is not turned on");
+        throw new CliError("cannot rotate because autolock is not turned on");
       }
       const query = {
         version: String(swarm.Version.Index),
@@ -32,8 +32,8 @@ export const unlockKey = command({
       await api.post("/swarm/update", { query, body: swarm.Spec });
       if (values.quiet !== true) terminal.print("Successfully rotated manager unlock key.\n");
     }
-    const line = await unlockLine(api);
-    if (line === undefined) throw new CliFailure("no unlock key is set");
+    const line = await fetchUnlockInstructions(api);
+    if (line === undefined) throw new CliError("no unlock key is set");
     terminal.print(values.quiet === true ? `${line.key}\n` : line.text);
     return 0;
   },

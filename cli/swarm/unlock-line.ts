@@ -2,7 +2,9 @@ import type { UnlockKey } from "../../model/api/responses.ts";
 import type { Api } from "../api/client.ts";
 
 /** Returns the unlock key with usage instructions, or undefined if autolock is disabled. */
-export async function unlockLine(api: Api): Promise<{ readonly key: string; readonly text: string } | undefined> {
+export async function fetchUnlockInstructions(
+  api: Api,
+): Promise<{ readonly key: string; readonly text: string } | undefined> {
   const { UnlockKey: key } = await api.get<UnlockKey>("/swarm/unlockkey");
   if (key === "") return undefined;
   const text =

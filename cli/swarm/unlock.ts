@@ -1,6 +1,6 @@
 import type { Info } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
-import { CliFailure } from "../failure.ts";
+import { CliError } from "../failure.ts";
 import { readPassword } from "../read-password.ts";
 
 export const unlock = command({
@@ -18,8 +18,8 @@ export const unlock = command({
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal, signal }) => {
     const { Swarm } = await api.get<Info>("/info");
-    if (Swarm.LocalNodeState === "inactive") throw new CliFailure("error: this node is not part of a swarm");
-    if (Swarm.LocalNodeState !== "locked") throw new CliFailure("error: swarm is not locked");
+    if (Swarm.LocalNodeState === "inactive") throw new CliError("error: this node is not part of a swarm");
+    if (Swarm.LocalNodeState !== "locked") throw new CliError("error: swarm is not locked");
     const UnlockKey = await readPassword("Enter unlock key: ", terminal, signal);
     await api.post("/swarm/unlock", { body: { UnlockKey } });
     return 0;

@@ -1,9 +1,9 @@
 import type { Swarm } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
-import { present } from "../flag.ts";
-import { changedLabels, encryptionFlags } from "./encryption-flags.ts";
-import { changedSwarmSpec, specFlags } from "./spec-flags.ts";
-import { unlockLine } from "./unlock-line.ts";
+import { boolFlag } from "../flag.ts";
+import { applyEncryptionFlags, encryptionFlags } from "./encryption-flags.ts";
+import { applySwarmFlags, specFlags } from "./spec-flags.ts";
+import { fetchUnlockInstructions } from "./unlock-line.ts";
 
 export const update = command({
   usage: "swarm update [OPTIONS]",
@@ -20,24 +20,24 @@ export const update = command({
   flags: {
     ...specFlags,
     ...encryptionFlags,
-    "rotate-encryption-keys": present("Rotate the traffic encryption keys, one node at a time"),
-    autolock: present("Change the manager autolocking setting (true|false)"),
+    "rotate-encryption-keys": boolFlag("Rotate the traffic encryption keys, one node at a time"),
+    autolock: boolFlag("Change the manager autolocking setting (true|false)"),
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
     const swarm = await api.get<Swarm>("/swarm");
-    const spec = { ...changedSwarmSpec(swarm.Spec, values), Labels: changedLabels(swarm.Spec.Labels, values) };
-    const locks = values.autolock ?? swarm.Spec.EncryptionConfig?.AutoLockManagers ?? false;
+    const spec = { ...applySwarmFlags(swarm.Spec, values), Labels: applyEncryptionFlags(swarm.Spec.Labels, values) };
+    const isAutolocked = values.autolock ?? swarm.Spec.EncryptionConfig?.AutoLockManagers ?? false;
     const query = {
       version: String(swarm.Version.Index),
       rotateWorkerToken: "false",
       rotateManagerToken: "false",
       rotateManagerUnlockKey: "false",
     };
-    await api.post("/swarm/update", { query, body: { ...spec, EncryptionConfig: { AutoLockManagers: locks } } });
+    await api.post("/swarm/update", { query, body: { ...spec, EncryptionConfig: { AutoLockManagers: isAutolocked } } });
     terminal.print("Swarm updated.\n");
-    const begins = locks && swarm.Spec.EncryptionConfig?.AutoLockManagers !== true;
-    const line = begins ? await unlockLine(api) : undefined;
+    const isEnablingAutolock = isAutolocked && swarm.Spec.EncryptionConfig?.AutoLockManagers !== true;
+    const line = isEnablingAutolock ? await fetchUnlockInstructions(api) : undefined;
     if (line !== undefined) terminal.print(line.text);
     return 0;
   },

@@ -1,9 +1,9 @@
 import type { Info } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
-import { text } from "../flag.ts";
+import { stringFlag } from "../flag.ts";
 import { printTemplate } from "../template/list.ts";
-import { humanBytes } from "../text/size.ts";
-import { quoted, visibleLine } from "../text/visible.ts";
+import { formatBytes } from "../text/size.ts";
+import { escapeLine, indentContinuationLines } from "../text/visible.ts";
 
 export const info = command({
   usage: "info [OPTIONS]",
@@ -17,7 +17,7 @@ export const info = command({
     ],
   ],
   next: "run 'skein node ls' on a manager to list all nodes",
-  flags: { format: text("Format output: 'json' or a Go template such as '{{.Swarm.NodeID}}'", "f") },
+  flags: { format: stringFlag("Format output: 'json' or a Go template such as '{{.Swarm.NodeID}}'", "f") },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
     const found = await api.get<Info>("/info");
@@ -25,14 +25,14 @@ export const info = command({
       printTemplate(terminal, values.format === "json" ? "{{json .}}" : values.format, found);
       return 0;
     }
-    terminal.print(`${infoText(found)}\n`);
-    for (const warning of found.Warnings ?? []) terminal.warn(`${quoted(warning)}\n`);
+    terminal.print(`${formatInfo(found)}\n`);
+    for (const warning of found.Warnings ?? []) terminal.warn(`${indentContinuationLines(warning)}\n`);
     return 0;
   },
 });
 
 /** Formats the output of `skein info`. */
-export function infoText(info: Info): string {
+export function formatInfo(info: Info): string {
   const { Swarm: swarm } = info;
   const isMember = swarm.LocalNodeState !== "inactive";
   const remotes = (swarm.RemoteManagers ?? []).map(({ Addr }) => Addr).toSorted();
@@ -55,8 +55,8 @@ export function infoText(info: Info): string {
     ["Kernel Version:", info.KernelVersion],
     ["Architecture:", info.Architecture],
     ["CPUs:", info.NCPU],
-    ["Total Memory:", info.MemTotal === undefined ? undefined : humanBytes(info.MemTotal)],
+    ["Total Memory:", info.MemTotal === undefined ? undefined : formatBytes(info.MemTotal)],
   ];
   const shown = lines.filter(([, value]) => value !== undefined && value !== "");
-  return shown.map(([title, value]) => ` ${title} ${visibleLine(String(value))}`).join("\n");
+  return shown.map(([title, value]) => ` ${title} ${escapeLine(String(value))}`).join("\n");
 }

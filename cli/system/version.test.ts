@@ -23,9 +23,9 @@ test.each([
     more: " Engine version:    28.0.1\n",
   },
 ])("prints the server version of $name", async ({ components, name, shown, more }) => {
-  const answer = stub.state.answer;
-  stub.state.answer = (request) =>
-    request.path === "/version" ? { status: 200, json: { ...engine, Components: components } } : answer(request);
+  const response = stub.state.respond;
+  stub.state.respond = (request) =>
+    request.path === "/version" ? { status: 200, json: { ...engine, Components: components } } : response(request);
   const { stdout } = await skein(["version"], { host: stub.host });
   const client = `Client: Skein\n Version:           ${version}\n API version:       1.50\n`;
   const range = " API version:       1.50 (minimum version 1.24)\n OS/Arch:           linux/amd64\n";

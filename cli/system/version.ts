@@ -1,10 +1,10 @@
 import { version as clientVersion } from "../../base/version.ts";
-import { ApiFailure } from "../api/client.ts";
+import { ApiError } from "../api/client.ts";
 import { command } from "../command.ts";
-import { CliFailure } from "../failure.ts";
-import { text } from "../flag.ts";
+import { CliError } from "../failure.ts";
+import { stringFlag } from "../flag.ts";
 import { printTemplate } from "../template/list.ts";
-import { visibleLine } from "../text/visible.ts";
+import { escapeLine } from "../text/visible.ts";
 
 interface ServerVersion {
   readonly Version: string;
@@ -25,36 +25,39 @@ export const version = command({
     ["skein version", "Show both versions"],
     ["skein version --format '{{.Server.Version}}'", "Show only the server version"],
   ],
-  flags: { format: text("Format output: 'json' or a Go template", "f") },
+  flags: { format: stringFlag("Format output: 'json' or a Go template", "f") },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
     const client = { Version: clientVersion, ApiVersion: "1.50", Os: process.platform, Arch: process.arch };
-    const { server, failure } = await ask(() => api.get<ServerVersion>("/version"));
-    const both = { Client: client, Server: server };
+    const { server, failure } = await tryFetchVersion(() => api.get<ServerVersion>("/version"));
+    const versions = { Client: client, Server: server };
     if (values.format !== undefined) {
-      printTemplate(terminal, values.format === "json" ? "{{json .}}" : values.format, both);
-    } else terminal.print(pretty(client, server));
+      printTemplate(terminal, values.format === "json" ? "{{json .}}" : values.format, versions);
+    } else terminal.print(formatVersions(client, server));
     if (failure !== undefined) terminal.warn(`${failure.message}\n`);
     return failure === undefined ? 0 : 1;
   },
 });
 
-async function ask(question: () => Promise<ServerVersion>) {
+async function tryFetchVersion(fetchVersion: () => Promise<ServerVersion>) {
   try {
-    return { server: await question() };
+    return { server: await fetchVersion() };
   } catch (error) {
-    if (!(error instanceof CliFailure) && !(error instanceof ApiFailure)) throw error;
+    if (!(error instanceof CliError) && !(error instanceof ApiError)) throw error;
     return { failure: error };
   }
 }
 
-function pretty(client: { readonly Version: string; readonly ApiVersion: string }, server: ServerVersion | undefined) {
-  const own = `Client: Skein\n Version:           ${client.Version}\n API version:       ${client.ApiVersion}\n`;
-  if (server === undefined) return own;
+function formatVersions(
+  client: { readonly Version: string; readonly ApiVersion: string },
+  server: ServerVersion | undefined,
+) {
+  const clientSection = `Client: Skein\n Version:           ${client.Version}\n API version:       ${client.ApiVersion}\n`;
+  if (server === undefined) return clientSection;
   // A Skein daemon lists itself as a component, and its top-level fields describe the local engine. A plain Docker
   // Engine has no such component.
   const skein = server.Components?.find(({ Name: name }) => name === "Skein");
-  const name = skein === undefined ? visibleLine(server.Platform?.Name ?? "Engine") : "Skein";
+  const name = skein === undefined ? escapeLine(server.Platform?.Name ?? "Engine") : "Skein";
   const range = server.MinAPIVersion === undefined ? "" : ` (minimum version ${server.MinAPIVersion})`;
   const lines = [
     ` Version:           ${skein?.Version ?? server.Version}`,
@@ -62,5 +65,5 @@ function pretty(client: { readonly Version: string; readonly ApiVersion: string 
     ` OS/Arch:           ${server.Os ?? "?"}/${server.Arch ?? "?"}`,
     ...(skein === undefined ? [] : [` Engine version:    ${server.Version}`]),
   ];
-  return `${own}\nServer: ${name}\n${lines.map(visibleLine).join("\n")}\n`;
+  return `${clientSection}\nServer: ${name}\n${lines.map(escapeLine).join("\n")}\n`;
 }

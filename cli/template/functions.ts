@@ -1,5 +1,5 @@
-import { CliFailure } from "../failure.ts";
-import { visible } from "../text/visible.ts";
+import { CliError } from "../failure.ts";
+import { escapeControls } from "../text/visible.ts";
 import { goText, isTrue } from "./value.ts";
 
 type Inputs = readonly unknown[];
@@ -11,7 +11,7 @@ const textMax = 100_000_000;
  */
 export function call(name: string, inputs: Inputs): unknown {
   const known = makesText(name) ? texts[name] : Object.hasOwn(functions, name) ? functions[name] : undefined;
-  if (known === undefined) throw new CliFailure(`template parsing error: function "${name}" not defined`, 64);
+  if (known === undefined) throw new CliError(`template parsing error: function "${name}" not defined`, 64);
   return known(inputs);
 }
 
@@ -37,7 +37,7 @@ const texts: Functions = {
 const functions: Functions = {
   nil: () => null,
   // JSON leaves some characters as they are that a terminal would obey.
-  json: ([value]) => visible(JSON.stringify(value ?? null)),
+  json: ([value]) => escapeControls(JSON.stringify(value ?? null)),
   split: ([value, separator]) => text(value).split(text(separator)),
   len: ([value]) => lengthOf(value),
   index: ([value, ...keys]) => keys.reduce((at, key) => itemOf(at, key), value),
@@ -68,12 +68,12 @@ const widthMax = 1_000_000; // As Go's.
 function width(given: unknown): number {
   const wanted = Math.trunc(number(given)) || 0;
   if (wanted >= 0 && wanted <= widthMax) return wanted;
-  throw new CliFailure(`template: a width of ${text(given)} is none of 0 to ${widthMax}`, 64);
+  throw new CliError(`template: a width of ${text(given)} is none of 0 to ${widthMax}`, 64);
 }
 
 function joined(parts: readonly string[], separator: string): string {
   const length = parts.reduce((sum, part) => sum + part.length + separator.length, 0);
-  if (length > textMax) throw new CliFailure(`template: join would make a text of ${length} characters`, 64);
+  if (length > textMax) throw new CliError(`template: join would make a text of ${length} characters`, 64);
   return parts.join(separator);
 }
 

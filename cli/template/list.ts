@@ -1,6 +1,6 @@
 import type { Terminal } from "../terminal.ts";
 import { alignColumns } from "../text/table.ts";
-import { visible, visibleLine } from "../text/visible.ts";
+import { escapeControls, escapeLine } from "../text/visible.ts";
 import { render } from "./render.ts";
 
 /** One line of a list: docker's field names with what they show. */
@@ -22,7 +22,7 @@ export interface ListOptions {
 
 /** Prints a list. As with docker's command, another program gets the exact texts that a user's template asks for. */
 export function printList(terminal: Terminal, listing: Listing, options: ListOptions): void {
-  terminal.exact.print(formatList(listing, options, terminal.isInteractive ? visibleLine : undefined));
+  terminal.exact.print(formatList(listing, options, terminal.isInteractive ? escapeLine : undefined));
 }
 
 /**
@@ -30,7 +30,7 @@ export function printList(terminal: Terminal, listing: Listing, options: ListOpt
  * texts.
  */
 export function printTemplate(terminal: Terminal, template: string, object: unknown): void {
-  terminal.exact.print(`${render(template, object, terminal.isInteractive ? { show: visible } : {})}\n`);
+  terminal.exact.print(`${render(template, object, terminal.isInteractive ? { show: escapeControls } : {})}\n`);
 }
 
 /**
@@ -39,12 +39,12 @@ export function printTemplate(terminal: Terminal, template: string, object: unkn
  */
 export function formatList(listing: Listing, options: ListOptions, show?: (text: string) => string): string {
   const format = options.format ?? "table";
-  if (options.quiet === true && format === "table") return linesOf("{{.ID}}", listing, visibleLine);
-  if (format === "json") return linesOf("{{json .}}", listing, visibleLine);
+  if (options.quiet === true && format === "table") return linesOf("{{.ID}}", listing, escapeLine);
+  if (format === "json") return linesOf("{{json .}}", listing, escapeLine);
   if (!format.startsWith("table")) return linesOf(unescaped(format), listing, show);
   const template = format === "table" ? listing.table : unescaped(format.slice("table".length).trim());
   const title = render(template.replaceAll(/\{\{json /g, "{{"), listing.titles, { strict: true });
-  const lines = listing.rows.map((row) => render(template, row, { strict: true, show: visibleLine }));
+  const lines = listing.rows.map((row) => render(template, row, { strict: true, show: escapeLine }));
   return `${alignColumns([title, ...lines])}\n`;
 }
 

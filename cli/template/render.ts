@@ -1,7 +1,7 @@
 import { type Dialect, evaluateParts } from "../../base/template/evaluator.ts";
 import { type Part, type Pipe, parseTemplate } from "../../base/template/parse.ts";
 import { TemplateProblem } from "../../base/template/problem.ts";
-import { CliFailure } from "../failure.ts";
+import { CliError } from "../failure.ts";
 import { call, makesText } from "./functions.ts";
 import { goText, isTrue, mapTexts } from "./value.ts";
 
@@ -24,7 +24,7 @@ export function render(source: string, data: unknown, { strict = false, show }: 
   try {
     return evaluateParts(parts, strict ? rejectUnknownFields(data) : data, createDialect(show));
   } catch (error) {
-    throw error instanceof TemplateProblem ? new CliFailure(`template: ${error.message}`, 64) : error;
+    throw error instanceof TemplateProblem ? new CliError(`template: ${error.message}`, 64) : error;
   }
 }
 
@@ -32,7 +32,7 @@ function parse(source: string): readonly Part[] {
   try {
     return parseTemplate(source);
   } catch (error) {
-    throw error instanceof TemplateProblem ? new CliFailure(`template parsing error: ${error.message}`, 64) : error;
+    throw error instanceof TemplateProblem ? new CliError(`template parsing error: ${error.message}`, 64) : error;
   }
 }
 

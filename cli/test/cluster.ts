@@ -16,7 +16,7 @@ export class Cluster {
   readonly #script = new Script();
   readonly world: World = this.#script.world;
   /** Whether tasks start as soon as they are created. */
-  #isWorking = true;
+  #autoStartsTasks = true;
   #onChange: () => void = () => undefined;
   readonly #endpoint: FakeEndpoint;
   #running = 0;
@@ -28,10 +28,10 @@ export class Cluster {
 
   private constructor(endpoint: FakeEndpoint) {
     this.#endpoint = endpoint;
-    const manager = new WorldManager(this.world, {
-      before: () => this.#turnOfAll(),
+    const manager = new PlannerBackedManager(this.world, {
+      before: () => this.#waitAtBarrier(),
       after: () => {
-        if (this.#isWorking) this.work();
+        if (this.#autoStartsTasks) this.runTasks();
         this.#onChange();
       },
     });
@@ -51,8 +51,8 @@ export class Cluster {
   }
 
   /** Starts all tasks and finishes all updates. */
-  work(): void {
-    this.#isWorking = true;
+  runTasks(): void {
+    this.#autoStartsTasks = true;
     for (const line of ["work", "wait 60000", "work"]) this.#script.run(line);
   }
 
@@ -62,8 +62,8 @@ export class Cluster {
   }
 
   /** Stops tasks from starting until `work` is called. Resolves when the named service exists. */
-  async restingWith(service: string): Promise<void> {
-    this.#isWorking = false;
+  async pauseUntilServiceExists(service: string): Promise<void> {
+    this.#autoStartsTasks = false;
     while (this.world.state.serviceByName(service) === undefined) {
       await new Promise<void>((resolve) => {
         this.#onChange = resolve;
@@ -75,56 +75,56 @@ export class Cluster {
    * Runs the commands concurrently. Each write is held until every other command has also read the state and is about
    * to write.
    */
-  async together(runs: readonly (() => Promise<Outcome>)[]): Promise<readonly Outcome[]> {
+  async runConcurrently(runs: readonly (() => Promise<Outcome>)[]): Promise<readonly Outcome[]> {
     this.#running = runs.length;
-    const one = async (run: () => Promise<Outcome>): Promise<Outcome> => {
+    const runOne = async (run: () => Promise<Outcome>): Promise<Outcome> => {
       const outcome = await run();
       this.#running -= 1;
       this.#release();
       return outcome;
     };
-    return Promise.all(runs.map(one));
+    return Promise.all(runs.map(runOne));
   }
 
   /** Runs the stock docker CLI. */
-  docker(words: readonly string[], directory: string): Promise<Outcome> {
+  docker(args: readonly string[], directory: string): Promise<Outcome> {
     const env = { DOCKER_HOST: this.host, DOCKER_CONFIG: "/nonexistent", HOME: "/nonexistent" };
     return new Promise((resolve) => {
-      const child = execFile(docker, words, { env, cwd: directory }, (_error, stdout, stderr) => {
+      const child = execFile(docker, args, { env, cwd: directory }, (_error, stdout, stderr) => {
         resolve({ exitCode: child.exitCode ?? -1, stdout, stderr });
       });
     });
   }
 
-  async #turnOfAll(): Promise<void> {
+  async #waitAtBarrier(): Promise<void> {
     if (this.#running === 0) return;
-    const turn = new Promise<void>((resolve) => {
+    const barrier = new Promise<void>((resolve) => {
       this.#waiting.push(resolve);
     });
     this.#release();
-    await turn;
+    await barrier;
   }
 
   #release(): void {
     if (this.#waiting.length < this.#running) return;
     const waiting = this.#waiting;
     this.#waiting = [];
-    for (const go of waiting) go();
+    for (const resume of waiting) resume();
   }
 }
 
-interface Around {
+interface SubmitHooks {
   readonly before: () => Promise<void>;
   readonly after: () => void;
 }
 
-class WorldManager extends FakeManager {
+class PlannerBackedManager extends FakeManager {
   readonly #world: World;
-  readonly #around: Around;
-  constructor(world: World, around: Around) {
+  readonly #hooks: SubmitHooks;
+  constructor(world: World, hooks: SubmitHooks) {
     super();
     this.#world = world;
-    this.#around = around;
+    this.#hooks = hooks;
   }
 
   override view(): View {
@@ -132,9 +132,9 @@ class WorldManager extends FakeManager {
   }
 
   override async submit(command: Command): Promise<CommandResult> {
-    await this.#around.before();
+    await this.#hooks.before();
     const [result] = this.#world.turn([command]).results;
-    this.#around.after();
+    this.#hooks.after();
     if (result instanceof SkeinError) throw result;
     return result ?? { warnings: [] };
   }

@@ -196,7 +196,7 @@ const creations: readonly (readonly [string, readonly string[]])[] = [
     ],
   ],
   ["credential spec", ["--credential-spec", "config://key", "nginx"]],
-  ["rollback settings", [...wordsOf(rollbackSettings), "nginx"]],
+  ["rollback settings", [...toArguments(rollbackSettings), "nginx"]],
   ["file of variables", ["--env-file", "full.env", "-e", "PLAIN=flag", "nginx"]],
   ["isolation and registry login", ["--isolation", "default", "--with-registry-auth", "nginx"]],
 ];
@@ -244,7 +244,7 @@ const updates: readonly (readonly [string, readonly string[]])[] = [
   ],
   [
     "all update settings",
-    wordsOf({
+    toArguments({
       "--update-parallelism": "3",
       "--update-delay": "2s",
       "--update-monitor": "20s",
@@ -252,15 +252,15 @@ const updates: readonly (readonly [string, readonly string[]])[] = [
       "--update-max-failure-ratio": "0.3",
     }),
   ],
-  ["all rollback settings", wordsOf(rollbackSettings)],
+  ["all rollback settings", toArguments(rollbackSettings)],
   [
     "all restart settings",
-    wordsOf({ "--restart-condition": "on-failure", "--restart-max-attempts": "4", "--restart-window": "1m" }),
+    toArguments({ "--restart-condition": "on-failure", "--restart-max-attempts": "4", "--restart-window": "1m" }),
   ],
   ["health", ["--health-cmd", "true", "--health-retries", "1"]],
   [
     "times of the health check",
-    wordsOf({
+    toArguments({
       "--health-interval": "9s",
       "--health-timeout": "8s",
       "--health-start-period": "7s",
@@ -268,7 +268,7 @@ const updates: readonly (readonly [string, readonly string[]])[] = [
   ],
   [
     "program, isolation and limits",
-    wordsOf({
+    toArguments({
       "--entrypoint": "sh -c",
       "--isolation": "default",
       "--oom-score-adj": "100",
@@ -282,7 +282,7 @@ const updates: readonly (readonly [string, readonly string[]])[] = [
   ["registry login", ["--with-registry-auth"]],
   [
     "groups and search domains",
-    wordsOf({ "--group-add": "docker", "--dns-option-add": "ndots:2", "--dns-search-add": "lan" }),
+    toArguments({ "--group-add": "docker", "--dns-option-add": "ndots:2", "--dns-search-add": "lan" }),
   ],
   ["a secret more", ["--secret-add", "source=key,target=/run/other"]],
   ["no healthcheck", ["--no-healthcheck"]],
@@ -306,7 +306,7 @@ const updates: readonly (readonly [string, readonly string[]])[] = [
   ["endpoint and logging", ["--endpoint-mode", "dnsrr", "--log-driver", "json-file", "--log-opt", "max-size=1m"]],
 ];
 
-const rich = [
+const createRichService = [
   ...web,
   ...["--replicas", "2", "-l", "a=1", "-l", "z=26", "--container-label", "c=1", "-e", "A=1"],
   ...["--mount", "type=volume,source=data,target=/data", "-p", "8080:80", "--network", "front"],
@@ -326,7 +326,7 @@ const rich = [
   ...["--secret", "key", "nginx:1", "run"],
 ];
 
-const others: readonly CommandLine[] = [
+const otherCommands: readonly CommandLine[] = [
   { name: "pinned image", words: [...create, "--name", "web", "registry.example/app:1"] },
   { name: "unpinned image", words: [...create, "--name", "web", "nginx"] },
   { name: "scale", before: [[...web, "nginx"]], words: ["service", "scale", "--detach", "web=4"] },
@@ -336,17 +336,17 @@ const others: readonly CommandLine[] = [
     before: [
       [
         ...web,
-        ...wordsOf({ "--group": "docker", "--dns-option": "ndots:2", "--dns-search": "lan" }),
-        ...wordsOf({ "--generic-resource": "gpu=2", "--config": "key" }),
+        ...toArguments({ "--group": "docker", "--dns-option": "ndots:2", "--dns-search": "lan" }),
+        ...toArguments({ "--generic-resource": "gpu=2", "--config": "key" }),
         ...["--sysctl", "a.b=1", "--sysctl", "c.d=2", "--container-label", "a=1", "--container-label", "b=2"],
         "nginx",
       ],
     ],
     words: [
       ...update,
-      ...wordsOf({ "--group-rm": "docker", "--dns-option-rm": "ndots:2", "--dns-search-rm": "lan" }),
-      ...wordsOf({ "--generic-resource-rm": "gpu", "--config-rm": "key" }),
-      ...wordsOf({ "--sysctl-rm": "a.b", "--container-label-rm": "a" }),
+      ...toArguments({ "--group-rm": "docker", "--dns-option-rm": "ndots:2", "--dns-search-rm": "lan" }),
+      ...toArguments({ "--generic-resource-rm": "gpu", "--config-rm": "key" }),
+      ...toArguments({ "--sysctl-rm": "a.b", "--container-label-rm": "a" }),
       "web",
     ],
   },
@@ -461,11 +461,15 @@ export const commandLines: readonly CommandLine[] = [
     name: `create: ${name}`,
     words: [...create, "--no-resolve-image", ...words],
   })),
-  ...updates.map(([name, words]) => ({ name: `update: ${name}`, before: [rich], words: [...update, ...words, "web"] })),
-  ...others,
+  ...updates.map(([name, words]) => ({
+    name: `update: ${name}`,
+    before: [createRichService],
+    words: [...update, ...words, "web"],
+  })),
+  ...otherCommands,
 ];
 
 /** Flattens flags and their values into arguments. */
-function wordsOf(flags: Readonly<Record<string, string>>): readonly string[] {
+function toArguments(flags: Readonly<Record<string, string>>): readonly string[] {
   return Object.entries(flags).flat();
 }

@@ -16,7 +16,7 @@ beforeEach(async () => {
 });
 afterEach(() => stub.stop());
 
-const run = (...words: readonly string[]): Promise<Outcome> => skein(words, { host: stub.host, directory });
+const run = (...args: readonly string[]): Promise<Outcome> => skein(args, { host: stub.host, directory });
 const updateSwarm =
   "POST /swarm/update?rotateManagerToken=false&rotateManagerUnlockKey=false&rotateWorkerToken=false&version=3";
 const create = ["service", "create", "--no-resolve-image", "--name", "web", "--replicas", "2"];
@@ -67,12 +67,12 @@ describe("waiting for convergence", () => {
     ["rollback_paused", 1, "rollback paused: because"],
     ["rollback_completed", 1, "the update failed and was rolled back: because"],
     ["completed", 0, ""],
-  ])("an update that is %s exits with code %i", async (State, exitCode, words) => {
+  ])("an update that is %s exits with code %i", async (State, exitCode, args) => {
     await run(...create, "-d", "nginx");
     stub.state.statusAfterUpdate = { State, Message: "because", StartedAt: "2026-01-01T00:00:00Z" };
     const outcome = await run("service", "update", "--image", "nginx:2", "--no-resolve-image", "web");
     expect(outcome).toMatchObject({ exitCode });
-    expect(outcome.stderr).toContain(words);
+    expect(outcome.stderr).toContain(args);
   });
 
   test("treats a requested rollback as a success", async () => {
@@ -121,9 +121,9 @@ describe("request order", () => {
     ["secret ls", ["HEAD /_ping", "GET /secrets"]],
     ["network create x", ["HEAD /_ping", "POST /networks/create"]],
   ])("%s", async (line, calls) => {
-    const words = line.split(" ");
+    const args = line.split(" ");
     const detached =
-      words[1] === "create" && words[0] === "service" ? [...words.slice(0, 2), "-d", ...words.slice(2)] : words;
+      args[1] === "create" && args[0] === "service" ? [...args.slice(0, 2), "-d", ...args.slice(2)] : args;
     await run(...detached);
     expect(stub.requests.map(({ call }) => call)).toEqual(calls);
   });
@@ -139,7 +139,7 @@ describe("request order", () => {
     const environment = { FROM_SHELL: "x", HOME: "/home/user" };
     await skein(["stack", "deploy", "-d", "-c", "full.yml", "full"], { host: stub.host, directory, environment });
     const calls = stub.requests.map(({ call }) => call.replace(/\?.*/, ""));
-    const wanted = [
+    const requested = [
       ...["GET /info", "GET /networks/back", "GET /networks", "POST /networks/create", "POST /networks/create"],
       ...["GET /secrets/full_password", "GET /secrets"],
       ...[
@@ -151,7 +151,7 @@ describe("request order", () => {
         "GET /services",
       ],
     ];
-    expect(calls.slice(1, 1 + wanted.length)).toEqual(wanted);
+    expect(calls.slice(1, 1 + requested.length)).toEqual(requested);
     expect(calls.filter((call) => call === "POST /services/create")).toHaveLength(3);
   });
 });
@@ -185,15 +185,15 @@ describe("errors", () => {
     ["swarm unlock-key --rotate", 1, "cannot rotate because autolock is not turned on"],
     ["node ls --filter nonsense", 125, 'invalid filter "nonsense"'],
     ["node ls --format {{.Nope}}", 64, "unknown field .Nope"],
-  ])("%s", async (line, exitCode, words) => {
+  ])("%s", async (line, exitCode, args) => {
     stub.state.tasks = () => [];
     const outcome = await run(...line.split(" "));
     expect(outcome).toMatchObject({ exitCode });
-    expect(outcome.stderr).toContain(words);
+    expect(outcome.stderr).toContain(args);
   });
 
   test("prints the daemon's error message unchanged", async () => {
-    stub.state.refusal = {
+    stub.state.errorResponse = {
       pattern: /POST \/services\/create/,
       status: 409,
       message: "rpc error: code = AlreadyExists desc = x",
@@ -216,8 +216,8 @@ describe("errors", () => {
   test("stack rm and --prune remove only objects with the stack's label, even if the daemon ignores the filter", async () => {
     await run("stack", "deploy", "-d", "--resolve-image", "never", "-c", "counter.yml", "counter");
     await run(...create, "-d", "nginx");
-    const answer = stub.state.answer;
-    stub.state.answer = (asked) => answer({ ...asked, query: new URLSearchParams() });
+    const response = stub.state.respond;
+    stub.state.respond = (request) => response({ ...request, query: new URLSearchParams() });
     stub.requests.length = 0;
     await run("stack", "deploy", "-d", "--prune", "--resolve-image", "never", "-c", "merge-base.yml", "two");
     expect(stub.writes().filter(({ call }) => call.startsWith("DELETE"))).toEqual([]);
@@ -271,20 +271,17 @@ test("node outage shows where tasks would move, which would be missing, and the 
 });
 
 describe("help", () => {
-  const words = Object.entries(commands).flatMap(([group, entry]) =>
+  const args = Object.entries(commands).flatMap(([group, entry]) =>
     isGroup(entry) ? Object.keys(entry.commands).map((name) => [group, name]) : [[group]],
   );
 
-  test.each(words.map((line) => [line.join(" "), line] as const))(
-    "%s --help shows two examples",
-    async (name, line) => {
-      const { exitCode, stdout } = await run(...line, "--help");
-      expect(exitCode).toBe(0);
-      expect(stdout).toMatch(new RegExp(`^Usage:  skein ${name}( |$)`, "m"));
-      expect(stdout.match(/^ {2}\$ .*\bskein\b/gm)).toHaveLength(2);
-      expect(stub.requests).toEqual([]);
-    },
-  );
+  test.each(args.map((line) => [line.join(" "), line] as const))("%s --help shows two examples", async (name, line) => {
+    const { exitCode, stdout } = await run(...line, "--help");
+    expect(exitCode).toBe(0);
+    expect(stdout).toMatch(new RegExp(`^Usage:  skein ${name}( |$)`, "m"));
+    expect(stdout.match(/^ {2}\$ .*\bskein\b/gm)).toHaveLength(2);
+    expect(stub.requests).toEqual([]);
+  });
 
   test("lists the available commands for skein and for a command group", async () => {
     expect((await run()).stdout).toContain("skein swarm init");
@@ -306,8 +303,8 @@ describe("CLI process", () => {
   test("reads DOCKER_HOST, .env and standard input, and exits with the command's code", async () => {
     writeFileSync(join(folder, ".env"), "IMAGE=nginx:from-dotenv\nSHELL_WINS=dotenv\n");
     const compose = `services: {web: {image: '\${IMAGE}', environment: {A: $SHELL_WINS}}}`;
-    const words = ["stack", "deploy", "-d", "--resolve-image", "never", "-c", "-", "s"];
-    const result = await processRun(words, compose, { DOCKER_HOST: stub.host, SHELL_WINS: "shell" });
+    const args = ["stack", "deploy", "-d", "--resolve-image", "never", "-c", "-", "s"];
+    const result = await runProcess(args, compose, { DOCKER_HOST: stub.host, SHELL_WINS: "shell" });
     expect(result).toMatchObject({ exitCode: 0, stderr: "" });
     const spec = [...stub.state.services.values()][0]?.["Spec"];
     expect(spec).toMatchObject({
@@ -331,7 +328,7 @@ describe("CLI process", () => {
   });
 
   test("reports a broken connection as an error instead of crashing", async () => {
-    stub.state.refusal = { pattern: /GET \/nodes/, status: 0, message: "" };
+    stub.state.errorResponse = { pattern: /GET \/nodes/, status: 0, message: "" };
     const outcome = await run("node", "ls");
     expect(outcome.exitCode).toBe(1);
     expect(outcome.stderr).toMatch(/Cannot connect|lost the connection to the daemon/);
@@ -339,20 +336,20 @@ describe("CLI process", () => {
 
   test("swarm unlock reads the key from the first line of standard input", async () => {
     stub.state.localNodeState = "locked";
-    const outcome = await processRun(["swarm", "unlock"], "SWMKEY-1-k\nmore\n", { SKEIN_HOST: stub.host });
+    const outcome = await runProcess(["swarm", "unlock"], "SWMKEY-1-k\nmore\n", { SKEIN_HOST: stub.host });
     expect(outcome).toEqual({ exitCode: 0, stdout: "", stderr: "" });
     expect(stub.requests.at(-1)).toMatchObject({ call: "POST /swarm/unlock", body: { UnlockKey: "SWMKEY-1-k" } });
   });
 
   test("exits with the error's exit code", async () => {
-    expect(await processRun(["service", "rm", "x"], "", { SKEIN_HOST: stub.host })).toMatchObject({ exitCode: 1 });
-    expect(await processRun(["service", "rm", "--x"], "", { SKEIN_HOST: stub.host })).toMatchObject({ exitCode: 125 });
+    expect(await runProcess(["service", "rm", "x"], "", { SKEIN_HOST: stub.host })).toMatchObject({ exitCode: 1 });
+    expect(await runProcess(["service", "rm", "--x"], "", { SKEIN_HOST: stub.host })).toMatchObject({ exitCode: 125 });
   });
 
-  function processRun(words: readonly string[], stdin: string, environment: Readonly<Record<string, string>>) {
+  function runProcess(args: readonly string[], stdin: string, environment: Readonly<Record<string, string>>) {
     return new Promise<Outcome>((resolve) => {
       const options = { cwd: folder, env: environment };
-      const child = execFile(process.execPath, [main, ...words], options, (_error, stdout, stderr) => {
+      const child = execFile(process.execPath, [main, ...args], options, (_error, stdout, stderr) => {
         resolve({ exitCode: child.exitCode ?? -1, stdout, stderr });
       });
       child.stdin?.end(stdin);

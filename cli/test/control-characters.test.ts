@@ -10,7 +10,7 @@ import type { Row } from "./stub-state.ts";
  */
 
 const hostile = `\u001b]0;owned\u0007\u001b[2J\u009b1A\u007f\u202e\u2066\r\nfalse\tline`;
-const obeyed = /[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/u;
+const controlCharacters = /[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/u;
 const directory = fileURLToPath(new URL("./compose-files", import.meta.url));
 
 let stub: Stub;
@@ -68,41 +68,41 @@ describe("escapes control characters and newlines from responses in every comman
     "swarm join-token worker",
     "swarm init",
   ])("%s", async (line) => {
-    const words = line.replace("{{json.}}", "{{json .}}").split(/ (?!\.)/);
+    const args = line.replace("{{json.}}", "{{json .}}").split(/ (?!\.)/);
     const options = { host: stub.host, directory };
     stub.disguise = (text) => text + hostile;
-    const { stdout, stderr } = await skein(words, options);
-    expect(stdout + stderr).not.toMatch(obeyed);
+    const { stdout, stderr } = await skein(args, options);
+    expect(stdout + stderr).not.toMatch(controlCharacters);
     expect(stdout + stderr).not.toMatch(/^false/m);
   });
 });
 
 test("moves the cursor only with its own sequences when redrawing progress", async () => {
   stub.disguise = (text) => text + hostile;
-  const words = ["service", "scale", "--timeout", "1s", "web=2"];
-  const { stdout } = await skein(words, { host: stub.host, isInteractive: true });
+  const args = ["service", "scale", "--timeout", "1s", "web=2"];
+  const { stdout } = await skein(args, { host: stub.host, isInteractive: true });
   expect(stdout).toContain("\u001b[2K");
-  expect(stdout.replaceAll(/\p{Cc}\[(2K|\d+A|J)/gu, "")).not.toMatch(obeyed);
+  expect(stdout.replaceAll(/\p{Cc}\[(2K|\d+A|J)/gu, "")).not.toMatch(controlCharacters);
   expect(stdout).not.toMatch(/^false/m);
 });
 
 describe("user-supplied template", () => {
-  const words = (format: string): readonly string[] => ["service", "ls", "--format", format];
+  const args = (format: string): readonly string[] => ["service", "ls", "--format", format];
 
   test("passes data unchanged to a pipe and escapes it on a terminal", async () => {
     stub.disguise = (text) => text + hostile;
-    const piped = await skein(words("{{.Name}}"), { host: stub.host });
+    const piped = await skein(args("{{.Name}}"), { host: stub.host });
     expect(piped.stdout).toContain(`web${hostile}\n`);
-    const seen = await skein(words("{{.Name}}"), { host: stub.host, isInteractive: true });
-    expect(seen.stdout).not.toMatch(obeyed);
+    const seen = await skein(args("{{.Name}}"), { host: stub.host, isInteractive: true });
+    expect(seen.stdout).not.toMatch(controlCharacters);
     expect(seen.stdout).not.toMatch(/^false/m);
   });
 
   test("keeps the template's own colors, newlines and tabs", async () => {
     const red = "\u001b[31m";
     const options = { host: stub.host, isInteractive: true };
-    expect((await skein(words(`${red}{{println .Name}}`), options)).stdout).toContain(`${red}web\n\n`);
-    expect((await skein(words(`table ${red}{{.Name}}\\t{{.Mode}}`), options)).stdout).toMatch(/web +replicated/);
+    expect((await skein(args(`${red}{{println .Name}}`), options)).stdout).toContain(`${red}web\n\n`);
+    expect((await skein(args(`table ${red}{{.Name}}\\t{{.Mode}}`), options)).stdout).toMatch(/web +replicated/);
   });
 
   test.each(["{{json .}}", "{{json .Spec.Name}}", "json"])(
@@ -113,7 +113,7 @@ describe("user-supplied template", () => {
       const piped = await skein(inspect, { host: stub.host });
       const seen = await skein(inspect, { host: stub.host, isInteractive: true });
       expect(seen.stdout).toBe(piped.stdout);
-      expect(seen.stdout).not.toMatch(obeyed);
+      expect(seen.stdout).not.toMatch(controlCharacters);
       expect(JSON.stringify(JSON.parse(seen.stdout))).toContain(JSON.stringify(`web${hostile}`));
     },
   );
@@ -134,8 +134,8 @@ describe("service logs", () => {
   test.each([
     { words: ["--raw"], isInteractive: true },
     { words: [], isInteractive: false },
-  ])("are printed unchanged for $words (interactive: $isInteractive)", async ({ words, isInteractive }) => {
-    const { stdout } = await skein(["service", "logs", ...words, "web"], { host: stub.host, isInteractive });
+  ])("are printed unchanged for $words (interactive: $isInteractive)", async ({ words: args, isInteractive }) => {
+    const { stdout } = await skein(["service", "logs", ...args, "web"], { host: stub.host, isInteractive });
     expect(stdout).toContain(`${line}\n`);
   });
 });

@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { skein } from "./session.ts";
 import { type Stub, startStub } from "./stub.ts";
-import { type Row, talkingTask } from "./stub-state.ts";
+import { getLoggingTaskId, type Row } from "./stub-state.ts";
 
 /*
  * docker-outputs.json records the output of docker 28.2.2 for each command line. Skein must print the same, apart from
@@ -88,14 +88,14 @@ test("has a recorded output for every command line", () => {
 
 describe("skein matches docker's recorded output", () => {
   test.each(lines)("%s", async (line) => {
-    const { stdout, exitCode } = await skein(wordsOf(line), { host: stub.host, directory, now: Date.now });
+    const { stdout, exitCode } = await skein(splitArguments(line), { host: stub.host, directory, now: Date.now });
     expect({ stdout, exitCode }).toEqual({ stdout: golden[line], exitCode: 0 });
   });
 });
 
 describe.runIf(existsSync(docker))("docker still matches the recorded output", () => {
   test.each(lines)("%s", async (line) => {
-    const stdout = (await spawned(wordsOf(line))).replaceAll("docker swarm", "skein swarm");
+    const stdout = (await runDocker(splitArguments(line))).replaceAll("docker swarm", "skein swarm");
     if (process.env["REWRITE"] === "1") {
       golden[line] = stdout;
       writeFileSync(file, `${JSON.stringify(golden, undefined, 1)}\n`);
@@ -126,7 +126,7 @@ function withHistory({ state }: Stub): void {
           PortStatus: { Ports: [{ Protocol: "tcp", TargetPort: 80, PublishedPort: 81 }] },
         },
       }),
-      task(talkingTask(String(service["ID"])), service, {
+      task(getLoggingTaskId(String(service["ID"])), service, {
         CreatedAt: time(3),
         Slot: 1,
         DesiredState: "shutdown",
@@ -143,14 +143,14 @@ function withHistory({ state }: Stub): void {
 }
 
 /** Splits a command line at spaces. The templates here contain no spaces, except after `json`. */
-function wordsOf(line: string): readonly string[] {
+function splitArguments(line: string): readonly string[] {
   return line.split(" ").map((word) => word.replaceAll("{{json.", "{{json ."));
 }
 
-function spawned(words: readonly string[]): Promise<string> {
+function runDocker(args: readonly string[]): Promise<string> {
   const options = { cwd: directory, env: { DOCKER_CONFIG: "/nonexistent", HOME: "/home/user" } };
   return new Promise((resolve, reject) => {
-    execFile(docker, ["--host", stub.host, ...words], options, (error, stdout) => {
+    execFile(docker, ["--host", stub.host, ...args], options, (error, stdout) => {
       if (error === null) resolve(stdout);
       else reject(error);
     });

@@ -6,7 +6,7 @@ import { type Flags, parseFlags } from "../flag.ts";
 import { createFlags, updateFlags } from "../service/flags.ts";
 import { type CommandLine, commandLines } from "./command-lines.ts";
 import { skein } from "./session.ts";
-import { type Recorded, type Stub, startStub } from "./stub.ts";
+import { type RecordedRequest, type Stub, startStub } from "./stub.ts";
 
 /*
  * docker-requests.json records the requests of docker 28.2.2 for each command line. Skein must send the same requests.
@@ -16,8 +16,8 @@ import { type Recorded, type Stub, startStub } from "./stub.ts";
 const file = new URL("./docker-requests.json", import.meta.url);
 const directory = fileURLToPath(new URL("./compose-files", import.meta.url));
 const docker = "/usr/local/bin/docker";
-const isDockerHere = existsSync(docker);
-const golden = JSON.parse(readFileSync(file, "utf8")) as Record<string, readonly Recorded[]>; // This test writes the file.
+const hasDocker = existsSync(docker);
+const golden = JSON.parse(readFileSync(file, "utf8")) as Record<string, readonly RecordedRequest[]>; // This test writes the file.
 const environment = { FROM_SHELL: "shell", HOME: "/home/user" };
 
 let stub: Stub;
@@ -44,16 +44,16 @@ test.each([
   ["create", createFlags],
   ["update", updateFlags],
 ] as const)("covers every flag of service %s in a recorded command line", (verb, flags: Flags) => {
-  const lines = commandLines.filter(({ words }) => words[0] === "service" && words[1] === verb);
-  const given = lines.flatMap(({ words }) => {
-    const { values } = parseFlags(flags, words.slice(2), verb === "create");
+  const lines = commandLines.filter(({ words: args }) => args[0] === "service" && args[1] === verb);
+  const input = lines.flatMap(({ words: args }) => {
+    const { values } = parseFlags(flags, args.slice(2), verb === "create");
     return Object.keys(values).filter((name) => values[name] !== flags[name]?.initial);
   });
-  expect(Object.keys(flags).filter((name) => !given.includes(name))).toEqual(unrecorded[verb]);
+  expect(Object.keys(flags).filter((name) => !input.includes(name))).toEqual(unrecorded[verb]);
 });
 
 test("service update sends the credential spec and the health check start interval", async () => {
-  const run = (...words: readonly string[]) => skein(words, { host: stub.host });
+  const run = (...args: readonly string[]) => skein(args, { host: stub.host });
   await run("service", "create", "--detach", "--no-resolve-image", "--name", "web", "nginx");
   const flags = ["--credential-spec", "config://key", "--health-start-interval", "6s"];
   expect(await run("service", "update", "--detach", ...flags, "web")).toMatchObject({ exitCode: 0, stderr: "" });
@@ -63,21 +63,21 @@ test("service update sends the credential spec and the health check start interv
 
 describe("skein matches docker's recorded requests", () => {
   test.each(commandLines.map((line) => [line.name, line] as const))("%s", async (name, line) => {
-    const sent = await writesOf(line, async (words) => {
-      const outcome = await skein(words, { host: stub.host, directory, environment });
+    const sent = await recordWrites(line, async (args) => {
+      const outcome = await skein(args, { host: stub.host, directory, environment });
       expect(outcome).toMatchObject({ exitCode: 0 });
     });
     // Unlike docker, skein also prunes networks, secrets and configs: see cli/stack/redeploy.test.ts.
-    const isPruned = ({ call }: Recorded): boolean =>
+    const isPruned = ({ call }: RecordedRequest): boolean =>
       line.words.includes("--prune") && /^DELETE \/(?:networks|secrets|configs)\//.test(call);
     expect(sent.filter((request) => !isPruned(request))).toEqual(golden[name]);
   });
 });
 
-describe.runIf(isDockerHere)("docker still matches the recorded requests", () => {
+describe.runIf(hasDocker)("docker still matches the recorded requests", () => {
   test.each(commandLines.map((line) => [line.name, line] as const))("%s", async (name, line) => {
-    const sent = await writesOf(line, async (words) => {
-      const result = await spawned(words);
+    const sent = await recordWrites(line, async (args) => {
+      const result = await runDocker(args);
       expect(result).toEqual({ status: 0, stderr: expect.any(String) });
     });
     if (process.env["REWRITE"] === "1") {
@@ -88,16 +88,17 @@ describe.runIf(isDockerHere)("docker still matches the recorded requests", () =>
   });
 });
 
-async function writesOf(line: CommandLine, runLine: (words: readonly string[]) => Promise<void>) {
-  for (const words of line.before ?? []) await runLine(words);
+async function recordWrites(line: CommandLine, runLine: (args: readonly string[]) => Promise<void>) {
+  for (const args of line.before ?? []) await runLine(args);
   stub.requests.length = 0;
   await runLine(line.words);
-  return sorted(stub.writes()).map(portable);
+  return sortWrites(stub.writes()).map(stripCheckoutPath);
 }
 
 /** Docker sends services, networks and environment lines in the random order of a Go map. */
-function sorted(writes: readonly Recorded[]): readonly Recorded[] {
-  const key = (write: Recorded): string => `${rank(write.call)} ${write.call} ${JSON.stringify(nameIn(write))}`;
+function sortWrites(writes: readonly RecordedRequest[]): readonly RecordedRequest[] {
+  const key = (write: RecordedRequest): string =>
+    `${rank(write.call)} ${write.call} ${JSON.stringify(getObjectName(write))}`;
   return [...writes].sort((left, right) => (key(left) < key(right) ? -1 : 1));
 }
 
@@ -105,19 +106,19 @@ function rank(call: string): number {
   return ["networks", "secrets", "configs", "services"].findIndex((noun) => call.includes(`/${noun}`));
 }
 
-function nameIn(write: Recorded): unknown {
+function getObjectName(write: RecordedRequest): unknown {
   return typeof write.body === "object" && write.body !== null && "Name" in write.body ? write.body["Name"] : "";
 }
 
 /** Removes this checkout's path from the request, so that it is the same on every host. */
-function portable(write: Recorded): Recorded {
-  return JSON.parse(JSON.stringify(write).replaceAll(directory, "/compose-files")) as Recorded; // The type is unchanged.
+function stripCheckoutPath(write: RecordedRequest): RecordedRequest {
+  return JSON.parse(JSON.stringify(write).replaceAll(directory, "/compose-files")) as RecordedRequest; // The type is unchanged.
 }
 
-function spawned(words: readonly string[]): Promise<{ status: number | null; stderr: string }> {
+function runDocker(args: readonly string[]): Promise<{ status: number | null; stderr: string }> {
   const options = { cwd: directory, env: { ...environment, DOCKER_CONFIG: "/nonexistent" } };
   return new Promise((resolve) => {
-    const child = execFile(docker, ["--host", stub.host, ...words], options, (_error, _stdout, stderr) => {
+    const child = execFile(docker, ["--host", stub.host, ...args], options, (_error, _stdout, stderr) => {
       resolve({ status: child.exitCode, stderr });
     });
   });

@@ -9,7 +9,7 @@ beforeEach(async () => {
 });
 afterEach(() => stub.stop());
 
-const run = (...words: readonly string[]): Promise<Outcome> => skein(words, { host: stub.host });
+const run = (...args: readonly string[]): Promise<Outcome> => skein(args, { host: stub.host });
 const create = ["service", "create", "--no-resolve-image", "--name", "web", "--replicas", "2"];
 
 test("stop waits until all tasks have exited, and start and restart wait until all are running", async () => {
@@ -67,11 +67,11 @@ describe("rebalance", () => {
       { State: "running", Message: "moving tasks" },
       "web: timed out after 2s; the rebalance continues in the background",
     ],
-  ])("exits with code 1 for %j", async (status, words) => {
+  ])("exits with code 1 for %j", async (status, args) => {
     await run(...create, "-d", "nginx");
     stub.state.rebalance = status;
     const outcome = await run("service", "rebalance", "--timeout", "2s", "--all");
-    expect(outcome).toMatchObject({ exitCode: 1, stderr: `${words}\n` });
+    expect(outcome).toMatchObject({ exitCode: 1, stderr: `${args}\n` });
   });
 
   test("requires either service names or --all", async () => {

@@ -21,11 +21,11 @@ export interface SessionOptions {
 }
 
 /** Runs one command line in this process against `host`, as `main.ts` would. */
-export async function skein(words: readonly string[], options: SessionOptions): Promise<Outcome> {
+export async function skein(args: readonly string[], options: SessionOptions): Promise<Outcome> {
   let stdout = "";
   let stderr = "";
-  const exitCode = await run(words, {
-    connect: (endpoint, patience) => createApi(endpoint, undefined, patience),
+  const exitCode = await run(args, {
+    connect: (endpoint, outageOptions) => createApi(endpoint, undefined, outageOptions),
     terminal: createTerminal({
       isInteractive: options.isInteractive ?? false,
       isWarned: options.isInteractive ?? false,

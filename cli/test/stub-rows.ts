@@ -33,7 +33,7 @@ export const nodes: readonly Row[] = [
   },
 ];
 
-export const explained: readonly Row[] = [
+export const nodeExplanations: readonly Row[] = [
   { NodeID: "node2aaaaaaaaaaaaaaaaaaaa", Hostname: "w1", Fits: true, Tasks: 1, Reasons: [] },
   {
     NodeID: "node1aaaaaaaaaaaaaaaaaaaa",

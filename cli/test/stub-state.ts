@@ -1,23 +1,23 @@
-import { created, explained, info, nodes, outage, swarm } from "./stub-rows.ts";
+import { created, info, nodeExplanations, nodes, outage, swarm } from "./stub-rows.ts";
 
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 export type Row = { readonly [key: string]: Json };
 
-interface Asked {
+interface StubRequest {
   readonly method: string;
   readonly path: string;
   readonly query: URLSearchParams;
   readonly body: Json | undefined;
 }
 
-interface Answer {
+interface StubResponse {
   readonly status: number;
   readonly json?: Json;
   readonly bytes?: Buffer;
 }
 
 export interface StubState {
-  answer(asked: Asked): Answer;
+  respond(request: StubRequest): StubResponse;
   /** Overrides the GET /tasks response. By default, every desired task is running. */
   tasks: ((services: readonly Row[]) => readonly Row[]) | undefined;
   /** The UpdateStatus of every service. */
@@ -29,7 +29,7 @@ export interface StubState {
   /** The status of every service's last rebalance. */
   rebalance: Json;
   /** The error response for requests that match the pattern. Status 0 closes the connection. */
-  refusal: { readonly pattern: RegExp; readonly status: number; readonly message: string } | undefined;
+  errorResponse: { readonly pattern: RegExp; readonly status: number; readonly message: string } | undefined;
   /** The swarm state of the local node. */
   localNodeState: string;
   autolock: boolean;
@@ -54,11 +54,11 @@ export function createStubState(): StubState {
     stored[kind].set("key", storedRow(`${kind}1`, { Name: "key", Labels: {} }));
   }
   const state: StubState = {
-    answer: () => notFound("page"),
+    respond: () => notFound("page"),
     tasks: undefined,
     updateStatus: undefined,
     statusAfterUpdate: undefined,
-    refusal: undefined,
+    errorResponse: undefined,
     beforeUpdate: undefined,
     logLine: "hello, world",
     localNodeState: "active",
@@ -69,7 +69,7 @@ export function createStubState(): StubState {
     networks,
   };
   const rows = { services, networks, ...stored, state };
-  state.answer = (asked) => answerTo(asked, rows);
+  state.respond = (request) => handleRequest(request, rows);
   return state;
 }
 
@@ -85,12 +85,12 @@ function swarmRow({ autolock }: StubState): Row {
   return { ...swarm, Spec: { ...(swarm["Spec"] as Row), EncryptionConfig: { AutoLockManagers: autolock } } }; // The fixture is an object.
 }
 
-function answerTo(asked: Asked, rows: Rows): Answer {
-  const { refusal } = rows.state;
-  if (refusal?.pattern.test(`${asked.method} ${asked.path}`) === true) {
-    return { status: refusal.status, json: { message: refusal.message } };
+function handleRequest(request: StubRequest, rows: Rows): StubResponse {
+  const { errorResponse } = rows.state;
+  if (errorResponse?.pattern.test(`${request.method} ${request.path}`) === true) {
+    return { status: errorResponse.status, json: { message: errorResponse.message } };
   }
-  const [, noun = "", name, verb] = asked.path.split("/");
+  const [, noun = "", name, verb] = request.path.split("/");
   switch (noun) {
     case "_ping":
       return ok("OK");
@@ -102,31 +102,33 @@ function answerTo(asked: Asked, rows: Rows): Answer {
       if (name === "unlockkey") return ok({ UnlockKey: `SWMKEY-1-${"k".repeat(43)}` });
       return name === "init" ? ok("node1aaaaaaaaaaaaaaaaaaaa") : ok(name === undefined ? swarmRow(rows.state) : null);
     case "nodes":
-      return nodeAnswer(asked, name);
+      return handleNodes(request, name);
     case "services":
-      return serviceAnswer(asked, rows, name, verb);
+      return handleServices(request, rows, name, verb);
     case "skein":
-      if (name === "v1" && verb === "audit") return ok(audited);
-      if (asked.path.endsWith("/outage")) return ok(outage);
-      if (asked.path.endsWith("/usage/tasks")) return ok([measured]);
-      return asked.path.endsWith("/explain") ? ok({ Nodes: explained }) : actionAnswer(asked.path, rows);
+      if (name === "v1" && verb === "audit") return ok(auditEntries);
+      if (request.path.endsWith("/outage")) return ok(outage);
+      if (request.path.endsWith("/usage/tasks")) return ok([taskUsage]);
+      return request.path.endsWith("/explain")
+        ? ok({ Nodes: nodeExplanations })
+        : handleServiceAction(request.path, rows);
     case "containers":
-      return name === "gone" ? notFound("container gone") : ok(statsOf(name === "busy" ? 1.5 : 0));
+      return name === "gone" ? notFound("container gone") : ok(buildStats(name === "busy" ? 1.5 : 0));
     case "tasks":
-      return taskAnswer(rows, name);
+      return handleTasks(rows, name);
     case "networks":
-      return networkAnswer(asked, rows, name);
+      return handleNetworks(request, rows, name);
     case "secrets":
     case "configs":
-      return storedAnswer(asked, noun === "secrets" ? rows.secret : rows.config, name, verb);
+      return handleSecretsOrConfigs(request, noun === "secrets" ? rows.secret : rows.config, name, verb);
     case "distribution":
-      return distributionAnswer(asked.path);
+      return handleDistribution(request.path);
     default:
       return notFound("page");
   }
 }
 
-const measured = {
+const taskUsage = {
   id: "task1",
   cpu: 0.01,
   memory: 1_024,
@@ -138,7 +140,7 @@ const measured = {
 };
 
 /** Returns engine stats for a container that used `cores` CPUs for one second. */
-function statsOf(cores: number): Row {
+function buildStats(cores: number): Row {
   const used = (total_usage: number): Row => ({ cpu_usage: { total_usage } });
   return {
     preread: "2026-01-01T00:00:00.5Z",
@@ -149,32 +151,33 @@ function statsOf(cores: number): Row {
   };
 }
 
-function nodeAnswer(asked: Asked, name: string | undefined): Answer {
+function handleNodes(request: StubRequest, name: string | undefined): StubResponse {
   if (name === undefined) return ok(nodes);
-  const node = nodes.find((row) => row["ID"] === name || hostnameOf(row) === name);
+  const node = nodes.find((row) => row["ID"] === name || getHostname(row) === name);
   if (node === undefined) return notFound(`node ${name}`);
-  return ok(asked.method === "GET" ? node : null);
+  return ok(request.method === "GET" ? node : null);
 }
 
-function serviceAnswer(
-  asked: Asked,
+function handleServices(
+  request: StubRequest,
   { services, state }: Rows,
   name: string | undefined,
   verb: string | undefined,
-): Answer {
-  const dressed = (row: Row): Row =>
+): StubResponse {
+  const withUpdateStatus = (row: Row): Row =>
     state.updateStatus === undefined ? row : { ...row, UpdateStatus: state.updateStatus };
   if (name === undefined) {
-    const wanted = filterOf(asked, "id").concat(filterOf(asked, "name"));
-    const labels = filterOf(asked, "label");
+    const requested = getFilterValues(request, "id").concat(getFilterValues(request, "name"));
+    const labels = getFilterValues(request, "label");
     const found = [...services.values()].filter((row) => {
-      const isNamed = wanted.length === 0 || wanted.includes(String(row["ID"])) || wanted.includes(nameOf(row));
+      const isNamed =
+        requested.length === 0 || requested.includes(String(row["ID"])) || requested.includes(getName(row));
       return isNamed && labels.every((label) => hasLabel(row, label));
     });
-    return ok(found.map(dressed));
+    return ok(found.map(withUpdateStatus));
   }
   if (name === "create") {
-    const spec = asked.body as Row; // The request body is a spec.
+    const spec = request.body as Row; // The request body is a spec.
     // Derive the ID from the name, because docker creates a stack's services in random order.
     const id = `service${String(spec["Name"] ?? "unnamed")}`.padEnd(25, "a");
     const status = { RunningTasks: 2, DesiredTasks: 3, CompletedTasks: 0 };
@@ -189,26 +192,26 @@ function serviceAnswer(
     return { status: 201, json: { ID: id } };
   }
   if (verb === "update") state.beforeUpdate?.();
-  const row = [...services.values()].find((service) => service["ID"] === name || nameOf(service) === name);
+  const row = [...services.values()].find((service) => service["ID"] === name || getName(service) === name);
   if (row === undefined) return notFound(`service ${name}`);
-  if (verb === "update" && asked.query.get("version") !== String((row["Version"] as Row)["Index"]))
+  if (verb === "update" && request.query.get("version") !== String((row["Version"] as Row)["Index"]))
     return { status: 500, json: { message: "rpc error: code = Unknown desc = update out of sequence" } };
   if (verb === "logs") return { status: 200, bytes: logBytes(String(row["ID"]), state.logLine) };
-  if (verb === "update" && !asked.query.has("rollback"))
-    services.set(String(row["ID"]), { ...row, Spec: asked.body as Row });
+  if (verb === "update" && !request.query.has("rollback"))
+    services.set(String(row["ID"]), { ...row, Spec: request.body as Row });
   if (verb === "update") {
     state.updateStatus = state.statusAfterUpdate ?? state.updateStatus;
     return ok({});
   }
-  if (asked.method === "DELETE") services.delete(String(row["ID"]));
-  return ok(asked.method === "DELETE" ? null : dressed(row));
+  if (request.method === "DELETE") services.delete(String(row["ID"]));
+  return ok(request.method === "DELETE" ? null : withUpdateStatus(row));
 }
 
 /** Handles `/skein/v1/services/{id}/{verb}`. */
-function actionAnswer(path: string, { services, state }: Rows): Answer {
+function handleServiceAction(path: string, { services, state }: Rows): StubResponse {
   const [, , , , id = "", verb = ""] = path.split("/");
-  if (verb === "explain") return ok({ Nodes: explained });
-  const row = services.get(id) ?? [...services.values()].find((service) => nameOf(service) === id);
+  if (verb === "explain") return ok({ Nodes: nodeExplanations });
+  const row = services.get(id) ?? [...services.values()].find((service) => getName(service) === id);
   if (row === undefined) return notFound(`service ${id}`);
   const spec = row["Spec"] as Row; // A stored service always has a spec.
   if (verb === "rebalance")
@@ -216,13 +219,13 @@ function actionAnswer(path: string, { services, state }: Rows): Answer {
       Status: state.rebalance,
       Moves: [{ Slot: 2, From: "node1aaaaaaaaaaaaaaaaaaaa", To: "node2aaaaaaaaaaaaaaaaaaaa" }],
     });
-  if (verb === "history") return ok(historyOf(spec));
+  if (verb === "history") return ok(buildHistory(spec));
   if (verb === "stop") services.set(id, { ...row, Spec: { ...spec, Labels: { "skein.stopped": "true" } } });
   if (verb === "restart") state.updateStatus = state.statusAfterUpdate ?? state.updateStatus;
   return ok({ Warnings: null });
 }
 
-const audited: readonly Row[] = [
+const auditEntries: readonly Row[] = [
   {
     Time: "2026-01-02T03:04:06.5Z",
     By: "ci",
@@ -241,7 +244,7 @@ const audited: readonly Row[] = [
   },
 ];
 
-function historyOf(spec: Row): readonly Row[] {
+function buildHistory(spec: Row): readonly Row[] {
   const older = { TaskTemplate: { ContainerSpec: { Image: "nginx:0" } } };
   return [
     {
@@ -256,7 +259,7 @@ function historyOf(spec: Row): readonly Row[] {
   ];
 }
 
-function taskAnswer({ services, state }: Rows, name: string | undefined): Answer {
+function handleTasks({ services, state }: Rows, name: string | undefined): StubResponse {
   const rows = [...services.values()];
   const tasks = state.tasks?.(rows) ?? rows.flatMap(runningTasks);
   if (name === undefined) return ok(tasks);
@@ -270,7 +273,7 @@ function runningTasks(service: Row): readonly Row[] {
   const mode = spec["Mode"] as { readonly Replicated?: { readonly Replicas?: number } };
   const count = mode.Replicated?.Replicas ?? 1;
   return Array.from({ length: count }, (_, index) => ({
-    ID: index === 0 ? talkingTask(String(service["ID"])) : `task${index + 1}of${String(service["ID"])}`,
+    ID: index === 0 ? getLoggingTaskId(String(service["ID"])) : `task${index + 1}of${String(service["ID"])}`,
     CreatedAt: created,
     Spec: spec["TaskTemplate"] as Row, // A spec always has a task template.
     ServiceID: service["ID"] ?? "",
@@ -281,55 +284,57 @@ function runningTasks(service: Row): readonly Row[] {
   }));
 }
 
-function networkAnswer(asked: Asked, { networks }: Rows, name: string | undefined): Answer {
+function handleNetworks(request: StubRequest, { networks }: Rows, name: string | undefined): StubResponse {
   if (name === undefined) {
     return ok(
-      [...networks.values()].filter((row) => filterOf(asked, "label").every((label) => hasOwnLabel(row, label))),
+      [...networks.values()].filter((row) =>
+        getFilterValues(request, "label").every((label) => hasOwnLabel(row, label)),
+      ),
     );
   }
   if (name === "create") {
-    const body = asked.body as Row; // The request body is a network.
+    const body = request.body as Row; // The request body is a network.
     const id = `net${String(body["Name"])}`;
     networks.set(String(body["Name"]), { ...body, Id: id, Scope: "swarm" });
     return { status: 201, json: { Id: id, Warning: "" } };
   }
   const row = networks.get(name) ?? [...networks.values()].find((network) => network["Id"] === name);
   if (row === undefined) return notFound(`network ${name}`);
-  if (asked.method === "DELETE") networks.delete(String(row["Name"]));
-  return asked.method === "DELETE" ? { status: 204 } : ok(row);
+  if (request.method === "DELETE") networks.delete(String(row["Name"]));
+  return request.method === "DELETE" ? { status: 204 } : ok(row);
 }
 
-function storedAnswer(
-  asked: Asked,
+function handleSecretsOrConfigs(
+  request: StubRequest,
   rows: Map<string, Row>,
   name: string | undefined,
   verb: string | undefined,
-): Answer {
+): StubResponse {
   if (name === undefined) {
-    const wanted = filterOf(asked, "name");
-    const labels = filterOf(asked, "label");
-    const found = [...rows.values()].filter((row) => wanted.length === 0 || wanted.includes(nameOf(row)));
+    const requested = getFilterValues(request, "name");
+    const labels = getFilterValues(request, "label");
+    const found = [...rows.values()].filter((row) => requested.length === 0 || requested.includes(getName(row)));
     return ok(found.filter((row) => labels.every((label) => hasLabel(row, label))));
   }
   if (name === "create") {
-    const spec = asked.body as Row; // The request body is a spec.
+    const spec = request.body as Row; // The request body is a spec.
     const id = `stored${rows.size + 1}`;
     rows.set(String(spec["Name"]), storedRow(id, spec));
     return { status: 201, json: { ID: id } };
   }
   const row = rows.get(name) ?? [...rows.values()].find((object) => object["ID"] === name);
   if (row === undefined) return notFound(`object ${name}`);
-  if (asked.method === "DELETE") {
-    rows.delete(nameOf(row));
+  if (request.method === "DELETE") {
+    rows.delete(getName(row));
     return { status: 204 };
   }
   if (verb !== "update") return ok(row);
-  const [before, after] = [row["Spec"], asked.body] as readonly Row[]; // The request body is a spec.
+  const [before, after] = [row["Spec"], request.body] as readonly Row[]; // The request body is a spec.
   const isSame = before?.["Data"] === undefined || before["Data"] === after?.["Data"];
   return isSame ? ok(null) : { status: 400, json: { message: "only updates to Labels are allowed" } };
 }
 
-function distributionAnswer(path: string): Answer {
+function handleDistribution(path: string): StubResponse {
   if (!path.includes("registry.example")) return { status: 404, json: { message: "no such image" } };
   const digest = `sha256:${"ab".repeat(32)}`;
   return ok({
@@ -342,12 +347,16 @@ function distributionAnswer(path: string): Answer {
 }
 
 /** Returns the ID of the task that produces a service's log lines. */
-export function talkingTask(serviceId: string): string {
+export function getLoggingTaskId(serviceId: string): string {
   return `task1of${serviceId}`.padEnd(25, "a").slice(0, 25);
 }
 
 function logBytes(serviceId: string, line: string): Buffer {
-  const ids = ["node.id=node1aaaaaaaaaaaaaaaaaaaa", `service.id=${serviceId}`, `task.id=${talkingTask(serviceId)}`];
+  const ids = [
+    "node.id=node1aaaaaaaaaaaaaaaaaaaa",
+    `service.id=${serviceId}`,
+    `task.id=${getLoggingTaskId(serviceId)}`,
+  ];
   const details = ids.map((id) => `com.docker.swarm.${id}`).join(",");
   const frame = (stream: number, text: string): Buffer => {
     const payload = Buffer.from(`${details} ${text}\n`);
@@ -358,8 +367,8 @@ function logBytes(serviceId: string, line: string): Buffer {
   return Buffer.concat([frame(1, line), frame(2, "oops")]);
 }
 
-function filterOf(asked: Asked, key: string): readonly string[] {
-  const text = asked.query.get("filters");
+function getFilterValues(request: StubRequest, key: string): readonly string[] {
+  const text = request.query.get("filters");
   if (text === null) return [];
   const filters = JSON.parse(text) as Readonly<Record<string, Readonly<Record<string, boolean>>>>; // Docker's filter format.
   return Object.keys(filters[key] ?? {});
@@ -375,11 +384,11 @@ function hasOwnLabel(object: Row, label: string): boolean {
   return Object.hasOwn(labels, key) && (value === undefined || labels[key] === value);
 }
 
-function nameOf(row: Row): string {
+function getName(row: Row): string {
   return String((row["Spec"] as Row)["Name"]); // Every object except a network has a spec.
 }
 
-function hostnameOf(row: Row): string {
+function getHostname(row: Row): string {
   return String((row["Description"] as Row)["Hostname"]); // Every node has a description.
 }
 
@@ -387,10 +396,10 @@ function storedRow(id: string, spec: Row): Row {
   return { ID: id, Version: { Index: 5 }, CreatedAt: created, UpdatedAt: created, Spec: spec };
 }
 
-function ok(json: Json): Answer {
+function ok(json: Json): StubResponse {
   return json === null ? { status: 200 } : { status: 200, json };
 }
 
-function notFound(what: string): Answer {
+function notFound(what: string): StubResponse {
   return { status: 404, json: { message: `${what} not found` } };
 }

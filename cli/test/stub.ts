@@ -5,19 +5,19 @@ import { join } from "node:path";
 import { createStubState, type Json, type StubState } from "./stub-state.ts";
 
 /** A recorded request, with the API version removed, the query sorted and null fields dropped. */
-export interface Recorded {
+export interface RecordedRequest {
   readonly call: string;
   readonly body?: Json;
 }
 
 export interface Stub {
   readonly host: string;
-  readonly requests: Recorded[];
+  readonly requests: RecordedRequest[];
   readonly state: StubState;
   /** Transforms every response string, except values that the CLI interprets, such as IDs and states. */
   disguise: ((text: string) => string) | undefined;
   /** Returns the write requests, in order. */
-  writes(): readonly Recorded[];
+  writes(): readonly RecordedRequest[];
   stop(): Promise<void>;
 }
 
@@ -27,7 +27,7 @@ export interface Stub {
 export async function startStub(): Promise<Stub> {
   const folder = mkdtempSync(join(tmpdir(), "skein-cli-"));
   const socket = join(folder, "stub.sock");
-  const requests: Recorded[] = [];
+  const requests: RecordedRequest[] = [];
   const state = createStubState();
   const server = createServer((request, response) => {
     handle(request, response, stub).catch((error: unknown) => response.destroy(error as Error));
@@ -52,12 +52,12 @@ async function handle(request: IncomingMessage, response: ServerResponse, stub: 
   const url = new URL(request.url ?? "/", "http://stub");
   const path = decodeURIComponent(url.pathname.replace(/^\/v\d+\.\d+/, ""));
   url.searchParams.sort();
-  const text = await textOf(request);
+  const text = await readBody(request);
   const body: Json | undefined = text === "" ? undefined : (JSON.parse(text) as Json); // Both CLIs send only JSON.
   const query = url.searchParams.size === 0 ? "" : `?${decodeURIComponent(url.searchParams.toString())}`;
   const call = `${request.method} ${path}${query}`;
   stub.requests.push(body === undefined ? { call } : { call, body: withoutNulls(body) });
-  const answer = stub.state.answer({ method: request.method ?? "", path, query: url.searchParams, body });
+  const answer = stub.state.respond({ method: request.method ?? "", path, query: url.searchParams, body });
   if (answer.status === 0) {
     request.socket.destroy();
     return;
@@ -71,22 +71,22 @@ async function handle(request: IncomingMessage, response: ServerResponse, stub: 
   }
   response.setHeader("Content-Type", "application/json");
   response.statusCode = answer.status;
-  const json = stub.disguise === undefined ? answer.json : disguised(answer.json ?? null, stub.disguise);
+  const json = stub.disguise === undefined ? answer.json : transformStrings(answer.json ?? null, stub.disguise);
   response.end(answer.json === undefined ? "" : `${JSON.stringify(json)}\n`);
 }
 
-const understood =
+const interpretedFields =
   /ID$|^(Id|Role|Availability|State|DesiredState|Scope|PublishMode|Data|.*At|Timestamp|Due|ApiVersion)$/;
 
-function disguised(value: Json, disguise: (text: string) => string): Json {
-  if (typeof value === "string") return disguise(value);
-  if (Array.isArray(value)) return value.map((item) => disguised(item, disguise));
+function transformStrings(value: Json, transformString: (text: string) => string): Json {
+  if (typeof value === "string") return transformString(value);
+  if (Array.isArray(value)) return value.map((item) => transformStrings(item, transformString));
   if (typeof value !== "object" || value === null) return value;
   const entries = Object.entries(value).map(([key, item]) => {
     // Label keys and values are untrusted, so add one transformed label. Keep the existing labels, because one of them
     // identifies the stack.
-    if (key === "Labels") return [key, { ...(item as object), [disguise("label")]: disguise("value") }];
-    return [key, understood.test(key) ? item : disguised(item, disguise)];
+    if (key === "Labels") return [key, { ...(item as object), [transformString("label")]: transformString("value") }];
+    return [key, interpretedFields.test(key) ? item : transformStrings(item, transformString)];
   });
   return Object.fromEntries(entries);
 }
@@ -98,7 +98,7 @@ function withoutNulls(value: Json): Json {
   return Object.fromEntries(entries.map(([key, item]) => [key, withoutNulls(item)]));
 }
 
-async function textOf(request: IncomingMessage): Promise<string> {
+async function readBody(request: IncomingMessage): Promise<string> {
   const chunks: Buffer[] = [];
   for await (const chunk of request) chunks.push(chunk as Buffer); // Chunks are buffers because no encoding is set.
   return Buffer.concat(chunks).toString("utf8");

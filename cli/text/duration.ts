@@ -1,11 +1,10 @@
 import { nanosPerUnit, parseDurationNanos } from "../../base/duration.ts";
-import { CliFailure } from "../failure.ts";
+import { CliError } from "../failure.ts";
 
 /** Parses a Go duration ("1m30s", "1.5h", "-2s", "0") to nanoseconds. */
 export function parseDuration(text: string): number {
   const nanos = parseDurationNanos(text);
-  if (nanos === undefined)
-    throw new CliFailure(`invalid duration "${text}": expected a value such as 10s, 1m30s or 2h`);
+  if (nanos === undefined) throw new CliError(`invalid duration "${text}": expected a value such as 10s, 1m30s or 2h`);
   return nanos;
 }
 
@@ -23,7 +22,7 @@ export function formatDuration(nanos: number): string {
 }
 
 /** Formats milliseconds as an approximate duration: "Less than a second", "3 minutes", "2 weeks". */
-export function humanDuration(ms: number): string {
+export function formatApproximateDuration(ms: number): string {
   const seconds = Math.floor(ms / 1_000);
   const minutes = Math.floor(seconds / 60);
   const hours = Math.round(ms / 3_600_000);

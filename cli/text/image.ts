@@ -3,25 +3,25 @@
  * digest.
  */
 export function withTag(image: string): string {
-  const short = familiar(image);
+  const short = toFamiliarName(image);
   return short.includes("@") || hasTag(short) ? short : `${short}:latest`;
 }
 
 /** Formats an image for tables. The digest is dropped unless the image has no tag. */
 export function withoutDigest(image: string): string {
   const [name = "", digest] = image.split("@");
-  return digest !== undefined && hasTag(name) ? familiar(name) : familiar(image);
+  return digest !== undefined && hasTag(name) ? toFamiliarName(name) : toFamiliarName(image);
 }
 
 /** Returns the registry key under which the image's credentials are stored. */
-export function registryOf(image: string): string {
+export function getRegistry(image: string): string {
   const [first = "", ...rest] = image.split("/");
   const isHost = rest.length > 0 && (/[.:]/.test(first) || first === "localhost");
   return isHost && first !== "docker.io" && first !== "index.docker.io" ? first : "https://index.docker.io/v1/";
 }
 
 /** Whether a Docker Engine would accept the text as an image reference. */
-export function isImage(image: string): boolean {
+export function isImageReference(image: string): boolean {
   const path = "[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*";
   const host = "(?:[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?|\\[[a-fA-F0-9:]+\\])(?::[0-9]+)?";
   const pattern = `^(?:${host}/)?${path}(?:/${path})*(?::[\\w][\\w.-]{0,127})?(?:@[A-Za-z][A-Za-z0-9]*:[0-9a-fA-F]{32,})?$`;
@@ -33,6 +33,6 @@ function hasTag(name: string): boolean {
   return /:./s.test(name.slice(name.lastIndexOf("/") + 1));
 }
 
-function familiar(image: string): string {
+function toFamiliarName(image: string): string {
   return image.replace(/^(?:index\.)?docker\.io\//, "").replace(/^library\/(?=[^/]+$)/, "");
 }

@@ -1,16 +1,16 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { lastWins } from "../service/environment.ts";
+import { dedupeEnvironment } from "../service/environment.ts";
 import { frameReader } from "../service/log-frames.ts";
-import { visible, visibleLine } from "./visible.ts";
-import { commaFields, shellWords } from "./words.ts";
+import { escapeControls, escapeLine } from "./visible.ts";
+import { splitCsvFields, splitShellWords } from "./words.ts";
 
 const anyText = fc.string({ unit: "binary" });
 
 test("escaping JSON preserves its value and removes all control characters", () => {
   fc.assert(
     fc.property(fc.jsonValue({ stringUnit: "binary" }), (value) => {
-      const text = visible(JSON.stringify(value, undefined, 2));
+      const text = escapeControls(JSON.stringify(value, undefined, 2));
       expect(JSON.parse(text)).toEqual(JSON.parse(JSON.stringify(value)));
       expect(text).not.toMatch(/[^\P{Cc}\n]|[\u202a-\u202e\u2066-\u2069]/u);
     }),
@@ -20,8 +20,8 @@ test("escaping JSON preserves its value and removes all control characters", () 
 test("escaping is idempotent", () => {
   fc.assert(
     fc.property(anyText, (text) => {
-      expect(visibleLine(visibleLine(text))).toBe(visibleLine(text));
-      expect(visibleLine(text)).not.toMatch(/[\p{Cc}\u202a-\u202e\u2066-\u2069]/u);
+      expect(escapeLine(escapeLine(text))).toBe(escapeLine(text));
+      expect(escapeLine(text)).not.toMatch(/[\p{Cc}\u202a-\u202e\u2066-\u2069]/u);
     }),
   );
 });
@@ -29,8 +29,8 @@ test("escaping is idempotent", () => {
 test("quoted arguments and fields round-trip", () => {
   fc.assert(
     fc.property(fc.array(anyText, { minLength: 1 }), (words) => {
-      expect(shellWords(words.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(" "))).toEqual(words);
-      expect(commaFields(words.map((word) => `"${word.replaceAll('"', '""')}"`).join(","))).toEqual(words);
+      expect(splitShellWords(words.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(" "))).toEqual(words);
+      expect(splitCsvFields(words.map((word) => `"${word.replaceAll('"', '""')}"`).join(","))).toEqual(words);
     }),
   );
 });
@@ -56,11 +56,11 @@ test("keeps the last value of a duplicate variable in its position", () => {
   fc.assert(
     fc.property(fc.array(line), (lines) => {
       let kept: readonly string[] = [];
-      for (const one of new Set(lines)) {
-        const name = `${one.slice(0, 1)}=`;
-        kept = [...kept.filter((other) => !other.startsWith(name)), one];
+      for (const item of new Set(lines)) {
+        const name = `${item.slice(0, 1)}=`;
+        kept = [...kept.filter((other) => !other.startsWith(name)), item];
       }
-      expect(lastWins(lines)).toEqual(kept);
+      expect(dedupeEnvironment(lines)).toEqual(kept);
     }),
   );
 });

@@ -1,11 +1,11 @@
 import { parseSize } from "../../base/size.ts";
-import { CliFailure } from "../failure.ts";
+import { CliError } from "../failure.ts";
 
 /** Parses a binary size such as "64m" to bytes. */
 export function parseBytes(text: string): number {
   const bytes = parseSize(text);
   if (bytes === undefined) {
-    throw new CliFailure(`invalid size "${text}": expected a value such as 64m, 1.5g or a number of bytes`);
+    throw new CliError(`invalid size "${text}": expected a value such as 64m, 1.5g or a number of bytes`);
   }
   return bytes;
 }
@@ -14,7 +14,7 @@ export function parseBytes(text: string): number {
 export function parseCpus(text: string): number {
   const [, whole, fraction = ""] = /^(\d*)(?:\.(\d*))?$/.exec(text) ?? [];
   if (whole === undefined || whole + fraction === "" || /[1-9]/.test(fraction.slice(9))) {
-    throw new CliFailure(
+    throw new CliError(
       `invalid number of CPUs "${text}": expected a value such as 0.5 or 2, with at most nine decimal places`,
     );
   }
@@ -22,7 +22,7 @@ export function parseCpus(text: string): number {
 }
 
 /** Formats bytes with binary units: "3.832GiB". */
-export function humanBytes(bytes: number): string {
+export function formatBytes(bytes: number): string {
   const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
   const power = bytes < 1 ? 0 : Math.min(Math.floor(Math.log2(bytes) / 10), units.length - 1);
   return `${Number((bytes / 1_024 ** power).toPrecision(4))}${units[power]}`;

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { formatDuration, humanDuration, parseDuration } from "./duration.ts";
-import { isImage, registryOf, withoutDigest, withTag } from "./image.ts";
-import { humanBytes } from "./size.ts";
-import { commaFields, naturalOrder, nearest, shellWords } from "./words.ts";
+import { formatApproximateDuration, formatDuration, parseDuration } from "./duration.ts";
+import { getRegistry, isImageReference, withoutDigest, withTag } from "./image.ts";
+import { formatBytes } from "./size.ts";
+import { compareNatural, findClosestWord, splitCsvFields, splitShellWords } from "./words.ts";
 
 const digest = `@sha256:${"a".repeat(64)}`;
 
@@ -25,7 +25,7 @@ test.each([
   [100 * 86_400_000, "3 months"],
   [800 * 86_400_000, "2 years"],
 ])("formats %i ms as %s", (ms, text) => {
-  expect(humanDuration(ms)).toBe(text);
+  expect(formatApproximateDuration(ms)).toBe(text);
 });
 
 test.each([
@@ -47,7 +47,7 @@ test.each([
 });
 
 test("looks up credentials by registry host", () => {
-  expect(["nginx", "team/app", "host:5000/app", "registry.example/a/b", "localhost/x"].map(registryOf)).toEqual([
+  expect(["nginx", "team/app", "host:5000/app", "registry.example/a/b", "localhost/x"].map(getRegistry)).toEqual([
     "https://index.docker.io/v1/",
     "https://index.docker.io/v1/",
     "host:5000",
@@ -57,12 +57,12 @@ test("looks up credentials by registry host", () => {
 });
 
 test("validates image references", () => {
-  expect(["nginx", "a/b/c:1.2", "host:5000/app", `x${digest}`].every(isImage)).toBe(true);
-  expect(["", "UPPER", "a b", "a:", "a:b:c", "/a"].some(isImage)).toBe(false);
+  expect(["nginx", "a/b/c:1.2", "host:5000/app", `x${digest}`].every(isImageReference)).toBe(true);
+  expect(["", "UPPER", "a b", "a:", "a:b:c", "/a"].some(isImageReference)).toBe(false);
 });
 
 test("splits shell arguments", () => {
-  expect(shellWords(`run 'a b' "c \\"d\\" \\n" e\\ f g'h'i "" # note`)).toEqual([
+  expect(splitShellWords(`run 'a b' "c \\"d\\" \\n" e\\ f g'h'i "" # note`)).toEqual([
     "run",
     "a b",
     'c "d" \\n',
@@ -70,16 +70,16 @@ test("splits shell arguments", () => {
     "ghi",
     "",
   ]);
-  expect(shellWords("echo a#b")).toEqual(["echo", "a#b"]);
-  expect(() => shellWords("echo 'open")).toThrow("unterminated quote");
+  expect(splitShellWords("echo a#b")).toEqual(["echo", "a#b"]);
+  expect(() => splitShellWords("echo 'open")).toThrow("unterminated quote");
 });
 
 test("splits comma-separated fields", () => {
-  expect(commaFields('a=1,"b=2,3","c=""x""",')).toEqual(["a=1", "b=2,3", 'c="x"', ""]);
+  expect(splitCsvFields('a=1,"b=2,3","c=""x""",')).toEqual(["a=1", "b=2,3", 'c="x"', ""]);
 });
 
 test("sorts in natural order and suggests similar words", () => {
-  expect(["web.10", "web.9", "db.1"].toSorted(naturalOrder)).toEqual(["db.1", "web.9", "web.10"]);
+  expect(["web.10", "web.9", "db.1"].toSorted(compareNatural)).toEqual(["db.1", "web.9", "web.10"]);
   const ordered = [
     "node",
     "node-2",
@@ -90,7 +90,7 @@ test("sorts in natural order and suggests similar words", () => {
     "node12345678901234567890",
     "node12345678901234567891",
   ];
-  expect(ordered.toReversed().toSorted(naturalOrder)).toEqual([
+  expect(ordered.toReversed().toSorted(compareNatural)).toEqual([
     "node",
     "node1-9",
     "node01-10",
@@ -99,11 +99,11 @@ test("sorts in natural order and suggests similar words", () => {
     "node-2",
     "node-10",
   ]);
-  expect(nearest("portz", ["ports", "networks"])).toBe("ports");
-  expect(nearest("nmae", ["name", "mode"])).toBe("name");
-  expect(nearest("zzz", ["ports"])).toBeUndefined();
+  expect(findClosestWord("portz", ["ports", "networks"])).toBe("ports");
+  expect(findClosestWord("nmae", ["name", "mode"])).toBe("name");
+  expect(findClosestWord("zzz", ["ports"])).toBeUndefined();
 });
 
 test("formats bytes with binary units", () => {
-  expect([0, 1_023, 1_024, 4_113_702_912].map(humanBytes)).toEqual(["0B", "1023B", "1KiB", "3.831GiB"]);
+  expect([0, 1_023, 1_024, 4_113_702_912].map(formatBytes)).toEqual(["0B", "1023B", "1KiB", "3.831GiB"]);
 });

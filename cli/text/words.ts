@@ -1,13 +1,13 @@
-import { CliFailure } from "../failure.ts";
+import { CliError } from "../failure.ts";
 
 /** Splits text into arguments like a POSIX shell. Handles quotes and backslashes, but performs no expansion. */
-export function shellWords(text: string): readonly string[] {
+export function splitShellWords(text: string): readonly string[] {
   const words: string[] = [];
   let word: string | undefined;
   let rest = text;
   while (rest !== "") {
     const token = /^(?:(\s+)|(#.*)|'([^']*)'|"((?:[^"\\]|\\[\s\S])*)"|\\([\s\S])|([^\s'"\\]+))/.exec(rest);
-    if (token === null) throw new CliFailure(`unterminated quote or escape in: ${text}`);
+    if (token === null) throw new CliError(`unterminated quote or escape in: ${text}`);
     const [all, space, comment, single, double, escaped, plain] = token;
     rest = rest.slice(all.length);
     if (comment !== undefined && word === undefined) rest = rest.replace(/^.*\n?/, "");
@@ -20,7 +20,7 @@ export function shellWords(text: string): readonly string[] {
 }
 
 /** Splits a CSV line into fields. A double-quoted field may contain commas. */
-export function commaFields(text: string): readonly string[] {
+export function splitCsvFields(text: string): readonly string[] {
   const fields: string[] = [];
   let rest = text;
   for (;;) {
@@ -28,7 +28,7 @@ export function commaFields(text: string): readonly string[] {
     fields.push(quoted?.replaceAll('""', '"') ?? plain);
     rest = rest.slice(all.length);
     if (rest === "") return fields;
-    if (!rest.startsWith(",")) throw new CliFailure(`unexpected characters after a quoted field in: ${text}`);
+    if (!rest.startsWith(",")) throw new CliError(`unexpected characters after a quoted field in: ${text}`);
     rest = rest.slice(1);
   }
 }
@@ -41,12 +41,12 @@ export function cut(text: string, separator: string): { readonly key: string; re
 }
 
 /** Parses "key=value" strings into a map. A missing value is empty, and the last duplicate key wins. */
-export function pairs(lines: readonly string[]): Readonly<Record<string, string>> {
+export function parseKeyValues(lines: readonly string[]): Readonly<Record<string, string>> {
   return Object.fromEntries(lines.map((line) => cut(line, "=")).map(({ key, value }) => [key, value ?? ""]));
 }
 
 /** Returns `{ [key]: value }`, or `{}` if the value is undefined. For optional request fields. */
-export function withKey<Key extends string, Value>(
+export function optionalField<Key extends string, Value>(
   key: Key,
   value: Value | undefined,
 ): { readonly [Name in Key]?: Value } {
@@ -57,42 +57,42 @@ export function withKey<Key extends string, Value>(
  * Compares strings in natural order, so that web.2 sorts before web.10. Avoids Intl.Collator, which takes longer to
  * load than the rest of a list command.
  */
-export function naturalOrder(left: string, right: string): number {
+export function compareNatural(left: string, right: string): number {
   // The parts at odd indexes are numbers.
-  const [ofLeft, ofRight] = [left.split(/(\d+)/), right.split(/(\d+)/)];
-  for (const [place, part] of ofLeft.entries()) {
-    const other = ofRight[place];
+  const [leftParts, rightParts] = [left.split(/(\d+)/), right.split(/(\d+)/)];
+  for (const [index, part] of leftParts.entries()) {
+    const other = rightParts[index];
     if (other === undefined) return 1;
-    const order = place % 2 === 1 ? byNumber(part, other) : byText(part, other);
+    const order = index % 2 === 1 ? compareDigits(part, other) : compareStrings(part, other);
     if (order !== 0) return order;
   }
-  return ofLeft.length - ofRight.length || byText(left, right);
+  return leftParts.length - rightParts.length || compareStrings(left, right);
 }
 
 /** Compares digit strings of any length numerically. */
-function byNumber(left: string, right: string): number {
-  const [ofLeft, ofRight] = [left.replace(/^0+/, ""), right.replace(/^0+/, "")];
-  return ofLeft.length - ofRight.length || byText(ofLeft, ofRight);
+function compareDigits(left: string, right: string): number {
+  const [leftParts, rightParts] = [left.replace(/^0+/, ""), right.replace(/^0+/, "")];
+  return leftParts.length - rightParts.length || compareStrings(leftParts, rightParts);
 }
 
 /** Compares strings by code unit, like Go's sort.Strings. */
-export function byText(left: string, right: string): number {
+export function compareStrings(left: string, right: string): number {
   return left < right ? -1 : left > right ? 1 : 0;
 }
 
 /** Returns the known word closest to a misspelled `word`, if any is close enough. */
-export function nearest(word: string, known: Iterable<string>): string | undefined {
-  const reach = Math.max(1, Math.floor(word.length / 3));
+export function findClosestWord(word: string, known: Iterable<string>): string | undefined {
+  const distanceMax = Math.max(1, Math.floor(word.length / 3));
   const ranked = [...known]
-    .filter((candidate) => Math.abs(candidate.length - word.length) <= reach)
-    .map((candidate) => ({ candidate, distance: distance(word, candidate) }))
-    .filter((entry) => entry.distance <= reach)
-    .sort((left, right) => left.distance - right.distance || byText(left.candidate, right.candidate));
+    .filter((candidate) => Math.abs(candidate.length - word.length) <= distanceMax)
+    .map((candidate) => ({ candidate, distance: editDistance(word, candidate) }))
+    .filter((entry) => entry.distance <= distanceMax)
+    .sort((left, right) => left.distance - right.distance || compareStrings(left.candidate, right.candidate));
   return ranked[0]?.candidate;
 }
 
 /** Computes the edit distance, counting insertions, deletions, substitutions and adjacent transpositions. */
-function distance(left: string, right: string): number {
+function editDistance(left: string, right: string): number {
   const rows: number[][] = [[...Array(right.length + 1).keys()]];
   for (let row = 1; row <= left.length; row += 1) {
     const line = [row];

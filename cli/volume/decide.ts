@@ -1,6 +1,6 @@
 import type { VolumeDecision } from "../../model/api/volume-responses.ts";
-import { type Context, command, usageFailure } from "../command.ts";
-import { present, text } from "../flag.ts";
+import { type Context, command, usageError } from "../command.ts";
+import { boolFlag, stringFlag } from "../flag.ts";
 import { forEachName } from "../for-each-name.ts";
 
 const useUsage = "volume use [OPTIONS] VOLUME [VOLUME...]";
@@ -17,13 +17,13 @@ export const use = command({
   ],
   next: "skein service ps SERVICE",
   flags: {
-    node: text("Node that has the copy to use (required)"),
-    empty: present("Allow a node that has no data for the volume"),
+    node: stringFlag("Node that has the copy to use (required)"),
+    empty: boolFlag("Allow a node that has no data for the volume"),
   },
   arguments: { min: 1 },
   run: (context, { node, empty }, names) => {
     const query = { node: requireNode(node, useUsage), empty: empty === true ? "true" : undefined };
-    return decideEach(context, names, { action: "use", query });
+    return postVolumeDecisions(context, names, { action: "use", query });
   },
 });
 
@@ -37,18 +37,18 @@ export const forget = command({
     ["skein volume forget $(skein volume ls -q --node w1) --node w1", "Abandon all volumes on w1"],
   ],
   next: "skein service ps SERVICE",
-  flags: { node: text("Node that has the copy to abandon (required)") },
+  flags: { node: stringFlag("Node that has the copy to abandon (required)") },
   arguments: { min: 1 },
   run: (context, { node }, names) =>
-    decideEach(context, names, { action: "forget", query: { node: requireNode(node, forgetUsage) } }),
+    postVolumeDecisions(context, names, { action: "forget", query: { node: requireNode(node, forgetUsage) } }),
 });
 
 function requireNode(node: string | undefined, usage: string): string {
-  if (node === undefined || node === "") throw usageFailure("skein: the flag --node is required", usage, 1);
+  if (node === undefined || node === "") throw usageError("skein: the flag --node is required", usage, 1);
   return node;
 }
 
-function decideEach(
+function postVolumeDecisions(
   context: Context,
   names: readonly string[],
   { action, query }: { readonly action: string; readonly query: Readonly<Record<string, string | undefined>> },

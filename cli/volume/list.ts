@@ -1,9 +1,9 @@
 import type { VolumeCopy } from "../../model/api/volume-responses.ts";
 import { command } from "../command.ts";
-import { present, text } from "../flag.ts";
+import { boolFlag, stringFlag } from "../flag.ts";
 import { printList } from "../template/list.ts";
-import { humanBytes } from "../text/size.ts";
-import { naturalOrder } from "../text/words.ts";
+import { formatBytes } from "../text/size.ts";
+import { compareNatural } from "../text/words.ts";
 
 export const list = command({
   usage: "volume ls [OPTIONS]",
@@ -16,23 +16,23 @@ export const list = command({
   ],
   next: "skein volume inspect NAME",
   flags: {
-    format: text("Format output: 'table', 'json' or a Go template such as '{{.Name}} {{.Node}}'"),
-    node: text("Only show volumes on this node"),
-    "no-size": present("Do not calculate volume sizes"),
-    quiet: present("Only display volume names", "q"),
+    format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.Name}} {{.Node}}'"),
+    node: stringFlag("Only show volumes on this node"),
+    "no-size": boolFlag("Do not calculate volume sizes"),
+    quiet: boolFlag("Only display volume names", "q"),
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
     const size = values.quiet === true || values["no-size"] === true ? undefined : "true";
     const copies = await api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node: values.node, size });
     const rows = copies
-      .toSorted((left, right) => naturalOrder(left.Name, right.Name) || naturalOrder(left.Hostname, right.Hostname))
+      .toSorted((left, right) => compareNatural(left.Name, right.Name) || compareNatural(left.Hostname, right.Hostname))
       .map((copy) => ({
         Name: copy.Name,
         Node: copy.Hostname,
         NodeID: copy.NodeID,
-        Status: statusOf(copy),
-        Size: copy.Size === undefined ? "N/A" : humanBytes(copy.Size),
+        Status: formatStatus(copy),
+        Size: copy.Size === undefined ? "N/A" : formatBytes(copy.Size),
         Services: copy.Services.join(","),
       }));
     if (values.quiet === true) {
@@ -53,11 +53,11 @@ export const list = command({
   },
 });
 
-const unavailable = { unreachable: "node unreachable", missing: "missing", removed: "node removed" } as const;
+const unavailableStatuses = { unreachable: "node unreachable", missing: "missing", removed: "node removed" } as const;
 
-function statusOf({ Availability, Content, Stale, Chosen, Tasks }: VolumeCopy): string {
+function formatStatus({ Availability, Content, Stale, Chosen, Tasks }: VolumeCopy): string {
   if (Stale) return "abandoned";
-  if (Availability !== "available") return unavailable[Availability];
+  if (Availability !== "available") return unavailableStatuses[Availability];
   if (Tasks.length > 0 || Content === "mounted") return "in use";
   if (Chosen) return "chosen";
   return Content === "data" ? "available" : Content;

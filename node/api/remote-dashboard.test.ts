@@ -77,7 +77,11 @@ test("`skein dashboard` shows a remote cluster to a user with a client certifica
   endpoint.grant("bob", { kind: "key", digest: bob.digest });
   const shown = { ca: endpoint.root.certificate, cert: readFileSync(bob.cert), key: readFileSync(bob.key) };
   const api = { connect: () => connect({ host: "127.0.0.1", port, ...shown }), headers: {} };
-  const local = await openDashboard({ pages: `${endpoint.base.folder}/pages`, api, secret: () => "secret" });
+  const local = await openDashboard({
+    uiDirectory: `${endpoint.base.folder}/pages`,
+    api,
+    generateSecret: () => "secret",
+  });
   const { origin } = new URL(local.link);
   const headers = { authorization: "Bearer secret", "sec-fetch-site": "same-origin", "sec-fetch-mode": "cors" };
   expect(await requestWithoutTls(`${origin}/api/services`, headers)).toBe("[]\n");

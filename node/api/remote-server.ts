@@ -45,7 +45,7 @@ export async function serveRemoteApi(options: RemoteApiOptions): Promise<void> {
 
 /** Imports the dashboard lazily, because most nodes do not serve it. */
 async function loadDashboard(): Promise<(server: Server) => void> {
-  const [{ findPages }, { addDashboard }] = await Promise.all([
+  const [{ findUiDirectory: findPages }, { addDashboard }] = await Promise.all([
     import("../../dashboard/pages.ts"),
     import("../../dashboard/remote-dashboard.ts"),
   ]);

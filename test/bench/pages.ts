@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { asId } from "../../base/id.ts";
 import { startBrowser } from "../../web/test/browser.ts";
 import { largeCluster } from "../../web/test/large-cluster.ts";
-import { buildPages, MemoryCluster, put } from "../../web/test/memory-cluster.ts";
+import { buildUi, MemoryCluster, put } from "../../web/test/memory-cluster.ts";
 
 /*
  * Benchmarks the dashboard with 1,000 services and 5,000 tasks, including the load that an open page puts on the
@@ -24,7 +24,7 @@ const scrolling = `(async () => {
   return times.sort((left, right) => left - right);
 })()`;
 
-const pages = await buildPages();
+const pages = await buildUi();
 const cluster = await MemoryCluster.start(pages);
 cluster.write(largeCluster());
 const browser = await startBrowser();

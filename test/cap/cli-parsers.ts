@@ -1,9 +1,18 @@
 import { chooseEndpoint } from "../../cli/api/endpoint.ts";
 import { parseDotenv } from "../../cli/compose/dotenv.ts";
-import { newEffort } from "../../cli/compose/effort.ts";
+import { createParseBudget } from "../../cli/compose/effort.ts";
 import { loadCompose } from "../../cli/compose/load.ts";
-import { CliFailure } from "../../cli/failure.ts";
-import { bytes, cpus, duration, list, parseFlags, ratio, text, whole } from "../../cli/flag.ts";
+import { CliError } from "../../cli/failure.ts";
+import {
+  bytesFlag,
+  cpusFlag,
+  durationFlag,
+  floatFlag,
+  parseFlags,
+  stringFlag,
+  stringListFlag,
+  uintFlag,
+} from "../../cli/flag.ts";
 import {
   parseCredentialSpec,
   parseFile,
@@ -13,15 +22,15 @@ import {
   parsePreference,
   parseUlimit,
 } from "../../cli/service/attachment.ts";
-import { envFileLines, lastWins } from "../../cli/service/environment.ts";
+import { dedupeEnvironment, parseEnvFile } from "../../cli/service/environment.ts";
 import { frameReader, parseLogLine } from "../../cli/service/log-frames.ts";
 import { parseMount } from "../../cli/service/mount.ts";
 import { parsePublish } from "../../cli/service/publish.ts";
 import { render } from "../../cli/template/render.ts";
-import { isImage, registryOf, withoutDigest, withTag } from "../../cli/text/image.ts";
+import { getRegistry, isImageReference, withoutDigest, withTag } from "../../cli/text/image.ts";
 import { alignColumns } from "../../cli/text/table.ts";
-import { quoted, visible, visibleLine, visibleLog } from "../../cli/text/visible.ts";
-import { commaFields, nearest, shellWords } from "../../cli/text/words.ts";
+import { escapeControls, escapeLine, escapeLogText, indentContinuationLines } from "../../cli/text/visible.ts";
+import { findClosestWord, splitCsvFields, splitShellWords } from "../../cli/text/words.ts";
 import type { HardCase } from "./hard-case.ts";
 
 /**
@@ -34,7 +43,14 @@ const setting = { directory: "/", variables: { A: "a", LONG: "long ".repeat(10_0
 type Rows = Readonly<Record<string, (text: string) => unknown>>;
 
 const flags: Rows = Object.fromEntries(
-  Object.entries({ bytes, cpus, duration, ratio, text, whole }).map(([name, flag]): [string, HardCase["parse"]] => [
+  Object.entries({
+    bytes: bytesFlag,
+    cpus: cpusFlag,
+    duration: durationFlag,
+    ratio: floatFlag,
+    text: stringFlag,
+    whole: uintFlag,
+  }).map(([name, flag]): [string, HardCase["parse"]] => [
     `a ${name} flag`,
     (given) => flag("", "f").read(given, undefined),
   ]),
@@ -42,12 +58,12 @@ const flags: Rows = Object.fromEntries(
 
 const argumentsOf: Rows = {
   ...flags,
-  "a flag": (given) => parseFlags({ some: list("") }, [`--${given}`, `-${given}`]),
-  "a command's name": (given) => nearest(given, ["service", "stack"]),
+  "a flag": (given) => parseFlags({ some: stringListFlag("") }, [`--${given}`, `-${given}`]),
+  "a command's name": (given) => findClosestWord(given, ["service", "stack"]),
   "an endpoint": (given) => [chooseEndpoint(given, {}), chooseEndpoint(`tcp://${given}`, {})],
-  "a command line": shellWords,
-  "comma-separated fields": commaFields,
-  "an image": (given) => [isImage(given), registryOf(given), withTag(given), withoutDigest(given)],
+  "a command line": splitShellWords,
+  "comma-separated fields": splitCsvFields,
+  "an image": (given) => [isImageReference(given), getRegistry(given), withTag(given), withoutDigest(given)],
   "--publish": parsePublish,
   "--mount": (given) => parseMount(given, (path) => path),
   "--network": parseNetwork,
@@ -61,26 +77,32 @@ const argumentsOf: Rows = {
 };
 
 const files: Rows = {
-  ".env": (given) => parseDotenv([{ name: ".env", text: given }], { ...setting, warnings: [], effort: newEffort() }),
+  ".env": (given) =>
+    parseDotenv([{ name: ".env", text: given }], { ...setting, warnings: [], effort: createParseBudget() }),
   "a value in .env": (given) =>
     parseDotenv([{ name: ".env", text: `A=${given}\nB="${given}\nC='${given}` }], {
       ...setting,
       warnings: [],
-      effort: newEffort(),
+      effort: createParseBudget(),
     }),
-  "an env_file": (given) => lastWins(envFileLines(given, { A: "a" }, "env")),
+  "an env_file": (given) => dedupeEnvironment(parseEnvFile(given, { A: "a" }, "env")),
 };
 
 /** Parsers for daemon responses. */
 const answers: Rows = {
   "log frames": (given) => frameReader()(Buffer.from(given)),
   "a log message": (given) => [parseLogLine(given, false), parseLogLine(given, true)],
-  "terminal output": (given) => [visible(given), visibleLine(given), visibleLog(given), quoted(given)],
+  "terminal output": (given) => [
+    escapeControls(given),
+    escapeLine(given),
+    escapeLogText(given),
+    indentContinuationLines(given),
+  ],
   "a table": (given) => alignColumns(given.split("\n")),
 };
 
 function rowsOf(parsers: Rows, length: number): readonly HardCase[] {
-  return Object.entries(parsers).map(([name, parse]) => ({ name, length, parse, refusal: CliFailure }));
+  return Object.entries(parsers).map(([name, parse]) => ({ name, length, parse, refusal: CliError }));
 }
 
 function compose(given: string, readText: (path: string) => string | undefined = () => undefined): unknown {
@@ -112,7 +134,7 @@ const services: typeof lines = {
  */
 function built(name: string, make: (count: number) => unknown): HardCase {
   const parse = (given: string): unknown => (given.startsWith("built") ? make(given.length) : undefined);
-  return { name, length: 1_500, shapes: [["built", " ", ""]], parse, refusal: CliFailure };
+  return { name, length: 1_500, shapes: [["built", " ", ""]], parse, refusal: CliError };
 }
 
 function repeated(count: number, line: (at: number) => string, indent = ""): string {
@@ -138,7 +160,7 @@ const few: readonly HardCase[] = [
     parseDotenv([{ name: ".env", text: `V0=long\n${repeated(count, (at) => `V${at}=$V${at - 1}$V${at - 1}`)}` }], {
       ...setting,
       warnings: [],
-      effort: newEffort(),
+      effort: createParseBudget(),
     }),
   ),
   built("nested defaults", (count) => compose(`name: "${"${A:+".repeat(count)}${"}".repeat(count)}"`)),
@@ -150,7 +172,7 @@ const few: readonly HardCase[] = [
   ),
   built("repeated flags", (count) =>
     parseFlags(
-      { some: list("") },
+      { some: stringListFlag("") },
       Array.from({ length: count * 50 }, () => "--some=1"),
     ),
   ),
@@ -163,6 +185,6 @@ export const hardCases: readonly HardCase[] = [
   ...rowsOf(answers, 100_000),
   // Ten times this length is a tenth of the size limit. The YAML parser needs seconds for a million of certain
   // characters.
-  { name: "a compose file", length: 10_000, parse: (given) => compose(given), refusal: CliFailure },
+  { name: "a compose file", length: 10_000, parse: (given) => compose(given), refusal: CliError },
   ...few,
 ];

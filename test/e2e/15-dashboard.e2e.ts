@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startBrowser } from "../../web/test/browser.ts";
-import { User } from "../../web/test/user.ts";
+import { DashboardUser } from "../../web/test/user.ts";
 import {
   converged,
   docker,
@@ -23,7 +23,7 @@ import {
 let served: ChildProcess;
 let browser: Browser;
 let page: Page;
-let user: User;
+let user: DashboardUser;
 /** The initial leader, which is killed later. */
 let lost: string;
 const problems: string[] = [];
@@ -42,7 +42,7 @@ beforeAll(async () => {
   });
   browser = await startBrowser();
   page = await browser.newPage();
-  user = new User(page);
+  user = new DashboardUser(page);
   page.setDefaultTimeout(60_000);
   page.on("pageerror", (error) => problems.push(error.message));
   await page.goto(link);
@@ -74,10 +74,10 @@ test("shows nodes and services in the overview, and updates them live", async ()
 test("shows a failing service as a problem, including a global service that is not restarted", async () => {
   const flags = ["--name", "broken", "--mode", "global", "--restart-condition", "none"];
   await docker("m1", "service", "create", "-d", ...flags, "busybox", "false");
-  await user.sees("broken is not running");
-  await user.sees(/non-zero exit.*the restart policy does not allow another restart/);
+  await user.waitForText("broken is not running");
+  await user.waitForText(/non-zero exit.*the restart policy does not allow another restart/);
   await docker("m1", "service", "rm", "broken");
-  await user.sees("No problems detected.");
+  await user.waitForText("No problems detected.");
 });
 
 test("scales a service, and shows the equivalent command", async () => {
@@ -151,19 +151,19 @@ test("plans and deploys a pasted compose file while the leader fails", async () 
   await page.getByLabel("Pull newer images").uncheck();
   expect(await user.plan()).toContain("create service pasted_page");
   await user.press("Deploy");
-  await user.sees("pasted_store: 0/1");
+  await user.waitForText("pasted_store: 0/1");
   await lab.kill(lost);
   await user.open("Overview");
-  await user.sees(`Node ${lost} is down`);
+  await user.waitForText(`Node ${lost} is down`);
   await user.open("w1");
-  await user.act("Edit labels", "--label-add pasted=yes w1", { Key: "pasted", Value: "yes" });
+  await user.confirmAction("Edit labels", "--label-add pasted=yes w1", { Key: "pasted", Value: "yes" });
   await user.open("Deploy");
-  await user.sees("pasted is deployed");
+  await user.waitForText("pasted is deployed");
   await lab.start(lost);
   const [store] = await converged("pasted_store", 1);
   expect(await engine("w1", "exec", store.id, "cat", "/run/secrets/key")).toBe("sesame");
   await user.open("Overview");
-  await user.sees("No problems detected.");
+  await user.waitForText("No problems detected.");
 });
 
 test("shows the progress of an update, and rolls it back", async () => {
@@ -171,43 +171,43 @@ test("shows the progress of an update, and rolls it back", async () => {
   await user.paste(stackFile(2));
   expect((await user.plan()).filter((line) => !line.startsWith("keep"))).toEqual(["restart service pasted_page"]);
   await user.press("Deploy");
-  await user.sees("1 of 2 tasks replaced");
+  await user.waitForText("1 of 2 tasks replaced");
   expect(await versions()).toEqual(["1", "2"]);
-  await user.act("Roll back", "skein service rollback pasted_page");
-  await user.sees("Deploy of pasted did not finish");
+  await user.confirmAction("Roll back", "skein service rollback pasted_page");
+  await user.waitForText("Deploy of pasted did not finish");
   await user.open("page", "History");
-  await user.sees("The last update was rolled back.");
+  await user.waitForText("The last update was rolled back.");
   await page.getByRole("insertion").getByText('VERSION: "2"').waitFor();
   expect(await versions()).toEqual(["1", "1"]);
   await user.open("pasted", "Compose");
   await user.press("Edit and deploy");
   await user.plan();
-  await user.sees("No changes");
+  await user.waitForText("No changes");
 });
 
 test("drains a node, shows the unschedulable tasks, and reactivates the node", async () => {
   await user.open("Nodes", "w1");
-  await user.act("Drain", "pasted_store: 1 task could not be scheduled");
-  await user.sees("cannot be scheduled");
+  await user.confirmAction("Drain", "pasted_store: 1 task could not be scheduled");
+  await user.waitForText("cannot be scheduled");
   await docker("m1", "node", "update", "--label-add", "pasted=yes", "w2");
-  await user.sees("No tasks are running on w1.");
+  await user.waitForText("No tasks are running on w1.");
   expect((await runningContainers()).filter(({ host }) => host === "w1")).toEqual([]);
-  await user.act("Activate", "--availability active w1");
+  await user.confirmAction("Activate", "--availability active w1");
   await page.getByRole("button", { name: "Drain" }).waitFor();
 });
 
 test("runs a job, grants and revokes access, and shows these actions in the activity log", async () => {
   await user.open("Jobs");
-  await user.act("Run now", "skein service restart pasted_report");
-  await user.sees(/complete, .* ago/);
+  await user.confirmAction("Run now", "skein service restart pasted_report");
+  await user.waitForText(/complete, .* ago/);
   await user.open("Access");
-  await user.act("Grant access", "--token", { Name: "guest" });
+  await user.confirmAction("Grant access", "--token", { Name: "guest" });
   await user.press("Revoke", page.getByRole("row", { name: "guest" }));
   await user.press("Revoke", page.getByRole("dialog"));
   await user.open("Activity");
-  await user.sees("access revoke guest");
+  await user.waitForText("access revoke guest");
   await user.open("Events");
-  await user.sees("grant remove guest");
+  await user.waitForText("grant remove guest");
 });
 
 test("shows the users of networks, secrets and configs, and has no serious axe violations", async () => {
@@ -219,22 +219,22 @@ test("shows the users of networks, secrets and configs, and has no serious axe v
     ["Overview"],
   ]) {
     await user.open(...links);
-    await user.sees(/^(page|store)$/);
-    expect(await user.barriers()).toEqual([]);
+    await user.waitForText(/^(page|store)$/);
+    expect(await user.findAxeViolations()).toEqual([]);
   }
 });
 
 test("restarts, rolls back, stops, starts and removes a service, and removes the stack", async () => {
   await user.open("Services", "web", "History");
-  await user.act("Restart", "skein service restart web");
-  await user.act("Roll back to this revision", "skein service rollback --to");
-  await user.act("Stop", "skein service stop web");
+  await user.confirmAction("Restart", "skein service restart web");
+  await user.confirmAction("Roll back to this revision", "skein service rollback --to");
+  await user.confirmAction("Stop", "skein service stop web");
   await converged("web", 0);
-  await user.act("Start", "skein service start web");
-  await user.act("Remove", "skein service rm web");
+  await user.confirmAction("Start", "skein service start web");
+  await user.confirmAction("Remove", "skein service rm web");
   await user.open("pasted");
-  await user.act("Remove", "skein stack rm pasted");
-  await user.sees("No services yet");
+  await user.confirmAction("Remove", "skein stack rm pasted");
+  await user.waitForText("No services yet");
   expect(await docker("m1", "secret", "ls")).not.toContain("pasted");
   expect(problems).toEqual([]);
 });

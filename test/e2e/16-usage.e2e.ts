@@ -5,7 +5,7 @@ import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { openDashboard } from "../../dashboard/dashboard.ts";
-import { findPages } from "../../dashboard/pages.ts";
+import { findUiDirectory } from "../../dashboard/pages.ts";
 import { createEngine } from "../../manager/api/engine/engine.ts";
 import type { TaskUsageSummary, UsageChart } from "../../model/usage/usage.ts";
 import { startBrowser } from "../../web/test/browser.ts";
@@ -33,7 +33,11 @@ beforeAll(async () => {
   const leads = await leader();
   asked = managerNames.find((name) => name !== leads) ?? "";
   const api = { connect: connectApi, headers: {} };
-  const dashboard = await openDashboard({ pages: assertPresent(findPages(), "built pages"), api, secret: randomUUID });
+  const dashboard = await openDashboard({
+    uiDirectory: assertPresent(findUiDirectory(), "built pages"),
+    api,
+    generateSecret: randomUUID,
+  });
   const browser = await startBrowser();
   page = await browser.newPage();
   await page.goto(dashboard.link);

@@ -1,9 +1,9 @@
 import { type ReactNode, useEffect, useLayoutEffect, useRef, useState } from "react";
 import { Link, Route, Switch, useLocation } from "wouter";
 import { DeployPage } from "./compose/lazy.ts";
-import { usePart } from "./data/live.ts";
-import { places, useRole } from "./data/places.ts";
-import { authorization, signOut } from "./data/session.ts";
+import { useClusterSelector } from "./data/live.ts";
+import { navigationLinks, useRole } from "./data/places.ts";
+import { getAuthHeaders, signOut } from "./data/session.ts";
 import { AccessPage } from "./pages/access.tsx";
 import { ActivityPage } from "./pages/activity.tsx";
 import { JobsPage } from "./pages/jobs.tsx";
@@ -16,25 +16,25 @@ import { ServicesPage } from "./pages/services.tsx";
 import { SignInPage } from "./pages/sign-in.tsx";
 import { StackPage } from "./pages/stack.tsx";
 import { TaskPage } from "./pages/task.tsx";
-import { Boundary } from "./parts/boundary.tsx";
-import { Waiting } from "./parts/common.tsx";
+import { LazyBoundary } from "./parts/boundary.tsx";
+import { LoadingOrError } from "./parts/common.tsx";
 import { Search } from "./parts/search.tsx";
-import { span } from "./parts/text.ts";
+import { formatTimeSpan } from "./parts/text.ts";
 
 export function App(): ReactNode {
   const [path] = useLocation();
-  const caller = usePart((cluster) => cluster.caller);
-  const isStranger = usePart((cluster) => cluster.isStranger);
-  const isLoaded = usePart((cluster) => cluster.isLoaded);
-  const failure = usePart((cluster) => cluster.failure);
+  const caller = useClusterSelector((cluster) => cluster.caller);
+  const isStranger = useClusterSelector((cluster) => cluster.isSignedOut);
+  const isLoaded = useClusterSelector((cluster) => cluster.isLoaded);
+  const failure = useClusterSelector((cluster) => cluster.failure);
   const mayDeploy = useRole("deploy");
   const main = useRef<HTMLElement>(null);
   const page = path.split("/", 3).join("/");
-  const shown = useRef(page);
+  const previousPage = useRef(page);
   // Reset scroll position and focus when the page changes, but not when only its tab changes.
   useLayoutEffect(() => {
-    if (shown.current === page) return;
-    shown.current = page;
+    if (previousPage.current === page) return;
+    previousPage.current = page;
     main.current?.focus({ preventScroll: true });
     scrollTo(0, 0);
   }, [page]);
@@ -49,8 +49,8 @@ export function App(): ReactNode {
           <img src="/icon.svg" alt="" width="22" height="22" /> Skein
         </Link>
         <nav aria-label="Main navigation">
-          {places.map(([href, name]) => (
-            <Link key={href} href={href} aria-current={isAt(path, href) ? "page" : undefined}>
+          {navigationLinks.map(([href, name]) => (
+            <Link key={href} href={href} aria-current={isActiveLink(path, href) ? "page" : undefined}>
               {name}
             </Link>
           ))}
@@ -61,33 +61,35 @@ export function App(): ReactNode {
             Deploy
           </Link>
         )}
-        <Theme />
+        <ThemeToggle />
         {caller !== undefined && (
           <span className="soft who">
             {caller.name} · {caller.role}
           </span>
         )}
-        {location.protocol === "https:" && authorization()["authorization"] !== undefined && (
+        {location.protocol === "https:" && getAuthHeaders()["authorization"] !== undefined && (
           <button type="button" className="quiet" onClick={signOut}>
             Sign out
           </button>
         )}
       </header>
-      <Freshness />
+      <ConnectionBanner />
       <main id="main" ref={main} tabIndex={-1}>
-        <Boundary key={page}>{isLoaded ? <Pages /> : <Waiting error={failure} />}</Boundary>
+        <LazyBoundary key={page}>{isLoaded ? <Routes /> : <LoadingOrError error={failure} />}</LazyBoundary>
       </main>
     </>
   );
 }
 
-function Pages(): ReactNode {
+function Routes(): ReactNode {
   return (
     <Switch>
       <Route path="/" component={OverviewPage} />
       <Route path="/services" component={ServicesPage} />
       <Route path="/services/:id/:tab?">{({ id, tab }) => <ServicePage id={id} tab={tab ?? "tasks"} />}</Route>
-      <Route path="/stacks/:name/:tab?">{({ tab }) => <StackPage name={stackInAddress()} tab={tab ?? "map"} />}</Route>
+      <Route path="/stacks/:name/:tab?">
+        {({ tab }) => <StackPage name={getStackNameFromUrl()} tab={tab ?? "map"} />}
+      </Route>
       <Route path="/deploy">
         <DeployPage />
       </Route>
@@ -110,18 +112,18 @@ function Pages(): ReactNode {
 }
 
 /** Decodes the stack name here, because it may contain any character and the router decodes only some. */
-function stackInAddress(): string {
+function getStackNameFromUrl(): string {
   return decodeURIComponent(location.pathname.split("/")[2] ?? "");
 }
 
-function isAt(path: string, href: string): boolean {
+function isActiveLink(path: string, href: string): boolean {
   return href === "/" ? path === "/" : path.replace(/^\/(?:stacks|tasks)\//, "/services/").startsWith(href);
 }
 
 /** Shows a banner when the data is stale or the cluster has no leader. */
-function Freshness(): ReactNode {
-  const lostSince = usePart((cluster) => cluster.lostSince);
-  const leaderless = usePart((cluster) => cluster.leaderless?.reason);
+function ConnectionBanner(): ReactNode {
+  const lostSince = useClusterSelector((cluster) => cluster.disconnectedSince);
+  const leaderless = useClusterSelector((cluster) => cluster.leaderless?.reason);
   const [now, setNow] = useState(Date.now);
   useEffect(() => {
     if (lostSince === undefined) return;
@@ -131,7 +133,7 @@ function Freshness(): ReactNode {
   if (lostSince !== undefined) {
     return (
       <p className="notice" role="status">
-        Connection lost. Last updated {span(Math.max(0, now - lostSince))} ago. Reconnecting…
+        Connection lost. Last updated {formatTimeSpan(Math.max(0, now - lostSince))} ago. Reconnecting…
       </p>
     );
   }
@@ -145,8 +147,10 @@ function Freshness(): ReactNode {
 const themes = ["light dark", "light", "dark"] as const;
 const themeNames = { "light dark": "Auto", light: "Light", dark: "Dark" } as const;
 
-function Theme(): ReactNode {
-  const [theme, setTheme] = useState(() => themes.find((one) => one === localStorage.getItem("theme")) ?? "light dark");
+function ThemeToggle(): ReactNode {
+  const [theme, setTheme] = useState(
+    () => themes.find((item) => item === localStorage.getItem("theme")) ?? "light dark",
+  );
   useEffect(() => {
     document.documentElement.style.colorScheme = theme;
     localStorage.setItem("theme", theme);

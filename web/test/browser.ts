@@ -6,8 +6,8 @@ const names = ["chromium", "chromium-browser", "google-chrome"];
 
 /** Starts the installed Chromium in headless mode. Throws if it is not found. */
 export async function startBrowser(): Promise<Browser> {
-  const folders = (process.env["PATH"] ?? "").split(delimiter);
-  const executablePath = names.flatMap((name) => folders.map((folder) => join(folder, name))).find(existsSync);
+  const directories = (process.env["PATH"] ?? "").split(delimiter);
+  const executablePath = names.flatMap((name) => directories.map((folder) => join(folder, name))).find(existsSync);
   if (executablePath === undefined) throw new Error(`none of ${names.join(", ")} is on the PATH`);
   // Stops Chromium from checking for updates and contacting its vendor at startup.
   const args = ["--disable-background-networking", "--disable-component-update", "--disable-quic", "--disable-sync"];

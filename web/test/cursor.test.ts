@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { cursorAfter } from "../src/compose/cursor.ts";
+import { getCursorContext } from "../src/compose/cursor.ts";
 
 test.each([
   ["serv", "key", []],
@@ -11,5 +11,5 @@ test.each([
   ["a:\n  - bind:\n      pro", "key", ["a", 0, "bind"]],
   ["a:\n  # comm", undefined, undefined],
 ])("places the cursor after %j at a %s of %j", (text, kind, path) => {
-  expect([cursorAfter(text)?.kind, cursorAfter(text)?.path]).toEqual([kind, path]);
+  expect([getCursorContext(text)?.kind, getCursorContext(text)?.path]).toEqual([kind, path]);
 });

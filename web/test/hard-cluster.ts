@@ -26,7 +26,7 @@ function service(id: string, stack: string, name: string, more: Partial<ServiceS
 /**
  * A cluster that is hard to display: long names, multi-line errors, many stacks, and nodes and services in every state.
  */
-export function hardCluster(): Change[] {
+export function edgeCaseCluster(): Change[] {
   const nodes = [
     sample.node("n1", "m1", { manager: { raftId: 1 } as never }),
     sample.node("n2", "ip-10-181-204-117.eu-central-1.compute.internal.example.com"),
@@ -71,12 +71,12 @@ export function hardCluster(): Change[] {
     } as const,
   };
   const single = service("single", "", "registry", { Mode: { Replicated: { Replicas: 1 } } }, "registry:2");
-  const many = Array.from({ length: 14 }, (_, of) =>
-    service(`many${of}`, `team-${of}`, "api", { Mode: { Replicated: { Replicas: 1 } } }),
+  const many = Array.from({ length: 14 }, (_, owner) =>
+    service(`many${owner}`, `team-${owner}`, "api", { Mode: { Replicated: { Replicas: 1 } } }),
   );
-  const run = (of: typeof long, count: number, first = 1) =>
+  const run = (owner: typeof long, count: number, first = 1) =>
     Array.from({ length: count }, (_, slot) =>
-      sample.task(`${of.id}t${slot + first}`, of, { slot: slot + first, nodeId: asId(slot % 2 ? "n1" : "n2") }),
+      sample.task(`${owner.id}t${slot + first}`, owner, { slot: slot + first, nodeId: asId(slot % 2 ? "n1" : "n2") }),
     );
   const status = {
     state: "pending",
@@ -91,7 +91,7 @@ export function hardCluster(): Change[] {
       ...run(long, 60),
       ...run(paused, 4),
       ...run(single, 1),
-      ...many.flatMap((of) => run(of, 1)),
+      ...many.flatMap((owner) => run(owner, 1)),
       ...run(failing, 1),
     ].map((row) => put("task", row)),
     ...[2, 3].map((slot) =>

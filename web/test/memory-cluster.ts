@@ -10,8 +10,8 @@ import { apply, createState } from "../../manager/store/state.ts";
 import type { Change, Rows, TableName } from "../../model/cluster/view.ts";
 
 /** Builds the UI into a new directory, which the caller must remove. */
-export async function buildPages(): Promise<string> {
-  const pages = mkdtempSync(join(tmpdir(), "skein-pages-"));
+export async function buildUi(): Promise<string> {
+  const uiDirectory = mkdtempSync(join(tmpdir(), "skein-pages-"));
   const configFile = fileURLToPath(new URL("../vite.config.ts", import.meta.url));
   // Force production mode, because vitest would select React's larger and slower development build.
   await build({
@@ -20,27 +20,27 @@ export async function buildPages(): Promise<string> {
     define: { "process.env.NODE_ENV": '"production"' },
     oxc: { jsx: { development: false } },
     logLevel: "warn",
-    build: { outDir: pages, emptyOutDir: true },
+    build: { outDir: uiDirectory, emptyOutDir: true },
   });
-  return pages;
+  return uiDirectory;
 }
 
 /** Runs the built UI, the real API and the real state tables in this process, without nodes or engines. */
 export class MemoryCluster {
   readonly endpoint: FakeEndpoint;
   readonly rows = createState();
-  readonly #pages: string;
+  readonly #uiDirectory: string;
   readonly #dashboards: Dashboard[] = [];
   #index = 0;
 
   /** `pages` is the directory returned by `buildUi`. */
-  static async start(pages: string): Promise<MemoryCluster> {
-    return new MemoryCluster(await FakeEndpoint.start(), pages);
+  static async start(uiDirectory: string): Promise<MemoryCluster> {
+    return new MemoryCluster(await FakeEndpoint.start(), uiDirectory);
   }
 
-  private constructor(endpoint: FakeEndpoint, pages: string) {
+  private constructor(endpoint: FakeEndpoint, uiDirectory: string) {
     this.endpoint = endpoint;
-    this.#pages = pages;
+    this.#uiDirectory = uiDirectory;
     endpoint.node.rows = this.rows;
     endpoint.manager.view = () => this.rows;
     this.write([...endpoint.manager.tables.cluster.values()].map((row) => put("cluster", row)));
@@ -56,9 +56,9 @@ export class MemoryCluster {
   async open(): Promise<Dashboard> {
     let secrets = 0;
     const dashboard = await openDashboard({
-      pages: this.#pages,
+      uiDirectory: this.#uiDirectory,
       api: { connect: () => connect(this.endpoint.socketPath), headers: {} },
-      secret: () => `secret${secrets++}`,
+      generateSecret: () => `secret${secrets++}`,
     });
     this.#dashboards.push(dashboard);
     return dashboard;

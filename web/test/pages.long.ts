@@ -7,17 +7,17 @@ import { asId } from "../../base/id.ts";
 import { addDashboard } from "../../dashboard/remote-dashboard.ts";
 import { RemoteEndpoint, sha256 } from "../../node/api/test/remote-endpoint.ts";
 import { startBrowser } from "./browser.ts";
-import { hardCluster } from "./hard-cluster.ts";
+import { edgeCaseCluster } from "./hard-cluster.ts";
 import { largeCluster } from "./large-cluster.ts";
-import { buildPages, MemoryCluster, put } from "./memory-cluster.ts";
+import { buildUi, MemoryCluster, put } from "./memory-cluster.ts";
 import { PlannedCluster, shopFile } from "./planned-cluster.ts";
-import { User } from "./user.ts";
+import { DashboardUser } from "./user.ts";
 
 /* Tests the dashboard in a real browser, with clusters that are larger or harder to display than any lab. */
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
-let user: User;
+let user: DashboardUser;
 let pages: string;
 let browser: Browser;
 let cluster: MemoryCluster;
@@ -25,13 +25,13 @@ let page: Page;
 const errors: string[] = [];
 
 beforeAll(async () => {
-  [pages, browser] = await Promise.all([buildPages(), startBrowser()]);
+  [pages, browser] = await Promise.all([buildUi(), startBrowser()]);
 });
 beforeEach(async () => {
   cluster = await MemoryCluster.start(pages);
   page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
-  user = new User(page);
-  page.on("console", (said) => said.text().includes("Content Security Policy") && errors.push(said.text()));
+  user = new DashboardUser(page);
+  page.on("console", (message) => message.text().includes("Content Security Policy") && errors.push(message.text()));
   page.on("pageerror", ({ message }) => errors.push(message));
 });
 afterEach(async () => {
@@ -85,7 +85,7 @@ test("renders only the visible rows of a thousand services, and re-renders only 
 });
 
 test("fits a phone screen with long names and has no serious axe violations in either theme", async () => {
-  cluster.write(hardCluster());
+  cluster.write(edgeCaseCluster());
   await open();
   await page.setViewportSize({ width: 390, height: 844 });
   const names = {
@@ -111,12 +111,12 @@ test("fits a phone screen with long names and has no serious axe violations in e
   await link("w4").waitFor();
   for (const colorScheme of ["light", "dark"] as const) {
     await page.emulateMedia({ colorScheme });
-    expect(await user.barriers()).toEqual([]);
+    expect(await user.findAxeViolations()).toEqual([]);
   }
 });
 
 test("offers no actions to a read-only user", async () => {
-  cluster.write(hardCluster());
+  cluster.write(edgeCaseCluster());
   await open("/services/paused");
   await page.getByRole("button", { name: "Restart" }).waitFor();
   cluster.endpoint.caller = { name: "visitor", role: "view" };
@@ -126,7 +126,7 @@ test("offers no actions to a read-only user", async () => {
 });
 
 test("reports a lost connection without a layout shift, and asks a signed-out browser for a new link", async () => {
-  cluster.write(hardCluster());
+  cluster.write(edgeCaseCluster());
   const { link: address, close } = await cluster.open();
   await page.goto(address);
   await link("w4").waitFor();
@@ -139,7 +139,7 @@ test("reports a lost connection without a layout shift, and asks a signed-out br
 });
 
 test("loads the first page in under 250 KB, entirely from its own server", async () => {
-  cluster.write(hardCluster());
+  cluster.write(edgeCaseCluster());
   const responses = [];
   page.on("response", (response) => responses.push(response));
   await open();
@@ -163,7 +163,7 @@ test("renders only the visible rows of a service's 5,000 tasks", async () => {
 });
 
 test("resumes logs without duplicates after the stream ends", async () => {
-  cluster.write(hardCluster());
+  cluster.write(edgeCaseCluster());
   const record = (second) => ({
     kind: "line",
     nodeId: "n1",
@@ -180,9 +180,9 @@ test("resumes logs without duplicates after the stream ends", async () => {
     yield { kind: "finished", taskId: "longt1" };
   };
   await open("/tasks/longt1/logs");
-  await user.sees("line 1");
+  await user.waitForText("line 1");
   records.push(record(2));
-  await user.sees("line 2");
+  await user.waitForText("line 2");
   expect(await page.getByRole("log").locator("span").allTextContents()).toEqual(["line 1", "line 2"]);
 });
 
@@ -195,16 +195,16 @@ test("truncates a long problem list so that nodes and services stay visible", as
     ),
   );
   await open();
-  await user.sees("4 of 5 tasks run");
+  await user.waitForText("4 of 5 tasks run");
   expect(await page.locator(".problems li").count()).toBe(6);
   await user.press("Show 94 more problems");
   await page.locator(".problems li").nth(99).waitFor();
 });
 
 test("shows neither a healthy status nor a leader when the cluster has no leader", async () => {
-  cluster.write(hardCluster().filter(({ id }) => id === "n1"));
+  cluster.write(edgeCaseCluster().filter(({ id }) => id === "n1"));
   await open();
-  await user.sees("No problems detected.");
+  await user.waitForText("No problems detected.");
   const headers = { authorization: `Bearer ${await page.evaluate("localStorage.session")}` };
   let sent = "";
   for await (const part of (await fetch(`${page.url()}api/skein/v1/live`, { headers })).body) {
@@ -239,7 +239,7 @@ describe("logs", () => {
     for (let number = from; number < from + count; number += 1) records.write(record(number));
   };
   beforeEach(() => {
-    cluster.write(hardCluster());
+    cluster.write(edgeCaseCluster());
     records = new PassThrough({ objectMode: true });
     cluster.endpoint.manager.logs = (_, signal) => addAbortSignal(signal, records);
   });
@@ -249,25 +249,27 @@ describe("logs", () => {
     await open("/services/long/logs");
     const log = page.getByRole("log");
     const isAtEnd = () => log.evaluate((box) => box.scrollHeight - box.scrollTop - box.clientHeight < 5);
-    await user.sees("line 99");
+    await user.waitForText("line 99");
     await expect.poll(isAtEnd).toBe(true);
     await log.hover();
     await page.mouse.wheel(0, -5_000);
     await expect.poll(() => log.evaluate((box) => box.scrollTop)).toBe(0);
     send(100, 1);
-    await user.sees("101 lines");
+    await user.waitForText("101 lines");
     expect(await log.evaluate((box) => box.scrollTop)).toBe(0);
     await page.getByLabel("Follow", { exact: true }).check();
     send(101, 50);
-    await user.sees("151 lines");
+    await user.waitForText("151 lines");
     await expect.poll(isAtEnd).toBe(true);
   });
 
   test("use a different color for each task regardless of its ID", async () => {
     for (const taskId of ["aa", "nt"]) records.write(record(0, { taskId }));
     await open("/services/long/logs");
-    await user.sees("2 lines");
-    const colours = await page.locator(".lines b").evaluateAll((all) => all.map((one) => getComputedStyle(one).color));
+    await user.waitForText("2 lines");
+    const colours = await page
+      .locator(".lines b")
+      .evaluateAll((all) => all.map((item) => getComputedStyle(item).color));
     expect(new Set(colours).size).toBe(2);
   });
 
@@ -284,7 +286,7 @@ describe("logs", () => {
     records.write({ kind: "error", message: "node w3 is not available" });
     send(0, 100);
     await open("/services/long/logs");
-    await user.sees("line 99");
+    await user.waitForText("line 99");
     expect(await page.getByRole("alert").allTextContents()).toEqual([
       expect.stringContaining("node w3 is not available"),
     ]);
@@ -295,7 +297,7 @@ describe("logs", () => {
     records.write({ ...warning, message: "node w3 is not available" });
     send(0, 1);
     await open("/services/long/logs");
-    await user.sees("node w3 is not available");
+    await user.waitForText("node w3 is not available");
     records.write({ ...warning, message: "node w3 is available again", isResumed: true });
     await expect.poll(() => page.getByRole("alert").count()).toBe(0);
   });
@@ -304,44 +306,44 @@ describe("logs", () => {
     cluster.write([put("task", { ...cluster.rows.task(asId("longt1")), slot: 0 })]);
     send(0, 1);
     await open("/services/long/logs");
-    await user.sees("line 0");
+    await user.waitForText("line 0");
     expect((await page.getByRole("log").locator("b").boundingBox()).height).toBeLessThan(25);
   });
 });
 
 test("does not show a down node as the leader", async () => {
   const status = { state: "down", message: "", address: "" };
-  const [m1] = hardCluster();
+  const [m1] = edgeCaseCluster();
   cluster.write([m1]);
   cluster.endpoint.manager.states.set(asId("n1"), { leader: true, reachable: true });
   await open("/nodes");
-  await user.sees(/lead/);
+  await user.waitForText(/lead/);
   cluster.write([put("node", { ...m1.row, status })]);
-  await user.sees("down");
+  await user.waitForText("down");
   expect(await page.locator(".cards").textContent()).not.toContain("lead");
 });
 
 test("wraps a long node name to two lines on a card and keeps it on one line in a list", async () => {
-  cluster.write(hardCluster());
+  cluster.write(edgeCaseCluster());
   for (const [path, lines] of Object.entries({ "/nodes": 2, "/services/paused": 1 })) {
     await open(path);
     await link(cluster.rows.node(asId("n2")).description.hostname).waitFor();
     const heights = await page
       .locator("main a[href='/nodes/n2']")
-      .evaluateAll((all) => all.map((one) => one.offsetHeight));
+      .evaluateAll((all) => all.map((item) => item.offsetHeight));
     expect(Math.round(Math.max(...heights) / 22.5), path).toBe(lines);
   }
 });
 
 test("shows current relative times immediately after a long stay on a page without any", async () => {
-  cluster.write(hardCluster());
+  cluster.write(edgeCaseCluster());
   await page.clock.install();
   const { link: address, close } = await cluster.open();
   await page.goto(address);
   await user.open("Nodes");
   await page.getByRole("heading", { name: "Nodes", level: 1 }).waitFor();
   await close();
-  await user.sees("Connection lost");
+  await user.waitForText("Connection lost");
   await page.clock.pauseAt(Date.now() + 5_400_000);
   await user.open("Services");
   await expect.poll(() => page.locator("td time").first().textContent(), { timeout: 5_000 }).toBe("1 h");
@@ -352,18 +354,18 @@ test("shows the reason when a node cannot serve the cluster state", async () => 
     route.fulfill({ status: 503, json: { message: "This node is not a swarm manager." } }),
   );
   await open();
-  await user.sees("This node is not a swarm manager.");
+  await user.waitForText("This node is not a swarm manager.");
 });
 
 test("closes the connection in a hidden tab and catches up when the tab is shown", async () => {
   await open();
-  await user.sees("No problems detected.");
+  await user.waitForText("No problems detected.");
   const hide = (value) =>
     page.evaluate(
       `Object.defineProperty(document, "hidden", { value: ${value}, configurable: true }).dispatchEvent(new Event("visibilitychange"))`,
     );
   await Promise.all([page.waitForEvent("requestfailed", (request) => request.url().endsWith("/live")), hide(true)]);
-  cluster.write(hardCluster());
+  cluster.write(edgeCaseCluster());
   await hide(false);
   await link("w4").waitFor();
 });
@@ -377,7 +379,7 @@ test("supports token sign-in and deploy planning on the remote API port", async 
   const port = await remote.listen({});
   for (const server of remote.servers) addDashboard(server, pages);
   await other.goto(`https://127.0.0.1:${port}/deploy`);
-  const alice = new User(other);
+  const alice = new DashboardUser(other);
   await other.getByLabel("Access token").fill("skein_alice");
   await Promise.all([other.waitForEvent("load"), alice.press("Sign in")]);
   await alice.paste("name: blog\nservices: {web: {image: blog}}");
@@ -421,9 +423,9 @@ describe("with the real planner", () => {
     ]);
     expect(spec("blog_web")).toBeUndefined();
     await user.press("Deploy");
-    await user.sees("blog_web: 0/1");
+    await user.waitForText("blog_web: 0/1");
     planned.play("work");
-    await user.sees("blog is deployed");
+    await user.waitForText("blog is deployed");
     const [web, db] = ["blog_web", "blog_db"].map((name) => planned.rows.serviceByName(name));
     expect(web.spec.TaskTemplate.ContainerSpec.Image).toMatch(/^r.example\/blog:7@/);
     expect([web.revision.by, JSON.parse(atob(web.registryAuth)).username, db.registryAuth]).toEqual([
@@ -448,16 +450,16 @@ describe("with the real planner", () => {
       "create service shop_dump",
     ]);
     await page.getByRole("insertion").getByText('WORKERS: "8"').waitFor();
-    expect(await user.barriers()).toEqual([]);
+    expect(await user.findAxeViolations()).toEqual([]);
     await updateWeb("--replicas=5");
     await user.press("Deploy");
-    await user.sees("Review the updated plan.");
+    await user.waitForText("Review the updated plan.");
     expect(spec("shop_backup")).toBeDefined();
     await user.press("Deploy");
-    await user.sees("Creating service shop_dump");
+    await user.waitForText("Creating service shop_dump");
     expect(spec("shop_backup")).toBeUndefined();
     await user.press("Stop deploy");
-    await user.sees("Changes already applied were not rolled back.");
+    await user.waitForText("Changes already applied were not rolled back.");
   });
 
   test("gives a pasted file no access to server files or variables, and only its author's permissions", async () => {
@@ -498,8 +500,8 @@ describe("with the real planner", () => {
       await page.getByRole("option", { name: offered }).click();
     }
     await page.keyboard.type(" # a/b");
-    await user.sees("endpoint_mode: dnsrr # a/b");
-    await user.sees("did you mean image?");
+    await user.waitForText("endpoint_mode: dnsrr # a/b");
+    await user.waitForText("did you mean image?");
     await page.locator(".cm-lintRange-error").getByText("imaeg").waitFor();
     await page.keyboard.press("Tab");
     await page.locator("textarea:focus").waitFor();
@@ -514,44 +516,44 @@ describe("with the real planner", () => {
     await user.open("Compose");
     await user.press("Edit and deploy");
     await user.plan();
-    await user.sees("No changes");
+    await user.waitForText("No changes");
   });
 
   test("shows update progress and rolls the update back", async () => {
     await user.open("web");
     await updateWeb("--image=shop/web:1.5");
-    await user.sees("0 of 3 tasks replaced");
+    await user.waitForText("0 of 3 tasks replaced");
     planned.play("report shop_web.1b=ready");
-    await user.sees("stopping old task");
+    await user.waitForText("stopping old task");
     planned.play("report shop_web.1a=shutdown", "report shop_web.1b=running");
-    await user.sees("1 of 3 tasks replaced");
+    await user.waitForText("1 of 3 tasks replaced");
     await user.open("History");
     await page.getByRole("deletion").getByText("shop/web:1.4").waitFor();
-    await user.act("Roll back", "skein service rollback shop_web");
-    await user.sees("2 of 3 tasks replaced");
+    await user.confirmAction("Roll back", "skein service rollback shop_web");
+    await user.waitForText("2 of 3 tasks replaced");
     expect(spec("shop_web").TaskTemplate.ContainerSpec.Image).toContain("1.4");
   });
 
   test("lists unschedulable tasks before a drain and then shows its progress", async () => {
     await user.open("w2");
-    await user.act("Drain", /shop_db: 1 task could not be scheduled/);
-    await user.sees(/\d tasks remaining/);
+    await user.confirmAction("Drain", /shop_db: 1 task could not be scheduled/);
+    await user.waitForText(/\d tasks remaining/);
     planned.play("work");
     await page.getByRole("listitem").filter({ hasText: "shop_db.1" }).getByText("cannot be scheduled").waitFor();
     planned.play("rm shop_db", "work");
-    await user.sees("No tasks are running on w2.");
+    await user.waitForText("No tasks are running on w2.");
   });
 
   test("applies a change only once when its response is lost", async () => {
     await user.open("web");
     await page.route("**/restart", (route) => route.fetch().then(() => route.abort()), { times: 1 });
-    await user.act("Restart", "skein service restart shop_web");
+    await user.confirmAction("Restart", "skein service restart shop_web");
     expect(spec("shop_web").TaskTemplate.ForceUpdate).toBe(1);
   });
 
   test("grants and revokes a token, sending only its digest to managers", async () => {
     await user.open("Access");
-    await user.act("Grant access", "grant ci --role view --stack shop --expires 90d --token", {
+    await user.confirmAction("Grant access", "grant ci --role view --stack shop --expires 90d --token", {
       Name: "ci",
       "Restrict to stacks": "shop",
     });
@@ -559,8 +561,8 @@ describe("with the real planner", () => {
       .update(await page.getByText(/^skein_/).textContent())
       .digest("hex");
     expect([...planned.rows.grants()]).toMatchObject([{ stacks: ["shop"], credential: { digest } }]);
-    await user.act("Revoke", "skein access revoke ci");
-    await user.sees("No remote access has been granted");
+    await user.confirmAction("Revoke", "skein access revoke ci");
+    await user.waitForText("No remote access has been granted");
   });
 
   test("allows removing a config once no service uses it", async () => {
@@ -568,8 +570,8 @@ describe("with the real planner", () => {
     await link("proxy").waitFor();
     expect(await page.getByRole("button", { name: "Remove" }).count()).toBe(0);
     planned.play("rm shop_proxy");
-    await user.act("Remove", "skein config rm shop_site");
-    await user.sees("No configs yet");
+    await user.confirmAction("Remove", "skein config rm shop_site");
+    await user.waitForText("No configs yet");
   });
 
   test("does not show a service without tasks as running or a completed service as failed", async () => {
@@ -621,7 +623,7 @@ describe("with the real planner", () => {
   });
 
   test("finds every kind of object with keyboard search", async () => {
-    await user.sees("No problems detected.");
+    await user.waitForText("No problems detected.");
     const found = {
       passw: "shop_password",
       "site config": "shop_site",
@@ -659,7 +661,7 @@ describe("with the real planner", () => {
     ].entries()) {
       await page.emulateMedia({ colorScheme: at % 2 === 0 ? "light" : "dark" });
       await user.visit(path);
-      barriers.push(...(await user.barriers()));
+      barriers.push(...(await user.findAxeViolations()));
       expect(await page.evaluate("document.documentElement.scrollWidth"), path).toBe(390);
       expect([await page.locator("h1").count(), await page.locator("img[src=x]").count()], path).toEqual([1, 0]);
       expect(await page.content(), path).not.toMatch(/hunter2|listen 443|Failed to display/);

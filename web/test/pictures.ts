@@ -2,10 +2,10 @@ import { mkdirSync, rmSync } from "node:fs";
 import type { Page } from "playwright-core";
 import { asId } from "../../base/id.ts";
 import { startBrowser } from "./browser.ts";
-import { hardCluster } from "./hard-cluster.ts";
-import { buildPages, MemoryCluster } from "./memory-cluster.ts";
+import { edgeCaseCluster } from "./hard-cluster.ts";
+import { buildUi, MemoryCluster } from "./memory-cluster.ts";
 import { PlannedCluster, shopFile } from "./planned-cluster.ts";
-import { User } from "./user.ts";
+import { DashboardUser } from "./user.ts";
 
 /*
  * Takes screenshots of all pages, at two sizes and in both themes: node web/test/pictures.ts LINK DIRECTORY, where LINK
@@ -23,22 +23,22 @@ const page = await context.newPage();
 page.on("console", (message) => console.log(`${message.type()}: ${message.text()}`));
 page.on("pageerror", (error) => console.log(`error: ${error.message}`));
 try {
-  if (link === "") await takeFromMemory();
-  else await takeAll(link);
+  if (link === "") await captureInMemory();
+  else await captureFromLink(link);
 } finally {
   await browser.close();
 }
 
-async function takeAll(from: string): Promise<void> {
+async function captureFromLink(from: string): Promise<void> {
   await page.goto(from);
   await page.getByRole("heading", { name: "Services" }).waitFor();
-  const service = await hrefOf(page, "table.services tbody tr:not(.group) a");
-  const node = await hrefOf(page, ".cards a");
-  const stack = await hrefOf(page, "table.services tr.group a");
+  const service = await getHref(page, "table.services tbody tr:not(.group) a");
+  const node = await getHref(page, ".cards a");
+  const stack = await getHref(page, "table.services tr.group a");
   const logs = `${service}/logs`;
   const history = `${service}/history`;
   const settings = `${service}/settings`;
-  await take(from, {
+  await capturePages(from, {
     overview: "/",
     services: "/services",
     service,
@@ -51,16 +51,16 @@ async function takeAll(from: string): Promise<void> {
   });
 }
 
-async function takeFromMemory(): Promise<void> {
-  const built = await buildPages();
+async function captureInMemory(): Promise<void> {
+  const built = await buildUi();
   const cluster = await MemoryCluster.start(built);
   const { endpoint } = cluster;
   try {
-    await takeShop(built);
+    await captureShop(built);
     const empty = await cluster.open();
     await page.goto(empty.link);
-    await take(empty.link, { "empty-overview": "/", "empty-nodes": "/nodes" });
-    cluster.write(hardCluster());
+    await capturePages(empty.link, { "empty-overview": "/", "empty-nodes": "/nodes" });
+    cluster.write(edgeCaseCluster());
     const text = "GET /orders/18244?include=lines,customer,address&page=3 200 12 ms ";
     endpoint.manager.logRecords = ["longt1", "longt2"].flatMap((taskId, at) =>
       [1, 2, 3].map((times) => ({
@@ -75,7 +75,7 @@ async function takeFromMemory(): Promise<void> {
     );
     const { link: full } = await cluster.open();
     await page.goto(full);
-    await take(full, {
+    await capturePages(full, {
       overview: "/",
       services: "/services",
       failing: "/services/failing",
@@ -94,15 +94,15 @@ async function takeFromMemory(): Promise<void> {
     endpoint.caller = { name: "visitor", role: "view" };
     const viewers = await cluster.open();
     await page.goto(viewers.link);
-    await take(viewers.link, { "viewer-service": "/services/paused", "viewer-node": "/nodes/n4" });
+    await capturePages(viewers.link, { "viewer-service": "/services/paused", "viewer-node": "/nodes/n4" });
     await page.goto(new URL("/", viewers.link).href);
     await page.getByRole("heading", { name: "Services" }).waitFor();
     await viewers.close();
     await page.getByText("Connection lost").waitFor();
-    await takeThis("lost");
+    await captureCurrentPage("lost");
     await page.route("**/api/**", (route) => route.fulfill({ status: 401, body: "" }));
     await page.getByText("works only in the first browser").waitFor();
-    await takeThis("sign-in");
+    await captureCurrentPage("sign-in");
   } finally {
     await cluster.stop();
     rmSync(built, { recursive: true });
@@ -110,9 +110,9 @@ async function takeFromMemory(): Promise<void> {
 }
 
 /** Captures all pages during an update and a drain, the dialogs, and the steps of a deploy. */
-async function takeShop(built: string): Promise<void> {
+async function captureShop(built: string): Promise<void> {
   const cluster = await MemoryCluster.start(built);
-  const user = new User(page);
+  const user = new DashboardUser(page);
   try {
     const planned = new PlannedCluster(cluster);
     await planned.deployShop();
@@ -123,52 +123,52 @@ async function takeShop(built: string): Promise<void> {
     await page.goto(address);
     await user.open("w2");
     await user.press("Drain");
-    await user.sees("could not be scheduled");
-    await takeThis("shop-drain");
+    await user.waitForText("could not be scheduled");
+    await captureCurrentPage("shop-drain");
     await user.press("Drain", page.getByRole("dialog"));
     await user.open("Access");
-    await user.act("Grant access", "--token", { Name: "ci" });
+    await user.confirmAction("Grant access", "--token", { Name: "ci" });
     await user.press("Grant access");
-    await takeThis("shop-grant");
-    await take(
+    await captureCurrentPage("shop-grant");
+    await capturePages(
       address,
       Object.fromEntries(Object.entries(planned.pages()).map(([name, path]) => [`shop-${name}`, path])),
     );
     await user.open("Deploy");
     await user.paste(`${shopFile.slice(0, shopFile.indexOf("  db:"))}      `);
     await page.keyboard.type("re");
-    await user.sees("compose.yml:");
-    await takeThis("shop-editor");
+    await user.waitForText("compose.yml:");
+    await captureCurrentPage("shop-editor");
     await user.paste(
       shopFile.replace("web:1.4", "web:1.5").replace("443:443", "8443:443").replace("  backup:", "  dump:"),
     );
     await page.getByLabel("Environment variables").fill("PASSWORD=hunter2");
     await page.getByLabel("Remove services").check();
     await user.plan();
-    await user.sees("8443:443");
-    await takeThis("shop-plan");
+    await user.waitForText("8443:443");
+    await captureCurrentPage("shop-plan");
     await user.press("Deploy");
-    await user.sees("tasks replaced");
-    await takeThis("shop-progress");
+    await user.waitForText("tasks replaced");
+    await captureCurrentPage("shop-progress");
     await user.press("Stop deploy");
-    await user.sees("did not finish");
+    await user.waitForText("did not finish");
   } finally {
     await cluster.stop();
   }
 }
 
-async function take(from: string, pages: Readonly<Record<string, string>>): Promise<void> {
+async function capturePages(from: string, pages: Readonly<Record<string, string>>): Promise<void> {
   await page.locator(".who").waitFor({ state: "attached" }); // The link has been redeemed.
   for (const [name, path] of Object.entries(pages)) {
     await page.goto(new URL(path, from).href);
     await page.locator("main h1, main .empty").first().waitFor({ state: "attached" });
     await page.waitForLoadState("load");
     await page.waitForTimeout(700); // A fixed delay for the lists to load is good enough for screenshots.
-    await takeThis(name);
+    await captureCurrentPage(name);
   }
 }
 
-async function takeThis(name: string): Promise<void> {
+async function captureCurrentPage(name: string): Promise<void> {
   for (const colorScheme of ["light", "dark"] as const) {
     await page.emulateMedia({ colorScheme });
     for (const [size, viewport] of Object.entries(sizes)) {
@@ -178,6 +178,6 @@ async function takeThis(name: string): Promise<void> {
   }
 }
 
-async function hrefOf(from: Page, selector: string): Promise<string> {
+async function getHref(from: Page, selector: string): Promise<string> {
   return (await from.locator(selector).first().getAttribute("href")) ?? "/";
 }

@@ -5,7 +5,7 @@ import { beforeAll, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { sample } from "../../manager/api/test/fake-manager.ts";
 import { startBrowser } from "./browser.ts";
-import { buildPages, MemoryCluster, put } from "./memory-cluster.ts";
+import { buildUi, MemoryCluster, put } from "./memory-cluster.ts";
 
 /*
  * Tests charts, gauges and task events in a real browser. The file browser needs an engine, so test/e2e/16-usage.e2e.ts
@@ -17,7 +17,7 @@ let page: Page;
 const loaded: string[] = [];
 
 beforeAll(async () => {
-  const [pages, browser] = await Promise.all([buildPages(), startBrowser()]);
+  const [pages, browser] = await Promise.all([buildUi(), startBrowser()]);
   cluster = await MemoryCluster.start(pages);
   const service = sample.service("s1", sample.spec("web"));
   const nodeId = asId<"node">("n1");

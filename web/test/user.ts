@@ -2,7 +2,7 @@ import axe from "axe-core";
 import type { Locator, Page } from "playwright-core";
 
 /** A page object for dashboard tests, both in memory and in the lab. */
-export class User {
+export class DashboardUser {
   readonly #page: Page;
 
   constructor(page: Page) {
@@ -24,12 +24,16 @@ export class User {
     return within.getByRole("button", { name, exact: true }).first().click();
   }
 
-  sees(text: string | RegExp): Promise<void> {
+  waitForText(text: string | RegExp): Promise<void> {
     return this.#page.getByText(text).filter({ visible: true }).first().waitFor();
   }
 
   /** Opens an action's dialog, fills in fields by label, waits for the given text, and confirms. */
-  async act(name: string, shown: string | RegExp, fields: Readonly<Record<string, string>> = {}): Promise<void> {
+  async confirmAction(
+    name: string,
+    shown: string | RegExp,
+    fields: Readonly<Record<string, string>> = {},
+  ): Promise<void> {
     await this.press(name);
     const dialog = this.#page.getByRole("dialog", { name });
     for (const [label, value] of Object.entries(fields)) await dialog.getByLabel(label, { exact: true }).fill(value);
@@ -52,7 +56,7 @@ export class User {
   /** Requests the plan and returns its lines, such as "restart service shop_web". */
   async plan(): Promise<readonly string[]> {
     await this.press("Preview changes");
-    await this.sees(/^Plan for /);
+    await this.waitForText(/^Plan for /);
     const items = this.#page.getByRole("list", { name: "Plan" }).getByRole("listitem");
     return await items.evaluateAll((all) =>
       all.map(({ children }) => `${children[0]?.textContent} ${children[1]?.textContent}`),
@@ -60,7 +64,7 @@ export class User {
   }
 
   /** Returns the serious axe violations on the current page. */
-  async barriers(): Promise<readonly string[]> {
+  async findAxeViolations(): Promise<readonly string[]> {
     const { violations } = await this.#page.evaluate<axe.AxeResults>(
       `if (!window.axe) { ${axe.source} }; axe.run({ resultTypes: ["violations"] })`,
     );

@@ -15,14 +15,14 @@ const now = Date.now();
 const root = createRoot(now, realRandom);
 
 /** Serves the API on a local socket, and over TLS for clients with a grant. */
-export class Remote {
+export class RemoteApiServer {
   readonly endpoint: FakeEndpoint;
   /** The address for remote clients. */
   readonly host: string;
   /** The number of TLS connections accepted so far. */
   connections = 0;
 
-  static async start(): Promise<Remote> {
+  static async start(): Promise<RemoteApiServer> {
     const endpoint = await FakeEndpoint.start();
     const { manager } = endpoint;
     manager.put("cluster", { ...sample.cluster(), rootCa: root });
@@ -42,14 +42,14 @@ export class Remote {
     const cert = signNode(root, { ...subject, publicKey: getPublicKey(key), validity }, realRandom);
     const server = await endpoint.api.listen(
       { host: "localhost", port: 0, certificate: async () => ({ key, cert }) },
-      (request) => callerOf(endpoint, request),
+      (request) => authenticate(endpoint, request),
     );
     const { port } = server.address() as { readonly port: number }; // The server listens on TCP.
-    const made = new Remote(endpoint, `tcp://localhost:${port}`);
+    const remote = new RemoteApiServer(endpoint, `tcp://localhost:${port}`);
     server.on("secureConnection", () => {
-      made.connections += 1;
+      remote.connections += 1;
     });
-    return made;
+    return remote;
   }
 
   private constructor(endpoint: FakeEndpoint, host: string) {
@@ -62,10 +62,10 @@ export class Remote {
   }
 }
 
-function callerOf({ manager }: FakeEndpoint, { socket, headers }: IncomingMessage): Caller {
+function authenticate({ manager }: FakeEndpoint, { socket, headers }: IncomingMessage): Caller {
   const certificate = socket instanceof TLSSocket ? socket.getPeerX509Certificate() : undefined;
-  const shown = [certificate?.publicKey.export({ type: "spki", format: "der" }), headers.authorization?.slice(7)];
-  const digests = shown.map((one) => one && createHash("sha256").update(one).digest("hex"));
+  const credentials = [certificate?.publicKey.export({ type: "spki", format: "der" }), headers.authorization?.slice(7)];
+  const digests = credentials.map((item) => item && createHash("sha256").update(item).digest("hex"));
   const found = [...manager.tables.grant.values()].find(({ credential }) => digests.includes(credential.digest));
   if (found === undefined)
     throw new SkeinError("UNAUTHENTICATED", { reason: "the certificate is invalid or has been revoked" });

@@ -3,10 +3,10 @@ import { parse } from "yaml";
 import { getErrorMessage } from "../../../base/error.ts";
 import type { ServiceSpec } from "../../api/service-spec.ts";
 import { checkStack } from "../check.ts";
-import { startOrder } from "../depends-on.ts";
+import { getStartOrder } from "../depends-on.ts";
 import { loadCompose } from "../load.ts";
 import type { StackPlan } from "../plan.ts";
-import { serviceSpec, wantedFiles } from "../service-spec.ts";
+import { getRequestedFiles, toServiceSpec } from "../service-spec.ts";
 import { valueAt, withValueAt } from "../tree.ts";
 
 /*
@@ -44,7 +44,7 @@ const base = {
   configs: { app: { file: "a.txt" }, app2: { file: "a.txt" } },
 };
 
-interface Sent {
+interface DeployRequests {
   readonly problems: string;
   readonly warnings: readonly string[];
   /** The requests sent to managers, in this order. */
@@ -54,7 +54,7 @@ interface Sent {
 }
 
 /** Returns all requests that the file would send to managers, or the errors that prevent the deploy. */
-export function sentFor(document: object): Sent {
+export function getDeployRequests(document: object): DeployRequests {
   try {
     const loaded = loadCompose({
       files: [{ name: "compose.yml", text: JSON.stringify(document) }],
@@ -66,12 +66,12 @@ export function sentFor(document: object): Sent {
     const name = compose.name ?? "x";
     const plan = checkStack(loaded, name, (path) => Buffer.from(path).toString("base64"));
     const services = Object.entries(compose.services ?? {}).map(([key, service]) => {
-      const wanted = wantedFiles(name, service, compose);
-      const secrets = wanted.secrets.map((use) => ({ ...use.reference, SecretID: "id", SecretName: use.source }));
-      const configs = wanted.configs.map((use) => ({ ...use.reference, ConfigID: "id", ConfigName: use.source }));
-      return serviceSpec(name, key, compose, { secrets, configs });
+      const requested = getRequestedFiles(name, service, compose);
+      const secrets = requested.secrets.map((use) => ({ ...use.reference, SecretID: "id", SecretName: use.source }));
+      const configs = requested.configs.map((use) => ({ ...use.reference, ConfigID: "id", ConfigName: use.source }));
+      return toServiceSpec(name, key, compose, { secrets, configs });
     });
-    return { problems: "", warnings, plan, services, order: startOrder(compose.services ?? {}) };
+    return { problems: "", warnings, plan, services, order: getStartOrder(compose.services ?? {}) };
   } catch (error) {
     return { problems: getErrorMessage(error), warnings: [], services: [], order: [] };
   }
@@ -81,17 +81,17 @@ export function sentFor(document: object): Sent {
  * Returns a copy with `value` at the path, using single-item lists. Without a value, only the enclosing objects are
  * added.
  */
-function withKey(whole: object, [first = "", ...rest]: readonly string[], value: unknown, above = ""): object {
-  const name = `${above}${first}`;
+function withKey(document: object, [first = "", ...rest]: readonly string[], value: unknown, ancestors = ""): object {
+  const name = `${ancestors}${first}`;
   const key = first.replace("[]", "");
-  const around = { ...whole, ...beside[name] };
-  if (rest.length === 0) return value === undefined ? around : { ...around, [key]: value };
+  const withSiblings = { ...document, ...beside[name] };
+  if (rest.length === 0) return value === undefined ? withSiblings : { ...withSiblings, [key]: value };
   const inner = withKey({ ...within[name] }, rest, value, `${name}.`);
-  return { ...around, [key]: first.endsWith("[]") ? [inner] : inner };
+  return { ...withSiblings, [key]: first.endsWith("[]") ? [inner] : inner };
 }
 
 /** Returns the base file with one extra key in a section such as "networks.back". */
-export function documentWith(section: string, key: string, value: unknown): object {
+export function buildDocumentWithKey(section: string, key: string, value: unknown): object {
   const path = { top: [], services: ["services", "web"] }[section] ?? section.split(".");
   const used: object | undefined = {
     "networks.back": { networks: ["back"] },
@@ -100,12 +100,12 @@ export function documentWith(section: string, key: string, value: unknown): obje
     "configs.app": { configs: ["app"] },
     top: key === "volumes" ? { volumes: ["data:/d"] } : undefined,
   }[section];
-  const whole = used === undefined ? base : withValueAt(base, ["services", "web"], { image: "a", ...used });
+  const document = used === undefined ? base : withValueAt(base, ["services", "web"], { image: "a", ...used });
   // A secret or config can have only one source.
   const own =
     /^(?:external|environment|content|file)/.test(key) && /^(?:secrets|configs)/.test(section)
       ? {}
-      : valueAt(whole, path);
+      : valueAt(document, path);
   const changed = withKey(own as object, key.split("."), value); // Every section is a mapping.
-  return path.length === 0 ? changed : withValueAt(whole, path, changed);
+  return path.length === 0 ? changed : withValueAt(document, path, changed);
 }

@@ -9,7 +9,7 @@ import { buffer, text } from "node:stream/consumers";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { limits } from "../../../base/limit.ts";
 import { skein } from "../../../cli/test/session.ts";
-import { passOn } from "../../../dashboard/api-proxy.ts";
+import { proxyRequest } from "../../../dashboard/api-proxy.ts";
 import { dial } from "../../../manager/api/test/dial.ts";
 import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
 import type { LiveLine } from "../../../model/api/live.ts";
@@ -198,7 +198,7 @@ test("large lists are serialized over many event loop iterations, on the leader 
 /** Routes the dashboard's `fetch` calls to the follower through the dashboard proxy, and splits the responses again. */
 async function openDashboard(): Promise<void> {
   const server = createServer((sent, response) =>
-    passOn(sent, response, { connect: () => connect(proxy.path), headers: {} }),
+    proxyRequest(sent, response, { connect: () => connect(proxy.path), headers: {} }),
   );
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => server.close().closeAllConnections());

@@ -2,11 +2,11 @@ import { type ReactNode, useMemo } from "react";
 import { useLocation } from "wouter";
 import { exportCompose } from "../../../cli/compose/export.ts";
 import type { Service } from "../../../model/api/responses.ts";
-import { filtered } from "../data/api.ts";
-import { useAnswer } from "../data/asked.ts";
+import { withFilters } from "../data/api.ts";
+import { useFetch } from "../data/asked.ts";
 import { useRole } from "../data/places.ts";
-import { CommandLine, Copy, Waiting } from "../parts/common.tsx";
-import { shellWord } from "../parts/text.ts";
+import { CommandLine, CopyButton, LoadingOrError } from "../parts/common.tsx";
+import { quoteShellArgument } from "../parts/text.ts";
 import { deployment } from "./deployment.ts";
 import { emptyDraft } from "./draft.ts";
 import { useNetworks } from "./networks.ts";
@@ -22,19 +22,25 @@ interface ComposeTextProps {
 /** Shows running services as a compose file. */
 export function ComposeText({ stack, service, version }: ComposeTextProps): ReactNode {
   const filters = service === undefined ? { label: `com.docker.stack.namespace=${stack}` } : { id: service };
-  const { answer, error } = useAnswer<readonly Service[]>(filtered("/services", filters), version);
-  return answer === undefined ? <Waiting error={error} /> : <Exported stack={stack} services={answer} />;
+  const { answer, error } = useFetch<readonly Service[]>(withFilters("/services", filters), version);
+  return answer === undefined ? <LoadingOrError error={error} /> : <ExportedCompose stack={stack} services={answer} />;
 }
 
-function Exported({ stack, services }: { readonly stack: string; readonly services: readonly Service[] }): ReactNode {
+function ExportedCompose({
+  stack,
+  services,
+}: {
+  readonly stack: string;
+  readonly services: readonly Service[];
+}): ReactNode {
   const specs = useMemo(() => services.map(({ Spec }) => Spec), [services]);
   const { answer: networks, error } = useNetworks(specs);
   const text = useMemo(() => networks && exportCompose(specs, networks), [specs, networks]);
   const mayDeploy = useRole("deploy");
   const [, navigate] = useLocation();
-  if (text === undefined) return <Waiting error={error} />;
+  if (text === undefined) return <LoadingOrError error={error} />;
   const edit = (): void => {
-    deployment.edit({ ...emptyDraft, stack, text, pulls: false });
+    deployment.edit({ ...emptyDraft, stack, text, shouldPull: false });
     navigate("/deploy");
   };
   return (
@@ -45,8 +51,8 @@ function Exported({ stack, services }: { readonly stack: string; readonly servic
             Edit and deploy
           </button>
         )}
-        <Copy text={text} label="Copy file" />
-        {stack !== "" && <CommandLine text={`skein stack export ${shellWord(stack)}`} />}
+        <CopyButton text={text} label="Copy file" />
+        {stack !== "" && <CommandLine text={`skein stack export ${quoteShellArgument(stack)}`} />}
         {!mayDeploy && <span className="soft">Your role cannot view environment variable values.</span>}
       </div>
       <pre className="spec">{text}</pre>

@@ -10,7 +10,7 @@ interface Cursor {
 /**
  * Finds the document path at the end of a YAML string. Uses indentation, because partially typed YAML rarely parses.
  */
-export function cursorAfter(text: string): Cursor | undefined {
+export function getCursorContext(text: string): Cursor | undefined {
   const lines = text.split("\n");
   const [, lead, key, typed = ""] = /^( *(?:- +)?)(?:([\w.-]+): +)?([\w-]*)$/.exec(lines.pop() ?? "") ?? [];
   if (lead === undefined) return undefined;

@@ -1,9 +1,9 @@
 import { useSyncExternalStore } from "react";
 import { deployStack } from "../../../cli/stack/deploy-stack.ts";
 import { previewStack, type StackChange } from "../../../cli/stack/preview.ts";
-import { messageOf } from "../data/api.ts";
-import { browserContext } from "./context.ts";
-import { type Draft, emptyDraft, readDraft, withFiles } from "./draft.ts";
+import { getErrorMessage } from "../data/api.ts";
+import { createBrowserContext } from "./context.ts";
+import { addDroppedFiles, type Draft, emptyDraft, readDraft } from "./draft.ts";
 
 export interface DeployState {
   readonly step: "edit" | "plan" | "running" | "done" | "failed";
@@ -17,7 +17,7 @@ export interface DeployState {
   readonly isBusy: boolean;
 }
 
-const fresh: DeployState = {
+const initialState: DeployState = {
   step: "edit",
   draft: emptyDraft,
   stack: "",
@@ -33,7 +33,7 @@ const fresh: DeployState = {
  * passwords.
  */
 class Deployment {
-  #state = fresh;
+  #state = initialState;
   #stop = new AbortController();
   readonly #listeners = new Set<() => void>();
 
@@ -48,11 +48,11 @@ class Deployment {
   edit(part: Partial<Draft> = {}): void {
     if (this.#state.step === "running") return;
     this.stop();
-    this.#set({ ...fresh, draft: { ...this.#state.draft, ...part } });
+    this.#set({ ...initialState, draft: { ...this.#state.draft, ...part } });
   }
 
   add(files: readonly File[]): void {
-    this.#attempt(async () => this.edit(await withFiles(this.#state.draft, files)));
+    this.#attempt(async () => this.edit(await addDroppedFiles(this.#state.draft, files)));
   }
 
   plan(): void {
@@ -62,9 +62,9 @@ class Deployment {
   /** Deploys only the plan that was shown. If the plan has changed, shows the new plan instead. */
   deploy(): void {
     this.#attempt(async (signal) => {
-      const shown = JSON.stringify(this.#state.changes);
+      const reviewedPlan = JSON.stringify(this.#state.changes);
       await this.#plan(signal);
-      if (JSON.stringify(this.#state.changes) !== shown)
+      if (JSON.stringify(this.#state.changes) !== reviewedPlan)
         throw new Error("The stack has changed since this plan was created. Review the updated plan.");
       await this.#run(signal);
     });
@@ -79,7 +79,7 @@ class Deployment {
     const { request, warnings } = readDraft(this.#state.draft);
     const all = new Set(warnings);
     const changes = await previewStack(
-      browserContext((text) => all.add(text.trim()), signal),
+      createBrowserContext((text) => all.add(text.trim()), signal),
       request,
     );
     signal.throwIfAborted();
@@ -87,17 +87,17 @@ class Deployment {
   }
 
   async #run(signal: AbortSignal): Promise<void> {
-    const askFirst = (event: Event): void => event.preventDefault();
-    addEventListener("beforeunload", askFirst);
+    const confirmUnload = (event: Event): void => event.preventDefault();
+    addEventListener("beforeunload", confirmUnload);
     this.#set({ step: "running" });
     try {
-      const context = browserContext((text) => this.#set({ output: this.#state.output + text }), signal);
+      const context = createBrowserContext((text) => this.#set({ output: this.#state.output + text }), signal);
       const code = await deployStack(context, readDraft(this.#state.draft).request);
       this.#set({ step: code === 0 ? "done" : "failed" });
     } catch (error) {
-      this.#set({ step: "failed", error: messageOf(error) });
+      this.#set({ step: "failed", error: getErrorMessage(error) });
     } finally {
-      removeEventListener("beforeunload", askFirst);
+      removeEventListener("beforeunload", confirmUnload);
     }
   }
 
@@ -108,7 +108,7 @@ class Deployment {
     this.#set({ isBusy: true, error: "" });
     work(signal).then(
       () => this.#set({ isBusy: false }),
-      (error: unknown) => signal.aborted || this.#set({ isBusy: false, error: messageOf(error) }),
+      (error: unknown) => signal.aborted || this.#set({ isBusy: false, error: getErrorMessage(error) }),
     );
   }
 

@@ -2,22 +2,16 @@ import { structuredPatch } from "diff";
 import { type ReactNode, useMemo } from "react";
 import { exportCompose } from "../../../cli/compose/export.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
-import { Waiting } from "../parts/common.tsx";
+import { LoadingOrError } from "../parts/common.tsx";
 import { useNetworks } from "./networks.ts";
 
 const tags: Readonly<Record<string, "ins" | "del">> = { "+": "ins", "-": "del" };
 
 /** Shows a diff of two specs in compose format. */
-export function Difference({
-  before,
-  after,
-}: {
-  readonly before: ServiceSpec;
-  readonly after: ServiceSpec;
-}): ReactNode {
+export function SpecDiff({ before, after }: { readonly before: ServiceSpec; readonly after: ServiceSpec }): ReactNode {
   const specs = useMemo(() => [before, after], [before, after]);
   const { answer: networks, error } = useNetworks(specs);
-  if (networks === undefined) return <Waiting error={error} />;
+  if (networks === undefined) return <LoadingOrError error={error} />;
   const [old = "", now = ""] = specs.map((spec) => exportCompose([spec], networks));
   const { hunks } = structuredPatch("", "", old, now, "", "", { context: 2 });
   if (hunks.length === 0) return <p className="soft">No differences in the compose file.</p>;

@@ -1,20 +1,20 @@
 import { type ReactNode, useEffect, useState } from "react";
-import { messageOf } from "../data/api.ts";
-import { stackNames } from "../data/derive.ts";
+import { getErrorMessage } from "../data/api.ts";
+import { getStackNames } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
-import { Check, Field } from "../parts/field.tsx";
+import { Checkbox, Field } from "../parts/field.tsx";
 import { deployment } from "./deployment.ts";
 import { type Draft, readDraft } from "./draft.ts";
 import { Editor, type Finding } from "./editor.tsx";
 
-const checkAfterMs = 600;
+const validationDelayMs = 600;
 const findingsShownMax = 10;
 
 /** The compose file editor, with inputs for the files and flags that the CLI would use. */
 export function DraftForm({ draft, hasError }: { readonly draft: Draft; readonly hasError: boolean }): ReactNode {
   const [findings, setFindings] = useState<readonly Finding[]>([]);
   useEffect(() => {
-    const timer = setTimeout(() => setFindings(findingsOf(draft)), checkAfterMs);
+    const timer = setTimeout(() => setFindings(validateDraft(draft)), validationDelayMs);
     return () => clearTimeout(timer);
   }, [draft]);
   useDroppedFiles();
@@ -28,7 +28,7 @@ export function DraftForm({ draft, hasError }: { readonly draft: Draft; readonly
           value={draft.stack}
           set={(stack) => deployment.edit({ stack: stack.trim() })}
         />
-        <Stacks />
+        <StackNameList />
         <Editor text={draft.text} findings={findings} onChange={(text) => deployment.edit({ text })} />
         <div aria-live="polite" hidden={hasError}>
           {findings.slice(0, findingsShownMax).map(({ severity, message }) => (
@@ -49,16 +49,16 @@ export function DraftForm({ draft, hasError }: { readonly draft: Draft; readonly
             onChange={({ target }) => deployment.edit({ variables: target.value })}
           />
         </label>
-        <Files files={draft.files} />
-        <Check
+        <DraftFiles files={draft.files} />
+        <Checkbox
           label="Remove services that are not in the file, and unused networks, secrets and configs"
-          value={draft.prunes}
-          set={(prunes) => deployment.edit({ prunes })}
+          value={draft.shouldPrune}
+          set={(prunes) => deployment.edit({ shouldPrune: prunes })}
         />
-        <Check
+        <Checkbox
           label="Pull newer images for unchanged tags"
-          value={draft.pulls}
-          set={(pulls) => deployment.edit({ pulls })}
+          value={draft.shouldPull}
+          set={(pulls) => deployment.edit({ shouldPull: pulls })}
         />
         <details>
           <summary>Registry credentials</summary>
@@ -85,30 +85,30 @@ export function DraftForm({ draft, hasError }: { readonly draft: Draft; readonly
   );
 }
 
-function findingsOf(draft: Draft): readonly Finding[] {
+function validateDraft(draft: Draft): readonly Finding[] {
   try {
     return draft.text.trim() === ""
       ? []
       : readDraft(draft).warnings.map((message) => ({ severity: "warning", message }));
   } catch (error) {
-    return messageOf(error)
+    return getErrorMessage(error)
       .split("\n")
       .map((message) => ({ severity: "error", message }));
   }
 }
 
-function Stacks(): ReactNode {
+function StackNameList(): ReactNode {
   const cluster = useCluster();
   return (
     <datalist id="stacks">
-      {(cluster.caller?.stacks ?? stackNames(cluster)).map((name) => (
+      {(cluster.caller?.stacks ?? getStackNames(cluster)).map((name) => (
         <option key={name} value={name} />
       ))}
     </datalist>
   );
 }
 
-function Files({ files }: Pick<Draft, "files">): ReactNode {
+function DraftFiles({ files }: Pick<Draft, "files">): ReactNode {
   const remove = (name: string): void =>
     deployment.edit({ files: new Map([...files].filter(([other]) => other !== name)) });
   return (
@@ -141,13 +141,13 @@ function Files({ files }: Pick<Draft, "files">): ReactNode {
 /** Accepts drops anywhere on the page, because the browser would otherwise navigate to the dropped file. */
 function useDroppedFiles(): void {
   useEffect(() => {
-    const gone = new AbortController();
-    const take = (event: DragEvent): void => {
+    const controller = new AbortController();
+    const handleDrag = (event: DragEvent): void => {
       if (event.dataTransfer?.types.includes("Files") !== true) return;
       event.preventDefault();
       if (event.type === "drop") deployment.add([...event.dataTransfer.files]);
     };
-    for (const type of ["dragover", "drop"] as const) addEventListener(type, take, { signal: gone.signal });
-    return () => gone.abort();
+    for (const type of ["dragover", "drop"] as const) addEventListener(type, handleDrag, { signal: controller.signal });
+    return () => controller.abort();
   }, []);
 }

@@ -7,8 +7,8 @@ import type { Text } from "@codemirror/state";
 import { EditorView, keymap, lineNumbers, placeholder } from "@codemirror/view";
 import { classHighlighter } from "@lezer/highlight";
 import { type ReactNode, useEffect, useEffectEvent, useLayoutEffect, useRef } from "react";
-import { choicesAt } from "../../../cli/compose/completion.ts";
-import { cursorAfter } from "./cursor.ts";
+import { getCompletions } from "../../../cli/compose/completion.ts";
+import { getCursorContext } from "./cursor.ts";
 import { fileName } from "./draft.ts";
 
 export interface Finding {
@@ -38,13 +38,15 @@ const extensions = [
 ];
 
 export function Editor({ text, findings, onChange }: EditorProps): ReactNode {
-  const place = useRef<HTMLDivElement>(null);
+  const containerRef = useRef<HTMLDivElement>(null);
   const editor = useRef<EditorView>(undefined);
-  const changed = useEffectEvent((now: string) => now !== text && onChange(now));
+  const handleChange = useEffectEvent((now: string) => now !== text && onChange(now));
   useLayoutEffect(() => {
-    const listener = EditorView.updateListener.of(({ docChanged, state }) => docChanged && changed(state.sliceDoc()));
+    const listener = EditorView.updateListener.of(
+      ({ docChanged, state }) => docChanged && handleChange(state.sliceDoc()),
+    );
     const view = new EditorView({ extensions: [extensions, listener] });
-    place.current?.append(view.dom);
+    containerRef.current?.append(view.dom);
     editor.current = view;
     return () => view.destroy();
   }, []);
@@ -58,25 +60,25 @@ export function Editor({ text, findings, onChange }: EditorProps): ReactNode {
     view?.dispatch(
       setDiagnostics(
         view.state,
-        findings.flatMap((finding) => marksOf(finding, view.state.doc)),
+        findings.flatMap((finding) => toDiagnostics(finding, view.state.doc)),
       ),
     );
   }, [findings]);
-  return <div ref={place} className="editor" />;
+  return <div ref={containerRef} className="editor" />;
 }
 
 function complete({ state, pos, explicit }: CompletionContext): CompletionResult | null {
-  const cursor = cursorAfter(state.sliceDoc(0, pos));
+  const cursor = getCursorContext(state.sliceDoc(0, pos));
   if (cursor === undefined || (cursor.typed === "" && cursor.kind === "key" && !explicit)) return null;
   const { path, kind, typed } = cursor;
   const colon = kind === "key" && state.sliceDoc(pos, pos + 1) !== ":" ? ": " : "";
-  const options = choicesAt(path, kind).map((label) => ({ label, apply: label + colon }));
+  const options = getCompletions(path, kind).map((label) => ({ label, apply: label + colon }));
   return { from: pos - typed.length, options, validFor: /^[\w-]*$/ };
 }
 
-function marksOf({ severity, message }: Finding, text: Text): readonly Diagnostic[] {
-  const [, file, line, column, said = ""] = /^(\S+):(\d+):(\d+) (.*)$/.exec(message) ?? [];
+function toDiagnostics({ severity, message }: Finding, text: Text): readonly Diagnostic[] {
+  const [, file, line, column, description = ""] = /^(\S+):(\d+):(\d+) (.*)$/.exec(message) ?? [];
   if (file !== fileName || Number(line) < 1 || Number(line) > text.lines) return [];
   const { from, to } = text.line(Number(line));
-  return [{ severity, message: said, from: Math.min(from + Number(column) - 1, to), to }];
+  return [{ severity, message: description, from: Math.min(from + Number(column) - 1, to), to }];
 }

@@ -1,21 +1,21 @@
 import { useEffect, useState } from "react";
-import { networksOf } from "../../../cli/stack/networks.ts";
+import { fetchReferencedNetworks } from "../../../cli/stack/networks.ts";
 import type { Network } from "../../../model/api/responses.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
-import { messageOf } from "../data/api.ts";
-import type { Asked } from "../data/asked.ts";
-import { browserContext } from "./context.ts";
+import { getErrorMessage } from "../data/api.ts";
+import type { FetchState } from "../data/asked.ts";
+import { createBrowserContext } from "./context.ts";
 
 /** Fetches the specs' networks, because compose files refer to them by name. */
-export function useNetworks(specs: readonly ServiceSpec[]): Asked<readonly Network[]> {
-  const [asked, setAsked] = useState<Asked<readonly Network[]>>({ answer: undefined, error: "" });
+export function useNetworks(specs: readonly ServiceSpec[]): FetchState<readonly Network[]> {
+  const [state, setState] = useState<FetchState<readonly Network[]>>({ answer: undefined, error: "" });
   useEffect(() => {
-    const gone = new AbortController();
-    networksOf(browserContext(undefined, gone.signal).api, specs).then(
-      (answer) => setAsked({ answer, error: "" }),
-      (error: unknown) => gone.signal.aborted || setAsked({ answer: undefined, error: messageOf(error) }),
+    const controller = new AbortController();
+    fetchReferencedNetworks(createBrowserContext(undefined, controller.signal).api, specs).then(
+      (answer) => setState({ answer, error: "" }),
+      (error: unknown) => controller.signal.aborted || setState({ answer: undefined, error: getErrorMessage(error) }),
     );
-    return () => gone.abort();
+    return () => controller.abort();
   }, [specs]);
-  return asked;
+  return state;
 }

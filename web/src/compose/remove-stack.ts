@@ -1,11 +1,11 @@
 import { removeStack } from "../../../cli/stack/remove.ts";
-import { browserContext } from "./context.ts";
+import { createBrowserContext } from "./context.ts";
 
 /** Removes a stack. On failure, throws the output that `skein stack rm` would have printed. */
 export async function remove(stack: string): Promise<void> {
   const printed: string[] = [];
   const outcome = await removeStack(
-    browserContext((text) => printed.push(text)),
+    createBrowserContext((text) => printed.push(text)),
     stack,
   );
   if (outcome !== "removed") throw new Error(printed.join(""));

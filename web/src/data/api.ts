@@ -1,7 +1,7 @@
-import { authorization } from "./session.ts";
+import { getAuthHeaders } from "./session.ts";
 
 /** An error response from the API. */
-export class Refusal extends Error {
+export class ApiResponseError extends Error {
   readonly status: number;
   constructor(status: number, message: string) {
     super(message);
@@ -10,15 +10,15 @@ export class Refusal extends Error {
 }
 
 /** No manager is available, for example during an election. */
-export class Unreachable extends Error {}
+export class UnreachableError extends Error {}
 
-export interface AskOptions {
+export interface RequestOptions {
   readonly method?: string;
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
   /** How long to keep retrying while no manager is available. */
-  readonly patienceMs?: number;
+  readonly retryTimeoutMs?: number;
 }
 
 const retryMs = 1_000;
@@ -27,45 +27,47 @@ const retryMs = 1_000;
  * Sends an API request and returns its JSON, which is assumed to match the documented type. While managers are
  * unavailable, writes are retried with the same idempotency key so that they are applied only once.
  */
-export async function ask<Answer>(path: string, options: AskOptions = {}): Promise<Answer> {
-  const { method = "GET", patienceMs = 30_000 } = options;
+export async function callApi<ResponseBody>(path: string, options: RequestOptions = {}): Promise<ResponseBody> {
+  const { method = "GET", retryTimeoutMs = 30_000 } = options;
   // Docker Engines do not support idempotency keys.
   const isKeyed = method !== "GET" && !/^\/(?:containers|exec)\//.test(path);
   const headers = { ...options.headers, ...(isKeyed && { "idempotency-key": crypto.randomUUID() }) };
-  const until = performance.now() + (isKeyed || method === "GET" ? patienceMs : 0);
+  const deadline = performance.now() + (isKeyed || method === "GET" ? retryTimeoutMs : 0);
   for (;;) {
     try {
       const text = await send(path, { ...options, headers });
-      return (text === "" ? undefined : JSON.parse(text)) as Answer;
+      return (text === "" ? undefined : JSON.parse(text)) as ResponseBody;
     } catch (error) {
-      if (!(error instanceof Unreachable) || performance.now() >= until) throw error;
+      if (!(error instanceof UnreachableError) || performance.now() >= deadline) throw error;
       await new Promise((resolve) => setTimeout(resolve, retryMs));
     }
   }
 }
 
-async function send(path: string, { method = "GET", body, headers, signal }: AskOptions): Promise<string> {
-  const broken = (): never => {
+async function send(path: string, { method = "GET", body, headers, signal }: RequestOptions): Promise<string> {
+  const throwUnreachable = (): never => {
     signal?.throwIfAborted();
-    throw new Unreachable("connection lost");
+    throw new UnreachableError("connection lost");
   };
   const response = await fetch(`/api${path}`, {
     method,
-    headers: { ...headers, ...authorization(), ...(body !== undefined && { "content-type": "application/json" }) },
+    headers: { ...headers, ...getAuthHeaders(), ...(body !== undefined && { "content-type": "application/json" }) },
     body: body === undefined ? null : JSON.stringify(body),
     signal: signal ?? null,
-  }).catch(broken);
-  if (response.ok) return await response.text().catch(broken);
-  throw await failureOf(response);
+  }).catch(throwUnreachable);
+  if (response.ok) return await response.text().catch(throwUnreachable);
+  throw await toResponseError(response);
 }
 
-export async function failureOf(response: Response): Promise<Error> {
+export async function toResponseError(response: Response): Promise<Error> {
   const { status, statusText, headers } = response;
-  const message = messageIn(await response.text()) ?? `${status} ${statusText}`;
-  return status === 502 || headers.has("retry-after") ? new Unreachable(message) : new Refusal(status, message);
+  const message = parseErrorMessage(await response.text()) ?? `${status} ${statusText}`;
+  return status === 502 || headers.has("retry-after")
+    ? new UnreachableError(message)
+    : new ApiResponseError(status, message);
 }
 
-function messageIn(text: string): string | undefined {
+function parseErrorMessage(text: string): string | undefined {
   try {
     const { message } = JSON.parse(text) as { message?: string };
     return message;
@@ -74,19 +76,19 @@ function messageIn(text: string): string | undefined {
   }
 }
 
-export function messageOf(error: unknown): string {
+export function getErrorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
 /** Appends filters in Docker's query format. */
-export function filtered(path: string, filters: Readonly<Record<string, string>>): string {
+export function withFilters(path: string, filters: Readonly<Record<string, string>>): string {
   const lists = Object.fromEntries(Object.entries(filters).map(([key, value]) => [key, [value]]));
   return `${path}?filters=${encodeURIComponent(JSON.stringify(lists))}`;
 }
 
 /** Streams the values of a newline-delimited JSON response, which are assumed to match the API's types. */
-export async function* jsonLines<Line>(response: Response): AsyncGenerator<readonly Line[]> {
-  if (!response.ok || response.body === null) throw await failureOf(response);
+export async function* readJsonLines<Line>(response: Response): AsyncGenerator<readonly Line[]> {
+  if (!response.ok || response.body === null) throw await toResponseError(response);
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = "";
   for (let part = await reader.read(); !part.done; part = await reader.read()) {

@@ -1,7 +1,7 @@
 import { useEffect, useState } from "react";
-import { filtered, jsonLines } from "./api.ts";
-import { follow } from "./follow.ts";
-import { authorization } from "./session.ts";
+import { readJsonLines, withFilters } from "./api.ts";
+import { followStream } from "./follow.ts";
+import { getAuthHeaders } from "./session.ts";
 
 export interface SwarmEvent {
   readonly Type: string;
@@ -16,22 +16,22 @@ const eventsMax = 500;
 export function useEvents(): readonly SwarmEvent[] {
   const [events, setEvents] = useState<readonly SwarmEvent[]>([]);
   useEffect(() => {
-    const gone = new AbortController();
+    const controller = new AbortController();
     const read = async (signal: AbortSignal): Promise<void> => {
-      const path = `/api${filtered("/events", { scope: "swarm" })}&since=1`;
-      for await (const more of jsonLines<SwarmEvent>(await fetch(path, { signal, headers: authorization() }))) {
+      const path = `/api${withFilters("/events", { scope: "swarm" })}&since=1`;
+      for await (const more of readJsonLines<SwarmEvent>(await fetch(path, { signal, headers: getAuthHeaders() }))) {
         setEvents((before) => {
-          const distinct = new Map([...more, ...before].map((event) => [keyOf(event), event]));
+          const distinct = new Map([...more, ...before].map((event) => [getEventKey(event), event]));
           return [...distinct.values()].sort((left, right) => right.timeNano - left.timeNano).slice(0, eventsMax);
         });
       }
     };
-    void follow(read, () => undefined, gone.signal); // The app shell already reports a lost connection.
-    return () => gone.abort();
+    void followStream(read, () => undefined, controller.signal); // The app shell already reports a lost connection.
+    return () => controller.abort();
   }, []);
   return events;
 }
 
-export function keyOf({ timeNano, Action, Actor }: SwarmEvent): string {
+export function getEventKey({ timeNano, Action, Actor }: SwarmEvent): string {
   return `${timeNano} ${Action} ${Actor.ID}`;
 }

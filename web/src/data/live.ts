@@ -1,9 +1,9 @@
 import { useSyncExternalStore } from "react";
 import type { LiveLine, LiveManager, LiveRows, Problem } from "../../../model/api/live.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
-import { jsonLines, messageOf } from "./api.ts";
-import { follow } from "./follow.ts";
-import { authorization } from "./session.ts";
+import { getErrorMessage, readJsonLines } from "./api.ts";
+import { followStream } from "./follow.ts";
+import { getAuthHeaders } from "./session.ts";
 
 type Tables = { readonly [Table in keyof LiveRows]: Map<string, LiveRows[Table]> };
 
@@ -17,11 +17,11 @@ export interface Cluster {
   /** Why the cluster is read-only, and when that was first reported. Undefined while there is a leader. */
   readonly leaderless: { readonly reason: string; readonly since: number } | undefined;
   /** True if the user is not signed in or their access was revoked. */
-  readonly isStranger: boolean;
+  readonly isSignedOut: boolean;
   /** False until the initial state has been received. */
   readonly isLoaded: boolean;
   /** The browser time of the last message before the connection was lost. Undefined while connected. */
-  readonly lostSince: number | undefined;
+  readonly disconnectedSince: number | undefined;
   /** The error from the most recent connection. */
   readonly failure: string;
   /** The cluster's clock minus this browser's. */
@@ -40,9 +40,9 @@ function emptyTables(): Tables {
 }
 
 /** The server sends a keepalive every ten seconds. After three missed keepalives, the connection is considered dead. */
-const silenceMs = 30_000;
+const keepaliveTimeoutMs = 30_000;
 
-class Live {
+class LiveStore {
   #cluster: Cluster = {
     tables: emptyTables(),
     problems: [],
@@ -50,14 +50,14 @@ class Live {
     version: "",
     managers: [],
     leaderless: undefined,
-    isStranger: false,
+    isSignedOut: false,
     isLoaded: false,
-    lostSince: undefined,
+    disconnectedSince: undefined,
     failure: "",
     clockOffset: 0,
   };
-  #coming: Tables | undefined;
-  #heardAt = Date.now();
+  #pendingTables: Tables | undefined;
+  #lastMessageAt = Date.now();
   #frame: number | undefined;
   readonly #listeners = new Set<() => void>();
 
@@ -71,59 +71,62 @@ class Live {
   /** Streams the cluster state for as long as the page is open. */
   follow(): Promise<void> {
     // Every new connection starts with a full snapshot.
-    return follow(
+    return followStream(
       (signal) => this.#read(signal),
       (error = "") =>
-        this.#change({ lostSince: this.#cluster.isLoaded ? this.#heardAt : undefined, failure: messageOf(error) }),
+        this.#update({
+          disconnectedSince: this.#cluster.isLoaded ? this.#lastMessageAt : undefined,
+          failure: getErrorMessage(error),
+        }),
     );
   }
 
   async #read(closed: AbortSignal): Promise<void> {
-    const silent = new AbortController();
-    let timer = setTimeout(() => silent.abort(), silenceMs);
-    const signal = AbortSignal.any([closed, silent.signal]);
-    const response = await fetch("/api/skein/v1/live", { signal, headers: authorization() });
-    this.#change({ isStranger: response.status === 401 });
-    for await (const lines of jsonLines<LiveLine>(response)) {
+    const keepaliveTimeout = new AbortController();
+    let timer = setTimeout(() => keepaliveTimeout.abort(), keepaliveTimeoutMs);
+    const signal = AbortSignal.any([closed, keepaliveTimeout.signal]);
+    const response = await fetch("/api/skein/v1/live", { signal, headers: getAuthHeaders() });
+    this.#update({ isSignedOut: response.status === 401 });
+    for await (const lines of readJsonLines<LiveLine>(response)) {
       clearTimeout(timer);
-      timer = setTimeout(() => silent.abort(), silenceMs);
-      this.#heardAt = Date.now();
-      for (const line of lines) this.#take(line);
+      timer = setTimeout(() => keepaliveTimeout.abort(), keepaliveTimeoutMs);
+      this.#lastMessageAt = Date.now();
+      for (const line of lines) this.#handleLine(line);
     }
   }
 
-  #take(line: LiveLine): void {
+  #handleLine(line: LiveLine): void {
     switch (line.kind) {
       case "caller":
-        this.#change({ caller: line.caller, version: line.version, lostSince: undefined });
+        this.#update({ caller: line.caller, version: line.version, disconnectedSince: undefined });
         break;
       case "reset":
-        this.#coming = emptyTables();
+        this.#pendingTables = emptyTables();
         break;
       case "complete":
-        this.#change({ tables: this.#coming ?? this.#cluster.tables, isLoaded: true });
-        this.#coming = undefined;
+        this.#update({ tables: this.#pendingTables ?? this.#cluster.tables, isLoaded: true });
+        this.#pendingTables = undefined;
         break;
       case "rows": {
-        const table = (this.#coming ?? this.#cluster.tables)[line.table] as Map<string, { readonly id: string }>;
+        const table = (this.#pendingTables ?? this.#cluster.tables)[line.table] as Map<string, { readonly id: string }>;
         for (const row of line.put) table.set(row.id, row);
         for (const id of line.drop) table.delete(id);
-        if (this.#coming === undefined) this.#change({});
+        if (this.#pendingTables === undefined) this.#update({});
         break;
       }
       case "problems":
-        this.#change({ problems: line.problems });
+        this.#update({ problems: line.problems });
         break;
       case "alive": {
         const { now, managers = [], leaderless: reason } = line;
         const leaderless = reason === undefined ? undefined : { reason, since: this.#cluster.leaderless?.since ?? now };
-        this.#change({ lostSince: undefined, clockOffset: now - Date.now(), managers, leaderless });
+        this.#update({ disconnectedSince: undefined, clockOffset: now - Date.now(), managers, leaderless });
       }
     }
   }
 
   /** Batches changes into one render per animation frame. */
-  #change(part: Partial<Cluster>): void {
+  #update(part: Partial<Cluster>): void {
     this.#cluster = { ...this.#cluster, ...part };
     this.#frame ??= requestAnimationFrame(() => {
       this.#frame = undefined;
@@ -132,7 +135,7 @@ class Live {
   }
 }
 
-export const live = new Live();
+export const live = new LiveStore();
 
 /** Returns the whole cluster state and re-renders on every change. */
 export function useCluster(): Cluster {
@@ -140,6 +143,6 @@ export function useCluster(): Cluster {
 }
 
 /** Returns part of the cluster state and re-renders only when the selected value changes. */
-export function usePart<Part>(select: (cluster: Cluster) => Part): Part {
+export function useClusterSelector<Selection>(select: (cluster: Cluster) => Selection): Selection {
   return useSyncExternalStore(live.subscribe, () => select(live.snapshot()));
 }

@@ -1,6 +1,6 @@
 import { concatBytes, LogFrameDecoder } from "../../../base/docker/log-frames.ts";
-import { failureOf } from "./api.ts";
-import { authorization } from "./session.ts";
+import { toResponseError } from "./api.ts";
+import { getAuthHeaders } from "./session.ts";
 
 export interface LogLine {
   readonly key: number;
@@ -26,8 +26,8 @@ let linesRead = 0;
  */
 export async function* followLogs(path: string, signal: AbortSignal): AsyncGenerator<readonly LogLine[]> {
   const query = "stdout=1&stderr=1&follow=1&timestamps=1&details=1&tail=500";
-  const response = await fetch(`/api${path}/logs?${query}`, { signal, headers: authorization() });
-  if (!response.ok || response.body === null) throw await failureOf(response);
+  const response = await fetch(`/api${path}/logs?${query}`, { signal, headers: getAuthHeaders() });
+  if (!response.ok || response.body === null) throw await toResponseError(response);
   const hasFrames = !(response.headers.get("content-type") ?? "").includes("raw-stream");
   const reader = response.body.getReader();
   const decode = hasFrames ? createFrameReader() : createLineReader();
@@ -88,7 +88,7 @@ function linesOf(bytes: Uint8Array): Frames {
 const codes = /\u001b\[[0-9;?]*[A-Za-z]|\u001b\][^\u0007]*\u0007|[\u0000-\u0008\u000b-\u001f\u007f]/g;
 
 function lineOf({ stream, text }: Frame): Omit<LogLine, "key"> {
-  const [, at = "", details = "", said = text] = /^(\S+T\S+) (\S*) ?(.*)$/s.exec(text) ?? [];
+  const [, at = "", details = "", message = text] = /^(\S+T\S+) (\S*) ?(.*)$/s.exec(text) ?? [];
   const task = /com\.docker\.swarm\.task\.id=(\w+)/.exec(details)?.[1] ?? "";
   return {
     stream,
@@ -97,6 +97,6 @@ function lineOf({ stream, text }: Frame): Omit<LogLine, "key"> {
     at,
     isWarning: details.includes("skein.warning=true"),
     isResumed: details.includes("skein.resumed=true"),
-    text: said.replace(codes, "").trimEnd(),
+    text: message.replace(codes, "").trimEnd(),
   };
 }

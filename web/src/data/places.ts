@@ -1,8 +1,8 @@
 import { type AccessRole, isAtLeast } from "../../../model/cluster/access.ts";
-import { usePart } from "./live.ts";
+import { useClusterSelector } from "./live.ts";
 
 /** The pages in the navigation bar. */
-export const places = [
+export const navigationLinks = [
   ["/", "Overview"],
   ["/services", "Services"],
   ["/jobs", "Jobs"],
@@ -14,11 +14,11 @@ export const places = [
   ["/access", "Access"],
 ] as const;
 
-export function stackPath(name: string): string {
+export function getStackPath(name: string): string {
   return `/stacks/${encodeURIComponent(name)}`;
 }
 
 /** Whether the caller has this role or a higher one. */
 export function useRole(role: AccessRole): boolean {
-  return usePart(({ caller }) => isAtLeast(caller?.role ?? "view", role));
+  return useClusterSelector(({ caller }) => isAtLeast(caller?.role ?? "view", role));
 }

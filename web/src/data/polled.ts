@@ -1,22 +1,22 @@
 import { useEffect, useState } from "react";
-import { type Asked, useAnswer } from "./asked.ts";
+import { type FetchState, useFetch } from "./asked.ts";
 
 /** Nodes sample usage once a minute. */
-const againMs = 20_000;
+const pollIntervalMs = 20_000;
 
 /** Like `useFetch`, but also refetches periodically while the page is visible. */
-export function usePolled<Answer>(path: string, version = ""): Asked<Answer> {
+export function usePolling<ResponseBody>(path: string, version = ""): FetchState<ResponseBody> {
   const [round, setRound] = useState(0);
   useEffect(() => {
     const next = (): void => {
       if (!document.hidden) setRound((before) => before + 1);
     };
-    const timer = setInterval(next, againMs);
+    const timer = setInterval(next, pollIntervalMs);
     document.addEventListener("visibilitychange", next);
     return () => {
       clearInterval(timer);
       document.removeEventListener("visibilitychange", next);
     };
   }, []);
-  return useAnswer(path, `${round} ${version}`);
+  return useFetch(path, `${round} ${version}`);
 }

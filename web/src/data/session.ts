@@ -3,34 +3,34 @@
  * services, whereas localStorage is per origin.
  */
 
-const key = "session";
+const storageKey = "session";
 
 /** Returns the Authorization header, or no headers for users who authenticate with a certificate. */
-export function authorization(): Record<string, string> {
-  const session = localStorage.getItem(key);
+export function getAuthHeaders(): Record<string, string> {
+  const session = localStorage.getItem(storageKey);
   return session === null ? {} : { authorization: `Bearer ${session}` };
 }
 
 /** Returns the token as a WebSocket subprotocol, because WebSockets cannot set other headers. */
-export function protocols(): string[] {
-  const session = localStorage.getItem(key);
+export function getWebSocketProtocols(): string[] {
+  const session = localStorage.getItem(storageKey);
   return session === null ? ["skein"] : ["skein", `bearer.${session}`];
 }
 
 /** Redeems the one-time link that `skein dashboard` prints. */
-export async function openLink(): Promise<void> {
+export async function redeemLink(): Promise<void> {
   const ticket = /^#open=([\w-]+)$/.exec(location.hash)?.[1];
   if (ticket === undefined) return;
   history.replaceState(undefined, "", location.pathname);
   const opened = await fetch("/open", { method: "POST", body: ticket });
-  if (opened.ok) localStorage.setItem(key, await opened.text());
+  if (opened.ok) localStorage.setItem(storageKey, await opened.text());
 }
 
 export function signIn(token: string): void {
-  localStorage.setItem(key, token);
+  localStorage.setItem(storageKey, token);
 }
 
 export function signOut(): void {
-  localStorage.removeItem(key);
+  localStorage.removeItem(storageKey);
   location.reload();
 }

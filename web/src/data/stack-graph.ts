@@ -3,7 +3,7 @@ import type { ServiceRow } from "./derive.ts";
 import type { Cluster } from "./live.ts";
 
 /** A resource that a stack's services use. */
-export interface Shared {
+export interface StackResource {
   readonly key: string;
   readonly name: string;
   readonly note: string;
@@ -15,39 +15,43 @@ export interface Shared {
 /**
  * Returns the stack's ports and networks, and its mounts. Each is placed near its services to minimize line crossings.
  */
-export function stackGraph(
+export function buildStackGraph(
   { tables }: Cluster,
   stack: string,
   services: readonly LiveService[],
-): Record<"ways" | "mounts", readonly Shared[]> {
-  const usersOf = (list: "networks" | "secrets" | "configs" | "volumes", id: string): readonly number[] =>
-    services.flatMap((service, at) => (service[list].includes(id) ? [at] : []));
-  const strangers = [...tables.service.values()].filter((service) => service.stack !== stack);
-  const objects = (kind: "network" | "secret" | "config"): readonly Shared[] =>
+): Record<"ways" | "mounts", readonly StackResource[]> {
+  const findUsers = (list: "networks" | "secrets" | "configs" | "volumes", id: string): readonly number[] =>
+    services.flatMap((service, index) => (service[list].includes(id) ? [index] : []));
+  const externalServices = [...tables.service.values()].filter((service) => service.stack !== stack);
+  const objects = (kind: "network" | "secret" | "config"): readonly StackResource[] =>
     [...tables[kind].values()].flatMap((row) => {
-      const users = usersOf(`${kind}s`, row.id);
+      const users = findUsers(`${kind}s`, row.id);
       if (users.length === 0 && row.stack !== stack) return [];
-      const others = strangers.filter((service) => service[`${kind}s`].includes(row.id)).map(({ name }) => name);
+      const externalUsers = externalServices
+        .filter((service) => service[`${kind}s`].includes(row.id))
+        .map(({ name }) => name);
       const noun = "isInternal" in row && row.isInternal ? "internal network" : kind;
       const note =
-        others.length === 0
+        externalUsers.length === 0
           ? noun
-          : `${noun}, shared with ${others.length > 2 ? `${others.length} other services` : others.join(", ")}`;
+          : `${noun}, shared with ${externalUsers.length > 2 ? `${externalUsers.length} other services` : externalUsers.join(", ")}`;
       return [{ key: row.id, name: row.name, note, href: `/${kind}s/${row.id}`, users }];
     });
-  const ports = services.flatMap(({ id, ports: published }, at) =>
-    published.length === 0 ? [] : [{ key: `ports ${id}`, name: published.join(" "), note: "published", users: [at] }],
+  const ports = services.flatMap(({ id, ports: published }, index) =>
+    published.length === 0
+      ? []
+      : [{ key: `ports ${id}`, name: published.join(" "), note: "published", users: [index] }],
   );
   const volumes = [...new Set(services.flatMap((service) => service.volumes))].map((name) => ({
     key: `volume ${name}`,
     name,
     note: "volume",
-    users: usersOf("volumes", name),
+    users: findUsers("volumes", name),
   }));
-  const middle = ({ users }: Shared): number =>
-    users.length === 0 ? services.length : users.reduce((sum, at) => sum + at) / users.length;
-  const sorted = (all: readonly Shared[]): readonly Shared[] =>
-    all.toSorted((left, right) => middle(left) - middle(right));
+  const getAveragePosition = ({ users }: StackResource): number =>
+    users.length === 0 ? services.length : users.reduce((sum, index) => sum + index) / users.length;
+  const sorted = (all: readonly StackResource[]): readonly StackResource[] =>
+    all.toSorted((left, right) => getAveragePosition(left) - getAveragePosition(right));
   return {
     ways: sorted([...ports, ...objects("network")]),
     mounts: sorted([...volumes, ...objects("secret"), ...objects("config")]),
@@ -55,7 +59,7 @@ export function stackGraph(
 }
 
 /** Sorts services breadth-first by shared networks, starting from the services with published ports. */
-export function fromOutsideIn(rows: readonly ServiceRow[]): readonly ServiceRow[] {
+export function sortFromPublishedPorts(rows: readonly ServiceRow[]): readonly ServiceRow[] {
   const reached = new Set(rows.filter(({ service }) => service.ports.length > 0));
   // Set iteration also visits the items added during the loop.
   for (const { service } of reached) {

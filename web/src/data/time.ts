@@ -1,11 +1,11 @@
 import { useSyncExternalStore } from "react";
-import { span } from "../parts/text.ts";
+import { formatTimeSpan } from "../parts/text.ts";
 import { live } from "./live.ts";
 
 const tickMs = 5_000;
 
 /** A shared clock for all relative times on the page. */
-class Ticks {
+class SharedClock {
   #now = Date.now();
   #offset = 0;
   #timer: ReturnType<typeof setInterval> | undefined;
@@ -31,7 +31,7 @@ class Ticks {
   };
 
   /** Returns the cluster's time, but never earlier than an `at` that falls just after the latest tick. */
-  nowFor(at: number): number {
+  nowAtLeast(at: number): number {
     const now = this.#now + this.#offset;
     return at > now && at < now + tickMs ? at : now;
   }
@@ -43,9 +43,9 @@ class Ticks {
   };
 }
 
-const ticks = new Ticks();
+const clock = new SharedClock();
 
 /** Returns the time since or until `at` as text. Re-renders only when that text changes. */
-export function useSpan(at: number): string {
-  return useSyncExternalStore(ticks.subscribe, () => span(ticks.nowFor(at) - at));
+export function useRelativeTime(at: number): string {
+  return useSyncExternalStore(clock.subscribe, () => formatTimeSpan(clock.nowAtLeast(at) - at));
 }

@@ -1,20 +1,20 @@
 import { type ReactNode, useState } from "react";
 import type { Grant, Whoami } from "../../../model/api/responses.ts";
-import { ask } from "../data/api.ts";
-import { useAnswer } from "../data/asked.ts";
+import { callApi } from "../data/api.ts";
+import { useFetch } from "../data/asked.ts";
 import { useEvents } from "../data/events.ts";
 import { useRole } from "../data/places.ts";
 import { Action } from "../parts/action.tsx";
-import { Ago, Badge, Copy, Heading, Waiting } from "../parts/common.tsx";
+import { Badge, CopyButton, Heading, LoadingOrError, RelativeTime } from "../parts/common.tsx";
 import { GrantToken, type NewToken } from "../parts/grant-token.tsx";
 import { Table } from "../parts/table.tsx";
-import { shellWord } from "../parts/text.ts";
+import { quoteShellArgument } from "../parts/text.ts";
 
 const columns = { Name: "2fr", Permissions: "3fr", Credential: "8rem", Expires: "15rem" };
 
 /** Shows the user's own permissions. Admins also see all grants. */
 export function AccessPage(): ReactNode {
-  const { answer: own } = useAnswer<Whoami>("/skein/v1/access/whoami");
+  const { answer: currentUser } = useFetch<Whoami>("/skein/v1/access/whoami");
   const [granted, setGranted] = useState<NewToken>();
   const isAdmin = useRole("admin");
   return (
@@ -25,13 +25,13 @@ export function AccessPage(): ReactNode {
           <GrantToken onGranted={setGranted} />
         </div>
       </div>
-      {own !== undefined && (
+      {currentUser !== undefined && (
         <p>
-          Signed in as <b>{own.Name}</b> (role: {rightsOf(own)}).
-          {own.ExpiresAt !== undefined && (
+          Signed in as <b>{currentUser.Name}</b> (role: {formatPermissions(currentUser)}).
+          {currentUser.ExpiresAt !== undefined && (
             <>
               {" "}
-              Your access expires in <Ago at={Date.parse(own.ExpiresAt)} />.
+              Your access expires in <RelativeTime at={Date.parse(currentUser.ExpiresAt)} />.
             </>
           )}
         </p>
@@ -41,7 +41,7 @@ export function AccessPage(): ReactNode {
           The token for <b>{granted.name}</b> will not be shown again. {granted.warnings.join(" ")}
           <span className="command">
             <code>{granted.token}</code>
-            <Copy text={granted.token} />
+            <CopyButton text={granted.token} />
           </span>
         </div>
       )}
@@ -53,30 +53,30 @@ export function AccessPage(): ReactNode {
 function Grants({ granted }: { readonly granted: NewToken | undefined }): ReactNode {
   const [revoked, setRevoked] = useState("");
   const latest = useEvents().find(({ Type }) => Type === "grant");
-  const { answer, error } = useAnswer<readonly Grant[]>(
+  const { answer, error } = useFetch<readonly Grant[]>(
     "/skein/v1/access",
     `${latest?.timeNano} ${granted?.token} ${revoked}`,
   );
-  if (answer === undefined) return <Waiting error={error} />;
-  const draw = (grant: Grant): ReactNode => (
+  if (answer === undefined) return <LoadingOrError error={error} />;
+  const renderRow = (grant: Grant): ReactNode => (
     <tr key={grant.ID}>
       <th scope="row">{grant.Name}</th>
-      <td>{rightsOf(grant)}</td>
+      <td>{formatPermissions(grant)}</td>
       <td className="soft">{grant.Credential}</td>
       <td className="with-action">
         <Expiry grant={grant} />
         <Action
-          isAdmins
-          isFinal
+          requiresAdmin
+          isIrreversible
           label="Revoke"
-          explain={`Revokes access for ${grant.Name} immediately and closes their open connections.`}
-          command={`skein access revoke ${shellWord(grant.Name)}`}
-          run={() => ask(`/skein/v1/access/${grant.ID}`, { method: "DELETE" }).then(() => setRevoked(grant.ID))}
+          description={`Revokes access for ${grant.Name} immediately and closes their open connections.`}
+          command={`skein access revoke ${quoteShellArgument(grant.Name)}`}
+          run={() => callApi(`/skein/v1/access/${grant.ID}`, { method: "DELETE" }).then(() => setRevoked(grant.ID))}
         />
       </td>
     </tr>
   );
-  return <Table columns={columns} rows={answer} draw={draw} empty="No remote access has been granted." />;
+  return <Table columns={columns} rows={answer} renderRow={renderRow} empty="No remote access has been granted." />;
 }
 
 function Expiry({ grant: { Expired, ExpiresAt } }: { readonly grant: Grant }): ReactNode {
@@ -85,11 +85,11 @@ function Expiry({ grant: { Expired, ExpiresAt } }: { readonly grant: Grant }): R
     <span className="soft">never</span>
   ) : (
     <span>
-      <Ago at={Date.parse(ExpiresAt)} /> left
+      <RelativeTime at={Date.parse(ExpiresAt)} /> left
     </span>
   );
 }
 
-function rightsOf({ Role, Stacks, Privileged }: Whoami): string {
+function formatPermissions({ Role, Stacks, Privileged }: Whoami): string {
   return `${Role}${Stacks === undefined ? "" : ` in ${Stacks.join(", ")}`}${Privileged === true ? ", privileged" : ""}`;
 }

@@ -1,12 +1,12 @@
 import { type ReactNode, useEffect, useRef } from "react";
 import { Link } from "wouter";
 import { type DeployState, deployment, useDeployment } from "../compose/deployment.ts";
-import { commandOf, emptyDraft } from "../compose/draft.ts";
+import { emptyDraft, formatDeployCommand } from "../compose/draft.ts";
 import { DraftForm } from "../compose/draft-form.tsx";
 import { Plan } from "../compose/plan.tsx";
-import { serviceRows } from "../data/derive.ts";
+import { getServiceRows } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
-import { stackPath, useRole } from "../data/places.ts";
+import { getStackPath, useRole } from "../data/places.ts";
 import { CommandLine } from "../parts/common.tsx";
 import { ServiceTable } from "../parts/service-table.tsx";
 import { isUpdating, UpdateSteps } from "../parts/update-steps.tsx";
@@ -56,16 +56,16 @@ export function DeployPage(): ReactNode {
             {error}
           </p>
         )}
-        <CommandLine text={commandOf(draft, step === "edit")} />
+        <CommandLine text={formatDeployCommand(draft, step === "edit")} />
         <div className="actions">
-          <Buttons state={state} />
+          <DeployButtons state={state} />
         </div>
       </div>
     </>
   );
 }
 
-function Buttons({ state: { step, stack, draft, isBusy } }: { readonly state: DeployState }): ReactNode {
+function DeployButtons({ state: { step, stack, draft, isBusy } }: { readonly state: DeployState }): ReactNode {
   if (step === "running")
     return (
       <button type="button" onClick={() => deployment.stop()}>
@@ -103,7 +103,7 @@ function Buttons({ state: { step, stack, draft, isBusy } }: { readonly state: De
           Deploy
         </button>
       ) : (
-        <Link href={stackPath(stack)} className="button primary">
+        <Link href={getStackPath(stack)} className="button primary">
           View stack
         </Link>
       )}
@@ -112,7 +112,7 @@ function Buttons({ state: { step, stack, draft, isBusy } }: { readonly state: De
 }
 
 function Progress({ state: { stack, output } }: { readonly state: DeployState }): ReactNode {
-  const rows = serviceRows(useCluster()).filter(({ service }) => service.stack === stack);
+  const rows = getServiceRows(useCluster()).filter(({ service }) => service.stack === stack);
   return (
     <>
       {rows.length > 0 && <ServiceTable rows={rows} isOneStack />}

@@ -1,16 +1,16 @@
 import type { ReactNode } from "react";
 import { Link } from "wouter";
-import { isJob, type ServiceRow, serviceRows } from "../data/derive.ts";
+import { getServiceRows, isJob, type ServiceRow } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
-import { Ago, Heading } from "../parts/common.tsx";
-import { LastRuns, RunNow } from "../parts/runs.tsx";
+import { Heading, RelativeTime } from "../parts/common.tsx";
+import { RecentRuns, RunNow } from "../parts/runs.tsx";
 import { ServiceState } from "../parts/service-table.tsx";
 import { Table } from "../parts/table.tsx";
 
 const columns = { Job: "3fr", State: "8rem", Schedule: "2fr", "Next run": "7rem", "Recent runs": "5fr" };
 
 export function JobsPage(): ReactNode {
-  const rows = serviceRows(useCluster()).filter(({ service }) => isJob(service));
+  const rows = getServiceRows(useCluster()).filter(({ service }) => isJob(service));
   const empty = (
     <>
       No jobs yet. To create a job, run: <code>skein service create --mode replicated-job IMAGE</code>
@@ -19,12 +19,12 @@ export function JobsPage(): ReactNode {
   return (
     <>
       <Heading>Jobs</Heading>
-      <Table columns={columns} rows={rows} draw={drawJob} empty={empty} />
+      <Table columns={columns} rows={rows} renderRow={renderJob} empty={empty} />
     </>
   );
 }
 
-function drawJob(row: ServiceRow): ReactNode {
+function renderJob(row: ServiceRow): ReactNode {
   const { id, name, schedule, isScheduled, isStopped, nextRun, updatedAt } = row.service;
   return (
     <tr key={id}>
@@ -38,16 +38,16 @@ function drawJob(row: ServiceRow): ReactNode {
       <td>
         {nextRun !== undefined && !isStopped && (
           <>
-            in <Ago at={nextRun} />
+            in <RelativeTime at={nextRun} />
           </>
         )}
       </td>
       <td className="with-action">
         {isScheduled ? (
-          <LastRuns id={id} version={updatedAt} />
+          <RecentRuns id={id} version={updatedAt} />
         ) : (
           <span className="soft">
-            <Ago at={updatedAt} /> ago
+            <RelativeTime at={updatedAt} /> ago
           </span>
         )}
         {!isStopped && <RunNow service={row.service} />}

@@ -1,27 +1,27 @@
 import type { ReactNode } from "react";
-import { tasksBy, versionOf } from "../data/derive.ts";
+import { getTasksVersion, groupTasksBy } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
-import { Facts, Heading, Missing } from "../parts/common.tsx";
+import { DetailList, Heading, NotFound } from "../parts/common.tsx";
 import { DrainProgress } from "../parts/drain-progress.tsx";
 import { NodeActions } from "../parts/node-actions.tsx";
 import { NodeState } from "../parts/node-cards.tsx";
 import { Outage } from "../parts/outage.tsx";
 import { TaskTable } from "../parts/task-table.tsx";
-import { pairs, size } from "../parts/text.ts";
+import { formatLabels, formatMemory } from "../parts/text.ts";
 import { Usage } from "../parts/usage.tsx";
 
 export function NodePage({ id }: { readonly id: string }): ReactNode {
   const cluster = useCluster();
   const node = cluster.tables.node.get(id);
-  if (node === undefined) return <Missing what="node" />;
-  const tasks = tasksBy(cluster, "node").get(id) ?? [];
-  const facts = {
+  if (node === undefined) return <NotFound what="node" />;
+  const tasks = groupTasksBy(cluster, "node").get(id) ?? [];
+  const details = {
     Role: node.isManager ? "manager" : "worker",
     Address: node.address,
-    Resources: `${node.cpus} CPU, ${size(node.memory)}`,
+    Resources: `${node.cpus} CPU, ${formatMemory(node.memory)}`,
     Engine: node.engine,
     Skein: node.skein,
-    Labels: pairs(node.labels) || "none",
+    Labels: formatLabels(node.labels) || "none",
   };
   return (
     <>
@@ -33,13 +33,13 @@ export function NodePage({ id }: { readonly id: string }): ReactNode {
         </div>
       </div>
       {node.message !== "" && <p className="soft">{node.message}</p>}
-      <Facts of={facts} />
+      <DetailList details={details} />
       {node.availability === "drain" && <DrainProgress node={node} />}
       <Outage node={node} />
       <h2>Usage</h2>
       <Usage of="nodes" id={id} />
       <h2>Tasks</h2>
-      <TaskTable isOfNode filters={{ node: id }} version={versionOf(tasks)} />
+      <TaskTable hidesNode filters={{ node: id }} version={getTasksVersion(tasks)} />
     </>
   );
 }

@@ -1,19 +1,19 @@
 import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
 import type { Problem } from "../../../model/api/live.ts";
-import { serviceRows } from "../data/derive.ts";
-import { type Cluster, useCluster, usePart } from "../data/live.ts";
-import { Ago, CommandLine } from "../parts/common.tsx";
+import { getServiceRows } from "../data/derive.ts";
+import { type Cluster, useCluster, useClusterSelector } from "../data/live.ts";
+import { CommandLine, RelativeTime } from "../parts/common.tsx";
 import { NodeCards } from "../parts/node-cards.tsx";
 import { ServiceTable } from "../parts/service-table.tsx";
-import { plural } from "../parts/text.ts";
+import { pluralize } from "../parts/text.ts";
 import { RollBack } from "../parts/update-steps.tsx";
 
 export function OverviewPage(): ReactNode {
   const cluster = useCluster();
-  const rows = serviceRows(cluster);
+  const rows = getServiceRows(cluster);
   const running = rows.reduce((sum, row) => sum + row.running, 0);
-  const problems = [...withoutLeader(cluster), ...cluster.problems];
+  const problems = [...getNoLeaderProblems(cluster), ...cluster.problems];
   return (
     <>
       <title>Overview · Skein</title>
@@ -21,8 +21,8 @@ export function OverviewPage(): ReactNode {
       <section aria-label="Problems">
         {problems.length === 0 ? (
           <p className="fine">
-            <b>No problems detected.</b> {plural(rows.length, "service")} with {plural(running, "task")} on{" "}
-            {plural(cluster.tables.node.size, "node")}.
+            <b>No problems detected.</b> {pluralize(rows.length, "service")} with {pluralize(running, "task")} on{" "}
+            {pluralize(cluster.tables.node.size, "node")}.
           </p>
         ) : (
           <Problems problems={problems} />
@@ -37,7 +37,7 @@ export function OverviewPage(): ReactNode {
 }
 
 /** This problem is created in the browser, because only a leader can report problems. */
-function withoutLeader({ leaderless }: Cluster): readonly Problem[] {
+function getNoLeaderProblems({ leaderless }: Cluster): readonly Problem[] {
   if (leaderless === undefined) return [];
   return [
     {
@@ -68,7 +68,7 @@ function Problems({ problems }: { readonly problems: readonly Problem[] }): Reac
       {more > 0 && (
         <p>
           <button type="button" aria-expanded={showsAll} onClick={() => setShowsAll(!showsAll)}>
-            {showsAll ? "Show fewer" : `Show ${plural(more, "more problem")}`}
+            {showsAll ? "Show fewer" : `Show ${pluralize(more, "more problem")}`}
           </button>
         </p>
       )}
@@ -78,16 +78,16 @@ function Problems({ problems }: { readonly problems: readonly Problem[] }): Reac
 
 function ProblemCard({ problem }: { readonly problem: Problem }): ReactNode {
   const { about, level, title, cause, since, command } = problem;
-  const isPaused = usePart(({ tables }) => tables.service.get(about.id)?.update?.state === "paused");
-  const ofSwarm = about.name === "access" ? "/access" : "/nodes";
-  const href = about.kind === "swarm" ? ofSwarm : `/${about.kind}s/${about.id}`;
+  const isPaused = useClusterSelector(({ tables }) => tables.service.get(about.id)?.update?.state === "paused");
+  const swarmHref = about.name === "access" ? "/access" : "/nodes";
+  const href = about.kind === "swarm" ? swarmHref : `/${about.kind}s/${about.id}`;
   return (
     <li className={level}>
       <h3>
         <Link href={href}>{title}</Link>
       </h3>
       <span className="soft">
-        for <Ago at={since} />
+        for <RelativeTime at={since} />
       </span>
       <p className="said">{cause}</p>
       <div className="with-action">

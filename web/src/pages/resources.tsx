@@ -2,15 +2,15 @@ import type { ReactNode } from "react";
 import { Link, useLocation } from "wouter";
 import type { LiveNetwork, LiveSecretOrConfig, LiveService } from "../../../model/api/live.ts";
 import type { Network } from "../../../model/api/responses.ts";
-import { ask } from "../data/api.ts";
-import { useAnswer } from "../data/asked.ts";
-import { compare, serviceRows } from "../data/derive.ts";
+import { callApi } from "../data/api.ts";
+import { useFetch } from "../data/asked.ts";
+import { compare, getServiceRows } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
 import { Action } from "../parts/action.tsx";
-import { Ago, Facts, Heading, Missing, StackLink } from "../parts/common.tsx";
+import { DetailList, Heading, NotFound, RelativeTime, StackLink } from "../parts/common.tsx";
 import { ServiceTable } from "../parts/service-table.tsx";
 import { Table } from "../parts/table.tsx";
-import { pairs, shellWord } from "../parts/text.ts";
+import { formatLabels, quoteShellArgument } from "../parts/text.ts";
 
 /* Networks, secrets and configs, with the services that use them. Their contents are never requested. */
 
@@ -29,8 +29,8 @@ export function ResourcesPage({ kind }: { readonly kind: Kind }): ReactNode {
   const { tables } = useCluster();
   const { title, fact, create } = kinds[kind];
   const services = [...tables.service.values()];
-  const draw = (row: Resource): ReactNode => {
-    const users = services.filter((service) => uses(service, kind, row)).sort(byName);
+  const renderRow = (row: Resource): ReactNode => {
+    const users = services.filter((service) => usesResource(service, kind, row)).sort(byName);
     return (
       <tr key={row.id}>
         <th scope="row">
@@ -39,7 +39,7 @@ export function ResourcesPage({ kind }: { readonly kind: Kind }): ReactNode {
         <td>
           <StackLink name={row.stack} />
         </td>
-        <td className="soft">{factOf(row)}</td>
+        <td className="soft">{renderSummary(row)}</td>
         <td className="links">
           {users.slice(0, usersShownMax).map(({ id, name }) => (
             <Link key={id} href={`/services/${id}`}>
@@ -58,7 +58,7 @@ export function ResourcesPage({ kind }: { readonly kind: Kind }): ReactNode {
       <Table
         columns={{ Name: "3fr", Stack: "2fr", [fact]: "13rem", "Used by": "5fr" }}
         rows={[...tables[kind].values()].sort(byName)}
-        draw={draw}
+        renderRow={renderRow}
         empty={
           <>
             No {kind}s yet. To create one, run: <code>{create}</code>
@@ -73,14 +73,14 @@ export function ResourcePage({ kind, id }: { readonly kind: Kind; readonly id: s
   const cluster = useCluster();
   const [, navigate] = useLocation();
   const row = cluster.tables[kind].get(id);
-  if (row === undefined) return <Missing what={kind} />;
-  const users = serviceRows(cluster).filter(({ service }) => uses(service, kind, row));
+  if (row === undefined) return <NotFound what={kind} />;
+  const users = getServiceRows(cluster).filter(({ service }) => usesResource(service, kind, row));
   const isRemovable = users.length === 0 && !isIngress(row) && cluster.caller?.stacks?.includes(row.stack) !== false;
   const remove = async (): Promise<void> => {
-    await ask(`/${kind}s/${id}`, { method: "DELETE" });
+    await callApi(`/${kind}s/${id}`, { method: "DELETE" });
     navigate(`/${kind}s`);
   };
-  const facts = { Stack: row.stack && <StackLink name={row.stack} />, [kinds[kind].fact]: factOf(row) };
+  const details = { Stack: row.stack && <StackLink name={row.stack} />, [kinds[kind].fact]: renderSummary(row) };
   return (
     <>
       <div className="title">
@@ -89,61 +89,61 @@ export function ResourcePage({ kind, id }: { readonly kind: Kind; readonly id: s
         <div className="actions">
           {isRemovable && (
             <Action
-              isFinal
+              isIrreversible
               label="Remove"
-              explain={`Removes the ${kind} ${row.name}. Services cannot roll back to revisions that used it.`}
-              command={`skein ${kind} rm ${shellWord(row.name)}`}
+              description={`Removes the ${kind} ${row.name}. Services cannot roll back to revisions that used it.`}
+              command={`skein ${kind} rm ${quoteShellArgument(row.name)}`}
               run={remove}
             />
           )}
         </div>
       </div>
-      {kind === "network" ? <NetworkFacts id={id} facts={facts} /> : <Facts of={facts} />}
+      {kind === "network" ? <NetworkDetails id={id} facts={details} /> : <DetailList details={details} />}
       <h2>Used by</h2>
       {users.length === 0 ? <p className="soft">Not used by any service.</p> : <ServiceTable rows={users} />}
     </>
   );
 }
 
-function NetworkFacts({
+function NetworkDetails({
   id,
-  facts,
+  facts: details,
 }: {
   readonly id: string;
   readonly facts: Readonly<Record<string, ReactNode>>;
 }): ReactNode {
-  const { answer } = useAnswer<Network>(`/networks/${id}`);
+  const { answer } = useFetch<Network>(`/networks/${id}`);
   const more = answer && {
     Subnet: answer.IPAM.Config?.map(({ Subnet }) => Subnet).join(", "),
     Driver: answer.Driver,
     Internal: answer.Internal ? "yes" : "no",
     Attachable: answer.Attachable ? "yes" : "no",
-    Options: ownPairs(answer.Options),
-    Labels: ownPairs(answer.Labels),
+    Options: formatUserLabels(answer.Options),
+    Labels: formatUserLabels(answer.Labels),
   };
-  return <Facts of={{ ...facts, ...more }} />;
+  return <DetailList details={{ ...details, ...more }} />;
 }
 
 /** Formats labels without the automatically added stack namespace and VXLAN ID. */
-function ownPairs(labels: Network["Labels"] | null): string {
-  return pairs(
+function formatUserLabels(labels: Network["Labels"] | null): string {
+  return formatLabels(
     Object.fromEntries(
       Object.entries(labels ?? {}).filter(([key]) => !/\.(?:stack\.namespace|vxlanid_list)$/.test(key)),
     ),
   );
 }
 
-function factOf(row: Resource): ReactNode {
+function renderSummary(row: Resource): ReactNode {
   return "subnet" in row ? (
     `${row.subnet}${row.isInternal ? ", internal" : ""}`
   ) : (
     <>
-      <Ago at={row.createdAt} /> ago
+      <RelativeTime at={row.createdAt} /> ago
     </>
   );
 }
 
-function uses(service: LiveService, kind: Kind, row: Resource): boolean {
+function usesResource(service: LiveService, kind: Kind, row: Resource): boolean {
   return isIngress(row) ? service.ports.length > 0 : service[`${kind}s`].includes(row.id);
 }
 

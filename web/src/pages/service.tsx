@@ -2,14 +2,14 @@ import { type ReactNode, useState } from "react";
 import { useLocation } from "wouter";
 import type { LiveService } from "../../../model/api/live.ts";
 import { ComposeText } from "../compose/lazy.ts";
-import { ask } from "../data/api.ts";
-import { useAnswer } from "../data/asked.ts";
-import { isJob, type ServiceRow, serviceRow, tasksBy, versionOf } from "../data/derive.ts";
+import { callApi } from "../data/api.ts";
+import { useFetch } from "../data/asked.ts";
+import { getServiceRow, getTasksVersion, groupTasksBy, isJob, type ServiceRow } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
 import { Action } from "../parts/action.tsx";
-import { Boundary } from "../parts/boundary.tsx";
-import { Ago, Heading, Missing, StackLink } from "../parts/common.tsx";
-import { Explain } from "../parts/explain.tsx";
+import { LazyBoundary } from "../parts/boundary.tsx";
+import { Heading, NotFound, RelativeTime, StackLink } from "../parts/common.tsx";
+import { PlacementExplanation } from "../parts/explain.tsx";
 import { History } from "../parts/history.tsx";
 import { Logs } from "../parts/logs.tsx";
 import { RunNow, Runs } from "../parts/runs.tsx";
@@ -31,8 +31,8 @@ const tabs = {
 export function ServicePage({ id, tab }: { readonly id: string; readonly tab: string }): ReactNode {
   const cluster = useCluster();
   const service = cluster.tables.service.get(id);
-  if (service === undefined) return <Missing what="service" />;
-  const row = serviceRow(service, tasksBy(cluster, "service").get(id) ?? []);
+  if (service === undefined) return <NotFound what="service" />;
+  const row = getServiceRow(service, groupTasksBy(cluster, "service").get(id) ?? []);
   const problem = cluster.problems.find(({ about }) => about.id === id);
   return (
     <>
@@ -41,7 +41,7 @@ export function ServicePage({ id, tab }: { readonly id: string; readonly tab: st
         <ServiceState row={row} />
         <div className="actions">
           <Actions row={row} />
-          <Remove service={service} />
+          <RemoveAction service={service} />
         </div>
       </div>
       <p className="soft">
@@ -51,43 +51,44 @@ export function ServicePage({ id, tab }: { readonly id: string; readonly tab: st
           </>
         )}
         {service.image}
-        {service.ports.length > 0 && ` · ${service.ports.join(" ")}`} · updated <Ago at={service.updatedAt} /> ago
+        {service.ports.length > 0 && ` · ${service.ports.join(" ")}`} · updated <RelativeTime at={service.updatedAt} />{" "}
+        ago
       </p>
       {problem !== undefined && (
         <p className={`said error ${problem.level}`} role="status">
           <b>{problem.title}.</b> {problem.cause}
         </p>
       )}
-      {row.tasks.some(({ state }) => state === "pending") && <Explain id={id} />}
+      {row.tasks.some(({ state }) => state === "pending") && <PlacementExplanation id={id} />}
       {isUpdating(service) && <UpdateSteps row={row} />}
       {service.update?.state === "rollback_completed" && (
         <p className="error warning">The last update was rolled back.</p>
       )}
       <Tabs base={`/services/${id}`} current={tab} names={service.isScheduled ? { ...tabs, runs: "Runs" } : tabs} />
-      {tab === "tasks" && <TaskTable filters={{ service: id }} version={versionOf(row.tasks)} />}
+      {tab === "tasks" && <TaskTable filters={{ service: id }} version={getTasksVersion(row.tasks)} />}
       {tab === "logs" && <Logs path={`/services/${id}`} />}
       {tab === "use" && <Usage of="services" id={id} />}
       {tab === "history" && <History service={service} />}
       {tab === "runs" && <Runs id={id} version={service.updatedAt} />}
       {tab === "compose" && (
-        <Boundary>
+        <LazyBoundary>
           <ComposeText stack={service.stack} service={id} version={service.updatedAt} />
-        </Boundary>
+        </LazyBoundary>
       )}
-      {tab === "settings" && <Settings service={service} />}
+      {tab === "settings" && <SpecView service={service} />}
     </>
   );
 }
 
 function Actions({ row: { service } }: { readonly row: ServiceRow }): ReactNode {
   const { id, name, isStopped, mode } = service;
-  const post = (verb: string) => () => ask(`/skein/v1/services/${id}/${verb}`, { method: "POST" });
+  const post = (verb: string) => () => callApi(`/skein/v1/services/${id}/${verb}`, { method: "POST" });
   if (isStopped) {
     return (
       <Action
         key="start"
         label="Start"
-        explain={`Starts ${name} with its previous number of tasks.`}
+        description={`Starts ${name} with its previous number of tasks.`}
         command={`skein service start ${name}`}
         run={post("start")}
       />
@@ -95,20 +96,20 @@ function Actions({ row: { service } }: { readonly row: ServiceRow }): ReactNode 
   }
   return (
     <>
-      {mode === "replicated" && <Scale service={service} />}
+      {mode === "replicated" && <ScaleAction service={service} />}
       {isJob(service) ? (
         <RunNow service={service} />
       ) : (
         <Action
           label="Restart"
-          explain={`Replaces the tasks of ${name} with a rolling restart.`}
+          description={`Replaces the tasks of ${name} with a rolling restart.`}
           command={`skein service restart ${name}`}
           run={post("restart")}
         />
       )}
       <Action
         label="Stop"
-        explain={`Stops all tasks of ${name}. You can start the service again later.`}
+        description={`Stops all tasks of ${name}. You can start the service again later.`}
         command={`skein service stop ${name}`}
         run={post("stop")}
       />
@@ -116,53 +117,53 @@ function Actions({ row: { service } }: { readonly row: ServiceRow }): ReactNode 
   );
 }
 
-function Remove({ service: { id, name } }: { readonly service: LiveService }): ReactNode {
+function RemoveAction({ service: { id, name } }: { readonly service: LiveService }): ReactNode {
   const [, navigate] = useLocation();
   return (
     <Action
-      isFinal
+      isIrreversible
       label="Remove"
-      explain={`Removes ${name}, including its tasks, logs and history. Volumes are not removed.`}
+      description={`Removes ${name}, including its tasks, logs and history. Volumes are not removed.`}
       command={`skein service rm ${name}`}
-      run={() => ask(`/services/${id}`, { method: "DELETE" }).then(() => navigate("/services"))}
+      run={() => callApi(`/services/${id}`, { method: "DELETE" }).then(() => navigate("/services"))}
     />
   );
 }
 
-interface Sent {
+interface ServiceResponse {
   readonly Version: { readonly Index: number };
   readonly Spec: { readonly Mode: object };
 }
 
-function Scale({ service }: { readonly service: LiveService }): ReactNode {
+function ScaleAction({ service }: { readonly service: LiveService }): ReactNode {
   const { id, name, replicas = 1 } = service;
-  const [wanted, setWanted] = useState("");
+  const [replicasInput, setReplicasInput] = useState("");
   const scale = async (): Promise<void> => {
-    const { Version, Spec } = await ask<Sent>(`/services/${id}`);
-    const body = { ...Spec, Mode: { Replicated: { Replicas: Number(wanted) } } };
-    await ask(`/services/${id}/update?version=${Version.Index}`, { method: "POST", body });
+    const { Version, Spec } = await callApi<ServiceResponse>(`/services/${id}`);
+    const body = { ...Spec, Mode: { Replicated: { Replicas: Number(replicasInput) } } };
+    await callApi(`/services/${id}/update?version=${Version.Index}`, { method: "POST", body });
   };
   return (
     <Action
       label="Scale"
-      explain={`Set the number of replicas for ${name}.`}
-      command={`skein service scale ${name}=${wanted || "NUMBER"}`}
+      description={`Set the number of replicas for ${name}.`}
+      command={`skein service scale ${name}=${replicasInput || "NUMBER"}`}
       run={scale}
-      onOpen={() => setWanted(String(replicas))}
+      onOpen={() => setReplicasInput(String(replicas))}
     >
       <input
         type="number"
         min="0"
         required
         aria-label="Replicas"
-        value={wanted}
-        onChange={(event) => setWanted(event.target.value)}
+        value={replicasInput}
+        onChange={(event) => setReplicasInput(event.target.value)}
       />
     </Action>
   );
 }
 
-function Settings({ service: { id, updatedAt } }: { readonly service: LiveService }): ReactNode {
-  const { answer, error } = useAnswer<Sent>(`/services/${id}`, updatedAt);
+function SpecView({ service: { id, updatedAt } }: { readonly service: LiveService }): ReactNode {
+  const { answer, error } = useFetch<ServiceResponse>(`/services/${id}`, updatedAt);
   return <pre className="spec">{error || JSON.stringify(answer?.Spec, undefined, 2)}</pre>;
 }

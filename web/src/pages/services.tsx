@@ -1,16 +1,16 @@
 import type { ReactNode } from "react";
 import { useSearchParams } from "wouter";
-import { serviceRows } from "../data/derive.ts";
+import { getServiceRows } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
 import { Heading } from "../parts/common.tsx";
 import { ServiceTable } from "../parts/service-table.tsx";
 
 export function ServicesPage(): ReactNode {
-  const rows = serviceRows(useCluster());
+  const rows = getServiceRows(useCluster());
   const [query, setQuery] = useSearchParams();
   const text = query.get("q") ?? "";
-  const wanted = text.toLowerCase();
-  const shown = rows.filter(({ service }) => `${service.name} ${service.image}`.toLowerCase().includes(wanted));
+  const filterText = text.toLowerCase();
+  const shown = rows.filter(({ service }) => `${service.name} ${service.image}`.toLowerCase().includes(filterText));
   return (
     <>
       <Heading>Services</Heading>

@@ -1,5 +1,5 @@
 import { type FormEvent, type ReactNode, useState } from "react";
-import { ask } from "../data/api.ts";
+import { callApi } from "../data/api.ts";
 import { signIn } from "../data/session.ts";
 
 /** `skein dashboard` serves over local HTTP, where users sign in with its one-time link. */
@@ -11,7 +11,7 @@ export function SignInPage(): ReactNode {
   const submit = async (event: FormEvent<HTMLFormElement>): Promise<void> => {
     event.preventDefault();
     signIn(String(new FormData(event.currentTarget).get("token")).trim());
-    await ask("/skein/v1/access/whoami").then(
+    await callApi("/skein/v1/access/whoami").then(
       () => location.reload(),
       (reason: unknown) => setError(reason instanceof Error ? reason.message : String(reason)),
     );

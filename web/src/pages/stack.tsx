@@ -1,23 +1,23 @@
 import type { ReactNode } from "react";
 import { useLocation } from "wouter";
 import { ComposeText } from "../compose/lazy.ts";
-import { serviceRows, stackNames } from "../data/derive.ts";
+import { getServiceRows, getStackNames } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
-import { stackPath } from "../data/places.ts";
-import { fromOutsideIn } from "../data/stack-graph.ts";
+import { getStackPath } from "../data/places.ts";
+import { sortFromPublishedPorts } from "../data/stack-graph.ts";
 import { Action } from "../parts/action.tsx";
-import { Boundary } from "../parts/boundary.tsx";
-import { Heading, Missing } from "../parts/common.tsx";
+import { LazyBoundary } from "../parts/boundary.tsx";
+import { Heading, NotFound } from "../parts/common.tsx";
 import { ServiceTable } from "../parts/service-table.tsx";
 import { StackMap } from "../parts/stack-map.tsx";
 import { Tabs } from "../parts/tabs.tsx";
-import { plural, shellWord } from "../parts/text.ts";
+import { pluralize, quoteShellArgument } from "../parts/text.ts";
 
 export function StackPage({ name, tab }: { readonly name: string; readonly tab: string }): ReactNode {
   const cluster = useCluster();
   const [, navigate] = useLocation();
-  if (!stackNames(cluster).includes(name)) return <Missing what="stack" />;
-  const rows = serviceRows(cluster).filter(({ service }) => service.stack === name);
+  if (!getStackNames(cluster).includes(name)) return <NotFound what="stack" />;
+  const rows = getServiceRows(cluster).filter(({ service }) => service.stack === name);
   const remove = async (): Promise<void> => {
     await (await import("../compose/remove-stack.ts")).remove(name);
     navigate("/services");
@@ -29,22 +29,22 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
         <span className="soft">stack</span>
         <div className="actions">
           <Action
-            isFinal
+            isIrreversible
             label="Remove"
-            explain={`Removes ${name}, including ${plural(rows.length, "service")} and its networks, secrets and configs. Volumes are not removed.`}
-            command={`skein stack rm ${shellWord(name)}`}
+            description={`Removes ${name}, including ${pluralize(rows.length, "service")} and its networks, secrets and configs. Volumes are not removed.`}
+            command={`skein stack rm ${quoteShellArgument(name)}`}
             run={remove}
           />
         </div>
       </div>
-      <Tabs base={stackPath(name)} current={tab} names={{ map: "Map", compose: "Compose" }} />
+      <Tabs base={getStackPath(name)} current={tab} names={{ map: "Map", compose: "Compose" }} />
       {tab === "compose" ? (
-        <Boundary>
+        <LazyBoundary>
           <ComposeText stack={name} version={rows.map(({ service }) => service.updatedAt).join()} />
-        </Boundary>
+        </LazyBoundary>
       ) : (
         <>
-          <StackMap stack={name} rows={fromOutsideIn(rows)} />
+          <StackMap stack={name} rows={sortFromPublishedPorts(rows)} />
           <ServiceTable rows={rows} isOneStack />
         </>
       )}

@@ -1,10 +1,10 @@
 import { lazy, type ReactNode, Suspense } from "react";
 import { Link } from "wouter";
 import type { Task } from "../../../model/api/responses.ts";
-import { useAnswer } from "../data/asked.ts";
-import { versionOf } from "../data/derive.ts";
+import { useFetch } from "../data/asked.ts";
+import { getTasksVersion } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
-import { Ago, NodeLink, TaskState } from "../parts/common.tsx";
+import { NodeLink, RelativeTime, TaskState } from "../parts/common.tsx";
 import { Logs } from "../parts/logs.tsx";
 import { Tabs } from "../parts/tabs.tsx";
 import { TaskEvents } from "../parts/task-events.tsx";
@@ -18,24 +18,24 @@ export function TaskPage({ id, tab }: { readonly id: string; readonly tab: strin
   const { tables, caller } = useCluster();
   // The live state omits finished tasks, so it is used only to trigger a refetch.
   const live = tables.task.get(id);
-  const { answer: task, error } = useAnswer<Task>(`/tasks/${id}`, live && versionOf([live]));
+  const { answer: task, error } = useFetch<Task>(`/tasks/${id}`, live && getTasksVersion([live]));
   if (task === undefined || caller === undefined) return <p className="empty">{error || "Loading…"}</p>;
   const { State: state, Timestamp, Err, ContainerStatus } = task.Status;
   const service = tables.service.get(task.ServiceID);
   const container = ContainerStatus?.ContainerID ?? "";
-  const mayEnter = container !== "" && caller.role !== "view";
+  const mayExec = container !== "" && caller.role !== "view";
   const names = {
     logs: "Logs",
     // Keep an open terminal and its output when the task exits.
-    ...(mayEnter && (state === "running" || tab === "shell") && { shell: "Terminal" }),
-    ...(mayEnter && { files: "Files" }),
+    ...(mayExec && (state === "running" || tab === "shell") && { shell: "Terminal" }),
+    ...(mayExec && { files: "Files" }),
     use: "Usage",
     events: "Events",
   };
-  const shown = Object.hasOwn(names, tab) ? tab : "logs";
+  const activeTab = Object.hasOwn(names, tab) ? tab : "logs";
   // A global service's task has no slot, so it is named after its node.
-  const place = task.Slot ?? tables.node.get(task.NodeID ?? "")?.name;
-  const suffix = place === undefined ? "" : `.${place}`;
+  const slotOrNode = task.Slot ?? tables.node.get(task.NodeID ?? "")?.name;
+  const suffix = slotOrNode === undefined ? "" : `.${slotOrNode}`;
   return (
     <>
       <title>{`${service?.name ?? `Task ${id}`}${suffix} · Skein`}</title>
@@ -48,16 +48,16 @@ export function TaskPage({ id, tab }: { readonly id: string; readonly tab: strin
       </div>
       <p className="soft">
         on <NodeLink id={task.NodeID} /> · {task.Spec.ContainerSpec.Image.split("@")[0]} · {state} for{" "}
-        <Ago at={Date.parse(Timestamp)} />
+        <RelativeTime at={Date.parse(Timestamp)} />
       </p>
       {Err !== undefined && <p className="said error">{Err}</p>}
-      <Tabs base={`/tasks/${id}`} current={shown} names={names} />
+      <Tabs base={`/tasks/${id}`} current={activeTab} names={names} />
       <Suspense fallback={<p className="empty">Loading…</p>}>
-        {shown === "logs" && <Logs path={`/tasks/${id}`} />}
-        {shown === "shell" && <Shell container={container} />}
-        {shown === "files" && <Files container={container} />}
-        {shown === "use" && <Usage of="tasks" id={id} />}
-        {shown === "events" && <TaskEvents task={task} />}
+        {activeTab === "logs" && <Logs path={`/tasks/${id}`} />}
+        {activeTab === "shell" && <Shell container={container} />}
+        {activeTab === "files" && <Files container={container} />}
+        {activeTab === "use" && <Usage of="tasks" id={id} />}
+        {activeTab === "events" && <TaskEvents task={task} />}
       </Suspense>
     </>
   );

@@ -1,28 +1,28 @@
 import { type ReactNode, useLayoutEffect, useRef, useState } from "react";
-import { messageOf } from "../data/api.ts";
+import { getErrorMessage } from "../data/api.ts";
 import { useRole } from "../data/places.ts";
 import { CommandLine } from "./common.tsx";
 
 interface ActionProps {
   readonly label: string;
   /** A one-sentence description of the effect. */
-  readonly explain: string;
+  readonly description: string;
   /** The equivalent CLI command. */
   readonly command: string;
   readonly run: () => Promise<unknown>;
   /** The dialog's form fields. */
   readonly children?: ReactNode;
   /** Whether the action requires the admin role. */
-  readonly isAdmins?: boolean;
+  readonly requiresAdmin?: boolean;
   /** Whether the action is irreversible. */
-  readonly isFinal?: boolean;
+  readonly isIrreversible?: boolean;
   readonly onOpen?: () => void;
 }
 
 /** A button that opens a confirmation dialog with the equivalent CLI command. Hidden from users without permission. */
 export function Action(props: ActionProps): ReactNode {
   const [isOpen, setOpen] = useState(false);
-  if (!useRole(props.isAdmins === true ? "admin" : "deploy")) return undefined;
+  if (!useRole(props.requiresAdmin === true ? "admin" : "deploy")) return undefined;
   const open = (): void => {
     props.onOpen?.();
     setOpen(true);
@@ -32,18 +32,18 @@ export function Action(props: ActionProps): ReactNode {
       <button type="button" onClick={open}>
         {props.label}
       </button>
-      {isOpen && <Confirmation {...props} onClose={() => setOpen(false)} />}
+      {isOpen && <ConfirmationDialog {...props} onClose={() => setOpen(false)} />}
     </>
   );
 }
 
-function Confirmation({
+function ConfirmationDialog({
   label,
-  explain,
+  description,
   command,
   run,
   children,
-  isFinal = false,
+  isIrreversible = false,
   onClose,
 }: ActionProps & { readonly onClose: () => void }): ReactNode {
   const dialog = useRef<HTMLDialogElement>(null);
@@ -57,7 +57,7 @@ function Confirmation({
       await run();
       dialog.current?.close();
     } catch (reason) {
-      setError(messageOf(reason));
+      setError(getErrorMessage(reason));
     } finally {
       setBusy(false);
     }
@@ -73,7 +73,7 @@ function Confirmation({
         }}
       >
         <h2>{label}</h2>
-        <p>{explain}</p>
+        <p>{description}</p>
         {children}
         <CommandLine text={command} />
         {error !== "" && (
@@ -85,7 +85,7 @@ function Confirmation({
           <button type="button" onClick={() => dialog.current?.close()}>
             Cancel
           </button>
-          <button type="submit" className={isFinal ? "primary final" : "primary"} disabled={isBusy}>
+          <button type="submit" className={isIrreversible ? "primary final" : "primary"} disabled={isBusy}>
             {label}
           </button>
         </menu>

@@ -2,9 +2,9 @@ import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
 import type { LiveTask } from "../../../model/api/live.ts";
 import type { Task } from "../../../model/api/responses.ts";
-import { usePart } from "../data/live.ts";
-import { stackPath } from "../data/places.ts";
-import { useSpan } from "../data/time.ts";
+import { useClusterSelector } from "../data/live.ts";
+import { getStackPath } from "../data/places.ts";
+import { useRelativeTime } from "../data/time.ts";
 
 export type Tone = "good" | "busy" | "bad" | "off";
 
@@ -13,7 +13,7 @@ export function Badge({ tone, children }: { readonly tone: Tone; readonly childr
   return <span className={`badge ${tone}`}>{children}</span>;
 }
 
-export function toneOf({ state, isAway }: Pick<LiveTask, "state" | "isAway">): Tone {
+export function getTaskTone({ state, isAway }: Pick<LiveTask, "state" | "isAway">): Tone {
   if (isAway) return "off";
   if (state === "running" || state === "complete") return "good";
   return state === "failed" || state === "rejected" || state === "orphaned" ? "bad" : "busy";
@@ -23,20 +23,20 @@ export function toneOf({ state, isAway }: Pick<LiveTask, "state" | "isAway">): T
  * Shows a task's state. The last reported state may still be "running" when the task is stopping or its node is down.
  */
 export function TaskState({ task: { ID, Status, DesiredState } }: { readonly task: Task }): ReactNode {
-  const isAway = usePart(({ tables }) => tables.task.get(ID)?.isAway === true);
+  const isAway = useClusterSelector(({ tables }) => tables.task.get(ID)?.isAway === true);
   const { State: state } = Status;
   if (state === "running" && isAway) return <Badge tone="off">unknown</Badge>;
   if (state === "running" && ["shutdown", "remove"].includes(DesiredState)) return <Badge tone="busy">stopping</Badge>;
-  return <Badge tone={toneOf({ state, isAway: isAway || state === "shutdown" })}>{state}</Badge>;
+  return <Badge tone={getTaskTone({ state, isAway: isAway || state === "shutdown" })}>{state}</Badge>;
 }
 
 /** Shows one small square per task, in slot order. */
-export function Pips({ tasks }: { readonly tasks: readonly LiveTask[] }): ReactNode {
+export function TaskSquares({ tasks }: { readonly tasks: readonly LiveTask[] }): ReactNode {
   const shown = tasks.slice(0, 24);
   return (
     <span className="pips" aria-hidden="true">
       {shown.map((task) => (
-        <i key={task.id} className={toneOf(task)} title={`${task.slot || task.node}: ${task.state}`} />
+        <i key={task.id} className={getTaskTone(task)} title={`${task.slot || task.node}: ${task.state}`} />
       ))}
       {tasks.length > shown.length && <em>+{tasks.length - shown.length}</em>}
     </span>
@@ -44,8 +44,8 @@ export function Pips({ tasks }: { readonly tasks: readonly LiveTask[] }): ReactN
 }
 
 /** Shows a relative time based on the cluster's clock, and updates it periodically. */
-export function Ago({ at }: { readonly at: number }): ReactNode {
-  const text = useSpan(at);
+export function RelativeTime({ at }: { readonly at: number }): ReactNode {
+  const text = useRelativeTime(at);
   const date = new Date(at);
   return (
     <time dateTime={date.toISOString()} title={date.toLocaleString()}>
@@ -59,12 +59,12 @@ export function CommandLine({ text }: { readonly text: string }): ReactNode {
   return (
     <span className="command">
       <code>{text}</code>
-      <Copy text={text} />
+      <CopyButton text={text} />
     </span>
   );
 }
 
-export function Copy({ text, label }: { readonly text: string; readonly label?: string }): ReactNode {
+export function CopyButton({ text, label }: { readonly text: string; readonly label?: string }): ReactNode {
   const [copied, setCopied] = useState<string>();
   const copy = (): void => {
     navigator.clipboard.writeText(text).then(
@@ -80,7 +80,7 @@ export function Copy({ text, label }: { readonly text: string; readonly label?: 
 }
 
 export function NodeLink({ id }: { readonly id: string | undefined }): ReactNode {
-  const node = usePart(({ tables }) => tables.node.get(id ?? ""));
+  const node = useClusterSelector(({ tables }) => tables.node.get(id ?? ""));
   return node === undefined ? (
     <span className="soft">unassigned</span>
   ) : (
@@ -90,17 +90,17 @@ export function NodeLink({ id }: { readonly id: string | undefined }): ReactNode
   );
 }
 
-export function Missing({ what }: { readonly what: string }): ReactNode {
-  const isLoaded = usePart((cluster) => cluster.isLoaded);
+export function NotFound({ what }: { readonly what: string }): ReactNode {
+  const isLoaded = useClusterSelector((cluster) => cluster.isLoaded);
   return <p className="empty">{isLoaded ? `This ${what} does not exist or has been removed.` : "Loading…"}</p>;
 }
 
 export function StackLink({ name }: { readonly name: string }): ReactNode {
-  return name === "" ? undefined : <Link href={stackPath(name)}>{name}</Link>;
+  return name === "" ? undefined : <Link href={getStackPath(name)}>{name}</Link>;
 }
 
 /** A placeholder for a pending or failed request. */
-export function Waiting({ error = "" }: { readonly error?: string }): ReactNode {
+export function LoadingOrError({ error = "" }: { readonly error?: string }): ReactNode {
   return error === "" ? <p className="empty">Loading…</p> : <p className="error">{error}</p>;
 }
 
@@ -115,10 +115,10 @@ export function Heading({ children }: { readonly children: string }): ReactNode 
 }
 
 /** A list of labeled values. Empty values are omitted. */
-export function Facts({ of }: { readonly of: Readonly<Record<string, ReactNode>> }): ReactNode {
+export function DetailList({ details }: { readonly details: Readonly<Record<string, ReactNode>> }): ReactNode {
   return (
     <dl className="facts">
-      {Object.entries(of)
+      {Object.entries(details)
         .filter(([, value = ""]) => value !== "")
         .map(([title, value]) => (
           <div key={title}>

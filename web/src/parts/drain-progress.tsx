@@ -2,12 +2,12 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 import type { LiveNode, LiveTask } from "../../../model/api/live.ts";
 import type { Task } from "../../../model/api/responses.ts";
-import { filtered } from "../data/api.ts";
-import { useAnswer } from "../data/asked.ts";
-import { isRunning, tasksBy } from "../data/derive.ts";
+import { withFilters } from "../data/api.ts";
+import { useFetch } from "../data/asked.ts";
+import { groupTasksBy, isRunning } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
 import { Badge, type Tone } from "./common.tsx";
-import { plural } from "./text.ts";
+import { pluralize } from "./text.ts";
 
 const movesShownMax = 30;
 
@@ -15,30 +15,30 @@ const movesShownMax = 30;
 export function DrainProgress({ node }: { readonly node: LiveNode }): ReactNode {
   const cluster = useCluster();
   // A drained node gets no new tasks, so one request is enough.
-  const { answer } = useAnswer<readonly Task[]>(filtered("/tasks", { node: node.id }));
+  const { answer } = useFetch<readonly Task[]>(withFilters("/tasks", { node: node.id }));
   // A user restricted to some stacks would see the node as empty too early.
   if (answer === undefined || cluster.caller?.stacks !== undefined) return undefined;
-  const ofServices = tasksBy(cluster, "service");
+  const tasksByService = groupTasksBy(cluster, "service");
   const slots = new Map(answer.map((task) => [`${task.ServiceID} ${task.Slot}`, task]));
   const moves = [...slots.values()].flatMap(({ ID, ServiceID, Slot = 0 }) => {
     const service = cluster.tables.service.get(ServiceID);
-    const tasks = (ofServices.get(ServiceID) ?? []).filter(({ slot }) => slot === Slot);
-    const move = moveOf(Slot === 0 ? tasks.filter((task) => task.node === node.id) : tasks, node.id);
+    const tasks = (tasksByService.get(ServiceID) ?? []).filter(({ slot }) => slot === Slot);
+    const move = getMoveProgress(Slot === 0 ? tasks.filter((task) => task.node === node.id) : tasks, node.id);
     return service === undefined || move === undefined ? [] : [{ ...move, id: ID, service, slot: Slot }];
   });
-  const left = moves.filter(({ isHere }) => isHere).length;
+  const left = moves.filter(({ isOnNode }) => isOnNode).length;
   return (
     <section className="panel" aria-label="Drain">
       <div className="title">
         <h2>{left === 0 ? "Drained" : "Draining"}</h2>
         <span role="status">
-          {left === 0 ? `No tasks are running on ${node.name}.` : `${plural(left, "task")} remaining.`}
+          {left === 0 ? `No tasks are running on ${node.name}.` : `${pluralize(left, "task")} remaining.`}
         </span>
       </div>
       {moves.length > 0 && <progress aria-label="Tasks moved" value={slots.size - moves.length} max={slots.size} />}
       <ul className="steps">
         {moves
-          .toSorted((one, other) => one.tone.localeCompare(other.tone))
+          .toSorted((item, other) => item.tone.localeCompare(other.tone))
           .slice(0, movesShownMax)
           .map(({ id, service, slot, tone, words, reason }) => (
             <li key={id}>
@@ -55,26 +55,26 @@ export function DrainProgress({ node }: { readonly node: LiveNode }): ReactNode 
 }
 
 interface Move {
-  readonly isHere: boolean;
+  readonly isOnNode: boolean;
   readonly tone: Tone;
   readonly words: string;
   readonly reason?: string;
 }
 
 /** Returns a slot's drain progress, or undefined once its task has moved. */
-function moveOf(tasks: readonly LiveTask[], node: string): Move | undefined {
+function getMoveProgress(tasks: readonly LiveTask[], node: string): Move | undefined {
   const alive = tasks.filter(({ state }) => !["complete", "shutdown", "failed", "rejected"].includes(state));
-  const here = alive.find((task) => task.node === node && task.state !== "pending" && !task.isAway);
-  const next = alive.find((task) => task !== here && task.desired !== "shutdown" && !isRunning(task));
-  const isHere = here !== undefined;
+  const localTask = alive.find((task) => task.node === node && task.state !== "pending" && !task.isAway);
+  const next = alive.find((task) => task !== localTask && task.desired !== "shutdown" && !isRunning(task));
+  const isOnNode = localTask !== undefined;
   if (next?.error !== undefined)
     return {
-      isHere,
+      isOnNode,
       tone: "bad",
       words: next.state === "pending" ? "cannot be scheduled" : "failed to start",
       reason: next.error,
     };
-  if (here?.desired === "shutdown") return { isHere, tone: "busy", words: "stopping" };
-  if (next !== undefined) return { isHere, tone: "busy", words: "starting on another node" };
-  return here && { isHere, tone: "off", words: "waiting to move" };
+  if (localTask?.desired === "shutdown") return { isOnNode, tone: "busy", words: "stopping" };
+  if (next !== undefined) return { isOnNode, tone: "busy", words: "starting on another node" };
+  return localTask && { isOnNode, tone: "off", words: "waiting to move" };
 }

@@ -21,7 +21,7 @@ export function Field({ label, set, ...input }: FieldProps<string> & InputHTMLAt
   );
 }
 
-export function Check({ label, value, set }: FieldProps<boolean>): ReactNode {
+export function Checkbox({ label, value, set }: FieldProps<boolean>): ReactNode {
   return (
     <label className="check">
       <input type="checkbox" checked={value} onChange={({ target }) => set(target.checked)} /> {label}

@@ -1,7 +1,7 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { Link, useLocation, useSearch } from "wouter";
-import { contentOf, type Entry, type Found, look, nameOf, shownBytesMax } from "../data/files.ts";
-import { bytes } from "./amount.ts";
+import { downloadPath, type Entry, getBaseName, type PathContent, previewBytesMax, readPath } from "../data/files.ts";
+import { formatBytes } from "./amount.ts";
 import { CommandLine } from "./common.tsx";
 import "./files.css";
 
@@ -15,10 +15,10 @@ export function Files({ container }: { readonly container: string }): ReactNode 
     <div className="files">
       <nav aria-label="Path">
         <PathLink path="/">Container</PathLink>
-        {paths.map((one) => (
-          <span key={one}>
+        {paths.map((item) => (
+          <span key={item}>
             {" "}
-            / <PathLink path={one}>{nameOf(one)}</PathLink>
+            / <PathLink path={item}>{getBaseName(item)}</PathLink>
           </span>
         ))}
       </nav>
@@ -33,16 +33,16 @@ function PathLink({ path, children }: { readonly path: string; readonly children
 }
 
 function Content({ container, path }: { readonly container: string; readonly path: string }): ReactNode {
-  const [found, setFound] = useState<Found>();
+  const [found, setFound] = useState<PathContent>();
   const [error, setError] = useState<Error>();
   const [isSaving, setSaving] = useState(false);
-  const left = useRef(AbortSignal.abort());
+  const unmountSignal = useRef(AbortSignal.abort());
   useEffect(() => {
-    const leaving = new AbortController();
-    const { signal } = leaving;
-    left.current = signal;
-    look({ container, path, signal }).then(setFound, (failure: Error) => signal.aborted || setError(failure));
-    return () => leaving.abort();
+    const controller = new AbortController();
+    const { signal } = controller;
+    unmountSignal.current = signal;
+    readPath({ container, path, signal }).then(setFound, (failure: Error) => signal.aborted || setError(failure));
+    return () => controller.abort();
   }, [container, path]);
   const failure = error && (
     <p className="error" role="alert">
@@ -50,12 +50,12 @@ function Content({ container, path }: { readonly container: string; readonly pat
     </p>
   );
   if (found === undefined) return failure ?? <p className="empty">Loading…</p>;
-  const isFolder = found.kind === "folder";
+  const isDirectory = found.kind === "folder";
   const download = (): void => {
     setSaving(true);
     setError(undefined);
-    contentOf({ container, path: found.path, signal: left.current }, found.kind)
-      .then((content) => save(content, isFolder ? `${nameOf(path)}.tar` : nameOf(path)))
+    downloadPath({ container, path: found.path, signal: unmountSignal.current }, found.kind)
+      .then((content) => save(content, isDirectory ? `${getBaseName(path)}.tar` : getBaseName(path)))
       .catch(setError)
       .finally(() => setSaving(false));
   };
@@ -64,19 +64,25 @@ function Content({ container, path }: { readonly container: string; readonly pat
       <div className="download">
         <CommandLine text={`docker cp ${shellWord(`${container.slice(0, 12)}:${found.path}`)} .`} />
         <button type="button" disabled={isSaving} onClick={download}>
-          {isSaving ? "Downloading…" : `Download (${isFolder ? "tar" : bytes(found.size)})`}
+          {isSaving ? "Downloading…" : `Download (${isDirectory ? "tar" : formatBytes(found.size)})`}
         </button>
       </div>
       {failure}
-      {isFolder ? <Folder {...found} /> : <Text {...found} />}
+      {isDirectory ? <DirectoryListing {...found} /> : <FilePreview {...found} />}
     </>
   );
 }
 
-function Folder({ path, entries, isWhole }: Found & { readonly kind: "folder" }): ReactNode {
+function DirectoryListing({
+  path,
+  entries,
+  isComplete: isWhole,
+}: PathContent & { readonly kind: "folder" }): ReactNode {
   if (entries.length === 0) return <p className="empty">This directory is empty.</p>;
   const rank = ({ kind }: Entry): number => (kind === "folder" ? 0 : 1);
-  const sorted = entries.toSorted((left, right) => rank(left) - rank(right) || left.name.localeCompare(right.name));
+  const sorted = entries.toSorted(
+    (unmountSignal, right) => rank(unmountSignal) - rank(right) || unmountSignal.name.localeCompare(right.name),
+  );
   const dates = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
   return (
     <>
@@ -91,7 +97,7 @@ function Folder({ path, entries, isWhole }: Found & { readonly kind: "folder" })
             <PathLink path={`${path === "/" ? "" : path}/${name}`}>
               {kind === "folder" ? <b>{name}/</b> : name}
             </PathLink>
-            <span>{kind === "file" ? bytes(size) : kind === "folder" ? "directory" : kind}</span>
+            <span>{kind === "file" ? formatBytes(size) : kind === "folder" ? "directory" : kind}</span>
             <time>{new Date(changedAt).getTime() > 0 && dates.format(changedAt)}</time>
           </li>
         ))}
@@ -100,11 +106,11 @@ function Folder({ path, entries, isWhole }: Found & { readonly kind: "folder" })
   );
 }
 
-function Text({ text, size }: Found & { readonly kind: "file" }): ReactNode {
+function FilePreview({ text, size }: PathContent & { readonly kind: "file" }): ReactNode {
   if (!text) return <p className="empty">This file is {text === "" ? "empty" : "binary"}.</p>;
   return (
     <>
-      {size > shownBytesMax && <p className="soft">Showing the first {bytes(shownBytesMax)}.</p>}
+      {size > previewBytesMax && <p className="soft">Showing the first {formatBytes(previewBytesMax)}.</p>}
       <pre>{text}</pre>
     </>
   );

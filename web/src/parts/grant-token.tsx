@@ -1,10 +1,10 @@
 import { type ReactNode, useState } from "react";
 import type { Warnings } from "../../../model/api/responses.ts";
 import { accessRoles } from "../../../model/cluster/access.ts";
-import { ask } from "../data/api.ts";
+import { callApi } from "../data/api.ts";
 import { Action } from "./action.tsx";
 import { Field } from "./field.tsx";
-import { shellWord } from "./text.ts";
+import { quoteShellArgument } from "./text.ts";
 
 export interface NewToken {
   readonly name: string;
@@ -18,12 +18,12 @@ const nanosPerDay = 86_400e9;
 export function GrantToken({ onGranted }: { readonly onGranted: (granted: NewToken) => void }): ReactNode {
   const [name, setName] = useState("");
   const [role, setRole] = useState("view");
-  const [listed, setListed] = useState("");
+  const [stacksInput, setStacksInput] = useState("");
   const [days, setDays] = useState("90");
-  const stacks = role === "admin" ? [] : listed.split(/[\s,]+/).filter((stack) => stack !== "");
+  const stacks = role === "admin" ? [] : stacksInput.split(/[\s,]+/).filter((stack) => stack !== "");
   const grant = async (): Promise<void> => {
-    const token = `skein_${hex(crypto.getRandomValues(new Uint8Array(32)))}`;
-    const Digest = hex(new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(token))));
+    const token = `skein_${toHex(crypto.getRandomValues(new Uint8Array(32)))}`;
+    const Digest = toHex(new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(token))));
     const body = {
       Name: name,
       Role: role,
@@ -31,38 +31,40 @@ export function GrantToken({ onGranted }: { readonly onGranted: (granted: NewTok
       ...(stacks.length > 0 && { Stacks: stacks }),
       ...(days !== "" && { ExpiresIn: Number(days) * nanosPerDay }),
     };
-    const answer = await ask<Warnings>("/skein/v1/access", { method: "POST", body });
+    const answer = await callApi<Warnings>("/skein/v1/access", { method: "POST", body });
     onGranted({ name, token, warnings: answer.Warnings ?? [] });
     setName("");
   };
   const flags = [
     `--role ${role}`,
-    ...stacks.map((stack) => `--stack ${shellWord(stack)}`),
+    ...stacks.map((stack) => `--stack ${quoteShellArgument(stack)}`),
     ...(days === "" ? [] : [`--expires ${days}d`]),
   ];
   return (
     <Action
-      isAdmins
+      requiresAdmin
       label="Grant access"
-      explain="Creates a token for the dashboard and the API. Any existing grant with the same name is replaced."
-      command={`skein access grant ${shellWord(name || "NAME")} ${flags.join(" ")} --token`}
+      description="Creates a token for the dashboard and the API. Any existing grant with the same name is replaced."
+      command={`skein access grant ${quoteShellArgument(name || "NAME")} ${flags.join(" ")} --token`}
       run={grant}
     >
       <Field label="Name" required value={name} set={setName} />
       <label className="field">
         <span>Role</span>
         <select value={role} onChange={({ target }) => setRole(target.value)}>
-          {accessRoles.map((one) => (
-            <option key={one}>{one}</option>
+          {accessRoles.map((item) => (
+            <option key={item}>{item}</option>
           ))}
         </select>
       </label>
-      {role !== "admin" && <Field label="Restrict to stacks" placeholder="all" value={listed} set={setListed} />}
+      {role !== "admin" && (
+        <Field label="Restrict to stacks" placeholder="all" value={stacksInput} set={setStacksInput} />
+      )}
       <Field label="Expires in (days)" type="number" min={1} placeholder="never" value={days} set={setDays} />
     </Action>
   );
 }
 
-function hex(bytes: Uint8Array): string {
+function toHex(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }

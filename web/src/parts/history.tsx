@@ -2,21 +2,21 @@ import type { ReactNode } from "react";
 import type { LiveService } from "../../../model/api/live.ts";
 import type { Revision } from "../../../model/api/responses.ts";
 import { Difference } from "../compose/lazy.ts";
-import { ask } from "../data/api.ts";
-import { useAnswer } from "../data/asked.ts";
+import { callApi } from "../data/api.ts";
+import { useFetch } from "../data/asked.ts";
 import { Action } from "./action.tsx";
-import { Boundary } from "./boundary.tsx";
-import { Badge, Waiting } from "./common.tsx";
-import { shortDigests } from "./text.ts";
+import { LazyBoundary } from "./boundary.tsx";
+import { Badge, LoadingOrError } from "./common.tsx";
+import { shortenDigests } from "./text.ts";
 
 /** Lists the service's revisions, newest first, each with its diff and a rollback button. */
 export function History({ service }: { readonly service: LiveService }): ReactNode {
   const { id, name, revision } = service;
-  const { answer, error } = useAnswer<readonly Revision[]>(`/skein/v1/services/${id}/history`, revision);
-  if (answer === undefined) return <Waiting error={error} />;
+  const { answer, error } = useFetch<readonly Revision[]>(`/skein/v1/services/${id}/history`, revision);
+  if (answer === undefined) return <LoadingOrError error={error} />;
   const revisions = answer.toSorted((left, right) => right.Revision - left.Revision);
   return (
-    <Boundary>
+    <LazyBoundary>
       <ol className="history">
         {revisions.map(({ Revision: number, CreatedAt, Running, Changes, By, Spec }, at) => {
           const before = revisions[at + 1];
@@ -24,16 +24,16 @@ export function History({ service }: { readonly service: LiveService }): ReactNo
             <li key={number}>
               <b>{number}</b>
               <time dateTime={CreatedAt}>{new Date(CreatedAt).toLocaleString()}</time>
-              <span className="soft">{[By, shortDigests(Changes.join(", "))].filter(Boolean).join(" · ")}</span>
+              <span className="soft">{[By, shortenDigests(Changes.join(", "))].filter(Boolean).join(" · ")}</span>
               <div className="actions">
                 {Running ? (
                   <Badge tone="good">current</Badge>
                 ) : (
                   <Action
                     label="Roll back to this revision"
-                    explain={`Rolls ${name} back to revision ${number}.`}
+                    description={`Rolls ${name} back to revision ${number}.`}
                     command={`skein service rollback --to ${number} ${name}`}
-                    run={() => ask(`/skein/v1/services/${id}/rollback?to=${number}`, { method: "POST" })}
+                    run={() => callApi(`/skein/v1/services/${id}/rollback?to=${number}`, { method: "POST" })}
                   />
                 )}
               </div>
@@ -42,6 +42,6 @@ export function History({ service }: { readonly service: LiveService }): ReactNo
           );
         })}
       </ol>
-    </Boundary>
+    </LazyBoundary>
   );
 }

@@ -1,12 +1,12 @@
 import { memo, type ReactNode, useEffect, useMemo, useRef, useState } from "react";
-import { Refusal } from "../data/api.ts";
-import { follow } from "../data/follow.ts";
+import { ApiResponseError } from "../data/api.ts";
+import { followStream } from "../data/follow.ts";
 import { useCluster } from "../data/live.ts";
 import { followLogs, type LogLine } from "../data/log-stream.ts";
 
 /** The maximum number of lines kept in memory. */
 const linesMax = 5_000;
-const endPixels = 40;
+const bottomThresholdPixels = 40;
 const clock = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
 
 /** Streams the merged logs of a service's tasks, or the logs of one task. */
@@ -14,12 +14,12 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
   const { tables } = useCluster();
   const [lines, setLines] = useState<readonly LogLine[]>([]);
   const [problem, setProblem] = useState("");
-  const [wanted, setWanted] = useState("");
+  const [filterText, setFilterText] = useState("");
   const [isFollowing, setFollowing] = useState(true);
   const [hues] = useState(() => new Map<string, number>());
-  const place = useRef<HTMLDivElement>(null);
+  const logRef = useRef<HTMLDivElement>(null);
   useEffect(() => {
-    const gone = new AbortController();
+    const controller = new AbortController();
     setLines([]);
     setProblem("");
     // A reopened stream repeats lines that are already shown.
@@ -37,22 +37,27 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
         if (more.length > 0) setLines((before) => [...before, ...more].sort(byTime).slice(-linesMax));
       }
     };
-    void follow(read, (error) => error instanceof Refusal && setProblem(error.message), gone.signal);
-    return () => gone.abort();
+    void followStream(
+      read,
+      (error) => error instanceof ApiResponseError && setProblem(error.message),
+      controller.signal,
+    );
+    return () => controller.abort();
   }, [path]);
   const shown = useMemo(() => {
-    const text = wanted.toLowerCase();
+    const text = filterText.toLowerCase();
     return text === "" ? lines : lines.filter((line) => line.text.toLowerCase().includes(text));
-  }, [lines, wanted]);
+  }, [lines, filterText]);
   // biome-ignore lint/correctness/useExhaustiveDependencies: Each new line scrolls the log, but not the page.
   useEffect(() => {
-    if (isFollowing) place.current?.scrollTo(0, place.current.scrollHeight);
+    if (isFollowing) logRef.current?.scrollTo(0, logRef.current.scrollHeight);
   }, [shown, isFollowing]);
   const scrolledTo = useRef(0);
   // Stop following when the user scrolls up. Dropping or filtering lines also scrolls up, but leaves the view at the
   // end.
-  const noteScroll = ({ scrollTop, scrollHeight, clientHeight }: HTMLElement): void => {
-    if (scrollTop < scrolledTo.current && scrollHeight - scrollTop - clientHeight > endPixels) setFollowing(false);
+  const handleScroll = ({ scrollTop, scrollHeight, clientHeight }: HTMLElement): void => {
+    if (scrollTop < scrolledTo.current && scrollHeight - scrollTop - clientHeight > bottomThresholdPixels)
+      setFollowing(false);
     scrolledTo.current = scrollTop;
   };
   const nameOf = (id: string): string => {
@@ -67,8 +72,8 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
           type="search"
           placeholder="Filter logs"
           aria-label="Filter logs"
-          value={wanted}
-          onChange={(event) => setWanted(event.target.value)}
+          value={filterText}
+          onChange={(event) => setFilterText(event.target.value)}
         />
         <label>
           <input type="checkbox" checked={isFollowing} onChange={(event) => setFollowing(event.target.checked)} />{" "}
@@ -82,16 +87,16 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
         </p>
       )}
       <div
-        ref={place}
+        ref={logRef}
         className={hasHostnames ? "lines of-nodes" : "lines"}
         role="log"
         aria-label="Log lines"
         // biome-ignore lint/a11y/noNoninteractiveTabindex: The log must be scrollable with the keyboard.
         tabIndex={0}
-        onScroll={({ currentTarget }) => noteScroll(currentTarget)}
+        onScroll={({ currentTarget }) => handleScroll(currentTarget)}
       >
         {shown.map((line) => (
-          <Line key={line.key} line={line} name={nameOf(line.task)} hue={hueOf(hues, line.task)} />
+          <Line key={line.key} line={line} name={nameOf(line.task)} hue={getTaskHue(hues, line.task)} />
         ))}
       </div>
     </section>
@@ -129,7 +134,7 @@ function byTime(left: LogLine, right: LogLine): number {
 }
 
 /** Offsets each new task's hue by the golden angle, so that a few tasks get clearly different colors. */
-function hueOf(hues: Map<string, number>, task: string): number {
+function getTaskHue(hues: Map<string, number>, task: string): number {
   const hue = hues.get(task) ?? (210 + hues.size * 137.5) % 360;
   hues.set(task, hue);
   return hue;

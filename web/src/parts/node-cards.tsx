@@ -1,26 +1,32 @@
 import { memo, type ReactNode } from "react";
 import type { LiveNode, LiveTask } from "../../../model/api/live.ts";
 import type { NodeUsageSummary } from "../../../model/usage/usage.ts";
-import { isRunning, sortedNodes, tasksBy } from "../data/derive.ts";
+import { getSortedNodes, groupTasksBy, isRunning } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
-import { usePolled } from "../data/polled.ts";
-import { Badge, NodeLink, Pips, type Tone } from "./common.tsx";
+import { usePolling } from "../data/polled.ts";
+import { Badge, NodeLink, TaskSquares, type Tone } from "./common.tsx";
 import { Gauges } from "./gauges.tsx";
-import { plural, size } from "./text.ts";
+import { formatMemory, pluralize } from "./text.ts";
 
 export function NodeCards(): ReactNode {
   const cluster = useCluster();
-  const tasks = tasksBy(cluster, "node");
+  const tasks = groupTasksBy(cluster, "node");
   // The leader is reported only every ten seconds, whereas a down node is reported immediately.
   const leader = cluster.managers.find(
     ({ Leader, NodeID }) => Leader && cluster.tables.node.get(NodeID)?.state !== "down",
   )?.NodeID;
-  const { answer = [], error } = usePolled<readonly NodeUsageSummary[]>("/skein/v1/usage/nodes");
-  const uses = new Map(error === "" ? answer.map((use) => [use.id, use]) : []);
+  const { answer = [], error } = usePolling<readonly NodeUsageSummary[]>("/skein/v1/usage/nodes");
+  const usageByNode = new Map(error === "" ? answer.map((usage) => [usage.id, usage]) : []);
   return (
     <ul className="cards">
-      {sortedNodes(cluster).map((node) => (
-        <Card key={node.id} node={node} leads={node.id === leader} tasks={tasks.get(node.id)} use={uses.get(node.id)} />
+      {getSortedNodes(cluster).map((node) => (
+        <Card
+          key={node.id}
+          node={node}
+          isLeader={node.id === leader}
+          tasks={tasks.get(node.id)}
+          usage={usageByNode.get(node.id)}
+        />
       ))}
     </ul>
   );
@@ -28,14 +34,14 @@ export function NodeCards(): ReactNode {
 
 interface CardProps {
   readonly node: LiveNode;
-  readonly leads: boolean;
-  readonly use: NodeUsageSummary | undefined;
+  readonly isLeader: boolean;
+  readonly usage: NodeUsageSummary | undefined;
   readonly tasks: readonly LiveTask[] | undefined;
 }
 
 const noTasks: readonly LiveTask[] = [];
 
-const Card = memo(function Card({ node, leads, use, tasks = noTasks }: CardProps): ReactNode {
+const Card = memo(function Card({ node, isLeader, usage, tasks = noTasks }: CardProps): ReactNode {
   return (
     <li>
       <h3>
@@ -43,11 +49,11 @@ const Card = memo(function Card({ node, leads, use, tasks = noTasks }: CardProps
       </h3>
       <NodeState node={node} />
       <p className="soft">
-        {node.isManager ? (leads ? "leader" : "manager") : "worker"} · {node.cpus} CPU · {size(node.memory)}
+        {node.isManager ? (isLeader ? "leader" : "manager") : "worker"} · {node.cpus} CPU · {formatMemory(node.memory)}
       </p>
-      <Gauges node={node} use={node.state === "ready" ? use : undefined} />
+      <Gauges node={node} usage={node.state === "ready" ? usage : undefined} />
       <p className="count">
-        {plural(tasks.filter(isRunning).length, "task")} <Pips tasks={tasks} />
+        {pluralize(tasks.filter(isRunning).length, "task")} <TaskSquares tasks={tasks} />
       </p>
     </li>
   );

@@ -1,10 +1,10 @@
 import { type ReactNode, useState } from "react";
 import type { LiveNode } from "../../../model/api/live.ts";
 import type { Outage as Answer, ServiceOutage } from "../../../model/api/responses.ts";
-import { useAnswer } from "../data/asked.ts";
+import { useFetch } from "../data/asked.ts";
 import { useCluster } from "../data/live.ts";
 import { CommandLine } from "./common.tsx";
-import { plural, shellWord } from "./text.ts";
+import { pluralize, quoteShellArgument } from "./text.ts";
 
 /** Simulates a failure of the node. The simulation is requested only when the section is expanded. */
 export function Outage({ node }: { readonly node: LiveNode }): ReactNode {
@@ -14,13 +14,13 @@ export function Outage({ node }: { readonly node: LiveNode }): ReactNode {
   return (
     <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
       <summary>What if {node.name} fails?</summary>
-      {isOpen && <Consequences node={node} />}
-      <CommandLine text={`skein node outage ${shellWord(node.name)}`} />
+      {isOpen && <OutageImpact node={node} />}
+      <CommandLine text={`skein node outage ${quoteShellArgument(node.name)}`} />
     </details>
   );
 }
 
-export function Consequences({
+export function OutageImpact({
   node: { id, name },
   isDrain = false,
 }: {
@@ -28,7 +28,7 @@ export function Consequences({
   readonly isDrain?: boolean;
 }): ReactNode {
   const { tables } = useCluster();
-  const { answer, error } = useAnswer<Answer>(`/skein/v1/nodes/${id}/outage?drain=${isDrain}`);
+  const { answer, error } = useFetch<Answer>(`/skein/v1/nodes/${id}/outage?drain=${isDrain}`);
   if (error !== "") return <p className="error">{error}</p>;
   if (answer === undefined) return <p className="soft">Simulating…</p>;
   if (isDrain && answer.Drain !== true)
@@ -50,7 +50,7 @@ export function Consequences({
         {Services.toSorted((left, right) => Number(isStuck(right)) - Number(isStuck(left))).map((service) => (
           <li key={service.ServiceID} className={isStuck(service) ? "error" : undefined}>
             <b>{service.ServiceName}</b>:{" "}
-            {isGlobal(service) ? "the task on this node would stop (global service)." : consequence(service)}
+            {isGlobal(service) ? "the task on this node would stop (global service)." : describeImpact(service)}
           </li>
         ))}
       </ul>
@@ -58,13 +58,13 @@ export function Consequences({
   );
 }
 
-function consequence({ Tasks, Moves, Reasons }: ServiceOutage): string {
+function describeImpact({ Tasks, Moves, Reasons }: ServiceOutage): string {
   const moved = Moves.reduce((sum, move) => sum + move.Tasks, 0);
   const missing = Tasks - moved;
-  const places = Moves.map((move) => (move.Tasks === 1 ? move.Hostname : `${move.Hostname} (${move.Tasks})`));
+  const destinations = Moves.map((move) => (move.Tasks === 1 ? move.Hostname : `${move.Hostname} (${move.Tasks})`));
   const parts = [
-    ...(moved === 0 ? [] : [`${plural(moved, "task")} would start on ${places.join(", ")}`]),
-    ...(missing === 0 ? [] : [`${plural(missing, "task")} could not be scheduled: ${Reasons.join("; ")}`]),
+    ...(moved === 0 ? [] : [`${pluralize(moved, "task")} would start on ${destinations.join(", ")}`]),
+    ...(missing === 0 ? [] : [`${pluralize(missing, "task")} could not be scheduled: ${Reasons.join("; ")}`]),
   ];
   return `${parts.join("; ")}.`;
 }

@@ -1,12 +1,12 @@
 import type { ReactNode } from "react";
 import type { LiveService } from "../../../model/api/live.ts";
 import type { JobRun } from "../../../model/api/responses.ts";
-import { ask } from "../data/api.ts";
-import { type Asked, useAnswer } from "../data/asked.ts";
+import { callApi } from "../data/api.ts";
+import { type FetchState, useFetch } from "../data/asked.ts";
 import { Action } from "./action.tsx";
-import { Ago, Badge, type Tone, Waiting } from "./common.tsx";
+import { Badge, LoadingOrError, RelativeTime, type Tone } from "./common.tsx";
 import { Table } from "./table.tsx";
-import { span } from "./text.ts";
+import { formatTimeSpan } from "./text.ts";
 
 const tones: Readonly<Record<string, Tone>> = { complete: "good", running: "busy", failed: "bad" };
 const columns = { Scheduled: "15rem", Outcome: "8rem", Duration: "6rem", Error: "1fr" };
@@ -17,19 +17,19 @@ interface RunsProps {
 }
 
 /** Fetches a job's runs, newest first. */
-function useRuns({ id, version }: RunsProps): Asked<readonly JobRun[]> {
-  const { answer, error } = useAnswer<readonly JobRun[]>(`/skein/v1/services/${id}/runs`, version);
+function useRuns({ id, version }: RunsProps): FetchState<readonly JobRun[]> {
+  const { answer, error } = useFetch<readonly JobRun[]>(`/skein/v1/services/${id}/runs`, version);
   return { answer: answer?.toSorted((left, right) => Date.parse(right.Due) - Date.parse(left.Due)), error };
 }
 
 /** Lists the recent runs of a scheduled job. */
 export function Runs(props: RunsProps): ReactNode {
   const { answer, error } = useRuns(props);
-  if (answer === undefined) return <Waiting error={error} />;
-  return <Table columns={columns} rows={answer} draw={drawRun} empty="This job has not run yet." />;
+  if (answer === undefined) return <LoadingOrError error={error} />;
+  return <Table columns={columns} rows={answer} renderRow={renderRun} empty="This job has not run yet." />;
 }
 
-function drawRun({ Due, Outcome, StartedAt, EndedAt, Err }: JobRun): ReactNode {
+function renderRun({ Due, Outcome, StartedAt, EndedAt, Err }: JobRun): ReactNode {
   return (
     <tr key={Due}>
       <td>
@@ -38,14 +38,14 @@ function drawRun({ Due, Outcome, StartedAt, EndedAt, Err }: JobRun): ReactNode {
       <td>
         <Badge tone={tones[Outcome] ?? "off"}>{Outcome}</Badge>
       </td>
-      <td className="soft">{StartedAt && EndedAt && span(Date.parse(EndedAt) - Date.parse(StartedAt))}</td>
+      <td className="soft">{StartedAt && EndedAt && formatTimeSpan(Date.parse(EndedAt) - Date.parse(StartedAt))}</td>
       <td className="said">{Err}</td>
     </tr>
   );
 }
 
 /** Summarizes the recent runs in one line. */
-export function LastRuns(props: RunsProps): ReactNode {
+export function RecentRuns(props: RunsProps): ReactNode {
   const { answer, error } = useRuns(props);
   const runs = answer?.slice(0, 10).reverse() ?? [];
   const last = runs.at(-1);
@@ -58,7 +58,7 @@ export function LastRuns(props: RunsProps): ReactNode {
         ))}
       </span>
       <span>
-        {last.Outcome}, <Ago at={Date.parse(last.Due)} /> ago
+        {last.Outcome}, <RelativeTime at={Date.parse(last.Due)} /> ago
       </span>
     </span>
   );
@@ -68,9 +68,9 @@ export function RunNow({ service: { id, name } }: { readonly service: LiveServic
   return (
     <Action
       label="Run now"
-      explain={`Runs ${name} immediately, replacing any run in progress.`}
+      description={`Runs ${name} immediately, replacing any run in progress.`}
       command={`skein service restart ${name}`}
-      run={() => ask(`/skein/v1/services/${id}/restart`, { method: "POST" })}
+      run={() => callApi(`/skein/v1/services/${id}/restart`, { method: "POST" })}
     />
   );
 }

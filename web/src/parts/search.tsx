@@ -1,24 +1,27 @@
 import { type KeyboardEvent, type ReactNode, useCallback, useEffect, useMemo, useRef, useState } from "react";
 import { useLocation } from "wouter";
 import type { Grant } from "../../../model/api/responses.ts";
-import { ask } from "../data/api.ts";
-import { usePart } from "../data/live.ts";
+import { callApi } from "../data/api.ts";
+import { useClusterSelector } from "../data/live.ts";
 import { useRole } from "../data/places.ts";
-import { type Hit, hitsFor } from "../data/search.ts";
+import { type SearchResult, searchCluster } from "../data/search.ts";
 
 /** Global search, opened with `/` or Ctrl-K. */
 export function Search(): ReactNode {
   const dialog = useRef<HTMLDialogElement>(null);
   const [text, setText] = useState("");
-  const [at, setAt] = useState(0);
+  const [selectedIndex, setSelectedIndex] = useState(0);
   const [, navigate] = useLocation();
   const [isOpen, setOpen] = useState(false);
-  const cluster = usePart((all) => (isOpen ? all : undefined));
+  const cluster = useClusterSelector((all) => (isOpen ? all : undefined));
   const grants = useGrants(isOpen);
-  const hits = useMemo(() => (cluster === undefined ? [] : hitsFor(cluster, grants, text)), [cluster, grants, text]);
+  const hits = useMemo(
+    () => (cluster === undefined ? [] : searchCluster(cluster, grants, text)),
+    [cluster, grants, text],
+  );
   const show = useCallback((): void => {
     setText("");
-    setAt(0);
+    setSelectedIndex(0);
     setOpen(true);
     dialog.current?.showModal();
   }, []);
@@ -26,28 +29,28 @@ export function Search(): ReactNode {
     const open = (event: globalThis.KeyboardEvent): void => {
       const isTyping =
         event.target instanceof HTMLElement && event.target.matches("input, textarea, select, [contenteditable]");
-      const isAsked = (event.key === "k" && (event.ctrlKey || event.metaKey)) || (event.key === "/" && !isTyping);
-      if (!isAsked || document.querySelector("dialog[open]") !== null) return;
+      const isShortcut = (event.key === "k" && (event.ctrlKey || event.metaKey)) || (event.key === "/" && !isTyping);
+      if (!isShortcut || document.querySelector("dialog[open]") !== null) return;
       event.preventDefault();
       show();
     };
     addEventListener("keydown", open);
     return () => removeEventListener("keydown", open);
   }, [show]);
-  const go = (hit: Hit | undefined): void => {
+  const openResult = (hit: SearchResult | undefined): void => {
     if (hit === undefined) return;
     dialog.current?.close();
     navigate(hit.href);
   };
-  const steer = (event: KeyboardEvent): void => {
+  const handleKeyDown = (event: KeyboardEvent): void => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step !== undefined) {
       event.preventDefault();
-      setAt((before) => Math.min(Math.max(before + step, 0), hits.length - 1));
+      setSelectedIndex((before) => Math.min(Math.max(before + step, 0), hits.length - 1));
     }
     if (event.key === "Enter") {
       event.preventDefault();
-      go(hits[at]);
+      openResult(hits[selectedIndex]);
     }
   };
   return (
@@ -66,15 +69,15 @@ export function Search(): ReactNode {
           role="combobox"
           aria-expanded="true"
           aria-controls="hits"
-          aria-activedescendant={hits[at] === undefined ? undefined : `hit-${at}`}
+          aria-activedescendant={hits[selectedIndex] === undefined ? undefined : `hit-${selectedIndex}`}
           aria-label="Search everything"
           placeholder="Search by name, image, port or address"
           value={text}
           onChange={(event) => {
             setText(event.target.value);
-            setAt(0);
+            setSelectedIndex(0);
           }}
-          onKeyDown={steer}
+          onKeyDown={handleKeyDown}
         />
         <div id="hits" role="listbox" aria-label="Search results">
           {hits.map((hit, index) => (
@@ -84,8 +87,8 @@ export function Search(): ReactNode {
               key={hit.href + hit.name}
               id={`hit-${index}`}
               role="option"
-              aria-selected={index === at}
-              onClick={() => go(hit)}
+              aria-selected={index === selectedIndex}
+              onClick={() => openResult(hit)}
             >
               <span>{hit.name}</span> <small>{hit.kind}</small>
             </div>
@@ -104,7 +107,7 @@ function useGrants(isOpen: boolean): readonly Grant[] {
   const [grants, setGrants] = useState<readonly Grant[]>([]);
   const isAdmin = useRole("admin");
   useEffect(() => {
-    if (isOpen && isAdmin) ask<readonly Grant[]>("/skein/v1/access").then(setGrants, () => undefined);
+    if (isOpen && isAdmin) callApi<readonly Grant[]>("/skein/v1/access").then(setGrants, () => undefined);
   }, [isOpen, isAdmin]);
   return grants;
 }

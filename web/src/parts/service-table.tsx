@@ -1,10 +1,10 @@
 import { memo, type ReactNode } from "react";
 import { Link } from "wouter";
 import { compare, isJob, type ServiceRow } from "../data/derive.ts";
-import { usePart } from "../data/live.ts";
-import { Ago, Badge, Pips, StackLink, type Tone, toneOf } from "./common.tsx";
-import { partsOf, TablePart } from "./table-part.tsx";
-import { nameInStack } from "./text.ts";
+import { useClusterSelector } from "../data/live.ts";
+import { Badge, getTaskTone, RelativeTime, StackLink, TaskSquares, type Tone } from "./common.tsx";
+import { splitIntoSections, TableSection } from "./table-part.tsx";
+import { stripStackPrefix } from "./text.ts";
 
 interface ServiceTableProps {
   readonly rows: readonly ServiceRow[];
@@ -15,11 +15,11 @@ interface ServiceTableProps {
 /** Lists services grouped by stack. */
 export function ServiceTable({ rows, isOneStack = false }: ServiceTableProps): ReactNode {
   const stacks = [...Map.groupBy(rows, ({ service }) => service.stack)].sort(([left], [right]) => compare(left, right));
-  let drawn = 0;
-  const parts = stacks.flatMap(([stack, of]) => {
-    const ofStack = partsOf(of, drawn);
-    drawn += of.length;
-    return ofStack.map((part, at) => ({ ...part, stack, at }));
+  let rowCount = 0;
+  const parts = stacks.flatMap(([stack, stackRows]) => {
+    const sections = splitIntoSections(stackRows, rowCount);
+    rowCount += stackRows.length;
+    return sections.map((part, at) => ({ ...part, stack, at }));
   });
   if (rows.length === 0) {
     return (
@@ -41,11 +41,11 @@ export function ServiceTable({ rows, isOneStack = false }: ServiceTableProps): R
         </tr>
       </thead>
       {parts.map(({ stack, at, rows: part, before }) => (
-        <TablePart
+        <TableSection
           key={`${stack}/${at}`}
           rows={part}
           before={before}
-          draw={drawRow}
+          renderRow={renderRow}
           heading={isOneStack || stack === "" || at > 0 ? undefined : <StackRow stack={stack} />}
         />
       ))}
@@ -63,13 +63,13 @@ function StackRow({ stack }: { readonly stack: string }): ReactNode {
   );
 }
 
-function drawRow(row: ServiceRow): ReactNode {
+function renderRow(row: ServiceRow): ReactNode {
   return <Row key={row.service.id} row={row} />;
 }
 
 const Row = memo(function Row({ row }: { readonly row: ServiceRow }): ReactNode {
   const { service, tasks, running, desired } = row;
-  const shown = nameInStack(service.name, service.stack);
+  const shown = stripStackPrefix(service.name, service.stack);
   return (
     <tr>
       <th scope="row">
@@ -79,12 +79,12 @@ const Row = memo(function Row({ row }: { readonly row: ServiceRow }): ReactNode 
         <ServiceState row={row} />
       </td>
       <td className="count">
-        {isJob(service) ? "job" : `${running}/${desired}`} <Pips tasks={tasks} />
+        {isJob(service) ? "job" : `${running}/${desired}`} <TaskSquares tasks={tasks} />
       </td>
       <td className="image">{service.image}</td>
       <td>{service.ports.join(" ")}</td>
       <td className="soft">
-        <Ago at={service.updatedAt} />
+        <RelativeTime at={service.updatedAt} />
       </td>
     </tr>
   );
@@ -93,12 +93,16 @@ const Row = memo(function Row({ row }: { readonly row: ServiceRow }): ReactNode 
 /** Shows a service's status as a badge. */
 export function ServiceState({ row }: { readonly row: ServiceRow }): ReactNode {
   const { service } = row;
-  const hasProblem = usePart(({ problems }) => problems.some(({ about }) => about.id === service.id));
-  const [tone, word] = isJob(service) && !service.isStopped ? stateOfJob(row, hasProblem) : stateOf(row, hasProblem);
-  return <Badge tone={tone}>{word}</Badge>;
+  const hasProblem = useClusterSelector(({ problems }) => problems.some(({ about }) => about.id === service.id));
+  const [tone, label] =
+    isJob(service) && !service.isStopped ? getJobStatus(row, hasProblem) : getServiceStatus(row, hasProblem);
+  return <Badge tone={tone}>{label}</Badge>;
 }
 
-function stateOf({ service, tasks, running, desired }: ServiceRow, hasProblem: boolean): readonly [Tone, string] {
+function getServiceStatus(
+  { service, tasks, running, desired }: ServiceRow,
+  hasProblem: boolean,
+): readonly [Tone, string] {
   const update = service.update?.state;
   if (service.isStopped) return ["off", "stopped"];
   if (update === "paused" || update === "rollback_paused") return ["bad", "paused"];
@@ -109,10 +113,10 @@ function stateOf({ service, tasks, running, desired }: ServiceRow, hasProblem: b
   return hasProblem ? ["busy", "warning"] : ["good", "running"];
 }
 
-function stateOfJob({ service, tasks, running }: ServiceRow, hasProblem: boolean): readonly [Tone, string] {
+function getJobStatus({ service, tasks, running }: ServiceRow, hasProblem: boolean): readonly [Tone, string] {
   if (running > 0) return ["busy", "running"];
   if (hasProblem) return ["bad", tasks.some(({ state }) => state === "pending") ? "pending" : "failed"];
-  if (tasks.some((task) => toneOf(task) === "busy")) return ["busy", "starting"];
+  if (tasks.some((task) => getTaskTone(task) === "busy")) return ["busy", "starting"];
   if (!service.isScheduled) return ["good", "complete"];
   return ["off", service.nextRun === undefined ? "suspended" : "scheduled"];
 }

@@ -2,8 +2,8 @@ import { FitAddon } from "@xterm/addon-fit";
 import { Terminal } from "@xterm/xterm";
 import "@xterm/xterm/css/xterm.css";
 import { type ReactNode, useEffect, useRef, useState } from "react";
-import { ask } from "../data/api.ts";
-import { protocols } from "../data/session.ts";
+import { callApi } from "../data/api.ts";
+import { getWebSocketProtocols } from "../data/session.ts";
 import { CommandLine } from "./common.tsx";
 
 const shell = ["/bin/sh", "-c", "command -v bash >/dev/null && exec bash || exec sh"];
@@ -11,18 +11,24 @@ const shell = ["/bin/sh", "-c", "command -v bash >/dev/null && exec bash || exec
 /** Opens a shell in a container on any node. The session ends when the user leaves the page. */
 export function Shell({ container }: { readonly container: string }): ReactNode {
   const [round, setRound] = useState(0);
-  return <Session key={round} container={container} onAgain={() => setRound(round + 1)} />;
+  return <Session key={round} container={container} onReconnect={() => setRound(round + 1)} />;
 }
 
-function Session({ container, onAgain }: { readonly container: string; readonly onAgain: () => void }): ReactNode {
+function Session({
+  container,
+  onReconnect,
+}: {
+  readonly container: string;
+  readonly onReconnect: () => void;
+}): ReactNode {
   const [hasEnded, setEnded] = useState(false);
-  const place = useRef<HTMLDivElement>(null);
+  const containerRef = useRef<HTMLDivElement>(null);
   const [error, setError] = useState("");
   useEffect(() => {
-    const screen = new Terminal({ fontSize: 13, cursorBlink: true, screenReaderMode: true });
+    const terminal = new Terminal({ fontSize: 13, cursorBlink: true, screenReaderMode: true });
     const fit = new FitAddon();
-    screen.loadAddon(fit);
-    if (place.current !== null) screen.open(place.current);
+    terminal.loadAddon(fit);
+    if (containerRef.current !== null) terminal.open(containerRef.current);
     fit.fit();
     const refit = (): void => fit.fit();
     addEventListener("resize", refit);
@@ -30,22 +36,22 @@ function Session({ container, onAgain }: { readonly container: string; readonly 
     let isOpen = true;
     const begin = async (): Promise<void> => {
       const body = { AttachStdin: true, AttachStdout: true, AttachStderr: true, Tty: true, Cmd: shell };
-      const { Id } = await ask<{ readonly Id: string }>(`/containers/${container}/exec`, { method: "POST", body });
+      const { Id } = await callApi<{ readonly Id: string }>(`/containers/${container}/exec`, { method: "POST", body });
       if (!isOpen) return;
-      socket = new WebSocket(`${location.origin.replace("http", "ws")}/terminal/${Id}`, protocols());
+      socket = new WebSocket(`${location.origin.replace("http", "ws")}/terminal/${Id}`, getWebSocketProtocols());
       socket.binaryType = "arraybuffer";
       const resize = (): void => {
-        ask(`/exec/${Id}/resize?h=${screen.rows}&w=${screen.cols}`, { method: "POST" }).catch(() => undefined); // The session has ended.
+        callApi(`/exec/${Id}/resize?h=${terminal.rows}&w=${terminal.cols}`, { method: "POST" }).catch(() => undefined); // The session has ended.
       };
       socket.addEventListener("open", () => {
         resize();
-        screen.onResize(resize);
-        screen.onData((text) => socket?.send(text));
-        screen.focus();
+        terminal.onResize(resize);
+        terminal.onData((text) => socket?.send(text));
+        terminal.focus();
       });
-      socket.addEventListener("message", ({ data }) => screen.write(new Uint8Array(data as ArrayBuffer)));
+      socket.addEventListener("message", ({ data }) => terminal.write(new Uint8Array(data as ArrayBuffer)));
       socket.addEventListener("close", ({ reason }) => {
-        screen.write(`\r\n[session ended${reason && `: ${reason}`}]\r\n`);
+        terminal.write(`\r\n[session ended${reason && `: ${reason}`}]\r\n`);
         setEnded(true);
       });
     };
@@ -54,7 +60,7 @@ function Session({ container, onAgain }: { readonly container: string; readonly 
       isOpen = false;
       removeEventListener("resize", refit);
       socket?.close();
-      screen.dispose();
+      terminal.dispose();
     };
   }, [container]);
   return (
@@ -63,7 +69,7 @@ function Session({ container, onAgain }: { readonly container: string; readonly 
         <CommandLine text={`docker exec -it ${container.slice(0, 12)} sh`} />
         <span className="soft">Press Shift-Tab to leave the terminal.</span>
         {(hasEnded || error !== "") && (
-          <button type="button" onClick={onAgain}>
+          <button type="button" onClick={onReconnect}>
             Reconnect
           </button>
         )}
@@ -73,7 +79,7 @@ function Session({ container, onAgain }: { readonly container: string; readonly 
           {error}
         </p>
       )}
-      <div className="shell" ref={place} />
+      <div className="shell" ref={containerRef} />
     </>
   );
 }

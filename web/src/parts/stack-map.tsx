@@ -2,30 +2,30 @@ import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
 import type { ServiceRow } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
-import { type Shared, stackGraph } from "../data/stack-graph.ts";
+import { buildStackGraph, type StackResource } from "../data/stack-graph.ts";
 import { ServiceState } from "./service-table.tsx";
-import { nameInStack } from "./text.ts";
+import { stripStackPrefix } from "./text.ts";
 
 /** A diagram of a stack, with services in the middle, ports and networks on the left, and mounts on the right. */
 export function StackMap({ stack, rows }: { readonly stack: string; readonly rows: readonly ServiceRow[] }): ReactNode {
   const services = rows.map(({ service }) => service);
-  const { ways, mounts } = stackGraph(useCluster(), stack, services);
+  const { ways, mounts } = buildStackGraph(useCluster(), stack, services);
   // The hovered item: a service index or a resource key.
-  const [pointed, setPointed] = useState<number | string>();
-  const pointing = (at: number | string): object => ({
-    onPointerEnter: () => setPointed(at),
-    onFocus: () => setPointed(at),
-    onPointerLeave: () => setPointed(undefined),
-    onBlur: () => setPointed(undefined),
+  const [hovered, setHovered] = useState<number | string>();
+  const hoverProps = (at: number | string): object => ({
+    onPointerEnter: () => setHovered(at),
+    onFocus: () => setHovered(at),
+    onPointerLeave: () => setHovered(undefined),
+    onBlur: () => setHovered(undefined),
   });
-  const column = (label: string, all: readonly Shared[]): ReactNode => (
+  const column = (label: string, all: readonly StackResource[]): ReactNode => (
     <ul aria-label={label}>
       {all.map(({ key, name, note, href, users }) => (
-        <li key={key} title={`${name}: ${note}`} {...pointing(key)}>
+        <li key={key} title={`${name}: ${note}`} {...hoverProps(key)}>
           {href === undefined ? (
-            <span>{nameInStack(name, stack)}</span>
+            <span>{stripStackPrefix(name, stack)}</span>
           ) : (
-            <Link href={href}>{nameInStack(name, stack)}</Link>
+            <Link href={href}>{stripStackPrefix(name, stack)}</Link>
           )}
           <small>{note}</small>
           <span className="hidden">used by {users.map((at) => services[at]?.name).join(", ") || "no service"}</span>
@@ -34,16 +34,16 @@ export function StackMap({ stack, rows }: { readonly stack: string; readonly row
     </ul>
   );
   // All boxes have the same height and are evenly spaced, so line endpoints can be computed without measuring.
-  const lines = (all: readonly Shared[], side: 0 | 1): ReactNode => (
+  const lines = (all: readonly StackResource[], side: 0 | 1): ReactNode => (
     <svg viewBox="0 0 1 1" preserveAspectRatio="none" aria-hidden="true">
       {all.flatMap(({ key, users }, at) =>
         users.map((user) => {
           const [from, to] = [(at + 0.5) / all.length, (user + 0.5) / rows.length];
-          const isLit = pointed === key || pointed === user;
+          const isHighlighted = hovered === key || hovered === user;
           return (
             <path
               key={`${key} ${user}`}
-              className={isLit ? "lit" : undefined}
+              className={isHighlighted ? "lit" : undefined}
               d={`M${side} ${from}C.5 ${from} .5 ${to} ${1 - side} ${to}`}
             />
           );
@@ -61,8 +61,8 @@ export function StackMap({ stack, rows }: { readonly stack: string; readonly row
       )}
       <ul aria-label="Services" className="middle">
         {rows.map((row, at) => (
-          <li key={row.service.id} title={row.service.name} {...pointing(at)}>
-            <Link href={`/services/${row.service.id}`}>{nameInStack(row.service.name, stack)}</Link>
+          <li key={row.service.id} title={row.service.name} {...hoverProps(at)}>
+            <Link href={`/services/${row.service.id}`}>{stripStackPrefix(row.service.name, stack)}</Link>
             <ServiceState row={row} />
           </li>
         ))}

@@ -1,17 +1,17 @@
 import type { CSSProperties, ReactNode } from "react";
-import { partsOf, TablePart } from "./table-part.tsx";
+import { splitIntoSections, TableSection } from "./table-part.tsx";
 
 interface TableProps<Row> {
   /** Maps column titles to CSS grid widths. */
   readonly columns: Readonly<Record<string, string>>;
   readonly rows: readonly Row[];
   /** Renders a keyed `tr`. */
-  readonly draw: (row: Row) => ReactNode;
+  readonly renderRow: (row: Row) => ReactNode;
   /** Shown instead of the table when there are no rows. */
   readonly empty: ReactNode;
 }
 
-export function Table<Row>({ columns, rows, draw, empty }: TableProps<Row>): ReactNode {
+export function Table<Row>({ columns, rows, renderRow, empty }: TableProps<Row>): ReactNode {
   if (rows.length === 0) return <p className="empty">{empty}</p>;
   return (
     <table style={{ "--columns": Object.values(columns).join(" ") } as CSSProperties}>
@@ -24,8 +24,8 @@ export function Table<Row>({ columns, rows, draw, empty }: TableProps<Row>): Rea
           ))}
         </tr>
       </thead>
-      {partsOf(rows).map((part) => (
-        <TablePart key={part.before} {...part} draw={draw} />
+      {splitIntoSections(rows).map((part) => (
+        <TableSection key={part.before} {...part} renderRow={renderRow} />
       ))}
     </table>
   );

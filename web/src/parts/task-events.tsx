@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import type { Task } from "../../../model/api/responses.ts";
-import { usePolled } from "../data/polled.ts";
-import { Badge, type Tone, toneOf } from "./common.tsx";
+import { usePolling } from "../data/polled.ts";
+import { Badge, getTaskTone, type Tone } from "./common.tsx";
 import "./task-events.css";
 
 /** The relevant fields of `docker inspect`. */
@@ -18,10 +18,10 @@ interface Container {
   };
 }
 
-interface Happening {
+interface TimelineEvent {
   readonly at: string;
   readonly tone: Tone;
-  readonly what: string;
+  readonly title: string;
   readonly detail?: string | undefined;
 }
 
@@ -31,32 +31,32 @@ interface Happening {
  */
 export function TaskEvents({ task }: { readonly task: Task }): ReactNode {
   const container = task.Status.ContainerStatus?.ContainerID;
-  return container ? <WithContainer task={task} id={container} /> : <Timeline happenings={ofTask(task)} />;
+  return container ? <ContainerTimeline task={task} id={container} /> : <Timeline events={getTaskEvents(task)} />;
 }
 
-function WithContainer({ task, id }: { readonly task: Task; readonly id: string }): ReactNode {
-  const { answer, error } = usePolled<Container>(`/containers/${id}/json`, task.Status.State);
+function ContainerTimeline({ task, id }: { readonly task: Task; readonly id: string }): ReactNode {
+  const { answer, error } = usePolling<Container>(`/containers/${id}/json`, task.Status.State);
   return (
     <>
-      <Timeline happenings={[...ofTask(task), ...(answer === undefined ? [] : ofContainer(answer))]} />
+      <Timeline events={[...getTaskEvents(task), ...(answer === undefined ? [] : getContainerEvents(answer))]} />
       {error !== "" && <p className="soft">Failed to load container events: {error}</p>}
     </>
   );
 }
 
-function Timeline({ happenings }: { readonly happenings: readonly Happening[] }): ReactNode {
+function Timeline({ events }: { readonly events: readonly TimelineEvent[] }): ReactNode {
   // Engines report year 1 for events that have not happened.
-  const sorted = happenings
+  const sorted = events
     .filter(({ at }) => Date.parse(at) > 0)
     .sort((left, right) => Date.parse(right.at) - Date.parse(left.at));
   return (
     <ol className="timeline" aria-label="Events">
-      {sorted.map(({ at, tone, what, detail }) => (
-        <li key={`${at} ${what}`}>
+      {sorted.map(({ at, tone, title, detail }) => (
+        <li key={`${at} ${title}`}>
           <time className="soft" dateTime={at}>
             {new Date(at).toLocaleString()}
           </time>
-          <Badge tone={tone}>{what}</Badge>
+          <Badge tone={tone}>{title}</Badge>
           <span className="said">{detail}</span>
         </li>
       ))}
@@ -64,27 +64,32 @@ function Timeline({ happenings }: { readonly happenings: readonly Happening[] })
   );
 }
 
-function ofTask({ CreatedAt, Status: { Timestamp, State, Err } }: Task): readonly Happening[] {
+function getTaskEvents({ CreatedAt, Status: { Timestamp, State, Err } }: Task): readonly TimelineEvent[] {
   return [
-    { at: Timestamp, tone: toneOf({ state: State, isAway: State === "shutdown" }), what: `Task ${State}`, detail: Err },
-    { at: CreatedAt, tone: "off", what: "Task created" },
+    {
+      at: Timestamp,
+      tone: getTaskTone({ state: State, isAway: State === "shutdown" }),
+      title: `Task ${State}`,
+      detail: Err,
+    },
+    { at: CreatedAt, tone: "off", title: "Task created" },
   ];
 }
 
-function ofContainer({ Created, State }: Container): readonly Happening[] {
+function getContainerEvents({ Created, State }: Container): readonly TimelineEvent[] {
   const checks = (State.Health?.Log ?? []).map(
-    ({ End, ExitCode, Output }): Happening => ({
+    ({ End, ExitCode, Output }): TimelineEvent => ({
       at: End,
       tone: ExitCode === 0 ? "good" : "bad",
-      what: ExitCode === 0 ? "Health check passed" : "Health check failed",
+      title: ExitCode === 0 ? "Health check passed" : "Health check failed",
       detail: Output?.trim(),
     }),
   );
   const detail = `exit code ${State.ExitCode}${State.OOMKilled ? ", out of memory" : ""}`;
   return [
-    { at: State.FinishedAt, tone: State.ExitCode === 0 ? "off" : "bad", what: "Container exited", detail },
+    { at: State.FinishedAt, tone: State.ExitCode === 0 ? "off" : "bad", title: "Container exited", detail },
     ...checks,
-    { at: State.StartedAt, tone: "off", what: "Container started" },
-    { at: Created, tone: "off", what: "Container created" },
+    { at: State.StartedAt, tone: "off", title: "Container started" },
+    { at: Created, tone: "off", title: "Container created" },
   ];
 }

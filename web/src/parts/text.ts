@@ -1,5 +1,5 @@
 /** Formats a time span as "3 min", "2 h" or "5 days". */
-export function span(ms: number): string {
+export function formatTimeSpan(ms: number): string {
   const seconds = Math.abs(ms) / 1_000;
   if (seconds < 60) return `${Math.floor(seconds)} s`;
   if (seconds < 3_600) return `${Math.floor(seconds / 60)} min`;
@@ -8,33 +8,33 @@ export function span(ms: number): string {
 }
 
 /** Formats bytes as MiB or GiB. */
-export function size(bytes: number): string {
+export function formatMemory(bytes: number): string {
   const gib = bytes / 2 ** 30;
   return gib >= 1 ? `${gib.toFixed(gib < 10 ? 1 : 0)} GiB` : `${Math.round(bytes / 2 ** 20)} MiB`;
 }
 
-export function plural(count: number, noun: string): string {
+export function pluralize(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
 /** Formats labels as "a=1, b=2". */
-export function pairs(labels: Readonly<Record<string, string>>): string {
+export function formatLabels(labels: Readonly<Record<string, string>>): string {
   return Object.entries(labels)
     .map(([key, value]) => `${key}=${value}`)
     .join(", ");
 }
 
 /** Strips the stack prefix: "shop_web" becomes "web" in the stack shop. */
-export function nameInStack(name: string, stack: string): string {
+export function stripStackPrefix(name: string, stack: string): string {
   return stack !== "" && name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name;
 }
 
 /** Quotes a shell argument, because names are untrusted and users paste these commands into a shell. */
-export function shellWord(text: string): string {
+export function quoteShellArgument(text: string): string {
   return /^[\w.,:=@/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
 /** Shortens the image digests in a string to seven characters. */
-export function shortDigests(text: string): string {
+export function shortenDigests(text: string): string {
   return text.replace(/@sha256:([0-9a-f]{7})[0-9a-f]+/g, "@$1");
 }

@@ -2,11 +2,11 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 import type { LiveService, LiveTask } from "../../../model/api/live.ts";
 import type { Service, Task } from "../../../model/api/responses.ts";
-import { ask, filtered } from "../data/api.ts";
-import { useAnswer } from "../data/asked.ts";
+import { callApi, withFilters } from "../data/api.ts";
+import { useFetch } from "../data/asked.ts";
 import { isRunning, type ServiceRow } from "../data/derive.ts";
 import { Action } from "./action.tsx";
-import { Ago, Badge, NodeLink, type Tone } from "./common.tsx";
+import { Badge, NodeLink, RelativeTime, type Tone } from "./common.tsx";
 
 const stepsShownMax = 12;
 
@@ -25,8 +25,8 @@ interface Step {
 export function UpdateSteps({ row: { service, tasks } }: { readonly row: ServiceRow }): ReactNode {
   const { id, name, update, revision } = service;
   // Tasks become outdated only when the spec changes, so the live state is enough between revisions.
-  const { answer } = useAnswer<readonly Task[]>(
-    filtered("/tasks", { service: id, "_up-to-date": "false" }),
+  const { answer } = useFetch<readonly Task[]>(
+    withFilters("/tasks", { service: id, "_up-to-date": "false" }),
     `${revision} ${update?.state}`,
   );
   if (answer === undefined || update === undefined) return undefined;
@@ -35,7 +35,7 @@ export function UpdateSteps({ row: { service, tasks } }: { readonly row: Service
     tasks.filter(({ desired }) => desired !== "remove"),
     ({ slot, node }) => slot || node,
   );
-  const steps = [...slots.values()].flatMap((ofSlot) => stepOf(ofSlot, outdated) ?? []);
+  const steps = [...slots.values()].flatMap((slotTasks) => getSlotStep(slotTasks, outdated) ?? []);
   const done = steps.filter(({ tone }) => tone === "good").length;
   const shown = steps.length <= stepsShownMax ? steps : steps.filter(({ tone }) => tone === "busy" || tone === "bad");
   const isRollback = update.state.startsWith("rollback");
@@ -48,7 +48,7 @@ export function UpdateSteps({ row: { service, tasks } }: { readonly row: Service
           {done} of {steps.length} tasks replaced
         </span>
         <span className="soft">
-          started <Ago at={update.at} /> ago
+          started <RelativeTime at={update.at} /> ago
         </span>
         <div className="actions">{!isRollback && <RollBack service={service} />}</div>
       </div>
@@ -74,7 +74,7 @@ export function UpdateSteps({ row: { service, tasks } }: { readonly row: Service
   );
 }
 
-function stepOf(tasks: readonly LiveTask[], outdated: ReadonlySet<string>): Step | undefined {
+function getSlotStep(tasks: readonly LiveTask[], outdated: ReadonlySet<string>): Step | undefined {
   const old = tasks.find(({ id, isAway }) => outdated.has(id) && !isAway);
   const task = tasks.find(({ id, desired }) => !outdated.has(id) && desired !== "shutdown");
   if (task === undefined) return old && { task: old, tone: "off", words: "waiting" };
@@ -87,13 +87,13 @@ function stepOf(tasks: readonly LiveTask[], outdated: ReadonlySet<string>): Step
 
 export function RollBack({ service: { id, name } }: { readonly service: Pick<LiveService, "id" | "name"> }): ReactNode {
   const run = async (): Promise<void> => {
-    const { Version, Spec } = await ask<Service>(`/services/${id}`);
-    await ask(`/services/${id}/update?version=${Version.Index}&rollback=previous`, { method: "POST", body: Spec });
+    const { Version, Spec } = await callApi<Service>(`/services/${id}`);
+    await callApi(`/services/${id}/update?version=${Version.Index}&rollback=previous`, { method: "POST", body: Spec });
   };
   return (
     <Action
       label="Roll back"
-      explain={`Rolls ${name} back to its spec before this update.`}
+      description={`Rolls ${name} back to its spec before this update.`}
       command={`skein service rollback ${name}`}
       run={run}
     />

@@ -1,13 +1,13 @@
 import { lazy, type ReactNode, Suspense } from "react";
 import { Link, useLocation, useSearch } from "wouter";
 import type { Span, UsageChart } from "../../../model/usage/usage.ts";
-import { usePolled } from "../data/polled.ts";
+import { usePolling } from "../data/polled.ts";
 import type { ChartKind } from "./chart.tsx";
 import "./usage.css";
 
 const Chart = lazy(() => import("./chart.tsx").then((module) => ({ default: module.Chart })));
 
-const ofTasks: readonly ChartKind[] = [
+const taskCharts: readonly ChartKind[] = [
   { title: "CPU", unit: "cores", lines: [["cpu", "of a core"]] },
   { title: "Memory", unit: "bytes", lines: [["memory", "in use"]] },
   {
@@ -27,8 +27,11 @@ const ofTasks: readonly ChartKind[] = [
     ],
   },
 ];
-const ofNodes: readonly ChartKind[] = [...ofTasks, { title: "Disk space", unit: "bytes", lines: [["disk", "in use"]] }];
-const steps: Readonly<Record<Span, string>> = { hour: "minute", day: "15 minutes" };
+const nodeCharts: readonly ChartKind[] = [
+  ...taskCharts,
+  { title: "Disk space", unit: "bytes", lines: [["disk", "in use"]] },
+];
+const stepLabels: Readonly<Record<Span, string>> = { hour: "minute", day: "15 minutes" };
 
 interface UsageProps {
   readonly of: "services" | "nodes" | "tasks";
@@ -39,19 +42,19 @@ interface UsageProps {
 export function Usage({ of, id }: UsageProps): ReactNode {
   const [path] = useLocation();
   const span = new URLSearchParams(useSearch()).get("span") === "day" ? "day" : "hour";
-  const { answer, error } = usePolled<UsageChart>(`/skein/v1/${of}/${id}/usage?span=${span}`);
+  const { answer, error } = usePolling<UsageChart>(`/skein/v1/${of}/${id}/usage?span=${span}`);
   const isEmpty = answer?.steps.every((step) => step === null);
   const loading = <p className="empty">Loading…</p>;
   return (
     <div className={`usage of-${of}`}>
       <nav aria-label="Time range">
-        {Object.keys(steps).map((one) => (
-          <Link key={one} replace href={`${path}?span=${one}`} aria-current={one === span || undefined}>
-            Last {one}
+        {Object.keys(stepLabels).map((item) => (
+          <Link key={item} replace href={`${path}?span=${item}`} aria-current={item === span || undefined}>
+            Last {item}
           </Link>
         ))}
         <span className="soft">
-          Average per {steps[span]}
+          Average per {stepLabels[span]}
           {of === "services" && ", summed across all tasks"}
         </span>
       </nav>
@@ -59,13 +62,13 @@ export function Usage({ of, id }: UsageProps): ReactNode {
       {answer === undefined && error === "" && loading}
       {isEmpty && (
         <p className="empty">
-          No usage data for the last {span}. While tasks are running, a data point is added every {steps[span]}.
+          No usage data for the last {span}. While tasks are running, a data point is added every {stepLabels[span]}.
         </p>
       )}
       {answer !== undefined && !isEmpty && (
         <Suspense fallback={loading}>
           <div className="charts">
-            {(of === "nodes" ? ofNodes : ofTasks).map((kind) => (
+            {(of === "nodes" ? nodeCharts : taskCharts).map((kind) => (
               <Chart key={kind.title} kind={kind} chart={answer} />
             ))}
           </div>
