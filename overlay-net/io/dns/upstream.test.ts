@@ -51,7 +51,7 @@ describe.runIf(isRoot)("in an isolated network namespace", () => {
     writeFileSync(systemd, "nameserver 127.0.0.9");
     const program = [
       process.execPath,
-      fileURLToPath(new URL("test/lone-host.ts", import.meta.url)),
+      fileURLToPath(new URL("../test/isolated-query.ts", import.meta.url)),
       resolvConf,
       systemd,
       ...answering,

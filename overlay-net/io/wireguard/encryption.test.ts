@@ -7,7 +7,7 @@ import { WireguardDevice } from "./device.ts";
 import { Encryption } from "./encryption.ts";
 import { createKeyPair } from "./keys.ts";
 
-vi.mock("./commands.ts", () => ({ missingForWireguard: () => undefined }));
+vi.mock("./commands.ts", () => ({ findMissingPrerequisite: () => undefined }));
 
 const directory = mkdtempSync(`${tmpdir()}/skein-encryption-`);
 afterAll(() => rmSync(directory, { recursive: true }));
