@@ -20,7 +20,7 @@ test("lists the missing packages and the install command on other distributions"
     reason: [
       "Missing on this host:",
       "  dockerd: the container engine",
-      "  nft: packet rules",
+      "  nft: nftables rules",
       "",
       "To install, run:",
       "  dnf install moby-engine nftables",

@@ -128,7 +128,7 @@ describe.runIf(isDockerInstalled)("the docker CLI", () => {
     const { code, err } = await run("service", "update", "--detach", "--secret-rm", "idofasecret", "shop_web");
     expect({ code, err }).toEqual({
       code: 0,
-      err: expect.stringMatching(/^nothing in this update changes service shop_web\. .* secrets and configs by name/),
+      err: expect.stringMatching(/^this update does not change service shop_web\. .* secrets and configs by name/),
     });
   });
 

@@ -159,7 +159,7 @@ describe("connections", () => {
     const settings = { address: elsewhere, signal: AbortSignal.timeout(10_000), timeoutMs: 5_000 };
     const clusterRoot = new Trust(credentialsOf("m2", "manager")).channel();
     await expect(callOnce(authority.getRoot, {}, { ...settings, credentials: clusterRoot })).rejects.toThrow(
-      "not a manager's",
+      "not a manager certificate",
     );
     listener.close();
   });

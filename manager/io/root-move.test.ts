@@ -132,7 +132,9 @@ test("rejects a CA rotation and names the connected nodes that run an older vers
   move.says(w1, { followsRoot: false });
   expect(move.to("second")).toMatchObject({
     http: 400,
-    message: expect.stringMatching(/former version of Skein cannot move .*: host-w1\. Upgrade them first/),
+    message: expect.stringMatching(
+      /older version of Skein do not support CA rotation: host-w1\. Upgrade or remove them first/,
+    ),
   });
   expect(move.cluster.nextRoot).toBeUndefined();
   move.says(w1, { followsRoot: false, state: "down" });

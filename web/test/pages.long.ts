@@ -195,7 +195,7 @@ test("truncates a long problem list so that nodes and services stay visible", as
     ),
   );
   await open();
-  await user.waitForText("4 of 5 tasks run");
+  await user.waitForText("4 of 5 tasks are running");
   expect(await page.locator(".problems li").count()).toBe(6);
   await user.press("Show 94 more problems");
   await page.locator(".problems li").nth(99).waitFor();

@@ -43,7 +43,11 @@ test("re-evaluates only the changed services and matches a full evaluation", () 
   write(row("service", service("s8", 2)), row("task", sample.task("s8u", service("s8"), { slot: 2, status: pending })));
   expect(read()).toEqual(findProblems(rows, sample.at));
   write(row("node", { ...rows.node(asId("n1")), status: { state: "down", message: "", address: "" } }));
-  expect(read().map(({ title }) => title)).toEqual(["Node w1 is down", "s7 is not running", "s8: 1 of 2 tasks run"]);
+  expect(read().map(({ title }) => title)).toEqual([
+    "Node w1 is down",
+    "s7 is not running",
+    "s8: 1 of 2 tasks are running",
+  ]);
   write({ table: "task", id: "s8u" }, row("service", service("s8")), { table: "service", id: "s7" });
   expect(read()).toMatchObject([{ title: "Node w1 is down" }]);
   expect(new Set(evaluated)).toEqual(new Set(["s7", "s8"]));

@@ -32,7 +32,7 @@ describe("service problems", () => {
     });
     const command = "skein service explain web";
     expect(problems).toEqual([
-      { level: "warning", title: "web: 1 of 2 tasks run", cause: "no suitable node", command },
+      { level: "warning", title: "web: 1 of 2 tasks are running", cause: "no suitable node", command },
     ]);
   });
 

@@ -30,7 +30,7 @@ test.each(["none", "on-failure:0:1"])(
     after(`create web replicas=2 restart=${policy}`, "work", "report web.1a=failed:1", "work");
     if (policy !== "none") after("report web.1b=failed:1");
     expect(problemsAfter("wait 3600000")).toMatchObject([
-      { title: "web: 1 of 2 tasks run", cause: expect.stringContaining("does not allow another restart") },
+      { title: "web: 1 of 2 tasks are running", cause: expect.stringContaining("does not allow another restart") },
     ]);
     expect(after("restart web", "work", "wait 10000", "work")).toEqual([]);
   },
@@ -38,7 +38,7 @@ test.each(["none", "on-failure:0:1"])(
 
 test("reports a global service that is no longer restarted on an eligible node", () => {
   after("nodes w1", "create agent global restart=none", "work");
-  expect(after("report agent.w1a=failed:1")).toEqual(["agent: 1 of 2 tasks run"]);
+  expect(after("report agent.w1a=failed:1")).toEqual(["agent: 1 of 2 tasks are running"]);
   expect(after("availability w1 drain")).toEqual([]);
 });
 
@@ -66,7 +66,7 @@ test("reports a service that waits for a down node, but not a service whose task
 
 test("reports a global service whose tasks are waiting to restart", () => {
   after("nodes w1", "create agent global", "work");
-  expect(after("report agent.w1a=failed:1")).toEqual(["agent: 1 of 2 tasks run"]);
+  expect(after("report agent.w1a=failed:1")).toEqual(["agent: 1 of 2 tasks are running"]);
   expect(after("report agent.m1a=failed:1")).toEqual(["agent is not running"]);
 });
 

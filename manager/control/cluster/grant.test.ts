@@ -33,7 +33,7 @@ test("rejects a credential that another grant already uses", () => {
   const stolen = grant("other", { role: "admin", credential: { kind: "token", digest: "digest of ci" } });
   const [result] = harness.turn([{ kind: "putGrant", grant: stolen }]).results;
   expect(result).toBeInstanceOf(SkeinError);
-  expect(result).toMatchObject({ message: expect.stringContaining("ci has this token already") });
+  expect(result).toMatchObject({ message: expect.stringContaining("ci already uses this token") });
   expect(namesIn(harness)).toEqual(["ci"]);
 });
 
@@ -51,6 +51,6 @@ test("limits the number of grants to 1,000 but still allows replacing a grant", 
   const all = Array.from({ length: limits.grantsMax }, (_, index) => grant(`user${index}`));
   harness.turn(all.map((one) => ({ kind: "putGrant", grant: one })));
   const [result] = harness.turn([{ kind: "putGrant", grant: grant("more") }]).results;
-  expect(result).toMatchObject({ message: expect.stringContaining("1000 grants already") });
+  expect(result).toMatchObject({ message: expect.stringContaining("the limit of 1000 grants") });
   expect(put(harness, "user7")).toHaveLength(1);
 });

@@ -137,7 +137,7 @@ test.each(["ingress", "host"] as const)(
 );
 
 test("does not allow encrypted networks together with older managers", () => {
-  const refusal = /node [mw]2 cannot: .* upgrade it/;
+  const refusal = /node [mw]2 cannot: .* upgrade the node/;
   expect(() => swarm().node("m2").network("secret")).toThrow(refusal);
   const harness = swarm().node("w2");
   harness.network("secret");
@@ -150,8 +150,8 @@ test("does not allow encrypted networks together with older managers", () => {
 test.each([incapableNode, undefined])(
   "does not allow an encrypted routing mesh together with a node that reports %o",
   (reported) => {
-    expect(() => swarm().node("w1", reported).set({ "skein.encrypt": "true" })).toThrow("node w1 cannot");
-    expect(() => swarm().set({ "skein.encrypt": "true" }).node("w1", reported)).toThrow("node w1 cannot");
+    expect(() => swarm().node("w1", reported).set({ "skein.encrypt": "true" })).toThrow("node w1 lacks it");
+    expect(() => swarm().set({ "skein.encrypt": "true" }).node("w1", reported)).toThrow("node w1 lacks it");
   },
 );
 

@@ -97,7 +97,7 @@ function getCoverage(draft: Draft): ClusterEncryption["covers"] {
 function encryptsEverything({ Labels }: SwarmSpec): boolean {
   const { [encryptionLabels.everything]: value = "false" } = Labels;
   if (value === "true" || value === "false") return value === "true";
-  throw invalid(`Labels.${encryptionLabels.everything}: "${value}" must be true or false`);
+  throw invalid(`Labels.${encryptionLabels.everything}: "${value}" is not true or false`);
 }
 
 function getPort({ spec, dataPathPort }: Cluster): number {

@@ -29,14 +29,18 @@ test("rejects a node whose host network overlaps the routing mesh, and later mes
       kind: "createNetwork",
       spec: { ...networkSpec("lan", []), IPAM: { Driver: "", Config: [{ Subnet }] } },
     });
-  expect(create("10.1.0.0/16")).toContain("subnet 10.1.0.0/16 overlaps with 10.1.3.0/24, which node w1 is on: tasks");
+  expect(create("10.1.0.0/16")).toContain(
+    "subnet 10.1.0.0/16 overlaps with the host network 10.1.3.0/24 of node w1: tasks",
+  );
   expect(create("10.1.4.0/24")).toMatchObject({ warnings: [] });
 });
 
 test("rejects a node whose address is in a different IP family than the swarm", () => {
   const harness = new World();
   const refusal = outcome(harness, { ...joining("w1", "worker", []), dataPathAddress: "fd00::7" });
-  expect(refusal).toContain("over IPv4, and so cannot use fd00::7: join with an IPv4 address as --advertise-addr");
+  expect(refusal).toContain(
+    "cannot use fd00::7, because the nodes of this swarm communicate over IPv4: join with an IPv4 address as --advertise-addr",
+  );
   expect(harness.state.node(asId("w1"))).toBeUndefined();
 });
 

@@ -23,7 +23,7 @@ function serviceOn(targets: readonly string[], Ports: readonly object[] = []) {
 
 test("rejects a local network while an older manager could become the leader", () => {
   expect(() => withOlderNode("manager").must({ kind: "createNetwork", spec: lan })).toThrow(
-    "manager old knows no macvlan",
+    "manager old does not support macvlan",
   );
 });
 
@@ -33,7 +33,8 @@ test("rejects promoting an older node while a local network exists", () => {
   harness.must({ kind: "createNetwork", spec: lan });
   const promotion = { kind: "updateNode", id, version: meta.version, spec: { ...spec, Role: "manager" } } as const;
   const join = { ...joining("next", "manager"), description: assertPresent(description, "a description") };
-  for (const command of [promotion, join]) expect(() => harness.must(command)).toThrow("knows no macvlan networks");
+  for (const command of [promotion, join])
+    expect(() => harness.must(command)).toThrow("does not support macvlan networks");
   harness.must({ kind: "removeNetwork", id: assertPresent(harness.state.find("network", "name", "lan")[0], "lan").id });
   harness.must(promotion);
 });

@@ -88,7 +88,10 @@ withDocker("hides an admin's secret that is only named after the stack", async (
 
 withDocker.each([
   ["secret create key content", 'name it shop_key, and set "name: shop_key" in the compose file'],
-  ["secret create -l skein.stack=bank shop_gift content", "lacks secret shop_gift in stack shop"],
+  [
+    "secret create -l skein.stack=bank shop_gift content",
+    "lacks permission to put secret shop_gift outside stack shop",
+  ],
   ["network create -d overlay shop_back", "--label com.docker.stack.namespace=shop"],
   ["service create -d --no-resolve-image --name shop_y busybox", "--label com.docker.stack.namespace=shop"],
 ])("names the fix when it denies: %s", async (line, fix) => {

@@ -25,7 +25,7 @@ test("the mesh carries forwarded and relayed clients, and the task's own node as
 
 test("doctor finds no error, and reaches a target over IPv6", async () => {
   const { code, stdout } = await skeinTry("m1", "doctor", "--egress", `[${lab.host("m1").address}]:2377`);
-  expect(stdout).toMatch(/encryption-port +ok.*mesh +ok.*warning: m1, w1: the node reaches .* over IPv6 only/s);
+  expect(stdout).toMatch(/encryption-port +ok.*mesh +ok.*warning: m1, w1: the node can reach .* only over IPv6/s);
   expect(code, stdout).toBe(0);
 });
 

@@ -60,7 +60,7 @@ test.each([
   [{ Role: undefined }, "Role: a role is required for alice; use one of view, deploy, admin"],
   [{ Role: "owner" }, 'invalid Role: "owner" is not one of view, deploy, admin'],
   [{ Role: "admin", Stacks: ["shop"] }, "Stacks: the admin role cannot be limited to stacks"],
-  [{ Stacks: ["shop,blog"] }, 'Stacks: "shop,blog" is no stack\'s name'],
+  [{ Stacks: ["shop,blog"] }, 'Stacks: invalid stack name "shop,blog"'],
   [{ Role: "view", Privileged: true }, "Privileged applies only to the deploy role"],
   [{ ExpiresIn: -1 }, "ExpiresIn must be a whole number, 0 or more"],
   [{ Credential: undefined }, "Credential.Kind: must be certificate or token"],
@@ -95,7 +95,7 @@ test("revokes a grant only by its full name", async () => {
   endpoint.manager.put("grant", alice);
   expect(await endpoint.send("DELETE", "/skein/v1/access/ali", undefined, {})).toMatchObject({
     status: 404,
-    value: { message: "access of ali not found" },
+    value: { message: "grant for ali not found" },
   });
   expect(await endpoint.send("DELETE", "/skein/v1/access/alice", undefined, {})).toMatchObject({ status: 204 });
   expect(endpoint.manager.commands).toEqual([{ kind: "removeGrant", id: alice.id }]);
