@@ -1,7 +1,10 @@
-/** "away": the engine does not answer; try again later. "refused": it answered, and trying again will not help. */
+/**
+ * "away": the engine is unavailable, so retry later. "refused": the engine rejected the request, and a retry will not
+ * help.
+ */
 export type EngineFailure = "away" | "absent" | "conflict" | "refused";
 
-/** The only error that engines throw. */
+/** The only error type that engine clients throw. */
 export class EngineError extends Error {
   override readonly name = "EngineError";
   readonly kind: EngineFailure;
@@ -11,7 +14,7 @@ export class EngineError extends Error {
   }
 }
 
-/** Whether the error is an EngineError of that kind. */
+/** Returns true if the error is an EngineError of the given kind. */
 export function isEngineError(error: unknown, kind: EngineFailure): boolean {
   return error instanceof EngineError && error.kind === kind;
 }

@@ -105,9 +105,9 @@ test("negotiates the API version again after the engine was replaced", async () 
 });
 
 test.each([
-  ["1.40", "refused", "the engine speaks API 1.40, and 1.41 is needed (Docker 20.10)"],
+  ["1.40", "refused", "the engine supports API 1.40, but 1.41 (Docker 20.10) or later is required"],
   [undefined, "away", "the engine is not ready"],
-])("an engine of version %s is %s", async (version, kind, message) => {
+])("reports an engine with API version %s as %s", async (version, kind, message) => {
   offered = version;
   await expect(create({})).rejects.toMatchObject({ kind, message });
   offered = "1.41";

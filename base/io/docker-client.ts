@@ -4,15 +4,15 @@ import { brokenCall } from "../docker/broken-call.ts";
 import { EngineError, type EngineFailure } from "../docker/error.ts";
 import { getErrorMessage } from "../error.ts";
 
-/** How long an engine may be silent before it counts as away. */
+/** Idle timeouts after which the engine is considered unavailable. */
 export interface SilenceMax {
-  /** For a ping. */
+  /** The timeout for a ping. */
   readonly pingMs: number;
-  /** For the inspection of a container: the engine does not answer at all for one that is busy. */
+  /** The timeout for a container inspection. The engine does not respond at all while the container is busy. */
   readonly inspectMs: number;
-  /** For other calls. Longer than any working engine takes. */
+  /** The timeout for all other calls. It is longer than any healthy engine needs. */
   readonly callMs: number;
-  /** Until a pull begins: the engine responds only after the registry has. */
+  /** The timeout for a pull to start. The engine responds only after the registry has responded. */
   readonly pullMs: number;
 }
 
@@ -25,15 +25,18 @@ export interface HttpRequest {
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
-  /** The answer is a stream, which may be silent forever once it has begun. */
+  /** The response is a stream that may stay idle indefinitely once it has started. */
   readonly endless?: boolean;
-  /** Which of the time limits applies; `callMs` by default. */
+  /** The timeout that applies to this request. Defaults to `callMs`. */
   readonly silence?: keyof SilenceMax;
-  /** With this signal the call may take any time while the engine answers pings, until the signal aborts. */
+  /** If set, the call has no timeout while the engine responds to pings and this signal has not aborted. */
   readonly patience?: AbortSignal | undefined;
 }
 
-/** One engine's API over its unix socket, in the newest version that both sides know. Failures are EngineError. */
+/**
+ * A Docker Engine API client over a Unix socket. It uses the newest API version that both sides support, and throws
+ * EngineError.
+ */
 export class DockerHttp {
   readonly #socketPath: string;
   readonly #silenceMax: SilenceMax;
@@ -45,24 +48,24 @@ export class DockerHttp {
     this.#silenceMax = { ...usualSilenceMax, ...silenceMax };
   }
 
-  /** Sends a request, and returns the answer's JSON. */
+  /** Sends a request and returns the parsed JSON response. */
   async call(wanted: HttpRequest): Promise<unknown> {
     const response = await this.open(wanted);
     const text = await readAll(response);
     return text === "" ? undefined : JSON.parse(text);
   }
 
-  /** Returns the answer as a stream, which the caller must read to its end or destroy. */
+  /** Returns the response as a stream, which the caller must consume or destroy. */
   async open(wanted: HttpRequest): Promise<IncomingMessage> {
     const response = await this.#send(wanted, `/v1.${await this.minorVersion()}`);
     const status = response.statusCode ?? 0;
     if (status < 400) return response;
     const text = await readAll(response);
-    const reason = reasonOf(text) ?? `the engine answered ${status}`;
+    const reason = reasonOf(text) ?? `the engine responded with status ${status}`;
     throw new EngineError(reason.includes(brokenCall) ? "away" : kindOf(status), reason);
   }
 
-  /** Pings the engine; returns the answer's headers, which name its API version. */
+  /** Pings the engine and returns the response headers, which include its API version. */
   async ping(): Promise<IncomingHttpHeaders> {
     const response = await this.#send({ path: "/_ping", silence: "pingMs" }, "");
     await readAll(response);
@@ -70,9 +73,7 @@ export class DockerHttp {
     return response.headers;
   }
 
-  /**
-   * The minor number of the API version that is used with this engine. Throws "refused" for an engine that is too old.
-   */
+  /** Returns the negotiated API minor version. Throws a "refused" error if the engine is too old. */
   async minorVersion(): Promise<number> {
     const minor = this.#minor ?? this.#negotiate();
     this.#minor = minor;
@@ -84,7 +85,7 @@ export class DockerHttp {
     }
   }
 
-  /** Makes the next call ask for the version again, because the engine may have been replaced. */
+  /** Makes the next call renegotiate the API version, because the engine may have been replaced. */
   forgetVersion(): void {
     this.#minor = undefined;
   }
@@ -100,7 +101,7 @@ export class DockerHttp {
     if (minor >= engineMinorMin) return minor;
     throw new EngineError(
       "refused",
-      `the engine speaks API 1.${minor}, and 1.${engineMinorMin} is needed (Docker 20.10)`,
+      `the engine supports API 1.${minor}, but 1.${engineMinorMin} (Docker 20.10) or later is required`,
     );
   }
 
@@ -109,7 +110,7 @@ export class DockerHttp {
     const payload = body === undefined ? undefined : JSON.stringify(body);
     const options = {
       socketPath: this.#socketPath,
-      // Each endless stream has a connection of its own; all other calls share a few.
+      // Each long-lived stream gets a dedicated connection. All other calls share a pool.
       agent: endless ? false : this.#agent,
       method,
       path: `${prefix}${path}${query === undefined ? "" : `?${new URLSearchParams(query)}`}`,
@@ -134,10 +135,10 @@ export class DockerHttp {
     });
   }
 
-  /** Ends the request after too long a silence. */
+  /** Aborts the request if it is idle for too long. */
   #limit(outgoing: ClientRequest, { silence = "callMs", patience }: HttpRequest): void {
     const silenceMs = this.#silenceMax[silence];
-    const hangUp = (): void => void outgoing.destroy(new Error("the engine does not answer"));
+    const hangUp = (): void => void outgoing.destroy(new Error("the engine did not respond"));
     if (patience === undefined) return void outgoing.setTimeout(silenceMs, hangUp);
     const doubt = setInterval(() => {
       if (patience.aborted) return hangUp();
@@ -151,7 +152,7 @@ export class DockerHttp {
   }
 }
 
-/** Any error of the socket means that the engine is away. */
+/** Treats any socket error as an unavailable engine. */
 export function awayError(error: unknown): EngineError {
   return error instanceof EngineError ? error : new EngineError("away", getErrorMessage(error), error);
 }
@@ -159,7 +160,7 @@ export function awayError(error: unknown): EngineError {
 async function readAll(response: IncomingMessage): Promise<string> {
   try {
     const chunks: Buffer[] = [];
-    for await (const chunk of response) chunks.push(chunk as Buffer); // No encoding is set: chunks are buffers.
+    for await (const chunk of response) chunks.push(chunk as Buffer); // No encoding is set, so the chunks are buffers.
     return Buffer.concat(chunks).toString();
   } catch (error) {
     throw awayError(error);
@@ -174,8 +175,8 @@ function kindOf(status: number): EngineFailure {
 
 function reasonOf(text: string): string | undefined {
   try {
-    return (JSON.parse(text) as { readonly message?: string }).message; // The Docker API's form of every error.
+    return (JSON.parse(text) as { readonly message?: string }).message; // All Docker API errors have this form.
   } catch {
-    return text.trim() === "" ? undefined : text.trim(); // Not the engine's JSON: the text is the reason.
+    return text.trim() === "" ? undefined : text.trim(); // The body is not JSON, so use the raw text.
   }
 }

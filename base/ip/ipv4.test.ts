@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { contains, formatAddress, macOf, overlaps, parseAddress, parseSubnet, sizeOf } from "./ipv4.ts";
 
-test("text and number are the same address", () => {
+test("round-trips an address between string and number", () => {
   fc.assert(
     fc.property(fc.integer({ min: 0, max: 2 ** 32 - 1 }), (address) => {
       expect(parseAddress(formatAddress(address))).toBe(address);
@@ -11,21 +11,24 @@ test("text and number are the same address", () => {
 });
 
 test.each(["", "10.0.0", "10.0.0.256", "10.0.0.01", "10.0.0.0.0", "10.0.0.x", "fd00::1"])(
-  "%j is no address",
+  "rejects %j as an address",
   (text) => {
     expect(() => parseAddress(text)).toThrow(`"${text}" is not an IPv4 address`);
   },
 );
 
-test.each(["10.0.0.0", "10.0.0.0/33", "10.0.0.0/", "10.0.0.0/8/8", "/24", "10.0.0.0/-1"])("%j is no subnet", (text) => {
-  expect(() => parseSubnet(text)).toThrow(/is not an IPv4/);
-});
+test.each(["10.0.0.0", "10.0.0.0/33", "10.0.0.0/", "10.0.0.0/8/8", "/24", "10.0.0.0/-1"])(
+  "rejects %j as a subnet",
+  (text) => {
+    expect(() => parseSubnet(text)).toThrow(/is not an IPv4/);
+  },
+);
 
-test("a subnet with host bits is refused with what was meant", () => {
+test("rejects a subnet with host bits and suggests the correct form", () => {
   expect(() => parseSubnet("10.0.1.5/24")).toThrow('subnet "10.0.1.5/24" has host bits set: did you mean 10.0.1.0/24?');
 });
 
-test("networks overlap exactly if one holds an end of the other", () => {
+test("reports an overlap exactly when one subnet contains an endpoint of the other", () => {
   const subnet = fc
     .record({ prefix: fc.integer({ min: 0, max: 32 }), address: fc.integer({ min: 0, max: 2 ** 32 - 1 }) })
     .map(({ prefix, address }) => ({ prefix, base: address - (address % 2 ** (32 - prefix)) }));
@@ -38,11 +41,11 @@ test("networks overlap exactly if one holds an end of the other", () => {
   );
 });
 
-test("the whole internet is a subnet", () => {
+test("supports the subnet 0.0.0.0/0", () => {
   expect(sizeOf(parseSubnet("0.0.0.0/0"))).toBe(2 ** 32);
   expect(contains(parseSubnet("0.0.0.0/0"), parseAddress("255.255.255.255"))).toBe(true);
 });
 
-test("a MAC follows from the address", () => {
+test("derives the MAC address from the IP address", () => {
   expect(macOf("10.0.1.255")).toBe("02:42:0a:00:01:ff");
 });

@@ -8,7 +8,7 @@ export interface Subnet {
   readonly prefix: number;
 }
 
-/** Parses "10.0.1.0/24". Refuses host bits, because 10.0.1.5/24 is more often a typing mistake than not. */
+/** Parses "10.0.1.0/24". Rejects host bits, because 10.0.1.5/24 is usually a typo. */
 export function parseSubnet(text: string): Subnet {
   const subnet = parseInterface(text);
   const base = baseOf(parseAddress(text.slice(0, text.indexOf("/"))), subnet.prefix);
@@ -18,7 +18,7 @@ export function parseSubnet(text: string): Subnet {
   return subnet;
 }
 
-/** The subnet of an interface address such as "10.0.1.5/24". */
+/** Returns the subnet of an interface address such as "10.0.1.5/24". */
 export function parseInterface(text: string): Subnet {
   const [address, prefixText, ...rest] = text.split("/");
   const prefix = Number(prefixText);
@@ -32,7 +32,7 @@ export function formatSubnet({ base, prefix }: Subnet): string {
   return `${formatAddress(base)}/${prefix}`;
 }
 
-/** Parses "10.0.1.3" to a number. Refuses leading zeros, which some programs read as octal. */
+/** Parses "10.0.1.3" to a number. Rejects leading zeros, which some tools read as octal. */
 export function parseAddress(text: string): number {
   if (!isIpv4(text)) throw invalid(`"${text}" is not an IPv4 address such as 10.0.1.3`);
   let [above, byte] = [0, 0];
@@ -49,12 +49,12 @@ export function formatAddress(address: number): string {
   return `${address >>> 24}.${(address >>> 16) & 255}.${(address >>> 8) & 255}.${address & 255}`;
 }
 
-/** The address without its prefix length, if it has one. */
+/** Strips the prefix length from an address, if present. */
 export function bareAddress(address: string): string {
   return address.split("/", 1)[0] ?? address;
 }
 
-/** The number of addresses in the subnet, including those that no host can have. */
+/** Returns the number of addresses in the subnet, including the network and broadcast addresses. */
 export function sizeOf({ prefix }: Subnet): number {
   return 2 ** (32 - prefix);
 }
@@ -67,7 +67,9 @@ export function overlaps(left: Subnet, right: Subnet): boolean {
   return left.base < right.base + sizeOf(right) && right.base < left.base + sizeOf(left);
 }
 
-/** The MAC address of a task: 02:42 and the four bytes of its IP address, so that every node can compute it. */
+/**
+ * Returns a task's MAC address: 02:42 followed by the four bytes of its IP address, so that every node can compute it.
+ */
 export function macOf(address: string): string {
   const number = parseAddress(address);
   const bytes = [24, 16, 8, 0].map((shift) => (number >>> shift) & 255);

@@ -11,7 +11,7 @@ import {
   sizeOf6,
 } from "./ipv6.ts";
 
-test("every spelling of an address gets the text that URLs have for it", () => {
+test("normalizes every spelling of an address to the form used in URLs", () => {
   const sparse = fc.array(fc.constantFrom("0", "0000", "A0", "10"), { minLength: 8, maxLength: 8 });
   fc.assert(
     fc.property(
@@ -28,18 +28,18 @@ test("every spelling of an address gets the text that URLs have for it", () => {
 });
 
 test.each(["fd00::", "fd00::/129", "fd00::/064", "fd00::/64/1", "10.0.0.0/8", "fe80::%eth0/64", "1::2::/64"])(
-  "%s is no subnet",
+  "rejects %s as a subnet",
   (text) => {
     expect(() => parseSubnet6(text)).toThrow("is not an IPv6 subnet");
   },
 );
 
-test("only an interface's address may have host bits", () => {
+test("allows host bits only in an interface address", () => {
   expect(() => parseSubnet6("fd00:1::5/64")).toThrow("did you mean fd00:1::/64?");
   expect(formatSubnet6(parseInterface6("FD00:1::5/64"))).toBe("fd00:1::/64");
 });
 
-test("a subnet ends where the next begins", () => {
+test("computes the size, membership and overlap at subnet boundaries", () => {
   const subnet = parseSubnet6("fd00::100/120");
   expect(sizeOf6(subnet)).toBe(256n);
   const inside = ["ff", "100", "1ff", "200"].filter((end) => contains6(subnet, parseAddress6(`fd00::${end}`)));

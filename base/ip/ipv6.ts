@@ -8,7 +8,7 @@ export interface Subnet6 {
   readonly prefix: number;
 }
 
-/** Parses "fd00:1::/64". Refuses host bits, as `parseSubnet` does. */
+/** Parses "fd00:1::/64". Rejects host bits, like `parseSubnet`. */
 export function parseSubnet6(text: string): Subnet6 {
   const subnet = parseInterface6(text);
   if (subnet.base !== parseAddress6(text.slice(0, text.indexOf("/")))) {
@@ -17,7 +17,7 @@ export function parseSubnet6(text: string): Subnet6 {
   return subnet;
 }
 
-/** The subnet of an interface address such as "fd00:1::5/64". */
+/** Returns the subnet of an interface address such as "fd00:1::5/64". */
 export function parseInterface6(text: string): Subnet6 {
   const [address = "", length] = text.split("/");
   if (length === undefined || !isIpv6Block(text)) throw invalid(`"${text}" is not an IPv6 subnet such as fd00:1::/64`);
@@ -34,7 +34,7 @@ export function parseAddress6(text: string): bigint {
   return ipv6Groups(text).reduce((above, group) => (above << 16n) | BigInt(group), 0n);
 }
 
-/** The canonical text, so that equal addresses are equal strings. */
+/** Formats an address canonically, so that equal addresses are equal strings. */
 export function formatAddress6(address: bigint): string {
   return ipv6Text(Array.from({ length: 8 }, (_, at) => Number((address >> BigInt(112 - 16 * at)) & 0xffffn)));
 }

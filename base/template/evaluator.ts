@@ -36,7 +36,7 @@ interface Scope<Value> {
   readonly variables: Map<string, { value: Value }>;
 }
 
-/** Evaluates a parsed Go template with `root` as the value of `.` and `$`. Throws TemplateProblem. */
+/** Evaluates a parsed Go template with `root` as the value of `.` and `$`. Throws TemplateError. */
 export function evaluateParts<Value>(
   parts: readonly Part[],
   root: Value | Literal,

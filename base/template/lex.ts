@@ -1,29 +1,30 @@
 import { limits } from "../limit.ts";
 import { TemplateProblem } from "./problem.ts";
 
-/** A piece of a template: literal text, or the words of one {{action}}. */
+/** A segment of a template: literal text, or the tokens of one {{action}}. */
 export type Piece =
   | { readonly kind: "text"; readonly text: string }
   | { readonly kind: "action"; readonly words: readonly Word[] };
 
 /**
- * A mark is punctuation. A field starts with its dot, a variable with its dollar. Fields that follow a closing parenthesis without a space
- * are part of that word: they select from the value in the parentheses and are no further operand.
+ * A "mark" is punctuation. A field includes its leading dot, and a variable its dollar sign. Fields that directly
+ * follow a closing parenthesis are part of that token, because they select from the parenthesized value and are not a
+ * separate operand.
  */
 export interface Word {
   readonly kind: "string" | "number" | "field" | "variable" | "name" | "mark";
   readonly text: string;
 }
 
-/** How many actions and words the templates may still contain. */
+/** The number of actions and tokens that the templates may still contain. */
 export interface WordBudget {
   words: number;
 }
 
-/** Splits a template into pieces, applies Go's trim markers and drops comments. Throws TemplateProblem. */
+/** Splits a template into segments, applies Go's trim markers and drops comments. Throws TemplateError. */
 export function lex(source: string, budget: WordBudget): readonly Piece[] {
   if (source.length > limits.templateLengthMax) {
-    throw new TemplateProblem(`it has more than ${limits.templateLengthMax} characters`);
+    throw new TemplateProblem(`the template is longer than ${limits.templateLengthMax} characters`);
   }
   const pieces: Piece[] = [];
   let at = 0;
@@ -43,7 +44,7 @@ export function lex(source: string, budget: WordBudget): readonly Piece[] {
 
 const spaceBefore = /^[ \t\r\n]+/;
 
-/** A loop instead of a pattern: /\s+$/ starts a match at every blank, which takes quadratic time. */
+/** Uses a loop, because /\s+$/ starts a match at every space and takes quadratic time. */
 function withoutSpaceAfter(text: string): string {
   let end = text.length;
   while (end > 0 && " \t\r\n".includes(text.charAt(end - 1))) end -= 1;
@@ -86,7 +87,7 @@ function readAction(source: string, start: number, budget: WordBudget): Action {
 
 function spendWord(budget: WordBudget): void {
   budget.words -= 1;
-  if (budget.words < 0) throw new TemplateProblem(`there are more than ${limits.templateWordsMax} words in actions`);
+  if (budget.words < 0) throw new TemplateProblem(`actions contain more than ${limits.templateWordsMax} tokens`);
 }
 
 const wordPatterns: readonly (readonly [Word["kind"], RegExp])[] = [
@@ -114,7 +115,7 @@ function unquoted(literal: string): string {
   try {
     return String(JSON.parse(literal));
   } catch {
-    throw new TemplateProblem("a string with an escape that is not understood");
+    throw new TemplateProblem("unsupported escape sequence in a string");
   }
 }
 

@@ -13,7 +13,8 @@ export type Part =
     };
 
 /**
- * Commands, each of which gets the result of the one before. The last result may be assigned to variables; `declares` tells ":=" from "=".
+ * A pipeline, in which each command receives the result of the previous command. The final result may be assigned to
+ * variables. `declares` is true for ":=" and false for "=".
  */
 export interface Pipe {
   readonly keeps: readonly string[];
@@ -28,7 +29,7 @@ export type Term =
   | { readonly kind: "call"; readonly name: string }
   | { readonly kind: "pipe"; readonly pipe: Pipe; readonly names: readonly string[] };
 
-/** Parses a template of Go's text/template, except for define, template, block, break and continue. Throws TemplateProblem. */
+/** Parses Go's text/template syntax, except for define, template, block, break and continue. Throws TemplateError. */
 export function parseTemplate(
   source: string,
   budget: WordBudget = { words: limits.templateWordsMax },
@@ -61,7 +62,7 @@ class Cursor<Item> {
   inner<Result>(read: () => Result): Result {
     this.#depth += 1;
     if (this.#depth > limits.templateDepthMax) {
-      throw new TemplateProblem(`more than ${limits.templateDepthMax} blocks or parentheses are nested`);
+      throw new TemplateProblem(`blocks or parentheses are nested more than ${limits.templateDepthMax} levels deep`);
     }
     const result = read();
     this.#depth -= 1;
@@ -69,7 +70,7 @@ class Cursor<Item> {
   }
 }
 
-/** Reads up to an {{end}} or {{else …}}, which is returned as `end`, or to the last piece. */
+/** Reads until the end of the template, or until an {{end}} or {{else …}}, which is returned as `end`. */
 function readNodes(pieces: Cursor<Piece>): { readonly nodes: readonly Part[]; readonly end?: readonly Word[] } {
   const nodes: Part[] = [];
   for (;;) {
@@ -124,7 +125,7 @@ function readPipe(words: readonly Word[]): Pipe {
   return pipe;
 }
 
-/** "$x :=", "$x =", or the same with two variables for a range. */
+/** Reads "$x :=" or "$x =", or the two-variable form for a range. */
 function readKept(cursor: Cursor<Word>): Pick<Pipe, "keeps" | "declares"> {
   const count = cursor.peek(1)?.text === "," ? 2 : 1;
   const equals = cursor.peek(count * 2 - 1);

@@ -1,6 +1,6 @@
 /**
- * An error in a template. Whoever expands the template adds where it stood. The message never contains the template's text, which may be a
- * secret.
+ * An error in a template. The caller adds the template's location. The message never contains the template text, which
+ * may be a secret.
  */
 export class TemplateProblem extends Error {
   override readonly name = "TemplateProblem";

@@ -99,7 +99,7 @@ test.each([
   ["branches", "{{if true}}".repeat(1_000)],
 ])("too many %s within each other are refused", (_, text) => {
   expect(() => expandText("Env A", text, {})).toThrow(
-    "expanding Env A failed: template: more than 500 blocks or parentheses are nested",
+    "expanding Env A failed: template: blocks or parentheses are nested more than 500 levels deep",
   );
 });
 
