@@ -5,8 +5,8 @@ import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 /*
- * Generates the protobuf code. Without arguments the result is only compared with the committed code, and the exit code
- * is 1 on a difference; with `--write` (npm run generate) it is written.
+ * Generates the protobuf code. By default, it only compares the result with the committed code and exits with 1 if they
+ * differ. With `--write` (npm run generate), it writes the result.
  */
 
 const root = fileURLToPath(new URL("../", import.meta.url));
@@ -24,13 +24,14 @@ const write = process.argv.includes("--write");
 const folder = mkdtempSync(join(tmpdir(), "skein-generated-"));
 try {
   const stale = pairs.filter((pair) => !generate(pair));
-  for (const { target } of stale) console.error(`${target}.js is not what its .proto file says: npm run generate`);
+  for (const { target } of stale)
+    console.error(`${target}.js is out of date with its .proto file: run npm run generate`);
   process.exitCode = stale.length > 0 ? 1 : 0;
 } finally {
   rmSync(folder, { recursive: true });
 }
 
-/** Returns true if the committed files are equal to the generated ones, as they are after writing. */
+/** Returns true if the committed files match the generated files, which is always the case after writing. */
 function generate({ source, target, options }: (typeof pairs)[number]): boolean {
   const out = write ? join(root, target) : join(folder, basename(target));
   execFileSync("pbjs", [...common, ...options, "-o", `${out}.js`, source], { cwd: root, stdio: "inherit" });

@@ -16,9 +16,9 @@ const setup: Step = {
   skipReason: needsRoot,
 };
 
-/** Soak tests run a sample in `npm test`, and their full size here: see `soakSize`. */
+/** Soak tests run a sample in `npm test`, and run at full size here (see `soakSize`). */
 const soakParts = [
-  soak("mutants", "every planted Raft bug is found", ["raft/test/mutant/mutant.test.ts"]),
+  soak("mutants", "every injected Raft bug is detected", ["raft/test/mutant/mutant.test.ts"]),
   soak("simulation", "500 seeds of the Raft simulation", ["raft/test/sim/simulation.test.ts"]),
   soak("kill", "Raft processes are killed under load", ["raft/test/kill/kill.test.ts"]),
   soak("model", "2,000 random histories of the planner", ["test/model/model.test.ts", "test/model/spoilt.test.ts"]),

@@ -15,9 +15,9 @@ const setup: Step = {
 };
 
 const staticChecks: readonly Step[] = [
-  { name: "promises", what: "no promise floats", command: ["oxlint", "--type-aware", "--deny-warnings"] },
+  { name: "promises", what: "no floating promises", command: ["oxlint", "--type-aware", "--deny-warnings"] },
   { name: "types", what: "TypeScript, strict, without the tests", command: ["tsc", "-p", "tsconfig.source.json"] },
-  { name: "dead-code", what: "nothing is unused", command: ["knip", "--no-progress"] },
+  { name: "dead-code", what: "no unused code", command: ["knip", "--no-progress"] },
   { name: "page-types", what: "TypeScript of the dashboard", command: ["tsc", "-p", "web/tsconfig.json"] },
   { name: "lint", what: "format and lint", command: ["biome", "check", "--error-on-warnings", "."] },
   { name: "generated", what: "protobuf code matches the .proto files", command: ["node", "test/generated.ts"] },
@@ -25,7 +25,7 @@ const staticChecks: readonly Step[] = [
 
 const unitQuick: Step = {
   name: "unit:quick",
-  what: "pure code, scenarios, the API, the CLI, tidy",
+  what: "pure code, scenarios, the API, the CLI, code conventions",
   command: ["vitest", "run", "--project", "sync", "--project", "component"],
 };
 const unitIntegration: Step = {

@@ -3,8 +3,8 @@ import { setUp } from "../deploy/setup/setup.ts";
 import { createStepPrinter } from "../deploy/tools/steps.ts";
 
 /*
- * Installs the requirements of `npm test`: those of the lab, and the programs that tests use Skein with. The argument
- * `long` adds the requirements of `npm run test:long`.
+ * Installs the requirements of `npm test`: the lab's requirements, and the third-party tools that the tests use. The
+ * argument `long` adds the requirements of `npm run test:long`.
  */
 const { openssl, chromium, prometheus, socat, dockerPy, cfssl, faketime, wg, wireguard, tcpdump } = requirements;
 const forAll = [
@@ -23,4 +23,4 @@ const forAll = [
 const { qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild } = requirements;
 const forLong = process.argv.includes("long") ? [qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild] : [];
 await setUp(createStepPrinter(process.stdout), [...forAll, ...forLong]);
-console.log("everything is there");
+console.log("all requirements are installed");

@@ -49,7 +49,7 @@ test("scales a service by its tasks' CPU usage between two measurements", async 
   await look(2);
   expect(replicas()).toBe(3);
   expect(logged).toEqual([
-    'autoscaled service {"service":"web","from":1,"replicas":3,"reason":"tasks use 200 % of one core each, 80 % is wanted"}',
+    'autoscaled service {"service":"web","from":1,"replicas":3,"reason":"average CPU usage per task is 200% of 1 core (target: 80%)"}',
   ]);
   await look(0.8);
   expect(replicas()).toBe(3);

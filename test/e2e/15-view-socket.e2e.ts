@@ -2,12 +2,12 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { call } from "../../deploy/tools/unix-http.ts";
 import { converged, docker, emptied, engine, healthy } from "./world.ts";
 
-/* What a proxy or dashboard in a container can do with the Docker socket that only reads. */
+/* Tests what a proxy or dashboard in a container can do with the read-only Docker socket. */
 
 beforeAll(healthy);
 afterAll(emptied);
 
-test("a container with skein.docker-socket=view finds services, and changes none, wherever it runs", async () => {
+test("lets a container with skein.docker-socket=view list services on any node, but not modify them", async () => {
   const mount = "type=bind,src=/var/run/docker.sock,dst=/var/run/docker.sock,readonly";
   const options = ["--mode", "global", "--container-label", "skein.docker-socket=view", "--mount", mount];
   await docker("m1", "service", "create", "-d", "--name", "proxy", ...options, "busybox", "sleep", "9999");

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { answers, dockerLine as on, refusal, shell } from "./shell.ts";
 import { converged, docker, dockerTry, emptied, engine, eventually, fetchFromClient, healthy, lab } from "./world.ts";
 
-/* `docker network connect` and `disconnect` on attachable networks, and the options of overlays. */
+/* Tests `docker network connect` and `disconnect` on attachable networks, and overlay network options. */
 
 const serve = (page: string) => [
   "busybox",
@@ -39,7 +39,7 @@ afterAll(async () => {
 
 const unknown = (name: string) => answers(web, `nslookup -type=a ${name} | grep -c 'Address: 10.6' || :`, "0");
 
-test("a running container on a worker gets an address, names and virtual IPs, and keeps what it had", async () => {
+test("gives a running container on a worker an address, DNS and virtual IPs, and keeps its existing networks", async () => {
   await on("w1", "network connect --alias nick --ip 10.61.0.77 front plain");
   expect(await shell(plain, "ip -4 address")).toMatch(/mtu 1300.*\n +inet 10.61.0.77\/24/);
   expect((await lab.exec("w1", ["ls", "/sys/class/net"])).stdout).toContain("sku77\n");
@@ -49,7 +49,7 @@ test("a running container on a worker gets an address, names and virtual IPs, an
   await shell(plain, outside);
 });
 
-test("the engine's own names resolve beside the swarm's, over TCP, too", async () => {
+test("resolves both Docker Engine names and swarm names, also over TCP", async () => {
   await on("w1", "network create --subnet 10.63.0.0/24 own");
   await on("w1", "run -d --name other --network own --ip 10.63.0.9", ...serve("other"));
   await on("w1", "network connect own plain");
@@ -60,7 +60,7 @@ test("the engine's own names resolve beside the swarm's, over TCP, too", async (
   );
 });
 
-test("what cannot be connected is refused, and holds no address", async () => {
+test("rejects an invalid connect without leaking an address", async () => {
   await on("w1", "create --name hosted --network host busybox true");
   expect(await refusal("w1", "network connect front plain")).toContain("already exists in network front");
   expect(await refusal("w1", "network connect closed plain")).toContain("not manually attachable");
@@ -78,7 +78,7 @@ test("what cannot be connected is refused, and holds no address", async () => {
   await unknown("other");
 });
 
-test("connections outlive a kill of skeind and a restart of the container", async () => {
+test("keeps network connections after skeind is killed and the container restarts", async () => {
   await lab.killAgent("w1");
   expect(await shell(web, "wget -qO- 10.61.0.77")).toBe("plain");
   await lab.start("w1");
@@ -90,7 +90,7 @@ test("connections outlive a kill of skeind and a restart of the container", asyn
   await healthy();
 });
 
-test("the way outside moves to the networks that are left, and the names go with a network", async () => {
+test("moves the default route to a remaining network on disconnect, and removes that network's DNS names", async () => {
   for (const network of ["own", "bridge", "front"]) {
     await on("w1", `network disconnect ${network} plain`);
     await shell(plain, outside);
@@ -102,7 +102,7 @@ test("the way outside moves to the networks that are left, and the names go with
   await unknown("plain");
 });
 
-test("a container that was started on an overlay moves to others with its published port", async () => {
+test("moves a container between overlay networks and keeps its published port", async () => {
   const back = await docker("m1", "network", "ls", "-q", "--filter", "name=^back$");
   for (const change of [
     `connect ${back}`,
@@ -119,7 +119,7 @@ test("a container that was started on an overlay moves to others with its publis
   await unknown("born.back");
 });
 
-test("a network's name may be the start of another one's id on the engine", async () => {
+test("accepts a network name that is a prefix of another network's ID", async () => {
   const name = (await engine("m2", "network", "inspect", "-f", "{{.Id}}", "front")).slice(0, 4);
   await on("m2", `network create -d overlay --attachable --subnet 10.66.0.0/24 ${name}`);
   expect(await on("m2", `network inspect -f {{.Name}} ${name}`)).toBe(name);

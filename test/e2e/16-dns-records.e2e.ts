@@ -23,7 +23,7 @@ function create(name: string, options: readonly string[], script: string): Promi
   return docker("m1", ...common, "--name", name, ...options, "busybox", "sh", "-c", script);
 }
 
-/** The addresses of a name, or the name of an address. */
+/** Resolves a name to its addresses, or an address to its name. */
 async function resolve(name: string): Promise<string[]> {
   const query = /^[\d.]+$/.test(name) ? name : `-type=a ${name}.`;
   const output = await engine("w2", "exec", "records-client", "sh", "-c", `nslookup ${query} || true`);
@@ -34,14 +34,14 @@ function untilResolved(name: string): Promise<string> {
   return eventually(`a DNS record of ${name}`, async () => (await resolve(name))[0]);
 }
 
-test("a task finds itself at once, and other nodes find it before it opens its published port", async () => {
+test("resolves a task locally at once, and from other nodes before it opens its published port", async () => {
   await create("early", ["--publish", "target=9001"], "nslookup -type=a tasks.early.; sleep 600");
   const address = await untilResolved("tasks.early");
   expect(await docker("m1", "service", "ps", "early", "--format", "{{.CurrentState}}")).toMatch(/^Starting/);
   expect(await docker("m1", "service", "logs", "--raw", "early")).toContain(`Address: ${address}`);
 });
 
-test("a task's templated hostname and short id resolve on another node, and its address to the task's name", async () => {
+test("resolves a task's templated hostname, short ID and reverse record from another node", async () => {
   await create("peers", ["--hostname", "peer{{.Task.Slot}}"], "sleep 600");
   const [{ id, name } = { id: "", name: "" }] = await converged("peers", 1);
   const address = await untilResolved("tasks.peers");
@@ -50,7 +50,7 @@ test("a task's templated hostname and short id resolve on another node, and its 
   expect(await resolve(address)).toEqual([`${name}.${network}`]);
 });
 
-test("a standalone container's hostname and short id resolve on another node, until its host leaves and joins again", async () => {
+test("resolves a standalone container's hostname and short ID from another node until its host rejoins", async () => {
   const id = await docker(
     "w1",
     "run",

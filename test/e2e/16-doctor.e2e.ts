@@ -6,7 +6,7 @@ import type { DoctorReport } from "../../model/network/doctor.ts";
 import { restartWithClock, startSmallLab } from "./small-lab.ts";
 import { eventually, labName, sleeper } from "./world.ts";
 
-/* Each thing that `skein doctor` tests is broken, in a lab of its own. The client host stands for the world outside. */
+/* Breaks each thing that `skein doctor` checks, in a separate lab. The client host simulates the external network. */
 
 const lab = new Lab(`${labName}doc`);
 const addressOf = (host: string): string => lab.host(host).address;
@@ -20,7 +20,7 @@ async function report(...words: readonly string[]): Promise<DoctorReport> {
   expect(stderr).toBe("");
   const found = JSON.parse(stdout) as DoctorReport;
   expect(code).toBe(found.Findings.some(({ Severity }) => Severity === "error") ? 2 : 0);
-  // The lab shares the neighbour tables of the host that runs it, whatever their limits are.
+  // The lab shares the real host's neighbor tables, whose limits are outside the test's control.
   return { ...found, Findings: found.Findings.filter(({ Check }) => Check !== "neighbour-table") };
 }
 
@@ -36,7 +36,7 @@ async function drop(host: string, rule: string): Promise<void> {
   onTestFinished(async () => void (await sh(host, `iptables -D ${rule} -j DROP`)));
 }
 
-/** The same on the way to the host. */
+/** Drops packets before they reach the host, until the test ends. */
 async function dropBefore(host: string, match: string): Promise<void> {
   const nft = (line: string) => run(["nsenter", `--net=/run/netns/${getLabPaths(lab.name).underlay}`, "nft", line]);
   await nft(`table netdev provider { chain c { type filter hook egress device ${host} priority 0; ${match} drop; }; }`);
@@ -48,7 +48,7 @@ const untested = ({ Checks }: DoctorReport) =>
   Checks.filter(({ Passed, Warnings }) => Passed + Warnings === 0).map(({ Check }) => Check);
 const passed = async (check: string) => (await report()).Checks.find(({ Check }) => Check === check)?.Passed;
 
-/** A nameserver that knows no address, and a TCP server. */
+/** A nameserver with no records, and a TCP server. */
 const outside = `
   const names = dgram.createSocket("udp4", (query, from) => names.send(query.fill(0x81, 2, 3), from.port, from.address));
   names.bind(53);
@@ -62,7 +62,7 @@ beforeAll(async () => {
 });
 afterAll(() => lab.down());
 
-test("a healthy swarm without any container passes, also twice at once, and nothing is left behind", async () => {
+test("passes on a healthy swarm without containers, also when run twice at once, and leaves nothing behind", async () => {
   for (const found of await Promise.all([report(), report("--egress", "client:80", "w1")])) {
     expect(found.Findings).toEqual([]);
     expect(untested(found)).toEqual(["encryption-port"]);
@@ -70,7 +70,7 @@ test("a healthy swarm without any container passes, also twice at once, and noth
   expect(await sh("w1", "ip link; ip route; nft list tables; cat /proc/mounts")).not.toMatch(/[-/g]doctor\b/);
 });
 
-test("closed ports are named with their direction, and with the firewall that closes them", async () => {
+test("reports blocked ports with their direction and the firewall that blocks them", async () => {
   await drop("m2", `INPUT -s ${addressOf("w1")} -p tcp --syn --dport 2377`);
   await drop("w1", `INPUT -s ${addressOf("m1")} -p udp --dport 4789`);
   await drop("m2", `OUTPUT -d ${addressOf("m1")} -p udp --dport 4789`);
@@ -83,7 +83,7 @@ test("closed ports are named with their direction, and with the firewall that cl
   ]);
 });
 
-test("firewalls that stop the mesh, the way outside and names", async () => {
+test("detects firewalls that block the routing mesh, outbound traffic and DNS", async () => {
   await drop("w1", "DOCKER-USER -i mesh0");
   await drop("m1", "DOCKER-USER -o eth0");
   await drop("m2", `OUTPUT -d ${addressOf("client")}`);
@@ -96,13 +96,13 @@ test("firewalls that stop the mesh, the way outside and names", async () => {
   await expectFindings([...mesh, ...egress, ...names], "--egress", "client:80");
 });
 
-test("a path that loses large packets", async () => {
-  // Only the doctor's, by the inner UDP port: otherwise the nodes could adapt before it has looked.
+test("detects a path that drops large packets", async () => {
+  // Drop only the doctor's probes, by inner UDP port. Otherwise the nodes could adapt their MTU before the check.
   await dropBefore("w1", `ip saddr ${addressOf("m1")} udp dport 4789 @th,416,16 7 ip length > 1400`);
   await expectFindings(["mtu m1 → w1: tasks send packets of 1450 bytes, but only packets of up to 1350 bytes arrive"]);
 });
 
-test("a container that has lost its names and virtual IPs, on a network whose MTU is too large", async () => {
+test("detects a container without DNS and virtual IPs, and a network whose MTU is too large", async () => {
   await sh("m1", "docker network create -d overlay --opt com.docker.network.driver.mtu=1480 app");
   await sh(
     "m1",
@@ -122,14 +122,14 @@ test("a container that has lost its names and virtual IPs, on a network whose MT
   await settled();
 });
 
-test("a closed port of WireGuard", async () => {
+test("detects a blocked WireGuard port", async () => {
   await sh("m1", "skein swarm update --encrypt");
   await eventually("encryption", async () => (await passed("encryption-port")) === 6 && (await passed("mesh")) === 6);
   await drop("w1", `INPUT -s ${addressOf("m1")} -p udp --dport 4790`);
   await expectFindings(["encryption-port m1 → w1: UDP 4790 arrives, but w1 drops it"]);
 });
 
-test("a wrong clock, and a node without power", async () => {
+test("detects clock skew and a powered-off node", async () => {
   await restartWithClock(lab, "w1", 630);
   await eventually("its return", async () => (await passed("mesh")) === 6);
   await expectFindings([/^clock w1: its clock is 10m\d+s ahead of m\d's/]);

@@ -16,7 +16,7 @@ import {
 /* Dual-stack networks and published ports over IPv6. The tests share their services, and the last one removes them. */
 
 const page = `#!/bin/sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\n%s %s' "$(hostname)" "$REMOTE_ADDR"`;
-/** A web server that tells its host name and the client's address, and has a large file. */
+/** A web server that returns its hostname and the client's address, and also serves a large file. */
 const serve = (folder: string, flags: string): string[] => [
   "sh",
   "-c",
@@ -49,13 +49,13 @@ function inWeb(host: string, line: string): Promise<string> {
   return engine(host, "exec", web.find((one) => one.host === host)?.id ?? "", "sh", "-c", line);
 }
 
-/** Waits until clients of that node are answered by exactly these nodes' tasks, which see the client's address. */
+/** Waits until requests to the node are served by tasks on exactly these hosts, which see the client's address. */
 async function served(node: string, hosts: readonly string[]): Promise<void> {
   const answers = async (): Promise<string[]> => distinct(await on("client", times(12, `${get(at(node))} || exit`)));
   await expect.poll(answers, { timeout: 60_000, message: node }).toEqual(hosts.map((host) => `${host} ${client}`));
 }
 
-/** Answers UDP like the web server, in the container's network, for as long as the container runs. */
+/** Runs a UDP equivalent of the web server in the container's network namespace, until the container stops. */
 async function serveUdp({ host, id }: Container, type: "udp4" | "udp6"): Promise<void> {
   const pid = await engine(host, "inspect", "-f", "{{.State.Pid}}", id);
   const script = `const socket = require("dgram").createSocket("${type}").bind(90);
@@ -69,7 +69,7 @@ async function serveUdp({ host, id }: Container, type: "udp4" | "udp6"): Promise
   ]);
 }
 
-/** Always from the same port, so that all packets to a node are one conversation. */
+/** Always uses the same source port, so that all packets to a node form one UDP flow. */
 function askUdp(node: string, port = 8061): Promise<string> {
   const script = `const socket = require("dgram").createSocket("udp6").bind(5555);
     socket.connect(${port}, "${lab.host(node).address6}", () => socket.send("?"));
@@ -96,7 +96,7 @@ afterAll(async () => {
   await run("network rm dual plain small");
 });
 
-test("every node answers on its IPv6 address, and tasks see the client's address, over TCP and UDP", async () => {
+test("serves TCP and UDP on every node's IPv6 address, and preserves the client address", async () => {
   for (const node of nodeNames) {
     await served(node, ["w1", "w2"]);
     expect(await askUdp(node)).toMatch(/^w[12] \[fd99::250\]$/);
@@ -105,7 +105,7 @@ test("every node answers on its IPv6 address, and tasks see the client's address
   expect(await on("client", get(`http://${lab.host("m1").address}:8060/`))).toContain("10.99.0.250");
 });
 
-test("nodes and tasks reach published ports, also where the task that answers is on their own machine", async () => {
+test("lets nodes and tasks reach published ports, including when the backend is on the same host", async () => {
   const hosts = (text: string): string[] => distinct(text.replace(/ \[.*/g, ""));
   const own = `[${lab.host("w1").address6}]`;
   for (const node of ["w1", "m1"]) {
@@ -116,7 +116,7 @@ test("nodes and tasks reach published ports, also where the task that answers is
   expect(hosts(await on("w1", times(25, get("http://[::1]:8060/"))))).toEqual(["w1", "w2"]);
 });
 
-test("names have IPv6 addresses, addresses have names, and the virtual IP leads to all tasks", async () => {
+test("serves AAAA and reverse records, and balances the virtual IP across all tasks", async () => {
   const lookUp = async (name: string): Promise<string[]> =>
     [...((await inWeb("w1", `nslookup -type=AAAA ${name}.`)).match(/fd60::\w+/g) ?? [])].sort();
   expect(await run("inspect --type service web")).toContain('"IPv6Addr": "fd60::2/64"');
@@ -128,7 +128,7 @@ test("names have IPv6 addresses, addresses have names, and the virtual IP leads 
   expect(distinct(await inWeb("w1", times(25, get("http://[fd60::2]/"))))).toEqual([`w1 [${own}]`, `w2 [${own}]`]);
 });
 
-test("tasks reach the outside under their node's address, and the node routes for nobody else", async () => {
+test("masquerades outbound task traffic with the node's address, and forwards no other traffic", async () => {
   const outside = await lab.exec("client", [
     "sh",
     "-c",
@@ -148,9 +148,9 @@ test("tasks reach the outside under their node's address, and the node routes fo
   }
 });
 
-test("a container started by hand chooses its address with --ip6", async () => {
+test("assigns a standalone container the address from --ip6", async () => {
   const flags = words("run --rm --network dual --ip6");
-  // Other nodes learn of the container at about the time when it starts.
+  // Other nodes learn about the container at roughly the time that it starts.
   const fetch = ["busybox", "timeout", "20", "wget", "-qO-", "http://[fd60::3]/"];
   expect(await docker("m1", ...flags, "fd60::99", ...fetch)).toMatch(/^w[12] \[fd60::99\]$/);
   expect((await dockerTry("m1", ...flags, "fd60::1:0", ...fetch)).stderr).toContain(
@@ -158,7 +158,7 @@ test("a container started by hand chooses its address with --ip6", async () => {
   );
 });
 
-test("tasks in two IPv4 subnets of an internal network reach each other in both families, and nothing else", async () => {
+test("connects tasks in two subnets of an internal network over IPv4 and IPv6, and blocks all other traffic", async () => {
   await create("--name many --network small --mode global");
   const containers = await converged("many", 5);
   const lookUp = "nslookup tasks.many. | awk '/^Address: / { print $2 }'";
@@ -172,7 +172,7 @@ test("tasks in two IPv4 subnets of an internal network reach each other in both 
   await run("service rm many");
 });
 
-test("a port of mode host, of a task whose first network has no IPv6, on the addresses that a label names", async () => {
+test("publishes a host-mode port on the label's addresses when the task's first network has no IPv6", async () => {
   const port = `-p mode=host,published=8064,target=80 --label skein.publish-on=${lab.host("m2").address6}`;
   await create(`--name mixed --network plain --network dual --constraint node.hostname==m2 ${port}`);
   await expect.poll(() => on("client", get(at("m2", 8064))), { timeout: 60_000 }).toBe(`m2 ${client}`);
@@ -180,7 +180,7 @@ test("a port of mode host, of a task whose first network has no IPv6, on the add
   await run("service rm mixed");
 });
 
-test("tasks with IPv4 only get IPv6 clients by the relay, if the service asks for it", async () => {
+test("relays IPv6 clients to IPv4-only tasks if the service requests it", async () => {
   await create("--name old --constraint node.hostname==m3 -p 8062:80 -p 8063:90/udp", "0.0.0.0:80");
   for (const container of await converged("old", 1)) await serveUdp(container, "udp4");
   await expect
@@ -195,7 +195,7 @@ test("tasks with IPv4 only get IPv6 clients by the relay, if the service asks fo
   await run("service rm old");
 });
 
-test("ip6tables: a policy of DROP is passed, and DOCKER-USER is obeyed", async () => {
+test("works with an ip6tables DROP policy, and honors DOCKER-USER", async () => {
   const rules = "ip6tables -N DOCKER-USER; ip6tables -A DOCKER-USER -s fd99::250 -j REJECT; ip6tables -P FORWARD DROP";
   try {
     await on("m2", rules);
@@ -210,7 +210,7 @@ test("ip6tables: a policy of DROP is passed, and DOCKER-USER is obeyed", async (
   }
 });
 
-test("what others remove comes back, and a node whose IPv6 is switched off still serves", async () => {
+test("restores externally removed configuration, and keeps serving on a node with IPv6 disabled", async () => {
   await on("m1", "nft delete table ip6 skein-mesh; echo 0 >/proc/sys/net/ipv6/conf/all/forwarding");
   await on("w1", "echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6");
   try {
@@ -223,7 +223,7 @@ test("what others remove comes back, and a node whose IPv6 is switched off still
   await served("w1", ["w1", "w2"]);
 });
 
-test("traffic goes on while skeind is dead, and after its restart", async () => {
+test("keeps forwarding traffic while skeind is down and after it restarts", async () => {
   await lab.killAgent("w2");
   await served("w2", ["w1", "w2"]);
   await lab.start("w2");
@@ -231,8 +231,9 @@ test("traffic goes on while skeind is dead, and after its restart", async () => 
   await served("w2", ["w1", "w2"]);
 });
 
-test("a node is cut off, then loses power: clients and a UDP conversation move, and it serves again when it is back", async () => {
-  // A task may have been replaced while its skeind was dead. Where the UDP server still runs, the second one ends at once.
+test("moves clients and a UDP flow away from a partitioned or powered-off node, and uses it again when it returns", async () => {
+  // A task may have been replaced while its skeind was down. If the UDP server is still running, the second instance
+  // exits immediately.
   for (const container of await converged("web", 2)) await serveUdp(container, "udp6");
   const [lost = ""] = (await askUdp("m1")).split(" ");
   const left = lost === "w1" ? "w2" : "w1";
@@ -250,7 +251,7 @@ test("a node is cut off, then loses power: clients and a UDP conversation move, 
   for (const node of ["m1", lost]) await served(node, ["w1", "w2"]);
 });
 
-test("when nothing needs IPv6 any more, nodes stop forwarding it and keep nothing of it", async () => {
+test("disables IPv6 forwarding and cleans up when nothing needs IPv6", async () => {
   expect(await on("m1", forwarding)).toBe("1");
   await emptied();
   const remains = `${forwarding}; (nft list tables; ip -6 route; ip -6 rule; ip6tables -S) 2>&1 | grep -E 'skein-mesh|fd73|fwmark|SKEIN-FORWARD'`;

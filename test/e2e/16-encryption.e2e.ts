@@ -18,7 +18,10 @@ import {
   skeinTry,
 } from "./world.ts";
 
-/* One task on each node, on an encrypted and a plain network. The plain one shows that each look at the cable would find clear text. */
+/*
+ * Runs one task per node on an encrypted and an unencrypted network. The unencrypted network proves that each packet
+ * capture would detect plaintext.
+ */
 
 const secret = "attack-at-dawn";
 const pageLines = 2_000;
@@ -69,7 +72,7 @@ async function allReachEachOther(): Promise<void> {
   for (const from of nodeNames) for (const to of nodeNames) if (from < to) await reaches(from, to);
 }
 
-/** What is on the cable of w1 while a whole page of its published port comes from a task on another node. */
+/** Captures w1's traffic while its published port serves a page from a task on another node. */
 function pageOverMesh(): Promise<string> {
   const url = `http://${lab.host("w1").address}:8074`;
   const received = async (): Promise<number> => Number(await sh("w1", "cat /sys/class/net/mesh0/statistics/rx_bytes"));
@@ -100,14 +103,14 @@ afterAll(async () => {
     await eventually(`${host} to end WireGuard`, async () => (await sh(host, remains)) === "");
 });
 
-test("the cable shows what a plain network carries, and nothing of an encrypted one", async () => {
+test("shows plaintext in a packet capture only for the unencrypted network", async () => {
   expect(await onCable("w1", () => reaches("w1", "w2", "open"))).toContain(secret);
   const cable = await onCable("w1", () => reaches("w1", "w2"));
   expect(cable).toContain(`${lab.host("w2").address}.4790 > ${lab.host("w1").address}.4790`);
   expect(cable).not.toContain(secret);
 });
 
-test("each pair has a preshared key of its own, and no key is on a disk", async () => {
+test("uses a separate preshared key for each pair of nodes, and stores no key on disk", async () => {
   const devices = await Promise.all(nodeNames.map(deviceOf));
   const preshared = new Set(devices.flatMap(({ peers }) => peers.map(({ presharedKey }) => presharedKey)));
   expect(preshared.size).toBe(10);
@@ -120,7 +123,7 @@ test("each pair has a preshared key of its own, and no key is on a disk", async 
   expect((await lab.exec("client", ["grep", "-rlF", ...keys, ...files])).stdout).toBe("");
 });
 
-test("all keys are replaced, and no packet is lost", async () => {
+test("rotates all keys without packet loss", async () => {
   const keys = async (): Promise<string[]> =>
     (await Promise.all(nodeNames.map(deviceOf))).flatMap(({ privateKey, peers }) => [
       privateKey,
@@ -134,7 +137,8 @@ test("all keys are replaced, and no packet is lost", async () => {
     return await eventually("more pings", async () => (await answered()).length > count + 10);
   };
   await sh("w1", ": >/run/pings");
-  // WireGuard holds 128 packets. They must last for the new key to reach the peer, and for a handshake that is repeated after 5 seconds.
+  // WireGuard queues 128 packets. They must cover the time for the new key to reach the peer, plus a handshake retry
+  // after 5 seconds.
   const ping = await inTask("w1", `busybox ping -i 0.1 ${taskOn("m2").closed} >>/run/pings 2>&1 & echo $!`);
   await more();
   await skein("m1", "swarm", "update", "--rotate-encryption-keys");
@@ -146,7 +150,7 @@ test("all keys are replaced, and no packet is lost", async () => {
   await allReachEachOther();
 });
 
-test("without skeind traffic goes on; without packet rules and WireGuard, clear text neither enters nor leaves", async () => {
+test("keeps traffic flowing without skeind, and blocks plaintext without firewall rules and WireGuard", async () => {
   const { privateKey } = await deviceOf("w1");
   await lab.killAgent("w1");
   await reaches("w1", "w2");
@@ -166,7 +170,7 @@ test("without skeind traffic goes on; without packet rules and WireGuard, clear 
   expect((await deviceOf("w1")).privateKey).toBe(privateKey);
 });
 
-/** Whether the task on w1 receives a ping that the client sends by a plain VXLAN with the network's identifier. */
+/** Whether the task on w1 receives a ping that the client sends over unencrypted VXLAN with the network's VNI. */
 async function takesClearText(network: Network): Promise<boolean> {
   const format = '{{index .Options "com.docker.network.driver.overlay.vxlanid_list"}}';
   const vni = await docker("m1", "network", "inspect", "-f", format, `safe_${network}`);
@@ -185,7 +189,7 @@ async function takesClearText(network: Network): Promise<boolean> {
   return (await received()) !== before;
 }
 
-test("traffic comes back after a deleted device, a cut cable and a power cut", async () => {
+test("recovers traffic after a deleted device, a network partition and a power cut", async () => {
   await inTunnel("m3", "ip link delete skein-wg");
   await Promise.all([lab.cut("w1"), lab.kill("w2")]);
   await reaches("m3", "m1");
@@ -195,7 +199,7 @@ test("traffic comes back after a deleted device, a cut cable and a power cut", a
   await allReachEachOther();
 });
 
-test("a node that cannot encrypt gives up its task and says why, until it can again", async () => {
+test("moves the task off a node that cannot encrypt and reports why, until the node recovers", async () => {
   const holder = `require("dgram").createSocket("udp4").bind(4795)`;
   const pid = await sh("w2", `${process.execPath} -e '${holder}' >/dev/null 2>&1 & echo $!`);
   try {
@@ -213,10 +217,10 @@ test("a node that cannot encrypt gives up its task and says why, until it can ag
   await allReachEachOther();
 });
 
-test("swarm update --encrypt takes the mesh over WireGuard, and back, with the same containers", async () => {
+test("toggles routing mesh encryption with swarm update --encrypt without restarting containers", async () => {
   expect(await pageOverMesh()).toContain(secret);
   await encryptMesh(true);
-  await docker("m1", "swarm", "update", "--task-history-limit", "5"); // The stock command keeps the setting.
+  await docker("m1", "swarm", "update", "--task-history-limit", "5"); // The stock docker CLI preserves the setting.
   const cable = await pageOverMesh();
   expect(cable).not.toContain(secret);
   expect(cable).not.toContain("vni 4095");
@@ -227,7 +231,10 @@ test("swarm update --encrypt takes the mesh over WireGuard, and back, with the s
   for (const { host, id } of await converged("safe_web", 5)) expect(id).toBe(taskOn(host).id);
 });
 
-/** What is on the cable of w1 when requests for tasks find only the default route. A rule has that effect, and skeind does not undo it. */
+/**
+ * Captures w1's traffic when requests for tasks match only the default route. A routing rule forces this, and skeind
+ * does not remove that rule.
+ */
 async function requestWithoutMeshRoutes(): Promise<string> {
   const rule = `from ${lab.host("w1").address} to 10.200.0.0/16 lookup 99 priority 1`;
   await sh("w1", `ip route add default via ${router.address} table 99; ip rule add ${rule}`);

@@ -15,7 +15,7 @@ import {
   skein,
 } from "./world.ts";
 
-/* Services on macvlan, ipvlan and bridge networks, alone and beside overlays. */
+/* Tests services on macvlan, ipvlan and bridge networks, alone and together with overlay networks. */
 
 const script = "mkdir /w; echo here >/w/index.html; exec httpd -f -h /w";
 const create = (line: string) => on("m1", `service create -d --stop-signal KILL ${line} busybox sh -c`, script);
@@ -40,7 +40,7 @@ afterAll(async () => {
   await eventually("the engines to lose the networks", async () => linesOf((await left()).join("")).length === 0);
 });
 
-test("tasks have addresses of the local network by each node's configuration, beside an overlay and published ports", async () => {
+test("assigns local network addresses from each node's configuration, alongside an overlay and published ports", async () => {
   const config =
     "network create --config-only -o parent=eth0 --subnet 10.99.0.0/24 --gateway 10.99.0.1 lan-config --ip-range";
   await on("m2", `${config} 10.99.0.200/30`);
@@ -66,7 +66,7 @@ test("tasks have addresses of the local network by each node's configuration, be
   await on("m1", "service rm both");
 });
 
-test("bridges work beside an overlay, and publish a port that is added later", async () => {
+test("supports a bridge network alongside an overlay, and publishes a port that is added later", async () => {
   await skein("m1", "network", "create", "-d", "bridge", "--scope", "swarm", "near");
   await create("--name alone --network name=near,alias=lonely --constraint node.hostname==m1");
   await create(
@@ -79,7 +79,7 @@ test("bridges work beside an overlay, and publish a port that is added later", a
   await on("m1", "service rm alone mixed");
 });
 
-test("a task runs on ipvlan, or says that the kernel has none", async () => {
+test("runs a task on ipvlan, or reports that the kernel does not support it", async () => {
   await on("m1", "network create -d ipvlan --scope swarm -o parent=eth0 --subnet 10.65.0.0/24 slim");
   const probe = await lab.exec("m1", ["sh", "-c", "ip link add probe link eth0 type ipvlan && ip link delete probe"]);
   await create("--name slim --network slim --constraint node.hostname==m1");
@@ -88,14 +88,14 @@ test("a task runs on ipvlan, or says that the kernel has none", async () => {
   await on("m1", "service rm slim");
 });
 
-test("a task says which interface its node lacks", async () => {
+test("reports the missing parent interface in the task's error", async () => {
   await on("m1", "network create -d macvlan --scope swarm -o parent=eth9 --subnet 10.67.0.0/24 astray");
   await create("--name astray --network astray");
   await says("astray", "failed to create macvlan network astray on this node: interface eth9 does not exist");
   await on("m1", "service rm astray");
 });
 
-test("the one address of a compose file's range follows its task through an update and the loss of its node", async () => {
+test("keeps a single-address range with its task through an update and a node failure", async () => {
   const ipam = { config: [{ subnet: "10.99.0.0/24", gateway: "10.99.0.1", ip_range: "10.99.0.210/32" }] };
   const deploy = { placement: { constraints: ["node.role==worker"] } };
   const file = {

@@ -5,8 +5,8 @@ import { run } from "../../deploy/tools/command.ts";
 import { eventually, labName, root } from "./world.ts";
 
 /*
- * A swarm of its own, encrypted from the start. w1 is behind a router that gives each conversation a random port, and m1's firewall lets
- * in one UDP port. The client host plays the router.
+ * A separate swarm that is encrypted from the start. w1 is behind a NAT router that assigns each UDP flow a random
+ * port, and m1's firewall allows one UDP port. The client host acts as the router.
  */
 
 const lab = new Lab(`${labName}nat`);
@@ -40,7 +40,7 @@ beforeAll(async () => {
 });
 afterAll(() => lab.down());
 
-/** The public key and the endpoint that m1 has for w1. */
+/** Returns the public key and endpoint that m1 has for w1. */
 async function peer(): Promise<string[]> {
   const tunnel = `${lab.host("m1").stateDirectory}/skein/network/wireguard/tunnel`;
   return (await sh("m1", `nsenter --net=${tunnel} wg show skein-wg endpoints`)).split(/\s/);
@@ -56,15 +56,15 @@ async function bothWaysWork(): Promise<void> {
   await answers("client", `${fetch} 192.168.74.2:8081`, "m1");
 }
 
-test("swarm init --encrypt is refused by name where wg is missing, and makes no swarm", async () => {
-  // Only this host's own mounts change.
+test("rejects swarm init --encrypt and creates no swarm when wg is missing", async () => {
+  // Only this lab host's mounts are affected.
   await sh("m1", 'command -v wg >/run/hidden; mount --bind /dev/null "$(cat /run/hidden)"');
   await expect(sh("m1", `${skein} swarm init --encrypt`)).rejects.toThrow("install wireguard-tools");
   await sh("m1", 'umount "$(cat /run/hidden)"');
   expect(await sh("m1", "docker info -f {{.Swarm.LocalNodeState}}")).toBe("inactive");
 });
 
-test("a node behind address translation serves networks and the mesh", async () => {
+test("serves overlay networks and the routing mesh on a node behind NAT", async () => {
   await sh("m1", `${skein} swarm init --encrypt --encryption-port 4444`);
   const token = await sh("m1", "docker swarm join-token -q worker");
   await sh("w1", `docker swarm join --advertise-addr eth1 --token ${token} ${lab.host("m1").address}`);
@@ -77,7 +77,7 @@ test("a node behind address translation serves networks and the mesh", async () 
   await bothWaysWork();
 });
 
-test("the endpoint that was learned outlasts a restart of skeind and new keys", async () => {
+test("keeps the learned endpoint across a skeind restart and a key rotation", async () => {
   const [key = "", endpoint] = await peer();
   expect(endpoint).toContain(`${lab.host("client").address}:`);
   await lab.killAgent("m1");
@@ -89,7 +89,7 @@ test("the endpoint that was learned outlasts a restart of skeind and new keys", 
   await bothWaysWork();
 });
 
-test("a node that leaves keeps nothing of WireGuard, and the others forget its key", async () => {
+test("removes WireGuard from a node that leaves, and removes its key from its peers", async () => {
   await sh("w1", "docker swarm leave");
   await eventually("the port to be free", async () => (await sh("w1", "ss -Hlun sport 4444")) === "");
   expect(await sh("w1", "ls /run/skein")).not.toContain("wireguard");

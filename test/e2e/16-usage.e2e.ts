@@ -11,7 +11,7 @@ import type { TaskUsageSummary, UsageChart } from "../../model/usage/usage.ts";
 import { startBrowser } from "../../web/test/browser.ts";
 import { converged, docker, emptied, eventually, healthy, lab, leader, linesOf, managerNames } from "./world.ts";
 
-/* What real containers use, as the kernel counts it, and their files in a real browser. */
+/* Tests the kernel's resource usage metrics for real containers, and the file browser in a real web browser. */
 
 const odd = "<b>50%41 & 'é'";
 const work = `
@@ -20,7 +20,7 @@ const work = `
   trap 'exit 0' TERM; while :; do :; done`;
 let page: Page;
 let task: string;
-/** A manager that does not lead, and outlives the one that does. */
+/** A follower that stays up when the leader is killed. */
 let asked: string;
 
 beforeAll(async () => {
@@ -55,58 +55,55 @@ const click = (name: string) => page.getByRole("link", { name, exact: true }).cl
 
 async function get<Answer>(path: string): Promise<Answer | undefined> {
   const { status, value } = await createEngine(connectApi).get(`/skein/v1/${path}`, AbortSignal.timeout(30_000));
-  return status === 200 ? (value as Answer) : undefined; // The API's shape.
+  return status === 200 ? (value as Answer) : undefined; // The cast follows the API's response type.
 }
 
-test("a task is measured at its limit of processor, with the memory that it holds", async () => {
+test("reports a task's CPU usage at its limit, and its memory usage", async () => {
   await eventually("a tenth of a core and 20 MiB", async () => {
     const [use] = (await get<TaskUsageSummary[]>("usage/tasks")) ?? [];
     return use !== undefined && Math.abs(use.cpu - 0.1) < 0.03 && Math.abs(use.memory / 2 ** 20 - 30) < 10;
   });
 });
 
-test("docker stats on a manager shows a worker's task, and docker ps does not", async () => {
+test("shows a worker's task in docker stats on a manager, but not in docker ps", async () => {
   const [container] = await converged("used", 1);
   const shown = linesOf(await docker(asked, "stats", "--no-stream", "--format", "{{.Container}}"));
   expect(shown.map((id) => id.slice(0, 12))).toContain(container?.id.slice(0, 12));
   expect(await docker(asked, "ps")).not.toContain("used.1");
 });
 
-test.each(["with", "without"])(
-  "files are listed, shown as text and downloaded, %s programs in the container",
-  async (how) => {
-    if (how === "without") await docker(asked, "exec", "used.1", "rm", "/bin/find");
-    await open("files");
-    await click("data/");
-    await page.getByRole("link", { name: "long" }).waitFor();
-    expect(await page.locator(".files li a").allTextContents()).toEqual(["empty/", odd, "link", "long"]);
-    for (const [name, text] of [
-      [odd, "<i>hello</i>"],
-      ["link", "<i>hello</i>"],
-      ["empty/", "This directory is empty."],
-    ] as const) {
-      await click(name);
-      await page.getByText(text).waitFor();
-      await click("data");
-    }
-    await click("long");
-    await page.getByText("the first 256 KiB").waitFor();
-    const [saved] = await Promise.all([
-      page.waitForEvent("download"),
-      page.getByRole("button", { name: "Download" }).click(),
-    ]);
-    expect(saved.suggestedFilename()).toBe("long");
-    expect(
-      String(await buffer(await saved.createReadStream()))
-        .trim()
-        .split("\n"),
-    ).toHaveLength(200_000);
-    await open("files?path=/nothing");
-    await page.getByRole("alert").getByText("/nothing").waitFor();
-  },
-);
+test.each(["with", "without"])("lists, displays and downloads files %s binaries in the container", async (how) => {
+  if (how === "without") await docker(asked, "exec", "used.1", "rm", "/bin/find");
+  await open("files");
+  await click("data/");
+  await page.getByRole("link", { name: "long" }).waitFor();
+  expect(await page.locator(".files li a").allTextContents()).toEqual(["empty/", odd, "link", "long"]);
+  for (const [name, text] of [
+    [odd, "<i>hello</i>"],
+    ["link", "<i>hello</i>"],
+    ["empty/", "This directory is empty."],
+  ] as const) {
+    await click(name);
+    await page.getByText(text).waitFor();
+    await click("data");
+  }
+  await click("long");
+  await page.getByText("the first 256 KiB").waitFor();
+  const [saved] = await Promise.all([
+    page.waitForEvent("download"),
+    page.getByRole("button", { name: "Download" }).click(),
+  ]);
+  expect(saved.suggestedFilename()).toBe("long");
+  expect(
+    String(await buffer(await saved.createReadStream()))
+      .trim()
+      .split("\n"),
+  ).toHaveLength(200_000);
+  await open("files?path=/nothing");
+  await page.getByRole("alert").getByText("/nothing").waitFor();
+});
 
-test("the history outlasts the leader", async () => {
+test("keeps the usage history across a leader change", async () => {
   const firstPoint = async () => {
     const { from = 0, stepMs = 0, steps = [] } = (await get<UsageChart>("services/used/usage")) ?? {};
     const first = steps.findIndex((step) => step !== null);

@@ -5,7 +5,7 @@ import { Lab } from "../../deploy/lab/lab.ts";
 import { startSmallLab } from "./small-lab.ts";
 import { eventually, labName, root } from "./world.ts";
 
-/* The loss of a cluster's only manager. The lab is separate, because the restore replaces its managers. */
+/* Tests the loss of a cluster's only manager. It uses a separate lab, because the restore replaces the managers. */
 
 const lab = new Lab(`${labName}backup`);
 const directory = mkdtempSync(`${tmpdir()}/skein-backup-`);
@@ -38,7 +38,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-test("restores on another host: containers keep running, and a database waits for its volume", async () => {
+test("restores on another host without restarting containers, and keeps a database waiting for its volume", async () => {
   // m2 becomes the spare host.
   await docker("m1", "node", "demote", "m2");
   await eventually("m2 to leave", async () => (await lab.exec("m2", ["docker", "swarm", "leave"])).code === 0);

@@ -10,7 +10,7 @@ afterAll(async () => {
   await docker("m1", "network", "rm", "dns-size");
 });
 
-test("a UDP-only client gets the addresses that fit, and all addresses over several queries", async () => {
+test("returns the addresses that fit to a UDP-only client, and all addresses over several queries", async () => {
   await healthy();
   await docker("m1", "network", "create", "-d", "overlay", "dns-size");
   const options = `--network name=dns-size,alias=${alias} --endpoint-mode dnsrr --replicas 16 --stop-signal KILL`;

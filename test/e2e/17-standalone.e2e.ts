@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { answers, dockerLine as on, refusal } from "./shell.ts";
 import { converged, dockerTry, emptied, engine, fetchFromClient, healthy, lab } from "./world.ts";
 
-/* The DNS records, addresses and published ports of standalone containers on overlay networks. */
+/* Tests the DNS records, addresses and published ports of standalone containers on overlay networks. */
 
 const server = (page: string) => [
   "busybox",
@@ -35,7 +35,7 @@ afterAll(async () => {
   await on("m1", "network rm apps");
 });
 
-test("DNS records follow create, start, rename, stop and rm, also on the engine's own socket", async () => {
+test("updates DNS records on create, start, rename, stop and rm, also through the engine's own socket", async () => {
   await on("w1", `run -d ${common} --name one --network apps --ip 10.63.0.101 --network-alias pool`, ...server("one"));
   await on("w1", `create ${common} --name two --network apps --ip 10.63.0.102 --network-alias pool`, ...server("two"));
   await resolves("pool", "10.63.0.101");
@@ -51,7 +51,7 @@ test("DNS records follow create, start, rename, stop and rm, also on the engine'
   await resolves("pool", "");
 });
 
-test("DNS records follow a container that was connected after its creation", async () => {
+test("updates DNS records for a container that was connected after its creation", async () => {
   await on("w1", `run -d ${common} --name late`, ...server("late"));
   await on("w1", "network connect --ip 10.63.0.103 apps late");
   await resolves("late", "10.63.0.103");
@@ -63,7 +63,7 @@ test("DNS records follow a container that was connected after its creation", asy
   await resolves("late", "");
 });
 
-test("a replacement takes over the static address and the port in the order that docker compose uses", async () => {
+test("lets a replacement take over the static address and port in docker compose's order of operations", async () => {
   const options = `${common} --network apps --ip 10.63.0.104 --network-alias shop -p 8070:80`;
   await on("w1", `run -d --name old ${options}`, ...server("old"));
   await on("w1", `create --name new ${options}`, ...server("new"));
@@ -79,7 +79,7 @@ test("a replacement takes over the static address and the port in the order that
   await resolves("shop", "10.63.0.104");
 });
 
-test("docker port, ps and inspect show the published ports while the container runs", async () => {
+test("shows published ports in docker port, ps and inspect while the container runs", async () => {
   await on("w1", `run -d ${common} --name ports --network apps -p 8071:80 -P --expose 81`, ...server("ports"));
   expect(await on("w1", "port ports 80/tcp")).toBe("0.0.0.0:8071\n[::]:8071");
   expect(await on("w1", "port ports 81/tcp")).toMatch(/^0\.0\.0\.0:3\d{4}\n/);
@@ -100,7 +100,7 @@ test("docker port, ps and inspect show the published ports while the container r
   await serves("http://w1:8071", "ports");
 });
 
-test("a port on 127.0.0.1 is reachable from its node only", async () => {
+test("makes a port on 127.0.0.1 reachable only from its node", async () => {
   await on("w1", `run -d ${common} --name private --network apps -p 127.0.0.1:8072:80`, ...server("private"));
   await expect.poll(() => fetchOn("w1", "http://127.0.0.1:8072"), { timeout: 30_000 }).toBe("private");
   expect(await on("w1", "port private")).toBe("80/tcp -> 127.0.0.1:8072");
@@ -108,7 +108,7 @@ test("a port on 127.0.0.1 is reachable from its node only", async () => {
   expect(await fetchOn("client", `http://[${lab.host("w1").address6}]:8072`)).toBe("");
 });
 
-test("host-mode ports of containers and tasks are reachable over IPv6", async () => {
+test("makes host-mode ports of containers and tasks reachable over IPv6", async () => {
   await on("w1", `run -d ${common} --network apps -p 8073:80`, ...server("container"));
   const port = "--publish mode=host,published=8074,target=80 --constraint node.hostname==w1";
   await on("m1", `service create -d --name direct --stop-signal KILL ${port}`, ...server("task"));
@@ -120,7 +120,7 @@ test("host-mode ports of containers and tasks are reachable over IPv6", async ()
   expect(await on("w1", "ps --filter name=direct --format {{.Ports}}")).toContain("0.0.0.0:8074->80/tcp");
 });
 
-test("a stopped container does not block network rm, and starts again once the network exists", async () => {
+test("allows network rm with a stopped container, which starts again once the network exists", async () => {
   await on("m1", "network create -d overlay --attachable temporary");
   await on("w1", `run -d ${common} --name orphan --network temporary -p 8075:80`, ...server("orphan"));
   expect(await refusal("m1", "network rm temporary")).toContain("in use by container orphan");
@@ -136,7 +136,7 @@ test("a stopped container does not block network rm, and starts again once the n
   await on("m1", "network rm temporary");
 });
 
-test("stopped containers do not exhaust a subnet", async () => {
+test("does not let stopped containers exhaust a subnet", async () => {
   await on("m1", "network create -d overlay --attachable --subnet 10.65.0.0/24 --ip-range 10.65.0.8/31 tiny");
   for (const name of ["first", "second"])
     await on("w1", `create ${common} --name ${name} --network tiny`, ...server(name));

@@ -17,7 +17,7 @@ import {
   sleeper,
 } from "./world.ts";
 
-/* Placement follows the volumes that real engines hold. */
+/* Tests that placement follows the volumes on real engines. */
 
 const directory = mkdtempSync(`${tmpdir()}/skein-volumes-`);
 
@@ -41,7 +41,7 @@ function write(host: string, volume: string, text: string): Promise<string> {
   return engine(host, "run", "--rm", "-v", `${volume}:/data`, "busybox", "sh", "-c", `echo ${text} >/data/file`);
 }
 
-/** The host of the service's only task, and the content of its file. */
+/** Returns the host of the service's only task, and the content of its file. */
 async function read(service: string): Promise<string> {
   const [{ host, id } = { host: "", id: "" }] = await converged(service, 1);
   return `${host} ${await engine(host, "exec", id, "cat", "/data/file")}`;
@@ -57,7 +57,7 @@ function waitsWith(service: string, text: string): Promise<true> {
   });
 }
 
-test("finds the data after stack rm and deploy, although its node is the busiest", async () => {
+test("finds the data after stack rm and deploy, even on the busiest node", async () => {
   const file = `${directory}/compose.yml`;
   const db = 'image: busybox, command: [sleep, "9999"], stop_grace_period: 1s, volumes: ["data:/data"]';
   writeFileSync(file, `services:\n  db: { ${db} }\nvolumes:\n  data:\n`);
@@ -89,7 +89,7 @@ test("waits for a decision when several nodes have data, and ignores an empty co
   expect(await read("two")).toBe("w2 new");
 });
 
-test("runs on its data again after the node has left and joined, with or without node rm in between", async () => {
+test("finds the data after the node leaves and rejoins, with or without node rm in between", async () => {
   const token = await docker("m1", "swarm", "join-token", "-q", "worker");
   const manager = await docker("m1", "node", "inspect", "self", "-f", "{{.ManagerStatus.Addr}}");
   const nodeId = () => docker("w1", "info", "-f", "{{.Swarm.NodeID}}");

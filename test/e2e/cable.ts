@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { getLabPaths } from "../../deploy/lab/plan.ts";
 import { eventually, lab } from "./world.ts";
 
-/** The packets on a host's cable while `work` runs, as tcpdump prints them: addresses, ports, and the contents as text. */
+/** Captures a host's packets while `work` runs. Returns tcpdump's output with addresses, ports and ASCII payloads. */
 export async function onCable(host: string, work: () => Promise<unknown>): Promise<string> {
   const words = ["tcpdump", "-Z", "root", "--immediate-mode", "-s", "2000", "-lnAi", host, "udp or port 80"];
   const dump = spawn("nsenter", [`--net=/run/netns/${getLabPaths(lab.name).underlay}`, ...words]);
@@ -12,7 +12,7 @@ export async function onCable(host: string, work: () => Promise<unknown>): Promi
   dump.stdout.on("data", (text) => {
     printed += text;
   });
-  // A packet that is seen before and after the work proves that nothing between them was missed.
+  // Marker packets before and after the work prove that the capture missed nothing in between.
   const mark = (text: string): Promise<unknown> =>
     eventually(`tcpdump to see ${text}`, async () => {
       await lab.exec("client", ["bash", "--norc", "-c", `echo ${text} >/dev/udp/${lab.host(host).address}/9`]);

@@ -6,8 +6,8 @@ import { getRedirect } from "../../proto/grpc-error.ts";
 import { managers } from "../../proto/rpc.ts";
 
 /*
- * Calls a manager with the certificate in a node's identity.json, from any host: call-as.ts IDENTITY ADDRESS. Prints
- * the answer.
+ * Calls a manager from any host with the certificate in a node's identity.json, and prints the result. Usage:
+ * call-as.ts IDENTITY ADDRESS
  */
 
 const [, , file = "", address = ""] = process.argv;
@@ -18,7 +18,7 @@ const settings = {
   signal: AbortSignal.timeout(10_000),
 };
 console.log(
-  // Only managers may request a read index. A follower's redirect shows just as well that the caller was admitted.
+  // Only managers may request a read index. A follower's redirect also proves that the caller was authorized.
   await callOnce(managers.readPoint, {}, settings).then(
     () => "admitted",
     (error: unknown) => (getRedirect(error) === undefined ? getErrorMessage(error) : "admitted"),

@@ -4,7 +4,10 @@ import { Lab } from "../../deploy/lab/lab.ts";
 import { run } from "../../deploy/tools/command.ts";
 import { eventually, labName, linesOf } from "./world.ts";
 
-/* One overlay with 100 services. Their tasks and eight callers run on w1, and the service that is updated runs on w2. */
+/*
+ * One overlay network with 100 services. Their tasks and eight clients run on w1, and the service being updated runs on
+ * w2.
+ */
 
 const lab = new Lab(`${labName.slice(0, 5)}big`);
 const [services, callers] = [100, 8];

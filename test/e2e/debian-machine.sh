@@ -1,14 +1,13 @@
 #!/bin/sh
-# A Debian machine made of this one's files, with systemd as process 1. It runs twice: first outside, where it makes the control group,
-# then as the machine. What it writes stays in memory and goes with it.
-# From the environment: CONTROL_GROUP, MACHINE_ROOT (a folder to mount it on), MACHINE_MARK, REPOSITORY (which it finds at /mnt), and
-# IMAGE_COMMAND (run before it is switched on).
+# Boots a Debian system from this host's files, with systemd as PID 1. The script runs twice: first outside to create
+# the cgroup, then as the system itself. All writes stay in memory. Environment variables: CONTROL_GROUP, MACHINE_ROOT
+# (the mount point), MACHINE_MARK, REPOSITORY (mounted at /mnt), and IMAGE_COMMAND (run before boot).
 set -eu
 groups=/sys/fs/cgroup
 
 if [ "${1:-}" != inside ]; then
   if [ -e $groups/cgroup.controllers ]; then
-    # Only what is handed on can be used below.
+    # A child cgroup can use only the controllers that its parent delegates.
     for group in $groups $groups/${CONTROL_GROUP%/*}; do
       mkdir -p "$group"
       for controller in $(cat "$group/cgroup.controllers"); do
@@ -24,7 +23,7 @@ if [ "${1:-}" != inside ]; then
     for name in $(echo "$CONTROL_GROUP" | tr / ' '); do
       group=$group/$name
       mkdir -p "$group"
-      # The old kind takes no process before it has been said where it may run.
+      # In cgroup v1, a cpuset accepts no process until its CPUs and memory nodes are set.
       for file in cpuset.cpus cpuset.mems; do
         [ ! -e "$hierarchy/cgroup.clone_children" ] || [ ! -e "$group/$file" ] || cat "$group/../$file" >"$group/$file"
       done
@@ -39,7 +38,7 @@ mount --make-rprivate /
 mount -t tmpfs -o mode=755 tmpfs "$root"
 cd "$root"
 mkdir changes work machine
-# Read again below, where this machine's own hierarchies are out of sight.
+# Saved for use below, where the host's hierarchies are no longer visible.
 hierarchies=$(cd $groups && ls -d */ | tr -d /)
 unified=$(cat $groups/cgroup.controllers 2>/dev/null) || unified=
 mount -t overlay -o "lowerdir=/,upperdir=$root/changes,workdir=$root/work" overlay machine
@@ -48,10 +47,11 @@ cd machine
 hostname debian
 echo debian >etc/hostname
 echo 127.0.0.1 localhost debian >etc/hosts
-# Nobody answers there, at once.
+# DNS queries must fail immediately.
 rm -f etc/resolv.conf
 echo nameserver 127.0.0.1 >etc/resolv.conf
-# Of this machine's services none runs there but the engine. Nor does the machine set up devices and the kernel, which it shares.
+# Disable all of the host's services except Docker Engine. Also skip device and kernel setup, because the kernel is
+# shared.
 rm -rf etc/systemd/system/*.wants etc/systemd/system/*.requires etc/rc?.d/S* etc/docker/daemon.json
 rm -rf etc/default/skeind var/lib/skein etc/systemd/system/docker.service.d usr/sbin/policy-rc.d
 for unit in systemd-sysctl systemd-modules-load systemd-remount-fs systemd-udevd systemd-udev-trigger systemd-timesyncd; do

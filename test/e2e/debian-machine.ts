@@ -12,8 +12,8 @@ const bootMs = 60_000;
 const script = fileURLToPath(new URL("debian-machine.sh", import.meta.url));
 
 /**
- * A simulated machine with systemd as process 1, made from this machine's files: see debian-machine.sh. It is removed
- * with the lab at the latest.
+ * A simulated host with systemd as PID 1, built from this host's files (see debian-machine.sh). It is removed with the
+ * lab at the latest.
  */
 export class DebianMachine {
   readonly #lab: string;
@@ -26,7 +26,7 @@ export class DebianMachine {
     this.#netns = `${getLabPaths(lab).netnsPrefix}debian`;
   }
 
-  /** Switches the machine on. `imageCommand` runs before that, as when somebody makes an image for machines. */
+  /** Boots the host. `imageCommand` runs before the boot, as when building a machine image. */
   async start(imageCommand: string): Promise<void> {
     await this.stop();
     mkdirSync(this.#folder, { recursive: true });
@@ -40,15 +40,15 @@ export class DebianMachine {
     const addresses = ["address add 10.98.0.11/24 dev eth0", "route add default via 10.98.0.1"];
     await run(["ip", "-n", this.#netns, "-batch", "-"], { input: `${[...links, ...addresses].join("\n")}\n` });
     const said = await this.#switchOn({ MACHINE_ROOT: this.#folder, IMAGE_COMMAND: imageCommand });
-    if (!said.endsWith("ready\n")) throw new Error(`the machine did not come up: ${said}`);
+    if (!said.endsWith("ready\n")) throw new Error(`the Debian host failed to boot: ${said}`);
     const isUp = async (): Promise<boolean> => {
-      if (this.#init() === undefined) return false; // Process 1 is just becoming systemd.
+      if (this.#init() === undefined) return false; // PID 1 has not started systemd yet.
       return /^(running|degraded)/.test((await this.try("systemctl is-system-running")).stdout);
     };
     await until({ what: "the machine to be up", timeoutMs: bootMs, everyMs: 200 }, isUp);
   }
 
-  /** Switches the machine off as if somebody pulled the plug, and removes everything of it. */
+  /** Powers the host off abruptly, and removes all its resources. */
   async stop(): Promise<void> {
     const before = this.#init();
     if (before !== undefined) process.kill(before.pid, "SIGKILL");
@@ -58,7 +58,7 @@ export class DebianMachine {
     rmSync(this.#folder, { recursive: true, force: true });
   }
 
-  /** Runs a command line as root would type it. Returns its standard output, trimmed; throws if it fails. */
+  /** Runs a shell command as root. Returns its trimmed standard output, and throws if it fails. */
   async sh(line: string): Promise<string> {
     const output = await this.try(line);
     if (output.code !== 0) throw new CommandError([line], output);
@@ -66,8 +66,7 @@ export class DebianMachine {
   }
 
   /**
-   * Like `sh`, but returns the output of a failed command as well. The limit is two minutes, because nothing that a
-   * person waits for takes longer.
+   * Like `sh`, but does not throw on failure. The timeout is two minutes, which no interactive command should exceed.
    */
   async try(line: string): Promise<Output> {
     const init = this.#init();
@@ -90,7 +89,7 @@ export class DebianMachine {
     return findInitProcesses(readProcesses(), this.#lab).find(({ mark }) => mark === this.#mark);
   }
 
-  /** Resolves with the output of process 1 until it has become systemd. */
+  /** Resolves with the output of PID 1 up to the start of systemd. */
   async #switchOn(settings: Readonly<Record<string, string>>): Promise<string> {
     const names = { [labMarkerVariable]: this.#mark, MACHINE_MARK: this.#mark, CONTROL_GROUP: this.#controlGroup };
     const env = { PATH: path, REPOSITORY: repositoryRoot, ...names };

@@ -4,7 +4,7 @@ import { cacheDirectory } from "../../deploy/images/cache.ts";
 import { run } from "../../deploy/tools/command.ts";
 import { root } from "./world.ts";
 
-/** Contains the path of the package that was built last. */
+/** A file that contains the path of the last built package. */
 const record = `${cacheDirectory}/e2e-package`;
 
 let built: Promise<string> | undefined;

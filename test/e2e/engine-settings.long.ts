@@ -5,7 +5,7 @@ import { buildDemoImages } from "../../deploy/images/build.ts";
 import { findHostProcesses, readProcesses } from "../../deploy/lab/processes.ts";
 import { docker, dockerTry, engine, eventually, lab, skein, skeinTry } from "./world.ts";
 
-/* Settings of Docker Engine that the other labs leave at their defaults. */
+/* Tests Docker Engine settings that the other labs leave at their defaults. */
 
 const folder = mkdtempSync(`${tmpdir()}/skein-plugin-`);
 const images = (await buildDemoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
@@ -33,7 +33,7 @@ async function untilState(name: string, state: RegExp): Promise<void> {
   await eventually(`${name} ${state}`, async () => state.test(await docker("m1", "service", "ps", ...format, name)));
 }
 
-/** A volume and log driver in one. */
+/** A plugin that is both a volume driver and a log driver. */
 const pluginSource = `
 const fs = require("node:fs");
 const volume = ({ Name }) => ({ Name, Mountpoint: "/data/" + Name });
@@ -113,7 +113,7 @@ describe("an engine with userns-remap and without the memory controller", () => 
     for (const { path } of images) await engine("w1", "load", "--input", path);
   });
 
-  test("gives secrets, configs and /etc/hosts the owners that the container expects", async () => {
+  test("gives secrets, configs and /etc/hosts the file owners that the container expects", async () => {
     writeFileSync(`${folder}/word`, "hello");
     for (const kind of ["secret", "config"]) await docker("m1", kind, "create", "word", `${folder}/word`);
     for (const name of ["one", "two"]) await docker("m1", "network", "create", "--driver", "overlay", name);

@@ -1,9 +1,9 @@
 import { request } from "node:http";
 
 /*
- * A visitor: asks each URL in turn, with a new connection every time, until its standard input ends. Prints an empty
- * line for each answer, and one line of JSON at the end.
- * Runs inside the client host. Usage: node load.ts PAUSE_MS TIMEOUT_MS URL…
+ * A load generator that runs on the client host. It requests each URL in turn over a new connection until its standard
+ * input closes. Prints an empty line per response, and a JSON report at the end. Usage: node load.ts PAUSE_MS
+ * TIMEOUT_MS URL…
  */
 
 const [pauseMs = "10", timeoutMs = "2000", ...urls] = process.argv.slice(2);

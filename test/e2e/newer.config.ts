@@ -1,7 +1,7 @@
 import { defineConfig } from "vitest/config";
 import { summaryReporters } from "../runner/reporters.ts";
 
-/** Short tests of clusters on several versions of Docker Engine. The files use one lab in turn. */
+/** Short cluster tests on several versions of Docker Engine. The files take turns using one lab. */
 export default defineConfig({
   test: {
     root: new URL("../../", import.meta.url).pathname,

@@ -1,6 +1,6 @@
 import { lab } from "./world.ts";
 
-/** Removes the empty directories and control groups that the Debian machine leaves under the name of the suite's lab. */
+/** Removes the empty directories and cgroups that the simulated Debian host leaves under the suite's lab name. */
 export async function teardown(): Promise<void> {
   if (lab.hosts.length === 0) await lab.down();
 }

@@ -5,8 +5,8 @@ import { createStepPrinter } from "../../deploy/tools/steps.ts";
 import { buildDebianPackage } from "./debian-package.ts";
 
 /*
- * Builds the files that the end-to-end suites share, because two suites must not build them at the same time: the demo
- * images, `dist/skein` and, with the argument `package`, the Debian package.
+ * Builds the files that the end-to-end suites share, so that two suites never build them concurrently: the demo images,
+ * `dist/skein` and, with the argument `package`, the Debian package.
  */
 
 const steps = createStepPrinter(process.stdout);

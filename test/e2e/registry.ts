@@ -3,11 +3,9 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import { setTimeout as delay } from "node:timers/promises";
 
 /*
- * An image registry in memory (the distribution API, version 2), to which engines push and from which they pull. It
- * asks for a password if one is given. Prints a line for each manifest that is asked for, until its standard input
- * ends.
- * `GET /faults?NAME=VALUE` sets the fields of `faults`.
- * Runs inside the client host. Usage: node registry.ts PORT [USER:PASSWORD]
+ * An in-memory image registry (distribution API v2) that runs on the client host until its standard input closes. It
+ * requires a password if one is given, and prints a line for each manifest request. `GET /faults?NAME=VALUE` sets the
+ * fields of `faults`. Usage: node registry.ts PORT [USER:PASSWORD]
  */
 
 const [port = "5000", credentials] = process.argv.slice(2);
@@ -87,6 +85,6 @@ async function answer(request: IncomingMessage, response: ServerResponse): Promi
 
 async function bodyOf(request: IncomingMessage): Promise<Buffer> {
   const parts: Buffer[] = [];
-  for await (const part of request) parts.push(Buffer.from(part as Uint8Array)); // Bytes, as no encoding is set.
+  for await (const part of request) parts.push(Buffer.from(part as Uint8Array)); // The chunks are bytes, because no encoding is set.
   return Buffer.concat(parts);
 }

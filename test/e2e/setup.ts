@@ -4,11 +4,11 @@ import { attach } from "../../deploy/tools/command.ts";
 import { lab, labName, root } from "./world.ts";
 
 /**
- * Starts the lab with `npm start`, as a new user does, and stops it after the last file. With SKEIN_E2E_EMPTY=1 the
+ * Starts the lab with `npm start`, as a new user would, and stops it after the last file. With SKEIN_E2E_EMPTY=1, the
  * cluster starts without the demo stack, and SKEIN_E2E_STORE=containerd then selects that image store.
  */
 export async function setup(): Promise<() => Promise<void>> {
-  process.env["SKEIN_LAB"] = labName; // So that every command that the tests start uses this lab.
+  process.env["SKEIN_LAB"] = labName; // Makes every command that the tests start use this lab.
   const keep = process.env["SKEIN_E2E_KEEP"] === "1";
   if (!keep) await must("stop");
   if (process.env["SKEIN_E2E_EMPTY"] === "1") {

@@ -3,7 +3,7 @@ import { buildDemoImages } from "../../deploy/images/build.ts";
 import { startDaemons } from "../../deploy/lab/daemons.ts";
 import type { Lab } from "../../deploy/lab/lab.ts";
 
-/** Starts a fresh lab with one worker, for tests that would spoil the shared one. */
+/** Starts a fresh lab with one worker, for tests that would damage the shared lab. */
 export async function startSmallLab(lab: Lab, managers: number): Promise<void> {
   await lab.down();
   const images = (await buildDemoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));

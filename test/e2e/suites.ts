@@ -4,7 +4,7 @@ import { downloadContainerdEngine, downloadNewerEngine } from "../../deploy/setu
 import { needsRoot, type Outcome, root, runSteps, type Step } from "../runner/step.ts";
 import { formerCommit, formerSkeind, hasFormerCommit } from "./upgrade/former-version.ts";
 
-/** End-to-end test files that run one after the other. No two suites share a lab, so suites can run in parallel. */
+/** End-to-end test files that run in sequence. No two suites share a lab, so suites can run in parallel. */
 export interface Suite extends Step {
   readonly files: readonly string[];
 }
@@ -108,7 +108,7 @@ export const longSuites: readonly Suite[] = [
   suite("install", "the npm packages", { config: "test/e2e/own-lab.config.ts", files: find("deploy/build/*.e2e.ts") }),
 ];
 
-/** More than two labs at a time overload two cores. LANES=1 runs the suites one after the other. */
+/** More than two concurrent labs overload two cores. LANES=1 runs the suites sequentially. */
 const lanes = process.env["LANES"] === "1" ? 1 : 2;
 
 /** Builds the files that the suites share, and runs the suites. */
@@ -136,7 +136,7 @@ interface SuiteOptions {
   readonly config: string;
   readonly files: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** Fetches programs that are not in this repository. If that fails, the suite is skipped. */
+  /** Downloads external binaries. If that fails, the suite is skipped. */
   readonly download?: () => Promise<unknown>;
 }
 

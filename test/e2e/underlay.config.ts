@@ -1,7 +1,7 @@
 import { defineConfig } from "vitest/config";
 import { summaryReporters } from "../runner/reporters.ts";
 
-/** Clusters on other networks than the usual lab's, each in a lab of its own. */
+/** Clusters on unusual underlay networks, each in a separate lab. */
 export default defineConfig({
   test: {
     root: new URL("../../", import.meta.url).pathname,

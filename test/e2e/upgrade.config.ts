@@ -1,7 +1,7 @@
 import { defineConfig } from "vitest/config";
 import { summaryReporters } from "../runner/reporters.ts";
 
-/** A cluster that begins with a former version, in a lab of its own. */
+/** Tests a cluster that starts on an older version, in a separate lab. */
 export default defineConfig({
   test: {
     root: new URL("../../", import.meta.url).pathname,

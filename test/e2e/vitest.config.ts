@@ -9,7 +9,7 @@ class ByName extends BaseSequencer {
   }
 }
 
-/** Runs one file after the other on one lab. Each file leaves the cluster healthy and empty for the next. */
+/** Runs the files in sequence on one lab. Each file leaves the cluster healthy and empty for the next. */
 export default defineConfig({
   test: {
     root: new URL("../../", import.meta.url).pathname,

@@ -1,7 +1,7 @@
 import { configDefaults, defineConfig } from "vitest/config";
 import { summaryReporters } from "../runner/reporters.ts";
 
-/** Tests of the worker on a real engine. */
+/** Tests the worker on a real Docker Engine. */
 export default defineConfig({
   test: {
     root: new URL("../../", import.meta.url).pathname,

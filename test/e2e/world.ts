@@ -8,8 +8,8 @@ import { tryGetJson } from "../../deploy/tools/unix-http.ts";
 import { until } from "../../deploy/tools/until.ts";
 
 /*
- * What all end-to-end tests use: one lab of three managers and two workers, the stock docker command, our own, and a
- * client host. Everything is asked from outside, as a user would.
+ * The harness for all end-to-end tests: a lab of three managers and two workers, the stock docker CLI, the skein CLI,
+ * and a client host. Tests use only external interfaces, as a user would.
  */
 
 export const root = fileURLToPath(new URL("../../", import.meta.url)).replace(/\/$/, "");
@@ -19,17 +19,19 @@ export const nodeNames = ["m1", "m2", "m3", "w1", "w2"] as const;
 export const managerNames = ["m1", "m2", "m3"] as const;
 export const composeFile = `${root}/deploy/examples/counter/compose.yml`;
 
-/** Runs the stock docker command on a host's Skein socket. Returns its standard output, trimmed; throws if it fails. */
+/**
+ * Runs the stock docker CLI against a host's Skein socket. Returns its trimmed standard output, and throws if it fails.
+ */
 export async function docker(host: string, ...args: readonly string[]): Promise<string> {
   return (await run([dockerCommand(), ...args], { env: environment(lab.host(host).skeinSocket) })).stdout.trim();
 }
 
-/** Like `docker`, but returns the output of a failed command as well. */
+/** Like `docker`, but does not throw on failure. */
 export function dockerTry(host: string, ...args: readonly string[]): Promise<Output> {
   return attempt([dockerCommand(), ...args], { env: environment(lab.host(host).skeinSocket) });
 }
 
-/** Runs our own command instead of docker's. */
+/** Like `docker`, but runs the skein CLI. */
 export async function skein(host: string, ...args: readonly string[]): Promise<string> {
   return (await run(skeinWords(args), { env: environment(lab.host(host).skeinSocket) })).stdout.trim();
 }
@@ -38,12 +40,12 @@ export function skeinTry(host: string, ...args: readonly string[]): Promise<Outp
   return attempt(skeinWords(args), { env: environment(lab.host(host).skeinSocket) });
 }
 
-/** Asks the engine of a host directly, and not Skein, to see what really runs. */
+/** Runs docker directly against a host's engine, bypassing Skein, to see what is actually running. */
 export async function engine(host: string, ...args: readonly string[]): Promise<string> {
   return (await run([dockerCommand(), ...args], { env: environment(lab.host(host).engineSocket) })).stdout.trim();
 }
 
-/** The last arguments of a service command, for a container that does nothing and stops at once. */
+/** The trailing service arguments for an idle container that stops quickly. */
 export const sleeper = ["--stop-grace-period", "1s", "busybox", "sleep", "100000"] as const;
 
 export function linesOf(text: string): string[] {
@@ -67,7 +69,7 @@ export interface Container {
   readonly startedAt: string;
 }
 
-/** All running task containers on all engines that answer, or only those of one service. */
+/** Returns the running task containers on all reachable engines, optionally filtered by service. */
 export async function runningContainers(service?: string): Promise<Container[]> {
   const perHost = await Promise.all(nodeNames.map((host) => containersOn(host)));
   const all = perHost.flat();
@@ -118,7 +120,7 @@ export async function converged(service: string, count: number, timeoutMs = 90_0
   );
 }
 
-/** Waits until one of the given hosts names the leader, and returns the leader's host. */
+/** Waits until one of the given hosts reports a leader, and returns the leader's host. */
 export async function leader(hosts: readonly string[] = managerNames): Promise<string> {
   return eventually("a leader", async () => {
     for (const host of hosts) {
@@ -150,7 +152,7 @@ export async function emptied(): Promise<void> {
   );
 }
 
-/** Fetches a page from the client host; undefined if there is no good answer within three seconds. */
+/** Fetches a page from the client host. Returns undefined unless it succeeds within three seconds. */
 export async function fetchFromClient(url: string): Promise<string | undefined> {
   const output = await lab.exec("client", ["busybox", "timeout", "3", "busybox", "wget", "-qO-", url]);
   return output.code === 0 ? output.stdout : undefined;
@@ -158,22 +160,22 @@ export async function fetchFromClient(url: string): Promise<string | undefined> 
 
 export interface LoadReport {
   readonly answered: number;
-  /** Pages without a count: their task did not reach redis by name in time. */
+  /** The number of pages without a count, because their task could not reach redis by name in time. */
   readonly uncounted: number;
   readonly failures: readonly { readonly at: number; readonly url: string; readonly error: string }[];
   readonly lastAnswerAt: number;
   readonly clients: readonly string[];
 }
 
-/** A running visitor, see load.ts. */
+/** A running load generator (see load.ts). */
 interface Load {
-  /** Resolves once the visitor has got `count` more answers. */
+  /** Resolves once the load generator has received `count` more responses. */
   answers(count: number): Promise<void>;
-  /** Stops the visitor, and returns what it saw. */
+  /** Stops the load generator and returns its report. */
   stop(): Promise<LoadReport>;
 }
 
-/** Starts a visitor on the client host. */
+/** Starts a load generator on the client host. */
 export function startLoad(urls: readonly string[], pauseMs = 20): Load {
   const words = lab.wrapCommand("client", [
     process.execPath,
@@ -193,12 +195,12 @@ export function startLoad(urls: readonly string[], pauseMs = 20): Load {
   return {
     async answers(count) {
       const goal = answered() + count;
-      await eventually(`${count} more answers`, () => Promise.resolve(answered() >= goal));
+      await eventually(`${count} more responses`, () => Promise.resolve(answered() >= goal));
     },
     async stop() {
       child.stdin?.end();
       await ended;
-      return JSON.parse(printed) as LoadReport; // The cast: load.ts printed it.
+      return JSON.parse(printed) as LoadReport; // The cast follows the output of load.ts.
     },
   };
 }
@@ -210,12 +212,12 @@ export async function secondsOf(work: () => Promise<unknown>): Promise<number> {
   return (realClock.monotonic() - started) / 1000;
 }
 
-/** What the manager keeps on its disk is locked. */
+/** Whether the manager's state on disk is locked. */
 export function isLocked(host: string): boolean {
   return "locked" in JSON.parse(readFileSync(`${lab.host(host).stateDirectory}/skein/identity.json`, "utf8"));
 }
 
-/** Unlocks a manager with the stock docker command. */
+/** Unlocks a manager with the stock docker CLI. */
 export function unlock(host: string, key: string): Promise<Output> {
   return lab.exec(host, ["docker", "swarm", "unlock"], `${key}\n`);
 }

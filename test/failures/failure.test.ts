@@ -7,7 +7,7 @@ const failures = (count: number): readonly Failure[] =>
     details: Array.from({ length: 100 }, (_, line) => `line ${line}`),
   }));
 
-test("one failure is told with its first lines, and none of them is endless", () => {
+test("prints the first lines of a single failure, and truncates long lines", () => {
   expect(linesOf([{ title: "a test", details: ["Error: no", "x".repeat(100_000)] }], 44)).toEqual([
     "a test",
     "    Error: no",
@@ -15,10 +15,13 @@ test("one failure is told with its first lines, and none of them is endless", ()
   ]);
 });
 
-test.each([1, 5, 22, 30, 44, 45, 5_000])("%i failures fit, and say how many there are", (count) => {
-  const lines = linesOf(failures(count), 44);
-  expect(lines.length).toBeLessThanOrEqual(44);
-  const named = lines.filter((line) => line.startsWith("test ")).length;
-  const more = Number(/^and (\d+) more$/.exec(lines.at(-1) ?? "")?.[1] ?? 0);
-  expect(named + more).toBe(count);
-});
+test.each([1, 5, 22, 30, 44, 45, 5_000])(
+  "fits %i failures into the line limit, and counts the omitted failures",
+  (count) => {
+    const lines = linesOf(failures(count), 44);
+    expect(lines.length).toBeLessThanOrEqual(44);
+    const named = lines.filter((line) => line.startsWith("test ")).length;
+    const more = Number(/^and (\d+) more$/.exec(lines.at(-1) ?? "")?.[1] ?? 0);
+    expect(named + more).toBe(count);
+  },
+);

@@ -1,14 +1,14 @@
-/** One thing that made a run of vitest fail: a test, a hook, a file that could not be loaded, or an unhandled error. */
+/** A cause of a failed vitest run: a test, a hook, a file that failed to load, or an unhandled error. */
 export interface Failure {
   readonly title: string;
-  /** What is known of it, the most important first. */
+  /** The detail lines, most important first. */
   readonly details: readonly string[];
 }
 
 const widthMax = 400;
 const detailsMax = 12;
 
-/** The failures as text of at most `linesMax` lines. Where there are many, each is told in fewer lines. */
+/** Formats the failures in at most `linesMax` lines. The more failures there are, the fewer lines each gets. */
 export function linesOf(failures: readonly Failure[], linesMax: number): readonly string[] {
   const told = failures.length > linesMax ? failures.slice(0, linesMax - 1) : failures;
   const detailsEach = Math.min(detailsMax, Math.floor(linesMax / Math.max(1, failures.length)) - 1);

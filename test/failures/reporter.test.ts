@@ -17,7 +17,7 @@ describe("planted", () => {
 });
 `;
 
-test("failed tests and errors that nobody handled are reported, and nothing else", async () => {
+test("reports only failed tests and unhandled errors", async () => {
   const config = `import { FailureReporter } from ${JSON.stringify(new URL("./reporter.ts", import.meta.url).href)};
     export default { test: { globals: true, reporters: [new FailureReporter()] } };`;
   writeFileSync(join(folder, "vitest.config.mjs"), config);

@@ -5,8 +5,8 @@ import type { Reporter, SerializedError, TestModule } from "vitest/node";
 import type { Failure } from "./failure.ts";
 
 /**
- * Appends what made a run fail to the file that the variable FAILURES names, a line of JSON for each. `npm test` prints
- * them at its end. Vitest's own reports for programs either leave out unhandled errors or are XML.
+ * Appends each failure as a JSON line to the file named by the FAILURES environment variable. `npm test` prints them at
+ * the end. Vitest's built-in machine-readable reports either omit unhandled errors or use XML.
  */
 export class FailureReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[], unhandled: readonly SerializedError[]): void {
@@ -22,7 +22,7 @@ function failuresIn(module: TestModule): readonly Failure[] {
   const isOver = module.state() !== "pending" && module.state() !== "queued";
   const hooks = [...module.children.allSuites()].filter((suite) => suite.errors().length > 0);
   return [
-    ...(isOver ? [] : [{ title: `${name} did not come to its end`, details: [] }]),
+    ...(isOver ? [] : [{ title: `${name} did not finish`, details: [] }]),
     ...(module.errors().length === 0 ? [] : [{ title: name, details: module.errors().flatMap(detailsOf) }]),
     ...hooks.map((suite) => ({ title: `${name} > ${suite.fullName}`, details: suite.errors().flatMap(detailsOf) })),
     ...[...module.children.allTests("failed")].map((test) => ({

@@ -7,22 +7,24 @@ import { isAvailable, isTerminal, type Task } from "../../model/task/task.ts";
 import { holds } from "./broken.ts";
 
 /**
- * Checks that if an entry stops a task that could have gone on, as many tasks run after it as the service asks for,
- * whatever else the entry does.
+ * Checks that an entry which voluntarily stops a task leaves at least the service's minimum number of tasks running.
  */
 export function checkAvailable(state: State, changes: readonly AppliedChange[]): void {
   for (const { change, before } of changes) {
     if (change.table !== "task" || change.row === undefined || before === undefined) continue;
-    const [old, task] = [before as Task, change.row]; // The row before a task's change is a task.
+    const [old, task] = [before as Task, change.row]; // The cast is safe because this is a task change.
     const service = state.service(task.serviceId);
     if (service === undefined || !isAvailable(old) || !isStoppedOnPurpose(state, service, task)) continue;
     const running = state.tasksOfService(service.id).filter(isAvailable).length;
     const needed = getMinAvailable(service.spec);
-    holds(running >= needed, `${task.id} of ${service.spec.Name} was stopped, ${running} run of ${needed} at least`);
+    holds(
+      running >= needed,
+      `${task.id} of ${service.spec.Name} was stopped with only ${running} of ${needed} required tasks running`,
+    );
   }
 }
 
-/** False if the user removed the slot or the service, or if the task ended or was lost with its node. */
+/** Returns false if the user removed the slot or the service, or if the task exited or its node failed. */
 function isStoppedOnPurpose(state: State, service: Service, task: Task): boolean {
   const node = task.nodeId === undefined ? undefined : state.node(task.nodeId);
   if (node === undefined || node.status.state === "down" || isImmediateDrain(node)) return false;

@@ -1,4 +1,4 @@
-/* Arguments of operations for features beyond Swarm: affinity, volumes that slots keep, and scheduled jobs. */
+/* Operation arguments for features that Swarm lacks: affinity, volume affinity and scheduled jobs. */
 
 export const beyondWords = [
   "label=skein.affinity=service==a",
@@ -14,7 +14,7 @@ export const beyondWords = [
   "label=skein.volume-affinity",
 ];
 
-/** Only jobs accept these; other services are refused with them. */
+/** Only jobs accept these labels. Other services are rejected. */
 export const scheduleWords = [
   "label=skein.schedule=*~*~*~*~*",
   "label=skein.schedule=*/7~*~*~*~*",
@@ -25,5 +25,5 @@ export const scheduleWords = [
   "label=skein.schedule.suspend=false",
 ];
 
-/** For how many milliseconds there is no leader. */
+/** The possible durations without a leader, in milliseconds. */
 export const absences = ["1000", "59000", "130000", "4000000"];

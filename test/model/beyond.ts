@@ -12,25 +12,25 @@ import { compareStates, isLive, type Task } from "../../model/task/task.ts";
 import { holds } from "./broken.ts";
 
 /**
- * Checks the rules of features beyond Swarm after every entry. Remembers what rows forget: where slots ran, and which
- * runs of jobs there were.
+ * Checks the invariants of Skein's extensions after every entry. It keeps history that the rows do not: where slots
+ * ran, and which job runs happened.
  */
 export class Beyond {
-  /** By service and slot: the node of the newest task that has run, as long as its volume keeps the slot there. */
+  /** The node of the newest task that ran, by service and slot, while a volume pins the slot to that node. */
   readonly #homes = new Map<ServiceId, Map<number, Home>>();
-  /** By service: the due times of all runs, each with its iteration. */
+  /** The due time and iteration of every run, by service. */
   readonly #runs = new Map<ServiceId, Map<number, number>>();
 
   check({ state, now }: World, changes: readonly AppliedChange[]): void {
     for (const { change } of changes) if (change.table === "node" && change.row === undefined) this.#leave(change.id);
     for (const { change, before } of changes) {
       if (change.table === "service") {
-        const old = before as Service | undefined; // The row before a service's change is a service.
+        const old = before as Service | undefined; // The cast is safe because this is a service change.
         if (change.row === undefined || !keepsVolumes(change.row.spec)) this.#homes.delete(change.id as ServiceId);
         if (change.row !== undefined) this.#checkRuns(old, change.row, now);
       }
       if (change.table === "task" && change.row !== undefined) {
-        const old = before as Task | undefined; // The row before a task's change is a task.
+        const old = before as Task | undefined; // The cast is safe because this is a task change.
         if (isPlaced(change.row) && (old === undefined || !isPlaced(old))) this.#checkPlace(state, change.row);
       }
     }
@@ -44,7 +44,7 @@ export class Beyond {
     besideRight(state, service, task, task.nodeId);
     const home = isNumbered(service) ? this.#homes.get(service.id)?.get(task.slot) : undefined;
     const isThere = home === undefined || home.nodeId === task.nodeId;
-    holds(isThere, `${task.id} was placed on ${task.nodeId}, its volume is on ${home?.nodeId}`);
+    holds(isThere, `${task.id} was placed on ${task.nodeId}, but its volume is on ${home?.nodeId}`);
   }
 
   #noteHome(state: State, { id, meta, serviceId, slot, nodeId, status }: Task): void {
@@ -64,7 +64,7 @@ export class Beyond {
     }
   }
 
-  /** Checks that each due time is answered once: by a run, or by a note in the row that says why there was none. */
+  /** Checks that each due time is handled exactly once, either by a run or by a record of why it was skipped. */
   #checkRuns(old: Service | undefined, service: Service, now: number): void {
     if (service.runs === undefined) return;
     const begun = this.#runs.get(service.id) ?? new Map<number, number>();
@@ -76,7 +76,7 @@ export class Beyond {
     this.#runs.set(service.id, begun);
     const schedule = parseSchedule(service.spec.Labels);
     if (schedule === undefined || old?.runs === undefined) return;
-    if (JSON.stringify(old.spec) !== JSON.stringify(service.spec)) return; // A new spec may have other due times.
+    if (JSON.stringify(old.spec) !== JSON.stringify(service.spec)) return; // A new spec may have different due times.
     isAnswered(service, { before: old.runs, after: service.runs, schedule, now });
   }
 }
@@ -96,27 +96,25 @@ function isNumbered({ spec }: Service): boolean {
   return kind === "replicated" || kind === "replicated-job";
 }
 
-/**
- * Checks that a task is placed only where its service's affinities are met, and those of the services that are there.
- */
+/** Checks that a task's placement satisfies its own affinity rules and those of the other services on the node. */
 function besideRight(state: State, service: Service, task: Task, node: NodeId): void {
   const others = [...state.tasksOfNode(node)].filter(
     (other) => other.id !== task.id && isLive(other) && isPlaced(other),
   );
   const isThere = (id: ServiceId | undefined): boolean => others.some(({ serviceId }) => serviceId === id);
-  // The task whose place it takes will not run beside it.
+  // The task that it replaces will not run at the same time.
   const staying = others.filter(({ id }) => id !== task.startAfterTask);
   const isFree = (id: ServiceId): boolean => !staying.some(({ serviceId }) => serviceId === id);
   for (const term of needsOf(service)) {
     const found = meant(state, term);
     const isMet = term.isTogether ? isThere(found?.id) : found === undefined || isFree(found.id);
-    holds(isMet, `${task.id} of ${service.spec.Name} was placed against its affinity on ${node}`);
+    holds(isMet, `${task.id} of ${service.spec.Name} violates its affinity rule on ${node}`);
   }
   for (const other of staying) {
     const neighbour = state.service(other.serviceId);
     if (neighbour === undefined || neighbour.removedAt !== undefined) continue;
     const isRepelled = needsOf(neighbour).some((term) => !term.isTogether && meant(state, term)?.id === service.id);
-    holds(!isRepelled, `${task.id} was placed beside ${neighbour.spec.Name}, which does not want it`);
+    holds(!isRepelled, `${task.id} violates the anti-affinity rule of ${neighbour.spec.Name}`);
   }
 }
 
@@ -131,10 +129,10 @@ function meant(state: State, { names }: AffinityTerm): Service | undefined {
 function nothingIsDue({ spec, runs, removedAt }: Service, now: number): void {
   const schedule = parseSchedule(spec.Labels);
   if (removedAt !== undefined || schedule === undefined || schedule.suspend || isStopped(spec)) return;
-  holds((runs?.due ?? now + 1) > now, `${spec.Name} is due since ${runs?.due} and nothing happens`);
+  holds((runs?.due ?? now + 1) > now, `${spec.Name} has been due since ${runs?.due} but has not run`);
 }
 
-/** Checks what became of a due time that has moved on, or of a queued run that is no longer queued. */
+/** Checks how a passed due time, or a run that left the queue, was handled. */
 function isAnswered(
   { spec: { Name: name } }: Service,
   runs: { readonly before: JobRuns; readonly after: JobRuns; readonly schedule: Schedule; readonly now: number },
@@ -143,9 +141,10 @@ function isAnswered(
   const { due: first, queued } = before;
   const has = (due: number) => after.history.some((run) => run.due === due) || after.queued === due;
   const hasRun = (due: number) => after.history.some((run) => run.due === due && run.iteration !== undefined);
-  if (queued !== undefined && after.queued !== queued) holds(hasRun(queued), `${name} forgot the run of ${queued}`);
+  if (queued !== undefined && after.queued !== queued)
+    holds(hasRun(queued), `${name} lost the queued run for ${queued}`);
   if (first === undefined || first === after.due) return;
-  holds(has(first), `${name} says nothing of ${first}`);
+  holds(has(first), `${name} has no record for the due time ${first}`);
   holds(after.due === getNextRun(schedule, now), `${name} is due at ${after.due}, not at the next time after ${now}`);
   const last = lastOf(schedule, first, now);
   const isLate = now - last > (schedule.misfire === "skip" ? times.misfireMs : times.misfireMaxMs);
@@ -153,7 +152,7 @@ function isAnswered(
   holds(isLate || (has(last) && !isMissed), `${name} missed the run of ${last} at ${now}`);
 }
 
-/** The last due time from `first` on that has come. */
+/** Returns the latest due time between `first` and now. */
 function lastOf(schedule: Schedule, first: number, now: number): number {
   let last = first;
   for (let next = getNextRun(schedule, last); next !== undefined && next <= now; next = getNextRun(schedule, last))

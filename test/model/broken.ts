@@ -1,4 +1,4 @@
-/** A rule that did not hold. */
+/** An invariant violation. */
 export class BrokenRule extends Error {}
 
 export function holds(condition: boolean, rule: string): void {
@@ -9,7 +9,7 @@ export function holds(condition: boolean, rule: string): void {
 export function distinct(values: readonly string[], what: string): void {
   const seen = new Set<string>();
   for (const value of values) {
-    if (seen.has(value)) throw new BrokenRule(`${what} ${value} is given twice`);
+    if (seen.has(value)) throw new BrokenRule(`duplicate ${what} ${value}`);
     seen.add(value);
   }
 }

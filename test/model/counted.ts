@@ -4,12 +4,12 @@ import type { World } from "../../manager/plan/scenario/world.ts";
 import type { State } from "../../manager/store/state.ts";
 import { holds } from "./broken.ts";
 
-/** Checks that the counts that the leader keeps up to date are those of a fresh count. */
+/** Checks that the leader's incrementally maintained index matches a freshly built index. */
 export function checkCounts({ clusterIndex, state }: World): void {
   const [kept, anew] = [countOf(clusterIndex, state), countOf(new ClusterIndex(state), state)];
   for (const [what, value] of Object.entries(kept)) {
     const other = Object.entries(anew).find(([name]) => name === what)?.[1];
-    holds(asText(value) === asText(other), `${what} is kept as ${asText(value)}, counted as ${asText(other)}`);
+    holds(asText(value) === asText(other), `${what} is cached as ${asText(value)}, but recomputed as ${asText(other)}`);
   }
 }
 

@@ -10,14 +10,14 @@ import type { Command } from "../../model/cluster/command.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import type { Change, TableName } from "../../model/cluster/view.ts";
 
-/** All rows of a world's state, as an older version may have left them. */
+/** Returns all rows of a test cluster, as an older version might have left them. */
 export function rowsOf({ state }: Pick<World, "state">): Change[] {
   return state.tableNames.flatMap((table) =>
     [...state.all(table)].map((row) => ({ table, id: row.id, row }) as Change),
-  ); // The cast: id and row are of one table.
+  ); // The cast is safe because the row comes from this table.
 }
 
-/** Replaces some fields of one row, whatever their types say. */
+/** Overwrites fields of one row, ignoring their types. */
 export function spoilt(rows: readonly Change[], table: TableName, id: string, part: object): readonly Change[] {
   return rows.map((change) =>
     change.table === table && change.id === id ? ({ ...change, row: merged(change.row, part) } as Change) : change,
@@ -31,7 +31,7 @@ function merged(value: unknown, part: unknown): unknown {
   return { ...old, ...Object.fromEntries(changed) };
 }
 
-/** A leader that takes over such rows: its turns, and what it tells the workers. */
+/** A leader that takes over these rows. It runs planning cycles and computes the workers' assignments. */
 export class Leader {
   readonly state: State;
   now: Instant;
@@ -50,7 +50,7 @@ export class Leader {
     );
   }
 
-  /** Runs a command, and throws the error if it is refused. */
+  /** Runs a command, and throws if it is rejected. */
   must(command: Command): void {
     const [outcome] = this.turn([{ kind: "command", command }]);
     if (outcome?.kind === "refused") throw outcome.error;
@@ -82,7 +82,7 @@ export class Leader {
     return outcomes;
   }
 
-  /** Takes all turns without input that the plan asks for within `untilMs`, and returns their number. */
+  /** Runs all cycles that the plan requests within `untilMs`, and returns their number. */
   rest(untilMs = 0): number {
     const until = this.now + untilMs;
     let turns = 0;

@@ -16,7 +16,7 @@ import { textOf, Worker } from "./worker.ts";
 import { checkWriters } from "./writers.ts";
 
 /**
- * One cluster from its first node until it comes to rest, with a real leader's turns and with workers without engines.
+ * Simulates a cluster from its first node until it converges, with real planning cycles and workers without engines.
  */
 export class Life {
   readonly #script: Script;
@@ -34,7 +34,7 @@ export class Life {
     this.#workers.set(asId("m1"), new Worker(asId("m1")));
   }
 
-  /** Carries out one operation, if it makes sense in the present state. */
+  /** Applies one operation if it is valid in the current state. */
   take(line: string): void {
     const [verb = "", name = "", word = ""] = line.split(" ");
     const random = new Random(Number(word || name) || 0);
@@ -45,8 +45,8 @@ export class Life {
   }
 
   /**
-   * Suspends all schedules, and lets the nodes that answer do as they are told until nothing changes any more. Then
-   * checks what must hold at rest.
+   * Suspends all schedules and lets the reachable nodes run until nothing changes. Then checks the invariants of a
+   * converged cluster.
    */
   comeToRest(): void {
     const scheduled = [...this.#world.state.services()].filter(
@@ -54,11 +54,12 @@ export class Life {
     );
     for (const { spec } of scheduled) this.#script.run(`update ${spec.Name} label=skein.schedule.suspend=true`);
     for (const node of [...this.#world.state.nodes()]) if (node.status.state === "unknown") this.#revive(node.id);
-    for (let round = 0; this.#work() + this.#wait(61_000) > 0; round += 1) holds(round < 100, "it never comes to rest");
-    holds(this.#world.turn([]).changes.length === 0, "a turn without input changes something");
+    for (let round = 0; this.#work() + this.#wait(61_000) > 0; round += 1)
+      holds(round < 100, "the cluster never converges");
+    holds(this.#world.turn([]).changes.length === 0, "a cycle without inputs changed the state");
     this.#agree();
     this.#world.changeLeader();
-    holds(this.#world.changeLeader().changes.length === 0, "a new leader changes something");
+    holds(this.#world.changeLeader().changes.length === 0, "a new leader changed the state");
     checkRest(this.#world.state);
     checkCounts(this.#world);
     for (const worker of this.#workers.values()) this.#compare(worker);
@@ -106,20 +107,23 @@ export class Life {
     this.#world.observe(nodeStatus(id, "ready"));
   }
 
-  /** A new leader takes over after a time without any. */
+  /** Elects a new leader after a leaderless period. */
   #lead(afterMs: number): void {
     this.#world.now += afterMs;
     this.#world.changeLeader();
   }
 
-  /** A new leader takes over, which has not heard from any node yet. */
+  /** Elects a new leader to which no node has connected yet. */
   #loseSessions(): void {
     this.#world.changeLeader();
     const up = [...this.#world.state.nodes()].filter((node) => node.status.state === "ready");
     this.#world.observe(...up.map(({ id }) => nodeStatus(id, "unknown")));
   }
 
-  /** In each of some rounds all workers that answer move their containers and report, and most get new assignments. */
+  /**
+   * Runs a few rounds in which all reachable workers advance their containers and report, and most receive new
+   * assignments.
+   */
   #busy(random: Random): void {
     for (let rounds = 1 + random.below(4); rounds > 0; rounds -= 1) {
       for (const worker of this.#answering()) {
@@ -130,7 +134,7 @@ export class Life {
     }
   }
 
-  /** Lets all workers catch up. Returns the number of rounds in which any of them reported something. */
+  /** Lets all workers catch up. Returns the number of rounds in which any worker reported. */
   #work(): number {
     for (let round = 0; round < 40; round += 1) {
       const workers = this.#answering();
@@ -144,13 +148,13 @@ export class Life {
     return 40;
   }
 
-  /** Lets time pass. Returns the number of entries that this caused. */
+  /** Advances the time. Returns the number of resulting entries. */
   #wait(ms: number): number {
     const world = this.#world;
     const until = world.now + ms;
     let entries = 0;
     for (let turns = 0; world.wakeAt <= until; turns += 1) {
-      holds(turns < 300, "time passes in turns without end");
+      holds(turns < 300, "the planner requests cycles endlessly while time passes");
       world.now = Math.max(world.now, world.wakeAt);
       if (world.turn([]).changes.length > 0) entries += 1;
     }
@@ -178,7 +182,7 @@ export class Life {
     const wanted = this.#assigner.wantedOf(worker.id);
     if (wanted === undefined) return;
     worker.take(wanted);
-    holds(worker.text === textOf(flat(wanted)), `${worker.id} does not hold what it should`);
+    holds(worker.text === textOf(flat(wanted)), `${worker.id} has the wrong assignments`);
   }
 
   #reports(worker: Worker, random: Random | undefined): Observation & { kind: "reports" } {
@@ -187,16 +191,19 @@ export class Life {
 
   #observe(all: readonly (Observation & { kind: "reports" })[]): number {
     const some = all.filter(({ reports }) => reports.length > 0);
-    this.#world.now += 1; // No report comes in the same millisecond as its cause.
+    this.#world.now += 1; // A report never arrives in the same millisecond as its cause.
     if (some.length > 0) this.#world.observe(...some);
     return some.length;
   }
 
-  /** Checks that what a worker was told step by step is what a new worker would be told. */
+  /** Checks that a worker's incrementally updated assignments match those computed from scratch. */
   #compare(worker: Worker): void {
     if (this.#world.state.node(worker.id)?.status.state !== "ready") return;
     this.#sync(worker);
-    holds(worker.text === textOf(itemsFor(this.#world.state, worker.id)), `${worker.id} was told something else`);
+    holds(
+      worker.text === textOf(itemsFor(this.#world.state, worker.id)),
+      `the assignments of ${worker.id} differ from a full recomputation`,
+    );
   }
 
   #look(changes: readonly AppliedChange[]): void {
@@ -211,17 +218,17 @@ export class Life {
     if (this.#world.wakeAt > this.#world.now) this.#nearlyAgree();
   }
 
-  /** Checks that planning everything again, with nothing remembered, changes no rows. */
+  /** Checks that a full plan with an empty cache changes no rows. */
   #agree(more = this.#world.replan()): void {
     holds(
       more.length === 0,
-      `planning everything finds more: ${more.map(({ table, id }) => `${table} ${id}`).join(", ")}`,
+      `a full plan found further changes: ${more.map(({ table, id }) => `${table} ${id}`).join(", ")}`,
     );
   }
 
   /**
-   * The same check while operations go on. One thing may come up to a minute later: a service that is rebalanced
-   * automatically is looked at again when others have made room.
+   * The same check while operations are in progress. It allows for automatic rebalancing, which may start up to a
+   * minute after other services free capacity.
    */
   #nearlyAgree(): void {
     const more = this.#world.replan();
@@ -229,7 +236,7 @@ export class Life {
     if (!isMoved) this.#agree(more);
   }
 
-  /** Scenarios test operations on names that do not exist; here they are left out. */
+  /** Skips operations on nonexistent objects, which the scenario files cover. */
   #makesSense(verb: string, name: string, line: string): boolean {
     const { state } = this.#world;
     const networks = ["front", "back"].filter((network) => line.includes(network));

@@ -3,8 +3,8 @@ import { soakSize } from "../../raft/test/soak.ts";
 import { tellOf } from "./run.ts";
 
 /*
- * Random lives of clusters: the rules of rules.ts must hold after every turn, those of rest.ts once nothing more
- * happens. `SEED=n` replays one life, `RUNS=n` sets how many are tried.
+ * Simulates random cluster histories. The per-entry invariants must hold after every cycle, and the convergence
+ * invariants once the cluster is idle. `SEED=n` replays one history, and `RUNS=n` sets how many are tried.
  */
 
 const seed = process.env["SEED"];
@@ -13,6 +13,6 @@ const runs = seed === undefined ? Number(process.env["RUNS"] ?? soakSize({ sampl
 const perTest = 25;
 const starts = Array.from({ length: Math.ceil(runs / perTest) }, (_, index) => first + index * perTest);
 
-test.each(starts)("lives from seed %i", (start) => {
+test.each(starts)("keeps all invariants in random histories from seed %i", (start) => {
   for (let one = start; one < Math.min(start + perTest, first + runs); one += 1) expect(tellOf(one)).toBe(undefined);
 });

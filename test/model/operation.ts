@@ -2,8 +2,8 @@ import type { Random } from "../../raft/test/random.ts";
 import { absences, beyondWords, scheduleWords } from "./beyond-words.ts";
 
 /*
- * The operations that may happen to a cluster, as lines of text. In any state a line either has an effect or is
- * ignored: so each of them can be left out of a life, and the rest still makes sense.
+ * Generates random cluster operations as lines of text. In any state, a line either has an effect or is ignored, so any
+ * line can be removed from a history when shrinking it.
  */
 
 const services = ["a", "b", "c", "d"];
@@ -70,7 +70,7 @@ const jobs = modes.filter((mode) => mode.includes("job"));
 
 type Line = (random: Random, node: string) => string;
 
-/** The kinds of lines, each with its weight and the function that makes it. */
+/** The kinds of operations, each with its weight and generator. */
 const kinds: readonly (readonly [number, Line])[] = [
   [3, create],
   [2, createScheduled],
@@ -107,7 +107,7 @@ const kinds: readonly (readonly [number, Line])[] = [
 ];
 const line = kinds.flatMap(([weight, make]) => Array.from({ length: weight }, () => make));
 
-/** The lines of one life: some nodes join, then anything may happen. */
+/** Generates one history: a few nodes join, followed by random operations. */
 export function operationsOf(random: Random): readonly string[] {
   const nodes = Array.from({ length: nodesCount(random) }, (_, index) => `w${index + 1}`);
   const known = ["m1", ...nodes, "w50"];
@@ -127,13 +127,13 @@ function create(random: Random): string {
   return `create ${any(random, services)} ${any(random, modes)} ${network}${lost}${some(random, all(), 3)}`.trim();
 }
 
-/** Creates a scheduled job, always under one of two names, so that there is one most of the time. */
+/** Creates a scheduled job under one of two fixed names, so that such a job usually exists. */
 function createScheduled(random: Random): string {
   const extra = some(random, [...scheduleWords, ...beyondWords], 2);
   return `create ${any(random, ["a", "d"])} ${any(random, jobs)} ${scheduleWords[random.below(2)]} ${extra}`.trim();
 }
 
-/** Mostly few nodes, so that tasks get in each other's way; now and then many. */
+/** Usually few nodes, so that tasks compete for them, and occasionally many. */
 function nodesCount(random: Random): number {
   if (random.chance(0.03)) return 10 + random.below(40);
   return 1 + random.below(5);
@@ -150,6 +150,7 @@ function any(random: Random, words: readonly string[]): string {
 function some(random: Random, from: readonly string[], most: number): string {
   const chosen = Array.from({ length: random.below(most + 1) }, () => any(random, from));
   const words = new Set(chosen);
-  // `port=none` removes the former ports first: a spec with the same port twice would be refused before it is planned.
+  // `port=none` first removes the previous ports, because a spec with a duplicate port would be rejected before
+  // planning.
   return [...(chosen.some((word) => word.startsWith("port=")) ? ["port=none"] : []), ...words].join(" ");
 }

@@ -13,8 +13,7 @@ import { holds } from "./broken.ts";
 import { slotName } from "./rules.ts";
 
 /**
- * Checks what must hold when nothing has happened for long, and all containers on nodes that answer are in the state
- * that is wanted.
+ * Checks the invariants of a converged cluster, in which all containers on reachable nodes are in their desired state.
  */
 export function checkRest(state: State): void {
   for (const task of state.tasks()) asWanted(state, task);
@@ -25,10 +24,10 @@ export function checkRest(state: State): void {
       isUpdated(state, service, tasks);
       hasShortHistory(state, service, tasks);
     } else {
-      holds(tasks.length > 0, `${service.spec.Name} is removed and has no tasks, but is there`);
+      holds(tasks.length > 0, `${service.spec.Name} was removed and has no tasks, but still exists`);
       holds(
         tasks.every((task) => isOutOfReach(state, task)),
-        `${service.spec.Name} is removed but not gone`,
+        `${service.spec.Name} was removed but still has reachable tasks`,
       );
     }
   }
@@ -37,25 +36,34 @@ export function checkRest(state: State): void {
 function asWanted(state: State, task: Task): void {
   const { id, desiredState, status } = task;
   if (isLive(task)) {
-    if (task.status.error !== undefined) return; // The task waits, and says why.
+    if (task.status.error !== undefined) return; // The task is pending with a reason.
     if (isOutOfReach(state, task) || waitsForWriter(state, task)) return;
-    if (isSuccessor(task) && isShort(state, task.serviceId)) return; // Its predecessor has to go on running.
-    holds(task.nodeId !== undefined && status.state === "running", `${id} is ${status.state}, wanted ${desiredState}`);
-    holds(desiredState === "running", `${id} runs, but is wanted ${desiredState}`);
+    if (isSuccessor(task) && isShort(state, task.serviceId)) return; // Its predecessor must keep running.
+    holds(
+      task.nodeId !== undefined && status.state === "running",
+      `${id} is ${status.state}, but its desired state is ${desiredState}`,
+    );
+    holds(desiredState === "running", `${id} is running, but its desired state is ${desiredState}`);
     const node = task.nodeId === undefined ? undefined : state.node(task.nodeId);
     const constraints = parseConstraints(task.spec.Placement?.Constraints ?? []);
     const availability = node?.spec.Availability;
     const isFit = node !== undefined && (availability === "pause" || meets(constraints, node));
-    holds((isFit && availability !== "drain") || isHeldBack(state, task), `${id} runs on where it should not`);
+    holds(
+      (isFit && availability !== "drain") || isHeldBack(state, task),
+      `${id} is still running on an ineligible node`,
+    );
     return;
   }
-  holds(isTerminal(task) || isOutOfReach(state, task), `${id} is ${status.state}, but wanted ${desiredState}`);
-  holds(desiredState !== "remove" || isOutOfReach(state, task), `${id} is to be removed and still there`);
+  holds(
+    isTerminal(task) || isOutOfReach(state, task),
+    `${id} is ${status.state}, but its desired state is ${desiredState}`,
+  );
+  holds(desiredState !== "remove" || isOutOfReach(state, task), `${id} is marked for removal but still exists`);
 }
 
 /**
- * Whether a task may go on where it should not, because its replacement waits as well or was given up, or because too
- * few others run.
+ * Whether a task may stay on an ineligible node, because its replacement is pending or has failed, or because too few
+ * other tasks are running.
  */
 function isHeldBack(state: State, task: Task): boolean {
   if (isShort(state, task.serviceId)) return true;
@@ -65,14 +73,14 @@ function isHeldBack(state: State, task: Task): boolean {
   return others.some((one) => isTerminal(one) || !isAtWork(state, one));
 }
 
-/** Whether so few tasks of a service run that none of them may be stopped. */
+/** Whether the service is at or below its minimum availability, so that no task may be stopped. */
 function isShort(state: State, serviceId: ServiceId): boolean {
   const service = state.service(serviceId);
   const needed = service === undefined ? 0 : getMinAvailable(service.spec);
   return needed > 0 && state.tasksOfService(serviceId).filter(isAvailable).length <= needed;
 }
 
-/** Whether a task must wait, as another one in its slot of a fenced service may still run on a node that is down. */
+/** Whether a fenced task must wait because another task in its slot may still be running on a down node. */
 function waitsForWriter(state: State, task: Task): boolean {
   const service = state.service(task.serviceId);
   if (service === undefined || !isFenced(service)) return false;
@@ -80,14 +88,14 @@ function waitsForWriter(state: State, task: Task): boolean {
   return task.desiredState === "ready" && brothers.some((one) => isOutOfReach(state, one));
 }
 
-/** Whether the task's node is down, so that it cannot say what became of the task. */
+/** Whether the task's node is down, so that the task's real state is unknown. */
 function isOutOfReach(state: State, task: Task): boolean {
   return !isTerminal(task) && task.nodeId !== undefined && state.node(task.nodeId)?.status.state === "down";
 }
 
-/** Checks that every slot of a service has a task, or that its last task ended and must not be restarted. */
+/** Checks that every slot has a task, or that its last task terminated and must not be restarted. */
 function isFilled(state: State, service: Service, tasks: readonly Task[]): void {
-  // Between its runs a scheduled job wants no tasks.
+  // A scheduled job has no desired tasks between runs.
   if (isStopped(service.spec) || (service.runs !== undefined && findActiveRun(service.runs) === undefined)) return;
   const mode = getMode(service.spec.Mode);
   const isJob = mode.kind === "replicated-job" || mode.kind === "global-job";
@@ -96,16 +104,16 @@ function isFilled(state: State, service: Service, tasks: readonly Task[]): void 
   const filled = [...slots].filter(([, members]) => isSettled(members)).map(([slot]) => slot);
   const name = service.spec.Name;
   if (mode.kind === "replicated") {
-    holds(filled.length === mode.replicas, `${name} has ${filled.length} of ${mode.replicas} places filled`);
+    holds(filled.length === mode.replicas, `${name} has ${filled.length} of ${mode.replicas} slots filled`);
   } else if (mode.kind === "replicated-job") {
     const isWaiting = current.some((task) => isLive(task) && !isAtWork(state, task));
     holds(
       isWaiting || filled.length === mode.completions,
-      `${name} has ended in ${filled.length} of ${mode.completions}`,
+      `${name} has finished ${filled.length} of ${mode.completions} slots`,
     );
   } else {
     const empty = suitable(state, service).filter((id) => !filled.includes(id));
-    holds(empty.length === 0, `${name} has nothing on ${empty.join(" ")}`);
+    holds(empty.length === 0, `${name} has no task on ${empty.join(" ")}`);
   }
 }
 
@@ -125,21 +133,21 @@ function suitable(state: State, { spec: { TaskTemplate: spec } }: Service): read
     .map(({ id }) => id);
 }
 
-/** Checks that an update has ended, successfully or not, unless one of its tasks has no place. */
+/** Checks that an update has finished, successfully or not, unless one of its tasks is unschedulable. */
 function isUpdated(state: State, service: Service, tasks: readonly Task[]): void {
   const { updateStatus: { state: step = "" } = {}, spec } = service;
   const isOver = !["updating", "rollback_started", "paused", "rollback_paused"].includes(step);
   const left = tasks.find(
     (task) => isLive(task) && task.nodeId === undefined && task.specVersion !== service.specVersion,
   );
-  // A run of a scheduled job keeps the spec with which it began.
+  // A scheduled job's run keeps the spec that it started with.
   const isKept = !isOver || service.runs !== undefined;
-  holds(isKept || left === undefined, `${left?.id} of ${spec.Name} waits for a node that an old spec asks for`);
+  holds(isKept || left === undefined, `${left?.id} of ${spec.Name} is still pending with an old spec`);
   if (tasks.some((task) => isLive(task) && !isAtWork(state, task))) return;
   if (isStopped(spec)) return;
-  // Restart policies have given up some tasks, and all others have to go on running.
+  // Some tasks have exhausted their restart attempts, so all other tasks must keep running.
   if (isShort(state, service.id)) return;
-  holds(step !== "updating" && step !== "rollback_started", `${spec.Name} is ${step} for ever`);
+  holds(step !== "updating" && step !== "rollback_started", `${spec.Name} is stuck in the state ${step}`);
   if (step.endsWith("paused")) return;
   const old = tasks.filter((task) => isLive(task) && task.specVersion !== service.specVersion);
   const wanted = JSON.stringify(spec.TaskTemplate.ContainerSpec);
@@ -150,7 +158,7 @@ function isUpdated(state: State, service: Service, tasks: readonly Task[]): void
   }
 }
 
-/** Whether a task has a place that can be reached, and does not wait for another task. */
+/** Whether a task is on a reachable node and is not waiting for another task. */
 function isAtWork(state: State, task: Task): boolean {
   return task.status.error === undefined && !isOutOfReach(state, task) && !waitsForWriter(state, task);
 }
@@ -168,7 +176,7 @@ function hasShortHistory(state: State, service: Service, tasks: readonly Task[])
     const isEmpty = !tasks.some((task) => isDesiredAlive(task) && slotName(service, task) === slot);
     holds(
       history.length <= Math.max(limit, Number(isEmpty)) + witness,
-      `${service.spec.Name} slot ${slot} remembers ${history.length} dead tasks`,
+      `${service.spec.Name} slot ${slot} keeps ${history.length} terminated tasks`,
     );
   }
 }

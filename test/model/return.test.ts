@@ -12,14 +12,14 @@ import { buildInventory } from "../../worker/io/session/bucket-digests.ts";
 import { textOf } from "./worker.ts";
 
 /*
- * One worker and its changing leaders. There are few items in few states, so that what changed while the worker was
- * away is often as it was before. `SEED=n` replays one story.
+ * Tests one worker under changing leaders. There are few items and states, so changes made while the worker is
+ * disconnected often cancel out. `SEED=n` replays one run.
  */
 
 const seed = process.env["SEED"];
 const seeds = seed === undefined ? Array.from({ length: 1_500 }, (_, at) => at) : [Number(seed)];
 
-test("whatever was cut, forgotten or told twice, a worker holds in the end what it should, and nothing else", () => {
+test("converges a worker to exactly its assignments despite dropped, lost or duplicated messages", () => {
   for (const one of seeds) {
     const random = new Random(one);
     const story = new Story(random);
@@ -33,13 +33,13 @@ test("whatever was cut, forgotten or told twice, a worker holds in the end what 
 interface Talk {
   readonly stream: AssignmentStream;
   readonly reader: AssignmentReader;
-  /** Messages on their way to the worker. */
+  /** The messages in flight to the worker. */
   readonly messages: AssignmentPart[];
 }
 
 class Story {
   readonly #random: Random;
-  /** The rows of each part. All managers have the same rows, but each makes its own parts from them. */
+  /** The rows of each part. All managers have the same rows, but each builds its own parts from them. */
   readonly #rows = new Map(partNames.map((name) => [name, new Map<string, AssignmentItem>()]));
   #parts = new Map<string, SharedPart>();
   readonly #own = new Map<string, AssignmentItem>();
@@ -48,7 +48,7 @@ class Story {
   #undo: () => void = () => undefined;
   #held: Assignments = new Map();
   #talk: Talk;
-  /** The former leader, which the worker still hears until the next one's first message. */
+  /** The previous leader, whose messages still arrive until the new leader's first message. */
   #former: Talk | undefined;
 
   constructor(random: Random) {
@@ -70,7 +70,7 @@ class Story {
     this.#random.pick(happenings)?.();
   }
 
-  /** Delivers everything that is on its way, and returns what the worker holds then. */
+  /** Delivers all in-flight messages, and returns the worker's assignments. */
   settled(): string {
     this.#tell();
     while (this.#deliver());
@@ -109,7 +109,7 @@ class Story {
     this.#networks = ["n1", "n2"].filter(() => this.#random.chance(0.5));
   }
 
-  /** Another manager leads. It has made its parts from the same rows, but in another order. */
+  /** Switches to another leader, which built its parts from the same rows in a different order. */
   #lead(): void {
     this.#parts = new Map(partNames.map((name) => [name, new SharedPart()]));
     for (const [name, rows] of this.#rows)
@@ -120,7 +120,7 @@ class Story {
   }
 
   #greet({ isRestart = false } = {}): Talk {
-    // After a restart the items of an unfinished set are gone.
+    // A restart discards the items of an incomplete set.
     const held = (isRestart ? undefined : this.#talk?.reader.withPartialSet(this.#held)) ?? this.#held;
     const stream = new AssignmentStream(buildInventory(held), { isIncremental: this.#random.chance(0.8) });
     return { stream, reader: new AssignmentReader(held), messages: [] };
@@ -137,22 +137,22 @@ class Story {
         string,
         AssignmentItem,
       ][],
-    ); // The cast: the items come back as they were.
+    ); // The cast is safe because the items survive the JSON round trip unchanged.
     this.#former = undefined;
     this.#talk = this.#greet({ isRestart: true });
   }
 
   #tell(): void {
     const { stream, messages } = this.#talk;
-    // Each message is sent as two, as a large one would be.
+    // Split each message in two, as a large message would be.
     for (const { put, drop, ...shared } of stream.next(this.#wanted())) {
       messages.push({ ...shared, put: [], drop: [], last: false }, { ...shared, put, drop, shared: [], kept: [] });
     }
   }
 
   /**
-   * Delivers one message; returns false if none is on its way. After a new leader's first message the worker no longer
-   * hears the former one.
+   * Delivers one message, or returns false if none is in flight. After a new leader's first message, the previous
+   * leader's messages are dropped.
    */
   #deliver(): boolean {
     const former = this.#random.chance(0.7) ? this.#former : undefined;

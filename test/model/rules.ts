@@ -25,11 +25,11 @@ import { countGeneric, nameOf } from "../../scheduler/generic.ts";
 import { demandOf, hostPortsOf, Load } from "../../scheduler/load.ts";
 import { distinct, holds } from "./broken.ts";
 
-/** Checks what must hold after every entry, whatever happens. */
+/** Checks the invariants that must hold after every entry. */
 export function checkEntry(world: World, changes: readonly AppliedChange[]): void {
   for (const { change, before } of changes) {
     if (change.table !== "task" || change.row === undefined) continue;
-    const old = before as Task | undefined; // The row before a task's change is a task.
+    const old = before as Task | undefined; // The cast is safe because this is a task change.
     if (old !== undefined) movesForward(old, change.row);
     if (old === undefined || old.desiredState === "ready") promotedInTime(world, change.row);
     if (old !== undefined && isDesiredAlive(old) && !isDesiredAlive(change.row))
@@ -44,11 +44,14 @@ export function checkEntry(world: World, changes: readonly AppliedChange[]): voi
 function movesForward(old: Task, task: Task): void {
   const [from, to] = [old.status.state, task.status.state];
   holds(compareStates(to, from) >= 0, `${task.id} went back from ${from} to ${to}`);
-  holds(!isFurther(task.desiredState, old.desiredState), `${task.id} is wanted ${task.desiredState} again`);
+  holds(
+    !isFurther(task.desiredState, old.desiredState),
+    `the desired state of ${task.id} went back to ${task.desiredState}`,
+  );
   holds(old.nodeId === undefined || old.nodeId === task.nodeId, `${task.id} changed its node`);
 }
 
-/** Checks that a replacement starts only after its delay and after its predecessor's end. */
+/** Checks that a replacement starts only after its delay and after its predecessor has stopped. */
 function promotedInTime({ state, now }: World, task: Task): void {
   if (task.desiredState !== "running" && task.desiredState !== "complete") return;
   holds((task.startAfter ?? 0) <= now, `${task.id} did not wait for its delay`);
@@ -64,7 +67,7 @@ function promotedInTime({ state, now }: World, task: Task): void {
   holds(isLost || isUnkillable || isForgotten, `${task.id} did not wait for ${before.id}`);
 }
 
-/** Checks that an update stops a running task only when nothing more of its successor can be prepared beside it. */
+/** Checks that an update stops a running task only when its successor is as prepared as it can be. */
 function stoppedForOneThatIsPrepared({ state }: World, old: Task): void {
   const service = state.service(old.serviceId);
   const node = old.nodeId === undefined ? undefined : state.node(old.nodeId);
@@ -76,7 +79,7 @@ function stoppedForOneThatIsPrepared({ state }: World, old: Task): void {
   );
   for (const { id, status } of successors) {
     const hasNoAddress = status.state === "new" && status.error !== undefined;
-    holds(hasNoAddress || compareStates(status.state, "ready") >= 0, `${old.id} was stopped before ${id} is prepared`);
+    holds(hasNoAddress || compareStates(status.state, "ready") >= 0, `${old.id} was stopped before ${id} was prepared`);
   }
 }
 
@@ -86,12 +89,15 @@ function isPlaced(task: Task): boolean {
 
 function placedWell(state: State, task: Task): void {
   const node = task.nodeId === undefined ? undefined : state.node(task.nodeId);
-  holds(node !== undefined, `${task.id} was placed nowhere`);
+  holds(node !== undefined, `${task.id} was placed on an unknown node`);
   if (node === undefined) return;
   const { Placement = {} } = task.spec;
-  holds(node.status.state === "ready" && node.spec.Availability === "active", `${task.id} was placed on a closed node`);
-  holds(meets(parseConstraints(Placement.Constraints ?? []), node), `${task.id} was placed against its constraints`);
-  holds(suitsPlatform(task.spec, node), `${task.id} was placed on another platform`);
+  holds(
+    node.status.state === "ready" && node.spec.Availability === "active",
+    `${task.id} was placed on an unavailable node`,
+  );
+  holds(meets(parseConstraints(Placement.Constraints ?? []), node), `${task.id} violates its constraints`);
+  holds(suitsPlatform(task.spec, node), `${task.id} was placed on an unsupported platform`);
   const load = new Load();
   for (const other of state.tasksOfNode(node.id)) if (isPlaced(other)) load.add(other);
   for (const other of state.tasksOfNode(node.id)) {
@@ -105,15 +111,15 @@ function placedWell(state: State, task: Task): void {
   for (const kind of demand.generic.keys()) {
     holds((load.generic.get(kind) ?? 0) <= (offered.get(kind) ?? 0), `${node.id} has no ${kind} left for ${task.id}`);
   }
-  // Tasks with another spec do not count: their limit may be another one, and they may have been placed later in the
-  // same turn.
+  // Ignore tasks with a different spec. They may have a different limit, and may have been placed later in the same
+  // cycle.
   const isBrother = (other: Task) => other.serviceId === task.serviceId && other.specVersion === task.specVersion;
   const brothers = state.tasksOfNode(node.id).filter((other) => isBrother(other) && isLive(other));
   const max = Placement.MaxReplicas ?? 0;
-  holds(max === 0 || brothers.length <= max, `${node.id} has more than ${max} of ${task.serviceName}`);
+  holds(max === 0 || brothers.length <= max, `${node.id} has more than ${max} tasks of ${task.serviceName}`);
 }
 
-/** The predecessor for whose end a task waits, if it is on the same node: the two share ports and resources. */
+/** Returns the predecessor that a task waits for, if it is on the same node. The two share ports and resources. */
 function predecessorBeside(state: State, task: Task): Task | undefined {
   const predecessor = isPlaced(task) && isSuccessor(task) ? state.task(task.startAfterTask) : undefined;
   return predecessor !== undefined && predecessor.nodeId === task.nodeId && isPlaced(predecessor)
@@ -133,7 +139,7 @@ function nothingTwice(state: State): void {
   );
   distinct(
     living.flatMap((task) => task.gatewayAddress ?? []),
-    "gateway address",
+    "mesh address",
   );
   const placed = living.filter((task) => isPlaced(task) && task.neverStarted !== true);
   distinct(
@@ -175,7 +181,7 @@ function notTooMany(state: State, service: Service): void {
   if (mode.kind === "replicated") {
     holds(slots.size <= mode.replicas, `${service.spec.Name} has ${slots.size} of ${mode.replicas} slots`);
   }
-  // As long as too few tasks run, surplus ones are not stopped either.
+  // Surplus tasks are not stopped while too few tasks are running.
   const needed = getMinAvailable(service.spec);
   const isShort = needed > 0 && tasks.filter(isAvailable).length <= needed;
   for (const [slot, all] of slots) {
@@ -187,14 +193,17 @@ function notTooMany(state: State, service: Service): void {
     holds(live.length <= 2 + moved + more, `${service.spec.Name} slot ${slot} has ${live.length} live tasks`);
     const isHandedOver = current > 0 && updateOrder(service) !== "start-first" && !isShort;
     const most = (isHandedOver ? 1 : 2) + moved + more;
-    holds(running <= most, `${service.spec.Name} slot ${slot} has ${running} tasks that are wanted running`);
-    holds(current <= 1 + moved + more, `${service.spec.Name} slot ${slot} has ${current} live tasks of one spec`);
+    holds(running <= most, `${service.spec.Name} slot ${slot} has ${running} tasks with the desired state running`);
+    holds(
+      current <= 1 + moved + more,
+      `${service.spec.Name} slot ${slot} has ${current} live tasks with the same spec`,
+    );
   }
 }
 
 /**
- * Whether a task is to take over from another of these tasks, directly or through others in between. If the row of a
- * former task is gone, nobody knows, so that counts as well.
+ * Whether a task replaces one of these tasks, directly or transitively. A replaced task whose row was deleted also
+ * counts, because the chain is then unknown.
  */
 function isMoving(state: State, task: Task, live: readonly Task[]): boolean {
   if (task.replaces === undefined) return false;
@@ -203,8 +212,8 @@ function isMoving(state: State, task: Task, live: readonly Task[]): boolean {
 }
 
 /**
- * How many more tasks a slot may have: replacements for tasks on lost nodes stay beside them when these nodes return,
- * until one of them runs.
+ * Returns how many extra tasks a slot may have. When failed nodes return, their tasks coexist with the replacements
+ * until one is running.
  */
 function moreIn(live: readonly Task[]): number {
   return live.some((task) => task.status.state === "running") ? 0 : 2;
@@ -222,11 +231,11 @@ function jobWithinBounds(service: Service, tasks: readonly Task[]): void {
   }
   if (mode.kind === "replicated-job") {
     const places = new Set(atWork.map((task) => slotName(service, task))).size;
-    holds(places <= mode.concurrent, `${name} has ${places} of ${mode.concurrent} places at work`);
+    holds(places <= mode.concurrent, `${name} has ${places} active slots, but allows ${mode.concurrent}`);
     holds(CompletedTasks <= mode.completions, `${name} has ${CompletedTasks} of ${mode.completions} completions`);
   }
   const places = new Set(current.map((task) => slotName(service, task))).size;
-  holds(CompletedTasks <= places, `${name} has ${CompletedTasks} completions in ${places} places`);
+  holds(CompletedTasks <= places, `${name} has ${CompletedTasks} completions in ${places} slots`);
 }
 
 function updateOrder({ spec, updateStatus }: Service): string {
@@ -240,23 +249,26 @@ export function slotName(service: Service, task: Task): string {
   return kind === "global" || kind === "global-job" ? `${task.nodeId}` : `${task.slot}`;
 }
 
-/** Checks that no live task is wanted on a node where it may not be. */
+/** Checks that no live task is on a node where it is not allowed. */
 function wherePermitted(state: State, task: Task): void {
   if (!isLive(task) || task.nodeId === undefined) return;
   const node = state.node(task.nodeId);
-  holds(node !== undefined, `${task.id} is wanted on a removed node`);
+  holds(node !== undefined, `${task.id} is live on a removed node`);
   const service = state.service(task.serviceId);
   const isDown = node?.status.state === "down";
   const isKnown = task.away !== undefined || compareStates(task.status.state, "assigned") < 0;
-  holds(!isDown || isKnown || task.desiredState === "ready", `${task.id} is not marked though its node is down`);
-  // A task that waits for the node of its volume is not placed there yet.
+  holds(
+    !isDown || isKnown || task.desiredState === "ready",
+    `${task.id} is not marked away even though its node is down`,
+  );
+  // A task that is waiting for its volume's node is not placed there yet.
   const isWaiting = task.homeId !== undefined && compareStates(task.status.state, "assigned") < 0;
   const isDrained = node?.spec.Availability === "drain";
   const mayLinger = service !== undefined && node !== undefined && lingers(service, task) && !isImmediateDrain(node);
-  holds(isDown || isWaiting || !isDrained || mayLinger, `${task.id} is wanted on ${task.nodeId}, which is drained`);
+  holds(isDown || isWaiting || !isDrained || mayLinger, `${task.id} is live on the drained node ${task.nodeId}`);
 }
 
-/** Whether a task on a drained node may go on, because it runs until its successor does, or until enough others do. */
+/** Whether a task may keep running on a drained node until its successor, or enough other tasks, are running. */
 function lingers({ spec }: Service, task: Task): boolean {
   return (startsReplacementFirst(spec) || getMinAvailable(spec) > 0) && task.status.state === "running";
 }

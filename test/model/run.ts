@@ -4,24 +4,23 @@ import { BrokenRule } from "./broken.ts";
 import { Life } from "./life.ts";
 import { operationsOf } from "./operation.ts";
 
-/**
- * How a life's leader plans: as usual; slot by slot; or slot by slot with a rehearsal of each turn, whose plan is
- * thrown away.
- */
+/** The planning modes: normal, per slot, and per slot with a discarded plan before each cycle. */
 const manners: readonly WorldOptions[] = [{}, { wholeMax: 0 }, { wholeMax: 0, rehearse: true }];
 
-/** Describes a life in which a rule was broken, shortened as far as that is cheap; undefined if all rules held. */
+/**
+ * Runs a seed and describes any invariant violation, with a shrunk history. Returns undefined if all invariants held.
+ */
 export function tellOf(seed: number): string | undefined {
   const lines = operationsOf(new Random(seed));
   const manner = manners[seed % manners.length] ?? {};
   const rule = brokenIn(lines, manner);
   if (rule === undefined) return undefined;
   const short = shrunk(lines, manner, rule);
-  const replay = `SEED=${seed} ${JSON.stringify(manner)}, ${lines.length} lines, of which matter:`;
+  const replay = `SEED=${seed} ${JSON.stringify(manner)}, ${lines.length} lines, shrunk to:`;
   return [brokenIn(short, manner) ?? rule, replay, ...short].join("\n");
 }
 
-/** Runs a life with these lines, and returns the rule that it breaks. */
+/** Runs a history and returns the violated invariant, if any. */
 function brokenIn(lines: readonly string[], manner: WorldOptions): string | undefined {
   const life = new Life(manner);
   try {
@@ -30,12 +29,12 @@ function brokenIn(lines: readonly string[], manner: WorldOptions): string | unde
     return undefined;
   } catch (error) {
     if (error instanceof BrokenRule) return error.message;
-    // Failed assertions of the code itself count as broken rules, too.
+    // Failed assertions in the production code also count as violations.
     return error instanceof Error ? `${error.message}\n${error.stack}` : String(error);
   }
 }
 
-/** Drops lines that the failure does not need: first half of them at once, then fewer and fewer. */
+/** Removes the lines that the failure does not need, in chunks of decreasing size. */
 function shrunk(lines: readonly string[], manner: WorldOptions, rule: string): readonly string[] {
   let short = lines;
   let left = triesMax;
@@ -52,7 +51,7 @@ function shrunk(lines: readonly string[], manner: WorldOptions, rule: string): r
 
 const triesMax = 400;
 
-/** The rule without its names and numbers, because those change when lines are dropped. */
+/** Strips names and numbers from a violation message, because they change when lines are removed. */
 function kindOf(rule: string): string {
   return (rule.split("\n")[0] ?? "").replace(/\b\w*\d\w*\b/g, "").replace(/\b[abcd]\b/g, "");
 }

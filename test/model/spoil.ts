@@ -2,7 +2,9 @@ import { stateOf } from "../../manager/store/state.ts";
 import type { Change } from "../../model/cluster/view.ts";
 import type { Random } from "../../raft/test/random.ts";
 
-/** Removes some fields of some rows, or gives them other values. Returns all rows, and a description of each change. */
+/**
+ * Corrupts random rows by removing fields or changing their values. Returns all rows and a description of each change.
+ */
 export function spoil(
   rows: readonly Change[],
   random: Random,
@@ -11,13 +13,13 @@ export function spoil(
   let result = rows;
   const spoilt: string[] = [];
   for (let left = 1 + random.below(4); left > 0; left -= 1) {
-    // The table is drawn first, because there are many more tasks than nodes.
+    // Pick the table first, because there are many more tasks than nodes.
     const table = random.pick(["node", "service", "task", "network"]);
     const victim = random.pick(result.filter((change) => change.table === table && mayBeSpoilt(change)));
     if (victim?.row === undefined) continue;
     const path: string[] = [];
     const row = changed(victim.row, random, path);
-    // The cast is wrong on purpose: the row may have any shape now.
+    // The cast is deliberately unsound, because the row is now corrupt.
     const next = result.map((change) => (change === victim ? ({ ...victim, row } as Change) : change));
     if (!canBeStored(next)) continue;
     result = next;
@@ -36,11 +38,11 @@ function changed(value: object, random: Random, path: string[]): unknown {
   const isDeeper = typeof old === "object" && old !== null && random.chance(0.7);
   const next = isDeeper ? changed(old, random, path) : random.chance(0.2) ? undefined : random.pick(values);
   if (Array.isArray(value)) return value.map((one: unknown, at) => (String(at) === key ? next : one));
-  const { [key]: _, ...rest } = value as Record<string, unknown>; // The cast: an object that has this key.
+  const { [key]: _, ...rest } = value as Record<string, unknown>; // The cast is safe because the value is an object with this key.
   return next === undefined ? rest : { ...rest, [key]: next };
 }
 
-/** Only the managers that store a row set these fields, so that they are never wrong. */
+/** Only the store sets these fields, so they are never corrupt. */
 const kept = new Set(["id", "meta"]);
 
 const values: readonly unknown[] = [
@@ -61,7 +63,8 @@ const values: readonly unknown[] = [
 ];
 
 /**
- * False if the indexes cannot read the rows: such rows were never committed, because every manager would have failed.
+ * Returns false if the rows cannot be indexed. Such rows could never have been committed, because every manager would
+ * have crashed.
  */
 function canBeStored(rows: readonly Change[]): boolean {
   try {

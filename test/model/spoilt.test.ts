@@ -11,8 +11,8 @@ import { Leader, rowsOf } from "./leader.ts";
 import { spoil } from "./spoil.ts";
 
 /*
- * A leader takes over rows of which some contain what no type allows. It must go on, and everybody who has nothing to
- * do with those rows must be served as ever. `SEED=n` replays one case, `RUNS=n` sets how many are tried.
+ * A leader takes over a state with corrupt rows. It must keep running, and all unrelated objects must work normally.
+ * `SEED=n` replays one case, and `RUNS=n` sets how many are tried.
  */
 
 const seed = process.env["SEED"];
@@ -21,7 +21,7 @@ const runs = seed === undefined ? Number(process.env["RUNS"] ?? soakSize({ sampl
 const perTest = 25;
 const starts = Array.from({ length: Math.ceil(runs / perTest) }, (_, at) => first + at * perTest);
 
-/** A cluster with something of everything: tasks that run, wait, fail, move and are updated. */
+/** A cluster with tasks that are running, pending, failing, moving and being updated. */
 const script = new Script();
 for (const line of [
   "nodes w1 w2 w3 w4",
@@ -48,11 +48,11 @@ for (const line of [
 }
 const rows = rowsOf(script.world);
 const calm = script.world.state.serviceByName("calm")?.id ?? asId("");
-/** False for the rows of the service that must be served as ever, and of the node that can always serve it. */
+/** Returns false for the rows of the service that must keep working, and of the node that can always run it. */
 const mayBeSpoilt = (change: (typeof rows)[number]): boolean =>
   change.id !== "m1" && change.id !== calm && (change.table !== "task" || change.row?.serviceId !== calm);
 
-test.each(starts)("whatever some rows say, the others are planned: from seed %i", (start) => {
+test.each(starts)("keeps planning healthy objects despite corrupt rows, from seed %i", (start) => {
   for (let one = start; one < Math.min(start + perTest, first + runs); one += 1) checkOthers(one);
 });
 
@@ -83,10 +83,10 @@ function checkOthers(one: number): void {
   ).toEqual([]);
 }
 
-/** The most turns in an hour, even if the leader tries something again and again that never succeeds. */
+/** The maximum number of cycles per hour, even if the leader keeps retrying something that never succeeds. */
 const turnsMax = 300;
 
-/** An ordinary hour: a service and a network are created, a service is updated, and a node is lost. */
+/** Simulates an ordinary hour: a service and a network are created, a service is updated, and a node fails. */
 function live(leader: Leader, random: Random): void {
   leader.rest();
   leader.must({ kind: "createService", spec: serviceSpec("new", ["replicas=2", "cpus=0.1"]) });
@@ -114,7 +114,7 @@ function live(leader: Leader, random: Random): void {
   for (const service of leader.state.services()) explainService(leader.state, service);
 }
 
-/** All ready nodes report that their tasks are in the state that is wanted. */
+/** Makes all ready nodes report their tasks in the desired state. */
 function work(leader: Leader): void {
   for (let round = 0; round < 4; round += 1) {
     const reports = [...leader.state.tasks()].flatMap(({ id, nodeId, desiredState }) => {

@@ -8,11 +8,11 @@ import type { Observation } from "../../model/cluster/observation.ts";
 import { Leader, rowsOf, spoilt } from "./leader.ts";
 
 /*
- * Rows that older versions have stored may have another shape than today's types say. They must not end a leader, nor
- * stop other services and nodes.
+ * Rows stored by older versions may not match the current types. They must neither crash the leader nor block other
+ * services and nodes.
  */
 
-/** A cluster with three workers that are up. */
+/** Creates a cluster with three ready workers. */
 function cluster(): World {
   const world = new World();
   for (const name of ["w1", "w2", "w3"]) {
@@ -35,7 +35,7 @@ function placesOf({ state }: Leader, name: string): readonly string[] {
 
 const onWorkers = ["constraint=node.role==worker"];
 
-test("a node whose resources cannot be read gets nothing, keeps what it has, and says why", () => {
+test("quarantines a node with unreadable resources, keeps its tasks and reports the reason", () => {
   const world = cluster();
   world.must({ kind: "createService", spec: serviceSpec("old", ["global", ...onWorkers]) });
   const leader = leaderWith({ genericResources: 5 }, world);
@@ -56,7 +56,7 @@ test("a node whose resources cannot be read gets nothing, keeps what it has, and
   expect(leader.log).toEqual([why]);
 });
 
-test("a node whose name cannot be read is set aside by whoever asks for names, who is placed by those of others", () => {
+test("quarantines a node with an unreadable hostname, and places hostname-constrained tasks on other nodes", () => {
   const leader = leaderWith({ hostname: 5 });
   leader.rest();
   expect(leader.log).toEqual([]);
@@ -70,7 +70,7 @@ test("a node whose name cannot be read is set aside by whoever asks for names, w
   expect(leader.log).toEqual(["node w1 is set aside: description.hostname is not a string"]);
 });
 
-test("a node that describes itself anew is used again at once", () => {
+test("uses a quarantined node again as soon as it sends a new description", () => {
   const leader = leaderWith({ hostname: 5 });
   leader.must({ kind: "createService", spec: serviceSpec("lost", ["constraint=node.hostname==w1"]) });
   const { description } = joining("w1", "worker");
@@ -80,21 +80,21 @@ test("a node that describes itself anew is used again at once", () => {
   expect(leader.state.node(asId("w1"))?.status.message).toBe("");
 });
 
-test("what one node says of its networks stops nobody from making one, and what can be read of it counts", () => {
+test("creates networks despite a node's corrupt network list, and honors its readable entries", () => {
   const leader = leaderWith({ networks: ["x", 5, "10.0.0.0/24"] });
   leader.must({ kind: "createNetwork", spec: networkSpec("front", []) });
   expect(leader.state.networkByName("front")?.subnet).toBe("10.1.0.0/24");
   expect(leader.log).toEqual([]);
 });
 
-test("what one node says of its ports stops nobody from publishing one", () => {
+test("publishes ports despite a node's corrupt port list", () => {
   const leader = leaderWith({ listening: 7 });
   leader.must({ kind: "createService", spec: serviceSpec("web", ["port=8080:80"]) });
   expect(placesOf(leader, "web")).toHaveLength(1);
   expect(leader.log).toEqual([]);
 });
 
-test("a service whose row cannot be planned is left as it is and says why, until it is another", () => {
+test("leaves a quarantined service unchanged and reports the reason until the service is updated", () => {
   const world = cluster();
   for (const name of ["bad", "good"]) world.must({ kind: "createService", spec: serviceSpec(name, ["replicas=2"]) });
   const { id } = assertPresent(world.state.serviceByName("bad"), "bad");

@@ -8,13 +8,16 @@ import { AssignmentReader } from "../../worker/assignment-set.ts";
 import { parseAssignmentPart } from "../../worker/io/session/assignment-part.ts";
 import { digestSharedBuckets } from "../../worker/io/session/bucket-digests.ts";
 
-/** A worker without an engine: it holds what it was told, and its containers change only when a test says so. */
+/**
+ * A worker without an engine. It stores its assignments, and its containers change state only when a test advances
+ * them.
+ */
 export class Worker {
   readonly id: NodeId;
   #stream = new AssignmentStream();
   #reader = new AssignmentReader();
   #items: Assignments = new Map();
-  /** What the worker held before the last message. */
+  /** The worker's assignments before the last message. */
   #earlier: Assignments = new Map();
   #returns = 0;
   readonly #containers = new Map<TaskId, TaskState>();
@@ -25,9 +28,9 @@ export class Worker {
   }
 
   /**
-   * Opens a new session, in which the leader sends everything that this node does not claim to have, and the node
-   * reports all its tasks. The reason is by turns a broken connection, a restart, or a former leader that sent one more
-   * message after the next one was greeted.
+   * Opens a new session, in which the leader sends everything that the worker lacks, and the worker reports all its
+   * tasks. The simulated cause rotates between a broken connection, a restart, and a late message from the previous
+   * leader.
    */
   reconnect(): void {
     const manner = this.#returns++ % 3;
@@ -47,24 +50,26 @@ export class Worker {
     for (const id of this.#containers.keys()) if (!told.has(id)) this.#containers.delete(id);
   }
 
-  /** Everything that the worker holds, sorted. */
+  /** All of the worker's assignments as a sorted string. */
   get text(): string {
     return textOf(this.#items);
   }
 
-  /** The tasks whose containers are at work, whether or not the managers know of it. */
+  /** Returns the tasks with starting or running containers, whether or not they have been reported. */
   atWork(): readonly TaskId[] {
     return [...this.#containers].flatMap(([id, state]) => (state === "starting" || state === "running" ? [id] : []));
   }
 
-  /** Moves most containers one step on; some of these steps fail. */
+  /** Advances most containers by one step. Some of the steps fail. */
   move(random: Random): void {
     for (const { id, desiredState } of this.#told()) {
       if (random.chance(0.7)) this.#step(id, desiredState, random.chance(0.08) ? random : undefined);
     }
   }
 
-  /** Moves every container as far as it is wanted; those of jobs complete. Returns true if any moved. */
+  /**
+   * Advances every container to its desired state, and completes job containers. Returns true if any container changed.
+   */
   finish(): boolean {
     let moved = false;
     for (const { id, desiredState } of this.#told()) {
@@ -74,19 +79,19 @@ export class Worker {
     return moved;
   }
 
-  /** Ends one running container, with success or a failure. */
+  /** Terminates one running container, successfully or not. */
   fault(random: Random): void {
     const running = [...this.#containers].filter(([, state]) => state === "running");
     const victim = random.pick(running);
     if (victim !== undefined) this.#report(victim[0], random.chance(0.3) ? "complete" : "failed");
   }
 
-  /** The machine restarts: no container survives. */
+  /** Simulates a host reboot, which no container survives. */
   crash(): void {
     for (const [id, state] of this.#containers) if (isAlive(state)) this.#report(id, "failed");
   }
 
-  /** Returns the reports to deliver. With `random` some are kept for later, so that others overtake them. */
+  /** Returns the reports to deliver. With `random`, some are delayed, so that reports arrive out of order. */
   deliver(random: Random | undefined): readonly TaskReport[] {
     if (random === undefined) return this.#outbox.splice(0);
     const [now, later] = [[] as TaskReport[], [] as TaskReport[]];
@@ -111,7 +116,7 @@ export class Worker {
   }
 }
 
-/** The items as text, sorted, so that all who hold the same have the same text. */
+/** Serializes the items in sorted order, so that equal sets give equal strings. */
 export function textOf(items: ReadonlyMap<string, unknown>): string {
   return JSON.stringify([...items].sort(([left], [right]) => (left < right ? -1 : 1)));
 }
@@ -119,7 +124,7 @@ export function textOf(items: ReadonlyMap<string, unknown>): string {
 /** The items as worker/io/state/store.ts restores them: without secrets. */
 function fromDisk(items: Assignments): Assignments {
   const kept = [...items].filter(([, item]) => item.kind !== "secret");
-  return new Map(JSON.parse(JSON.stringify(kept)) as typeof kept); // The cast: the items come back as they were.
+  return new Map(JSON.parse(JSON.stringify(kept)) as typeof kept); // The cast is safe because the items survive the JSON round trip unchanged.
 }
 
 const path: readonly TaskState[] = ["assigned", "accepted", "preparing", "ready", "starting", "running"];
@@ -132,7 +137,7 @@ function nextOf(state: TaskState, desired: DesiredState, fate: Random | undefine
   return path[path.indexOf(state) + 1];
 }
 
-/** An image is missing, or a container does not start, gets unhealthy, or ends. */
+/** Picks a failure: a missing image, or a container that fails to start, becomes unhealthy or exits. */
 function wrong(state: TaskState, fate: Random): TaskState {
   if (compareStates(state, "starting") < 0) return "rejected";
   return state === "running" && fate.chance(0.3) ? "complete" : "failed";

@@ -5,8 +5,8 @@ import { slotName } from "./rules.ts";
 import type { Worker } from "./worker.ts";
 
 /**
- * Checks that never two containers are at work for the same slot of a fenced service, wherever they are and whoever
- * knows of it. Removed nodes do not count: whoever removes a node declares that nothing runs there any more.
+ * Checks that a fenced service never has two active containers in the same slot, on any node, whether reported or not.
+ * Removed nodes are ignored, because removing a node declares that nothing runs on it.
  */
 export function checkWriters(state: State, workers: Iterable<Worker>): void {
   const places: string[] = [];
@@ -19,5 +19,5 @@ export function checkWriters(state: State, workers: Iterable<Worker>): void {
       places.push(`${service.spec.Name} slot ${slotName(service, task)}`);
     }
   }
-  distinct(places, "fenced place");
+  distinct(places, "fenced slot");
 }

@@ -26,7 +26,7 @@ beforeEach(({ onTestFailed }) => onTestFailed(() => console.log(manager.output))
 afterAll(() => manager?.remove(), timeout);
 
 describe("a manager whose power is cut", { timeout }, () => {
-  test("keeps its swarm when the cut comes right after swarm init", async () => {
+  test("keeps its swarm when the power is cut right after swarm init", async () => {
     // With these settings, a snapshot or a log compaction is nearly always in progress.
     const Raft = { SnapshotInterval: 5, LogEntriesForSlowFollowers: 1 };
     const nodeId = await manager.request<string>("POST", "/swarm/init", { Spec: { Raft } });
@@ -36,8 +36,8 @@ describe("a manager whose power is cut", { timeout }, () => {
     expect(await manager.request("GET", "/swarm")).toMatchObject({ Spec: { Raft } });
   });
 
-  // Each boot begins a new log file. A cut after few writes hits the compaction of the previous file.
-  test.each([100, randomInt(3, 12), randomInt(20, 60)])("keeps every acknowledged write of %i", async (writes) => {
+  // Each boot starts a new log file. A power cut after a few writes interrupts the compaction of the previous file.
+  test.each([100, randomInt(3, 12), randomInt(20, 60)])("keeps all of %i acknowledged writes", async (writes) => {
     await writeUntilPowerCut(writes);
     await manager.boot();
     expect(await findLostWrites()).toEqual([]);
@@ -89,7 +89,7 @@ async function createConfig(): Promise<void> {
 
 async function removeOldestConfig(): Promise<void> {
   const [name = ""] = created.keys();
-  // Until the removal is acknowledged, the config may exist or not.
+  // Until the removal is acknowledged, the config may or may not exist.
   created.delete(name);
   await manager.request("DELETE", `/configs/${name}`);
   removed.add(name);

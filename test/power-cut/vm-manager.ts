@@ -37,7 +37,7 @@ export class VmManager {
     this.#directory = directory;
   }
 
-  /** The console of the last boot. It begins with the files that the Raft directory had at that boot. */
+  /** The console output of the last boot. It starts with the files in the Raft directory at that boot. */
   get output(): string {
     return this.#vm?.output ?? "";
   }

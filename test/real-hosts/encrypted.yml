@@ -1,4 +1,4 @@
-# A server on one node and a client on the other, on an encrypted overlay network and on an unencrypted one.
+# A server on one node and a client on the other, connected by an encrypted and an unencrypted overlay network.
 version: "3.8"
 
 services:

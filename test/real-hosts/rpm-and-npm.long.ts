@@ -28,7 +28,7 @@ describe("RPM contents", () => {
   test.each([
     { index: 0, architecture: "x86_64", node: "x64" },
     { index: 1, architecture: "aarch64", node: "arm64" },
-  ])("the $architecture package contains the binaries for $node only", async ({ index, architecture, node }) => {
+  ])("includes only the $node binaries in the $architecture package", async ({ index, architecture, node }) => {
     // Debian's rpm would create a database in the home directory.
     const rpm = ["rpm", "--dbpath", `${cacheDirectory}/rpmdb`, "--query", "--package", rpms[index] ?? ""];
     const query = async (...args: readonly string[]): Promise<string> => (await run([...rpm, ...args])).stdout;
@@ -50,16 +50,16 @@ describe("RPM scripts", () => {
     await startMachine();
   });
 
-  test("installation enables and starts skeind", async () => {
+  test("enables and starts skeind on installation", async () => {
     await machine.sh(install);
     await machine.sh("rpm --verify --nodeps skein");
     await createService("skein");
     expect((await machine.try("skeind --install-systemd")).stderr).toContain("has already installed the units");
   });
 
-  test("an upgrade restarts skeind and no container", () => checkUpgrade(`${install} --replacepkgs`));
+  test("restarts skeind but no container on upgrade", () => checkUpgrade(`${install} --replacepkgs`));
 
-  test("removal deletes the swarm's containers and networks, and a reinstall restores the node", async () => {
+  test("deletes the swarm's containers and networks on removal, and restores the node on reinstall", async () => {
     const node = await machine.sh("skein info --format '{{.Swarm.NodeID}}'");
     await machine.sh("rpm --erase skein");
     await checkRemoval();
@@ -79,7 +79,7 @@ describe("npm", () => {
     directory = mkdtempSync(`${cacheDirectory}/npm-install-`);
     const pack = await run(["npm", "pack", "--silent", "--pack-destination", directory], { directory: repositoryRoot });
     const tarball = `${directory}/${pack.stdout.trim().split("\n").at(-1)}`;
-    // A space, a specifier and a variable each mean something in a unit file.
+    // Spaces, specifiers and variables all have special meanings in a unit file.
     const prefix = `${directory}/my %h $prefix`;
     await run(["npm", "install", "--global", "--prefix", prefix, "--no-audit", "--no-fund", tarball]);
     bin = `'${inMachine(prefix)}/bin'`;
@@ -92,7 +92,7 @@ describe("npm", () => {
     await createService(`${bin}/skein`);
   });
 
-  test("--install-systemd restarts skeind and no container when it runs again", () =>
+  test("--install-systemd restarts skeind but no container when run again", () =>
     checkUpgrade(`${bin}/skeind --install-systemd`, `${bin}/skein`));
 
   test("skeind-clear.service deletes the swarm's containers and networks", async () => {

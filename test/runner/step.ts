@@ -51,7 +51,7 @@ async function runStep(step: Step, isOutputShared: boolean): Promise<Outcome> {
   return { step, kind: error === undefined ? "passed" : "failed", seconds, note: error ?? "", ...reports };
 }
 
-/** Resolves to the reason of the command's failure, or to undefined if it succeeds. */
+/** Resolves to the reason why the command failed, or to undefined if it succeeded. */
 function runCommand(step: Step, env: NodeJS.ProcessEnv, isOutputShared: boolean): Promise<string | undefined> {
   const [program = "", ...args] = step.command;
   const child = spawn(program, args, {
@@ -77,7 +77,7 @@ function runCommand(step: Step, env: NodeJS.ProcessEnv, isOutputShared: boolean)
 
 /** The `skipReason` of steps that need root and network namespaces. */
 export function needsRoot(): string | undefined {
-  if (process.platform !== "linux") return "needs Linux";
-  if (process.getuid?.() !== 0) return "needs root (network namespaces, engines): run it with sudo";
-  return existsSync("/proc/self/ns/net") ? undefined : "needs network namespaces in the kernel";
+  if (process.platform !== "linux") return "requires Linux";
+  if (process.getuid?.() !== 0) return "requires root for network namespaces and Docker Engines: run it with sudo";
+  return existsSync("/proc/self/ns/net") ? undefined : "requires network namespace support in the kernel";
 }

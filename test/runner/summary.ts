@@ -7,7 +7,7 @@ interface Summary {
 }
 
 const slowestFilesMax = 15;
-const failureLinesMax = 36; // With the table of steps they fit into the last 60 lines of a log.
+const failureLinesMax = 36; // Together with the table of steps, the failures fit into the last 60 lines of a log.
 
 /** Prints the summary of this process's run and exits. */
 export function exitWithSummary(outcomes: readonly Outcome[]): void {
@@ -38,7 +38,7 @@ export function summarise(all: readonly Outcome[], run: { readonly isCi: boolean
     ...section(`summary (${(run.seconds / 60).toFixed(1)} min)`, table),
     "",
     `${count("passed")} passed, ${count("failed")} failed, ${count("not run")} skipped`,
-    ...section("what failed", linesOf(failures, failureLinesMax)),
+    ...section("failures", linesOf(failures, failureLinesMax)),
   ];
   return { text: lines.join("\n"), exitCode: count("failed") === 0 ? 0 : 1 };
 }

@@ -28,7 +28,7 @@ test("scales up immediately to reach the target usage, and gives the reason", ()
   const spec = serviceSpec("web", ["replicas=3", "skein.autoscale=1..10"]);
   expect(new Autoscaler().look({ spec }, busy(3, 1), 0)).toEqual({
     replicas: 4,
-    reason: "tasks use 100 % of one core each, 80 % is wanted",
+    reason: "average CPU usage per task is 100% of 1 core (target: 80%)",
   });
 });
 

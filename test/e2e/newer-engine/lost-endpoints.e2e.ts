@@ -4,7 +4,10 @@ import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { downloadContainerdEngine } from "../../../deploy/setup/newer-engine.ts";
 import { docker, engine, eventually, fetchFromClient, lab, linesOf } from "../world.ts";
 
-/* Each fault has a service of its own, and all faults of a test happen at once, because most of the time is spent waiting for the next check. */
+/*
+ * Each fault has its own service, and a test injects all its faults at once, because most of the time is spent waiting
+ * for the next check.
+ */
 
 interface Inspected {
   readonly Id: string;
@@ -43,14 +46,14 @@ async function onHost(script: string): Promise<void> {
   expect(await lab.exec("m1", ["sh", "-ec", script])).toMatchObject({ code: 0, stderr: "" });
 }
 
-/** Waits until the container answers on its published port, and checks that it reaches a virtual IP by name. */
+/** Waits until the container responds on its published port, and checks that it can reach a virtual IP by name. */
 async function expectServing(name: Name, container: string): Promise<void> {
   await eventually(`the page of ${name}`, async () => (await pageOf(name)) === container, 45_000);
   if (services[name].length === 0) return;
   expect(await engine("m1", "exec", container, "timeout", "10", "wget", "-qO-", `http://${name}/`)).toBe(container);
 }
 
-/** Gives the engine the network as older versions created it: attachable, and kept in use by a container. */
+/** Creates the network on the engine as older versions did: attachable, and kept in use by a container. */
 async function createOlderNetwork(): Promise<void> {
   const id = await docker("m1", "network", "create", "--driver", "overlay", "--subnet", "10.77.0.0/24", "older");
   const vni = await docker("m1", "network", "inspect", "--format", "{{range .Options}}{{.}}{{end}}", "older");

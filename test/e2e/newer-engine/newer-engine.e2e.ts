@@ -8,7 +8,7 @@ import { docker, engine, eventually, fetchFromClient, lab, linesOf, root } from 
 
 const hosts = ["m1", "w1"] as const;
 
-/** The second engine is set up as Docker Engine 29 is without any settings. */
+/** The second engine uses the default configuration of Docker Engine 29. */
 describe.each([
   { kind: "Debian 13's engine", directory: downloadNewerEngine, oldestApi: undefined, shown: "1.24 overlay2" },
   {
@@ -38,15 +38,15 @@ describe.each([
     delete process.env["DOCKER_MIN_API_VERSION"];
   });
 
-  /** The page of every node's published port; each names its version and the task's host. */
+  /** Fetches the page from every node's published port. Each page shows its version and the task's host. */
   const pages = () => Promise.all(hosts.map((host) => fetchFromClient(`http://${lab.host(host).address}:8080/`)));
 
-  test("is set up so", async () => {
+  test("uses the expected engine configuration", async () => {
     const oldest = await engine("m1", "version", "--format", "{{.Server.MinAPIVersion}}");
     expect(`${oldest} ${await engine("m1", "info", "--format", "{{.Driver}}")}`).toBe(shown);
   });
 
-  test("runs tasks of an image that nodes pull by its digest, and publishes their port", async () => {
+  test("runs tasks from an image pulled by digest, and publishes their port", async () => {
     const command = 'echo "began $VERSION"; echo "$VERSION $(hostname)" >/index.html; exec httpd -f -p 80 -h /';
     await docker("m1", "network", "create", "--driver", "overlay", "app");
     const options = ["--mode", "global", "--network", "app", "--publish", "8080:80", "--env", "VERSION=1"];
@@ -64,7 +64,7 @@ describe.each([
     expect(spec).toMatch(`${image}@sha256:`);
   });
 
-  test("tasks find each other by name over the overlay", async () => {
+  test("lets tasks reach each other by name over the overlay network", async () => {
     const container = await docker("m1", "ps", "--quiet", "--filter", "name=web");
     const answers = new Set<string>();
     await eventually("answers of both tasks", async () => {
@@ -73,7 +73,7 @@ describe.each([
     });
   });
 
-  test("logs come from both nodes, and an update reaches both", async () => {
+  test("returns logs from both nodes, and updates tasks on both", async () => {
     await eventually("logs of both tasks", async () => {
       return linesOf(await docker("m1", "service", "logs", "--raw", "web")).join() === "began 1,began 1";
     });
@@ -81,7 +81,7 @@ describe.each([
     await eventually("the new page on both nodes", async () => (await pages()).every((page) => page?.startsWith("2 ")));
   });
 
-  test("a node leaves, and its engine keeps nothing of the swarm", async () => {
+  test("leaves no swarm resources on the engine of a node that leaves", async () => {
     await docker("w1", "swarm", "leave");
     await eventually("the node to have left", async () => {
       return (await docker("w1", "info", "--format", "{{.Swarm.LocalNodeState}}")) === "inactive";

@@ -11,7 +11,7 @@ import { type Info, type InspectedContainer, request, serviceNameLabel } from ".
 
 await request("/_ping");
 const { Name, Swarm } = await request<Info>("/info");
-assert(Swarm.NodeID, "Dozzle identifies hosts by their node id");
+assert(Swarm.NodeID, "Dozzle identifies hosts by their node ID");
 await request("/version");
 await request("/containers/json?all=1");
 const { Config } = await request<InspectedContainer>(`/containers/${process.env["HOSTNAME"]}/json`);

@@ -18,7 +18,7 @@ for (const { NetworkID, IPAddress } of Object.values(NetworkSettings.Networks)) 
   const { Scope, Ingress } = await request<{ Scope: string; Ingress: boolean }>(`/networks/${NetworkID}`);
   if (Scope === "swarm" && !Ingress) advertised.push(IPAddress);
 }
-// The agent takes any of these addresses, so there must be no other than the overlay's.
+// The agent picks any of these addresses, so the overlay address must be the only one.
 assert.equal(advertised.length, 1);
 
 // The agent resolves this name once, after three seconds, and exits without an address. Resolving at once is the stricter test.

@@ -3,15 +3,15 @@ import { until } from "../../../deploy/tools/until.ts";
 import type { Info } from "./socket-client.ts";
 
 /*
- * The first snapshot of a Portainer server with `-H tcp://tasks.agent:9001` (api/docker/snapshot.go in portainer/portainer). The real agents
- * route each request to a manager or to all nodes; this program does the routing itself. The server connects after its user has created the
- * administrator, so the program waits for the agents.
+ * Replays the first snapshot of a Portainer server with `-H tcp://tasks.agent:9001` (api/docker/snapshot.go in
+ * portainer/portainer). The real agents route each request to a manager or to all nodes, but this script does the
+ * routing itself. The real server connects only after its administrator is created, so the script waits for the agents.
  */
 
 async function get<Body>(agent: string, path: string): Promise<Body> {
   const response = await fetch(`http://${agent}:9001${path}`);
   if (!response.ok) throw new Error(`${agent}${path}: ${response.status} ${await response.text()}`);
-  return (await response.json()) as Body; // The caller names the type of Docker's API.
+  return (await response.json()) as Body; // The caller specifies the Docker API's response type.
 }
 
 const agents = await until({ what: "the agents", timeoutMs: 90_000 }, async () => {

@@ -1,6 +1,9 @@
 import { call } from "../../../deploy/tools/unix-http.ts";
 
-/* The programs in this directory run inside tasks, and repeat the Docker API requests and DNS queries of a tool. */
+/*
+ * The scripts in this directory run inside tasks, and replay the Docker API requests and DNS queries of a third-party
+ * tool.
+ */
 
 export const socket = "/var/run/docker.sock";
 
@@ -9,7 +12,7 @@ export async function request<Body>(path: string, json?: unknown): Promise<Body>
   const method = json === undefined ? "GET" : "POST";
   const { status, body } = await call({ socket, method, path, json, timeoutMs: 20_000 });
   if (status !== 200) throw new Error(`${method} ${path}: ${status} ${body}`);
-  return (path === "/_ping" ? body : JSON.parse(body)) as Body; // The caller names the type of Docker's API.
+  return (path === "/_ping" ? body : JSON.parse(body)) as Body; // The caller specifies the Docker API's response type.
 }
 
 export function withFilters(path: string, filters: Readonly<Record<string, readonly string[]>>): string {

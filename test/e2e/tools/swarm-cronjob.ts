@@ -23,7 +23,7 @@ async function update({ ID, Version, Spec }: Service, replicas: number): Promise
   await request(`/services/${ID}/update?registryAuthFrom=spec&version=${Version.Index}`, spec);
 }
 
-/** Waits until the service is idle, and a task that is not in `known` has ended, if `known` is given. */
+/** Waits until the service is idle. If `known` is given, also waits until a task that is not in it has finished. */
 function untilIdle(name: string, known?: readonly Task[]): Promise<readonly Task[]> {
   return until({ what: `${name} to be idle`, timeoutMs: 60_000, everyMs: 300 }, async () => {
     const tasks = await request<Task[]>(withFilters("/tasks", { service: [name] }));

@@ -8,8 +8,9 @@ import { startSmallLab } from "../small-lab.ts";
 import { environment, eventually, labName, linesOf, root } from "../world.ts";
 
 /*
- * Installs each tool as its own documentation says, on one manager and one worker. The labs have no registry, so every image is busybox with
- * this host's program mounted: the real Traefik and Prometheus, and for the other tools a replay from this directory.
+ * Installs each tool according to its own documentation, on one manager and one worker. The labs have no registry, so
+ * every image is busybox with a binary mounted from this host: the real Traefik and Prometheus, and replay scripts from
+ * this directory for the other tools.
  */
 
 const lab = new Lab(`${labName.slice(0, 5)}tool`);
@@ -222,7 +223,7 @@ async function readLog(service: string): Promise<string> {
   return stdout + stderr;
 }
 
-/** The JSON lines that the service's tasks have logged, once there are `count`. */
+/** Waits until the service's tasks have logged `count` JSON lines, and returns them. */
 function untilLogged(service: string, count: number): Promise<unknown[]> {
   return eventually(`${count} results of ${service}`, async () => {
     const lines = linesOf(await readLog(service)).filter((line) => line.startsWith('{"'));

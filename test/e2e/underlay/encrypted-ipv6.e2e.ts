@@ -3,12 +3,12 @@ import { dockerLine as on } from "../shell.ts";
 import { engine, lab, skein, skeinTry } from "../world.ts";
 import { expectMtus, expectPublished, freshLab, onHost, patience, serve } from "./traffic.ts";
 
-/* An encrypted swarm of two nodes that have only IPv6. */
+/* Tests an encrypted swarm of two IPv6-only nodes. */
 
 beforeAll(() => freshLab({ managers: 1, workers: 1, ipv6Only: true }));
 afterAll(() => lab.down());
 
-test("the mesh carries forwarded and relayed clients, and the task's own node as a client", async () => {
+test("serves forwarded, relayed and node-local clients through the routing mesh", async () => {
   await skein("m1", "swarm", "update", "--encrypt");
   await on("m1", "network create -d overlay --ipv6 both");
   await Promise.all([
@@ -23,13 +23,13 @@ test("the mesh carries forwarded and relayed clients, and the task's own node as
   }
 });
 
-test("doctor finds no error, and reaches a target over IPv6", async () => {
+test("passes skein doctor, which reaches a target over IPv6", async () => {
   const { code, stdout } = await skeinTry("m1", "doctor", "--egress", `[${lab.host("m1").address}]:2377`);
   expect(stdout).toMatch(/encryption-port +ok.*mesh +ok.*warning: m1, w1: the node can reach .* only over IPv6/s);
   expect(code, stdout).toBe(0);
 });
 
-test("a macvlan network is said to be in clear, and goes when its node leaves", async () => {
+test("warns that a macvlan network is unencrypted, and removes it when its node leaves", async () => {
   const create = "network create -d macvlan --scope swarm --attachable -o parent=eth0 --subnet 10.98.0.0/24 lan";
   expect((await skeinTry("m1", ...create.split(" "))).stderr).toContain("network lan is unencrypted");
   await on("w1", "run -d --name box --network lan busybox httpd -f");

@@ -21,7 +21,7 @@ async function expectReady(count: number): Promise<void> {
   await expect.poll(states, patience).toEqual(Array(count).fill("Ready"));
 }
 
-test("nodes show their addresses as Docker does", async () => {
+test("shows node addresses as Docker does", async () => {
   expect(await onHost("m2", "ip -4 address show eth0")).toBe("");
   expect(await docker("m2", "info", "-f", "{{.Swarm.NodeAddr}}")).toBe("fd99::12");
   expect(await docker("m2", "node", "inspect", "m3", "-f", "{{.Status.Addr}} {{.ManagerStatus.Addr}}")).toBe(
@@ -30,7 +30,7 @@ test("nodes show their addresses as Docker does", async () => {
   expect(await docker("m1", "swarm", "join-token", "worker")).toContain(" [fd99::11]:2377");
 });
 
-test("tasks reach each other on plain and encrypted networks, and managers reach tasks", async () => {
+test("connects tasks on encrypted and unencrypted networks, and lets managers reach tasks", async () => {
   await docker("m1", "network", "create", "-d", "overlay", "plain");
   await docker("m1", "network", "create", "-d", "overlay", "--ipv6", "--opt", "encrypted", "secret");
   await Promise.all([
@@ -43,17 +43,17 @@ test("tasks reach each other on plain and encrypted networks, and managers reach
   expect(await docker("m3", "exec", await containerOf("web", "w1"), "echo", "here")).toBe("here");
 });
 
-test("every node answers on published ports, and a task with IPv6 sees the client's address", async () => {
+test("serves published ports on every node, and preserves the client address for an IPv6 task", async () => {
   for (const { name } of lab.nodes) await Promise.all([expectPublished(name, 8_080), expectPublished(name, 8_081)]);
   expect(await onHost("client", "curl -gs http://[fd99::13]:8081/cgi-bin/client")).toBe("[fd99::250]");
 });
 
-test("the guard against strangers' VXLAN packets comes back when it is removed", async () => {
+test("restores the filter for foreign VXLAN packets after it is removed", async () => {
   await onHost("w1", "nft delete table ip6 skein");
   await expect.poll(() => onHost("w1", "nft list table ip6 skein"), patience).toContain("ip6 saddr != @nodes drop");
 });
 
-test("a narrow path is found", async () => {
+test("detects a path with a small MTU", async () => {
   await narrowPath("m2", "w1", 1_440);
   await touchRoutes("w1");
   await expectMtus("caller", "m2", 1_290, 1_370);
@@ -61,7 +61,7 @@ test("a narrow path is found", async () => {
   await Promise.all([expectPublished("m2", 8_080), expectPublished("m2", 8_081)]);
 });
 
-test("a node leaves no rules behind, is refused with an IPv4 address, and joins again by name", async () => {
+test("removes a leaving node's rules, rejects its IPv4 address, and lets it rejoin by hostname", async () => {
   await docker("w2", "swarm", "leave");
   await docker("m1", "node", "rm", "-f", "w2");
   expect(await onHost("w2", "nft list tables")).not.toContain("skein");
@@ -73,7 +73,7 @@ test("a node leaves no rules behind, is refused with an IPv4 address, and joins 
   await expectPublished("w2", 8_080);
 });
 
-test("the swarm outlives a cut of its leader and a power loss of a worker", async () => {
+test("survives a partition of the leader and a power loss of a worker", async () => {
   const first = await leader();
   await Promise.all([lab.cut(first), lab.kill("w1")]);
   const others = ["m1", "m2", "m3"].filter((host) => host !== first);

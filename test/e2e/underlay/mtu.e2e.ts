@@ -34,7 +34,7 @@ function containers(): Promise<readonly string[]> {
   return Promise.all([containerOf("near", "m1"), containerOf("far", "w1"), containerOf("alone", "w1")]);
 }
 
-/** The containers from the start have this MTU, and large packets arrive. */
+/** Checks that the original containers have this MTU and that large packets arrive. */
 async function expectEverywhere(mtu: number): Promise<void> {
   await expectMtus("near", "m1", mtu);
   await expectMtus("far", "w1", mtu);
@@ -44,7 +44,7 @@ async function expectEverywhere(mtu: number): Promise<void> {
   expect(await containers()).toEqual(started);
 }
 
-test("running containers get jumbo frames when the nodes do", async () => {
+test("enables jumbo frames in running containers when the nodes support them", async () => {
   await expectEverywhere(1_450);
   for (const { name } of lab.nodes) {
     await onSwitch("ip", "link", "set", name, "mtu", "9000");
@@ -53,7 +53,7 @@ test("running containers get jumbo frames when the nodes do", async () => {
   await expectEverywhere(8_950);
 });
 
-test("all follow one node's interface, also a node whose skeind was away meanwhile", async () => {
+test("follows one node's interface MTU on all nodes, including a node whose skeind was down", async () => {
   await lab.killAgent("w1");
   await onHost("w2", "ip link set eth0 mtu 1460");
   await expectMtus("near", "m1", 1_410);
@@ -63,18 +63,18 @@ test("all follow one node's interface, also a node whose skeind was away meanwhi
   await expectEverywhere(1_450);
 });
 
-test("a path that silently drops large packets is found, and a download that hangs on it goes on", async () => {
+test("detects a path that silently drops large packets, and resumes a stalled download", async () => {
   await narrowPath("m1", "w1", 1_380);
   const download = inTask("near", "m1", "wget -qO- http://far/file | wc -c");
   await touchRoutes("w1");
   await expectEverywhere(1_330);
   expect(await download).toBe("200000");
-  // Its own paths are wide, but it must not send more than the others accept.
+  // This node's own paths have a large MTU, but it must not exceed the MTU of the other nodes.
   await serve("third", "w2", "--network", "app");
   await expectMtus("third", "w2", 1_330);
 });
 
-test("a network keeps the MTU that it was given, and its published port clamps TCP segments", async () => {
+test("keeps a network's explicit MTU, and clamps the TCP MSS on its published port", async () => {
   await expectMtus("fixed", "w1", 1_450);
   await expectPublished("m1", 8_082);
   const connection = `exec 3<>/dev/tcp/${lab.host("m1").address}/8082; ss -tin dport = 8082`;
@@ -82,7 +82,7 @@ test("a network keeps the MTU that it was given, and its published port clamps T
   expect(await onHost("client", `bash --norc -c '${connection}'`)).toContain(` mss:${1_330 - 52} `);
 });
 
-test("a node joins over a narrow path, and the MTU rises again when it is removed", async () => {
+test("lowers the MTU when a node joins over a small-MTU path, and raises it when the node is removed", async () => {
   await docker("w2", "swarm", "leave");
   await docker("m1", "node", "rm", "-f", "w2");
   await narrowPath("m1", "w2", 1_280);
@@ -95,7 +95,7 @@ test("a node joins over a narrow path, and the MTU rises again when it is remove
   await expectEverywhere(1_450);
 });
 
-test("an encrypted swarm finds a narrow path through WireGuard", async () => {
+test("detects a small path MTU through WireGuard in an encrypted swarm", async () => {
   await skein("m1", "swarm", "update", "--encrypt");
   await expectMtus("alone", "w1", 1_370);
   await narrowPath("m1", "w1", 1_404);

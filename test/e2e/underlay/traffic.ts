@@ -6,7 +6,7 @@ import { run } from "../../../deploy/tools/command.ts";
 import { silentSteps } from "../../../deploy/tools/steps.ts";
 import { docker, engine, eventually, lab, linesOf } from "../world.ts";
 
-/* Services that send more than fits into one packet, and a network between the nodes that loses large packets. */
+/* Helpers for services that send multi-packet responses, and for an underlay that drops large packets. */
 
 const fileBytes = 200_000;
 export const patience = { timeout: 90_000, interval: 250 } as const;
@@ -17,7 +17,7 @@ export async function freshLab(size: Pick<UpOptions, "managers" | "workers" | "i
   );
   await lab.down();
   await lab.up({ ...size, agents: true, images });
-  // Otherwise many TCP segments would cross the lab's cables as one packet.
+  // Otherwise segmentation offload would send many TCP segments across the lab's links as one packet.
   for (const { name } of lab.hosts) await onHost(name, "ip link set eth0 gso_max_segs 1");
 }
 
@@ -39,7 +39,7 @@ export async function narrowPath(one: string, other: string, mtu: number): Promi
   );
 }
 
-/** A change of routes makes a node measure its paths now, and not within a minute. */
+/** A route change makes a node probe its path MTUs immediately instead of within a minute. */
 export async function touchRoutes(host: string): Promise<void> {
   await onHost(host, "ip route add blackhole 192.0.2.1; ip route delete 192.0.2.1");
 }
@@ -65,20 +65,20 @@ export async function inTask(service: string, host: string, line: string): Promi
   return engine(host, "exec", await containerOf(service, host), "sh", "-c", line);
 }
 
-/** Waits until the task's interfaces have these MTUs, the smallest first. */
+/** Waits until the task's interfaces have these MTUs, in ascending order. */
 export async function expectMtus(service: string, host: string, ...mtus: readonly number[]): Promise<void> {
   await expect
     .poll(() => inTask(service, host, "cat /sys/class/net/eth*/mtu | sort -n"), patience)
     .toBe(mtus.join("\n"));
 }
 
-/** Waits until a task gets the whole file from another service, and an answer to a ping that fills several packets. */
+/** Waits until a task can download the whole file from another service, and gets a reply to a fragmented ping. */
 export async function expectReach(service: string, host: string, target: string): Promise<void> {
   const line = `ping -c 1 -W 2 -s 20000 tasks.${target} >/dev/null && timeout 5 wget -qO- http://${target}/file | wc -c`;
   await expect.poll(() => inTask(service, host, line), patience).toBe(`${fileBytes}`);
 }
 
-/** Waits until the client gets the whole file from a published port of that node. */
+/** Waits until the client can download the whole file from a published port on the node. */
 export async function expectPublished(host: string, port: number): Promise<void> {
   const line = `curl -gs -m 5 http://${formatHostPort(lab.host(host), port)}/file | wc -c`;
   await expect.poll(() => onHost("client", line), patience).toBe(`${fileBytes}`);

@@ -3,18 +3,21 @@ import { cacheDirectory } from "../../../deploy/images/cache.ts";
 import { repositoryRoot } from "../../../deploy/lab/plan.ts";
 import { attempt, run } from "../../../deploy/tools/command.ts";
 
-/** The oldest version whose clusters must go on. SKEIN_FORMER names another commit. */
+/** The oldest version that clusters can be upgraded from. SKEIN_FORMER selects another commit. */
 export const formerCommit = process.env["SKEIN_FORMER"] ?? "984c749";
 
 const git = ["git", "-C", repositoryRoot];
 const findCommit = [...git, "rev-parse", "--verify", `${formerCommit}^{commit}`];
 
-/** False in a shallow clone. */
+/** Returns false in a shallow clone. */
 export async function hasFormerCommit(): Promise<boolean> {
   return (await attempt(findCommit)).code === 0;
 }
 
-/** The path of the former version's `skeind`. Its sources come from git's history, once, with the packages of its own lock file. */
+/**
+ * Returns the path of the older version's `skeind`. Its sources are extracted from the git history once, and installed
+ * with their own lock file.
+ */
 export async function formerSkeind(): Promise<string> {
   const commit = (await run(findCommit)).stdout.trim();
   const directory = `${cacheDirectory}/skein-${commit.slice(0, 12)}`;
@@ -25,7 +28,7 @@ export async function formerSkeind(): Promise<string> {
     await run([...git, "archive", `--output=${work}/sources.tar`, commit]);
     await run(["tar", "--extract", "--file=sources.tar"], { directory: work });
     await run(["npm", "ci", "--omit=dev", "--ignore-scripts", "--no-audit", "--no-fund"], { directory: work });
-    renameSync(work, directory); // Renamed when complete, because the next run uses the folder without a check.
+    renameSync(work, directory); // Rename only when complete, because the next run uses the directory without checking it.
   }
   return `${directory}/bin/skeind`;
 }

@@ -36,7 +36,7 @@ beforeAll(async () => {
 
 afterAll(() => lab.down());
 
-/** Waits until that many tasks of the page answer on every node, each with a count from redis. */
+/** Waits until the given number of web tasks respond on every node, each with a count from redis. */
 async function serving(replicas: number): Promise<void> {
   await converged("counter_agent", nodeNames.length);
   for (const url of pages()) {
@@ -49,7 +49,7 @@ async function serving(replicas: number): Promise<void> {
   }
 }
 
-/** Each container with its start and its address on the overlay, the virtual IPs, and the subnet. */
+/** Returns each container's start time and overlay address, the virtual IPs, and the subnet. */
 async function addresses(): Promise<string[]> {
   const address = "{{.NetworkSettings.Networks.counter_counter.IPAddress}}";
   const containers = (await runningContainers()).map(
@@ -63,7 +63,7 @@ async function addresses(): Promise<string[]> {
   ];
 }
 
-/** Restarts one node after the other with that `skeind`, while a client asks all nodes. */
+/** Restarts the nodes one at a time with the given `skeind`, while a client sends requests to all nodes. */
 async function moveTo(skeind: string): Promise<void> {
   const before = await addresses();
   const load = startLoad(pages().map((url) => `${url}healthz`));
@@ -85,17 +85,17 @@ async function scale(replicas: number): Promise<void> {
   await serving(replicas);
 }
 
-test("an upgrade restarts no container, changes no address and fails no request", async () => {
+test("upgrades without restarting a container, changing an address or failing a request", async () => {
   await moveTo(today);
   await serving(3);
 });
 
-test("new tasks work beside those of the former version, and the doctor finds nothing", async () => {
+test("runs new tasks alongside the older version's tasks, and passes skein doctor", async () => {
   await scale(5);
   expect(await skeinTry("m1", "doctor")).toMatchObject({ code: 0 });
 });
 
-test("the former version comes back in the same way, and serves the tasks of both", async () => {
+test("downgrades in the same way, and serves the tasks of both versions", async () => {
   await moveTo(former);
   await serving(5);
   await scale(6);
