@@ -58,9 +58,9 @@ export class Lab {
   /** Returns the named host. Throws if it does not exist. */
   host(name: string): HostPlan {
     const hosts = this.hosts;
-    const host = hosts.find((one) => one.name === name);
+    const host = hosts.find((host) => host.name === name);
     if (host !== undefined) return host;
-    const names = hosts.map((one) => one.name).join(", ");
+    const names = hosts.map((host) => host.name).join(", ");
     throw new Error(`lab ${this.name} has no host ${name}${names === "" ? " (it is not up)" : `; it has ${names}`}`);
   }
 

@@ -28,7 +28,7 @@ test("finds a host's daemons among the children of its PID 1 and ignores the rea
 });
 
 test("includes a host's own containers in its processes, but not those of other hosts", () => {
-  const pids = findHostProcesses(machine, host).all.map((one) => one.pid);
+  const pids = findHostProcesses(machine, host).all.map((sample) => sample.pid);
   assert.deepEqual(pids, [50, 51, 52, 53, 54, 55]);
 });
 

@@ -39,19 +39,23 @@ test("creates a cluster with its default networks and first node", () => {
 
 test.each<[string, Partial<NetworkSpec>, string]>([
   ["another driver", { Driver: "weave" }, "400 rpc error: code = InvalidArgument desc = network driver weave has no"],
-  ["a foreign IPAM", { IPAM: { Driver: "dhcp", Config: [] } }, "501 IPAM driver dhcp is not supported by this version"],
   [
-    "a pool of others",
+    "an unsupported IPAM driver",
+    { IPAM: { Driver: "dhcp", Config: [] } },
+    "501 IPAM driver dhcp is not supported by this version",
+  ],
+  [
+    "a subnet that is already in use",
     { IPAM: { Driver: "", Config: [{ Subnet: "10.200.3.0/24" }] } },
     "400 rpc error: code = InvalidArg",
   ],
   [
-    "a gateway outside",
+    "a gateway outside its subnet",
     { IPAM: { Driver: "", Config: [{ Gateway: "10.9.9.9" }] } },
     "400 rpc error: code = InvalidArg",
   ],
   [
-    "a range outside",
+    "an IP range outside its subnet",
     { IPAM: { Driver: "", Config: [{ Subnet: "10.64.0.0/16", IPRange: "172.16.0.0/24" }] } },
     "400 rpc error: code = InvalidArgument desc = IPRange 172.16.0.0/24 is not inside 10.64.0.0/16",
   ],
@@ -108,7 +112,7 @@ test.each<[string, (harness: World, spec: ServiceSpec) => ServiceSpec, string]>(
   ["unknown secrets", (_, spec) => withFiles(spec, { Secrets: ["a", "b"] }), "secrets not found: a, b"],
   ["an unknown config", (_, spec) => withFiles(spec, { Configs: ["c"] }), "config not found: c"],
   [
-    "a secret by another name than its own",
+    "a secret reference with the wrong name",
     (harness, spec) => {
       harness.must({ kind: "createSecret", spec: { Name: "key", Labels: {}, Data: "eA==" } });
       const [key] = harness.state.secrets();
@@ -118,7 +122,7 @@ test.each<[string, (harness: World, spec: ServiceSpec) => ServiceSpec, string]>(
   ],
   ["unknown configs", (_, spec) => withFiles(spec, { Configs: ["c", "d"] }), "configs not found: c, d"],
   [
-    "a published port, where there is no ingress network,",
+    "a published port but no ingress network",
     (harness, spec) => {
       const ingress = assertPresent(harness.state.networkByName("ingress"), "ingress");
       harness.must({ kind: "removeNetwork", id: ingress.id });

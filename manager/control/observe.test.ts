@@ -18,8 +18,8 @@ function draftWith(state: TaskState): Draft {
 }
 
 function report(draft: Draft, state: TaskState, nodeId = "n1"): TaskState | undefined {
-  const one = { taskId: asId<"task">("t"), state, timestamp: 1, message: "m", exitCode: 3 };
-  observe(draft, { kind: "reports", nodeId: asId(nodeId), reports: [one] }, context);
+  const candidate = { taskId: asId<"task">("t"), state, timestamp: 1, message: "m", exitCode: 3 };
+  observe(draft, { kind: "reports", nodeId: asId(nodeId), reports: [candidate] }, context);
   return draft.task(asId("t"))?.status.state;
 }
 
@@ -51,9 +51,9 @@ test.each([
 test("records once why a task cannot be stopped", () => {
   const draft = draftWith("running");
   const say = (error: string) => {
-    const one = { taskId: asId<"task">("t"), state: "running", timestamp: 1, message: "m", error } as const;
+    const candidate = { taskId: asId<"task">("t"), state: "running", timestamp: 1, message: "m", error } as const;
     const next = draftOf(draft);
-    observe(next, { kind: "reports", nodeId: asId("n1"), reports: [one] }, context);
+    observe(next, { kind: "reports", nodeId: asId("n1"), reports: [candidate] }, context);
     return next;
   };
   const reported = say("it cannot be killed");

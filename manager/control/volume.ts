@@ -103,7 +103,7 @@ export function forgetVolume(
   { now }: Context,
 ): CommandResult {
   const { name, nodeId } = command;
-  const copy = requireCopies(draft, name, now).find((one) => one.nodeId === nodeId);
+  const copy = requireCopies(draft, name, now).find((copy) => copy.nodeId === nodeId);
   if (copy === undefined) throw new SkeinError("NOT_FOUND", { kind: "volume", name });
   return { id: copy.id, warnings: abandonCopy(draft, copy, now) };
 }

@@ -4,7 +4,7 @@ rule_files: [rules.yml]
 evaluation_interval: 5m
 
 tests:
-  - name: a healthy cluster calls nobody
+  - name: fires no alerts for a healthy cluster
     interval: 1m
     input_series:
       - { series: 'up{job="skeind", instance="m1"}', values: 1x60 }
@@ -28,7 +28,7 @@ tests:
     promql_expr_test:
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 1h, exp_samples: [] }
 
-  - name: all that is wrong has its alert
+  - name: fires each alert when its condition holds
     interval: 1m
     input_series:
       - { series: 'up{job="skeind", instance="m3"}', values: 0x1500 }
@@ -80,7 +80,7 @@ tests:
               summary: "Service web has fewer running tasks (1) than desired"
               remedy: skein service explain web
 
-  - name: a task that starts again and again is noticed, though it runs now and then
+  - name: fires for a crash loop even though the task runs intermittently
     interval: 1m
     input_series:
       - series: 'skein_service_tasks_running{service="web"}'
@@ -91,7 +91,7 @@ tests:
         eval_time: 35m
         exp_samples: [{ labels: '{alertname="TasksKeepFailing"}', value: 1 }]
 
-  - name: of two managers, neither is called the last one to spare
+  - name: does not fire NoManagerToSpare for a two-manager cluster
     interval: 1m
     input_series:
       - { series: 'skein_manager_reachable{node="m1"}', values: 1x10 }
@@ -99,7 +99,7 @@ tests:
     promql_expr_test:
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 10m, exp_samples: [] }
 
-  - name: a completed rollback is told for an hour, whichever manager leads
+  - name: fires for an hour after a rollback, even across a leader change
     interval: 1m
     input_series:
       - { series: 'skein_service_update_state{service="web", state="rollback_completed", instance="m1"}', values: 1x50 }

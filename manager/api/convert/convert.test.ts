@@ -388,8 +388,9 @@ describe("event conversion", () => {
 test("reports why a task is pending without exposing internal scheduler fields", () => {
   const error = "no suitable node (host-mode port already in use on 1 node)";
   const status = { state: "pending", timestamp: sample.at, message: "pending task scheduling", error } as const;
-  const shown = [status, { ...status, blocked: { kind: "noNode", filters: ["hostPort"], error } } as const].map((one) =>
-    convertTask(sample.task("t1", web, { status: one }), { networkOf: () => undefined, now: sample.at }),
+  const shown = [status, { ...status, blocked: { kind: "noNode", filters: ["hostPort"], error } } as const].map(
+    (taskStatus) =>
+      convertTask(sample.task("t1", web, { status: taskStatus }), { networkOf: () => undefined, now: sample.at }),
   );
   expect(shown[1]).toEqual(shown[0]);
   expect(shown[0]).toMatchObject({ Status: { State: "pending", Err: error } });

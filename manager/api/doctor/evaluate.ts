@@ -18,7 +18,7 @@ type Pair = readonly [from: Node, to: Node];
 export function evaluateProbes(results: Results, view: View, report: Report): void {
   const isMeshUnencrypted = !isMeshEncrypted(view.cluster());
   const needsDataPort =
-    isMeshUnencrypted || [...view.networks()].some((one) => one.kind === "overlay" && !isEncrypted(one));
+    isMeshUnencrypted || [...view.networks()].some((network) => network.kind === "overlay" && !isEncrypted(network));
   for (const [node, nodeResults] of results) {
     for (const result of nodeResults.filter(({ kind, peer }) => peer === undefined || kind === "manager")) {
       const manager = view.node(asId(result.peer ?? ""));
@@ -51,7 +51,7 @@ function evaluatePair(
 ): void {
   const reversed: Pair = [pair[1], pair[0]];
   const resultOf = (kind: ProbeKind, [from, to]: Pair = pair): ProbeResult | undefined =>
-    results.get(from)?.find((one) => one.kind === kind && one.peer === to.id);
+    results.get(from)?.find((result) => result.kind === kind && result.peer === to.id);
   const portProblem = (port: "Data" | "Encrypted", [from, to]: Pair): Problem | undefined =>
     describeProbeFailure(resultOf(`send${port}`, [from, to]), getNodeName(to)) ??
     describeProbeFailure(resultOf(`receive${port}`, [to, from]), getNodeName(to));

@@ -91,8 +91,8 @@ export function buildEndpoints(
   networking: ContainerNetworking,
   isSwarmNetwork: (connection: Endpoint) => boolean,
 ): readonly Endpoint[] {
-  const allocated = networking.attachments.map((one) =>
-    toEndpointWithUserSettings(one, requested.filter(isSwarmNetwork)),
+  const allocated = networking.attachments.map((attachment) =>
+    toEndpointWithUserSettings(attachment, requested.filter(isSwarmNetwork)),
   );
   if (requested.every(isSwarmNetwork)) return allocated;
   // An engine network already provides the default route and publishes the ports, so Skein's networks must not set a

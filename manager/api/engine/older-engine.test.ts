@@ -34,7 +34,7 @@ test("renames reserved-space to keep-storage for an old engine's build prune", (
 
 const mount = (more: object) => ({ HostConfig: { Mounts: [{ Type: "volume", Target: "/a", ...more }] } });
 const onNetworks = (...settings: readonly object[]) => ({
-  NetworkingConfig: { EndpointsConfig: Object.fromEntries(settings.map((one, index) => [`n${index}`, one])) },
+  NetworkingConfig: { EndpointsConfig: Object.fromEntries(settings.map((setting, index) => [`n${index}`, setting])) },
 });
 
 test.each<[string, number, Record<string, unknown>]>([

@@ -47,11 +47,11 @@ export function translateForOlderEngine(url: string, engineMinor: number): strin
   if (query === "") return url;
   const params = new URLSearchParams(query);
   const unknown = parameters.find(
-    (one) =>
-      engineMinor < one.minor &&
-      one.path.test(path) &&
-      params.has(one.name) &&
-      (one.isNew?.(params.getAll(one.name)) ?? true),
+    (parameter) =>
+      engineMinor < parameter.minor &&
+      parameter.path.test(path) &&
+      params.has(parameter.name) &&
+      (parameter.isNew?.(params.getAll(parameter.name)) ?? true),
   );
   if (unknown !== undefined)
     throw badRequest(formatEngineTooOld(unknown.name, { minor: unknown.minor, spoken: engineMinor }));
@@ -118,7 +118,7 @@ const fields: readonly Field[] = [
     name: "Mounts.TmpfsOptions.Options",
     minor: 46,
     isSet: (host) =>
-      asArray(host["Mounts"]).some((one) => asArray(getField(getField(one, "TmpfsOptions"), "Options")).length > 0),
+      asArray(host["Mounts"]).some((mount) => asArray(getField(getField(mount, "TmpfsOptions"), "Options")).length > 0),
   },
   {
     name: "EndpointsConfig.GwPriority",

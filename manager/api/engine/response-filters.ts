@@ -107,10 +107,10 @@ export const filterDiskUsage: ResponseFilter = (usage, objects, fetchDocument) =
 /** Rewrites the engine info so that it counts only the caller's containers and images. */
 export const filterInfo: ResponseFilter = async (info, objects, fetchDocument) => {
   const [containers, images] = await Promise.all([fetchDocument(allContainersPath), fetchDocument("/images/json")]);
-  const states = asArray(await filterContainers(containers, objects, fetchDocument)).map((one) =>
-    getField(one, "State"),
+  const states = asArray(await filterContainers(containers, objects, fetchDocument)).map((object) =>
+    getField(object, "State"),
   );
-  const count = (state: string): number => states.filter((one) => one === state).length;
+  const count = (state: string): number => states.filter((candidate) => candidate === state).length;
   const [running, paused] = [count("running"), count("paused")];
   return {
     ...asObject(info),

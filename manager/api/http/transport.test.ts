@@ -68,17 +68,32 @@ test.each(["/services", "/images/json"])("serves %s with a URL of nearly 1 MiB",
 describe("request bodies", () => {
   const path = "/secrets/create";
   test.each([
-    ["a wrong type", "x", "text/plain", "unsupported Content-Type header (text/plain): must be 'application/json'"],
-    ["a type that is none", "x", "nonsense", "unsupported Content-Type header (nonsense): must be 'application/json'"],
+    [
+      "an unsupported content type",
+      "x",
+      "text/plain",
+      "unsupported Content-Type header (text/plain): must be 'application/json'",
+    ],
+    [
+      "a malformed content type",
+      "x",
+      "nonsense",
+      "unsupported Content-Type header (nonsense): must be 'application/json'",
+    ],
     ["junk after the value", '{"Name":"a"} x', "application/json", "unexpected content after JSON"],
     ["no JSON", "{", "application/json", "invalid JSON: "],
     [
-      "lists without end",
+      "deeply nested arrays",
       "[".repeat(100_000),
       "application/json",
       "invalid JSON: arrays and objects are nested more than 200 levels deep",
     ],
-    ["a wrong member", '{"name":5}', "application/json; charset=utf-8", "invalid JSON: Name must be a string"],
+    [
+      "a field of the wrong type",
+      '{"name":5}',
+      "application/json; charset=utf-8",
+      "invalid JSON: Name must be a string",
+    ],
   ])("rejects %s", async (_, body, type, message) => {
     const reply = await endpoint.post(path, body, { "content-type": type });
     expect(reply.status).toBe(400);

@@ -69,7 +69,7 @@ function renderFamilies<Of extends Labelled>(
 ): string {
   const parts = families.map(([suffix, help, value]) => {
     const name = `${prefix}_${suffix}`;
-    const lines = all.map((one) => `${name}{${one.labels}} ${value(one)}\n`);
+    const lines = all.map((sample) => `${name}{${sample.labels}} ${value(sample)}\n`);
     return `# HELP ${name} ${help}\n# TYPE ${name} ${name.endsWith("_total") ? "counter" : "gauge"}\n${lines.join("")}`;
   });
   return parts.join("");

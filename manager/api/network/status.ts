@@ -24,7 +24,7 @@ export function getNetworkStatus(view: View, network: Network): NetworkStatus {
     const [subnetRange, dynamic] = [getRange(subnet), getRange(IPRange || subnet)];
     const addresses = [gateway, ...Object.values(AuxiliaryAddresses), ...allocated.map(({ address }) => address)];
     const used = [...new Set([subnetRange.first, subnetRange.last, ...addresses.map(getNumber)])];
-    const usedIn = ({ first, last }: Range): number => used.filter((one) => first <= one && one <= last).length;
+    const usedIn = ({ first, last }: Range): number => used.filter((entry) => first <= entry && entry <= last).length;
     return [
       subnet,
       { IPsInUse: usedIn(subnetRange), DynamicIPsAvailable: dynamic.last - dynamic.first + 1 - usedIn(dynamic) },

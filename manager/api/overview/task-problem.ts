@@ -159,7 +159,7 @@ function checkCrashLoop(name: string, tasks: readonly Task[], now: Instant): Fin
 /** Returns the time of the first failure in the slot's current series of consecutive failures. */
 function failingSince(task: Task, tasks: readonly Task[]): Instant {
   const previous = getPreviousTasks(task, tasks);
-  const first = previous.findIndex((one) => !hasFailed(one));
+  const first = previous.findIndex((previousTask) => !hasFailed(previousTask));
   const failed = first < 0 ? previous : previous.slice(0, first);
   return failed.at(-1)?.status.timestamp ?? task.meta.createdAt;
 }

@@ -31,8 +31,8 @@ async function updateImage(stored: string, requested: string, query = ""): Promi
 
 test.each([
   ["its tag has moved", `busybox:latest@${previousDigest}`, "busybox"],
-  ["the tag is another", `busybox:1@${previousDigest}`, "busybox:latest"],
-  ["the tag is another name for the same", `busybox:1@${busyboxDigest}`, "busybox:latest"],
+  ["the client sends a different tag", `busybox:1@${previousDigest}`, "busybox:latest"],
+  ["the new tag points to the same digest", `busybox:1@${busyboxDigest}`, "busybox:latest"],
 ])("keeps a service pinned to a digest when the client sends only a tag: %s", async (_, stored, requested) => {
   expect(await updateImage(stored, requested)).toMatchObject({
     ContainerSpec: { Image: `busybox:latest@${busyboxDigest}` },
@@ -41,7 +41,7 @@ test.each([
 });
 
 test.each([
-  ["the registry does not know it", `absent:1@${previousDigest}`, "absent:1", ""],
+  ["the registry does not have the tag", `absent:1@${previousDigest}`, "absent:1", ""],
   ["the service was never pinned", "busybox:1", "busybox:latest", ""],
   ["the client has pinned it", `busybox:latest@${busyboxDigest}`, `busybox:latest@${previousDigest}`, ""],
   ["it is a rollback", `busybox:latest@${previousDigest}`, "busybox:latest", "&rollback=previous"],

@@ -29,7 +29,7 @@ export async function attach(
   { document, signal }: { readonly document: unknown; readonly signal: AbortSignal },
 ): Promise<{ readonly id: string; readonly taskId: string }> {
   const { Networks, Ports, Id, Container, Bindings, Phase } = readDocument(attachmentRequestSchema, document);
-  const networks = Networks.map((one) => ({ ...one, Target: findNetwork(manager.view(), one.Target).id }));
+  const networks = Networks.map((network) => ({ ...network, Target: findNetwork(manager.view(), network.Target).id }));
   const ports = Ports.map((port) => ({ ...port, PublishMode: "host" }) as const);
   const command = {
     kind: "attach",
@@ -65,7 +65,7 @@ async function updateAttachment(
   const view = manager.view();
   const [task] = view.tasksOfService(id);
   const assigned = view.service(id)?.spec.TaskTemplate.Networks ?? [];
-  const exhausted = networks.find(({ Target }) => !assigned.some((one) => one.Target === Target));
+  const exhausted = networks.find(({ Target }) => !assigned.some((candidate) => candidate.Target === Target));
   if (task !== undefined && exhausted === undefined) return { id, taskId: task.id };
   const name = view.network(asId(exhausted?.Target ?? ""))?.spec.Name ?? "";
   throw new SkeinError("BAD_REQUEST", { reason: `no free address on network ${name}` });

@@ -36,7 +36,7 @@ export function parseContainer(inspected: unknown, networks: readonly unknown[])
     exposedPorts: asObject(getField(getField(inspected, "Config"), "ExposedPorts")),
     dns: asArray(getField(getField(inspected, "HostConfig"), "Dns")),
     connections: endpoints.map(([name, endpoint]) => {
-      const network = networks.find((one) => getField(one, "Name") === name);
+      const network = networks.find((network) => getField(network, "Name") === name);
       return {
         network: name,
         endpoint: asObject(endpoint),
@@ -66,7 +66,7 @@ export function diffConnections(
   const current = container.connections.filter(({ isSkeins }) => isSkeins);
   const desired = getDesiredEndpoints(container, networking, hasPorts);
   const lacks = (legs: readonly Endpoint[], connection: Endpoint): boolean =>
-    !legs.some((one) => toEndpointKey(one) === toEndpointKey(connection));
+    !legs.some((leg) => toEndpointKey(leg) === toEndpointKey(connection));
   return {
     disconnect: current.filter((connection) => lacks(desired, connection)).map(({ network }) => network),
     connect: desired.filter((connection) => lacks(current, connection)),
@@ -85,18 +85,18 @@ function getDesiredEndpoints(
   const needsGateway = isOnAny && (hasPorts || dns.includes(gateway?.network.gateway));
   const hasDefaultRoute = engineConnections.some(({ isInternal }) => !isInternal);
   const skipsDefaultRoute = hasDefaultRoute || networkingWithoutGateway.attachments.length === 0;
-  return (needsGateway ? networking : networkingWithoutGateway).attachments.map((one) => {
-    if (localDrivers.includes(one.network.driver)) return toEndpoint(one);
+  return (needsGateway ? networking : networkingWithoutGateway).attachments.map((attachment) => {
+    if (localDrivers.includes(attachment.network.driver)) return toEndpoint(attachment);
     // Keeps eth0 on its current network when the container next starts.
     const skeinOptions = {
       [connectedOption]: "true",
       ...(engineConnections.length > 0 && { "skein.interface": "eth1" }),
     };
     return toEndpoint({
-      ...one,
+      ...attachment,
       driverOptions: {
         ...(skipsDefaultRoute && { [defaultRouteOption]: "false" }),
-        ...one.driverOptions,
+        ...attachment.driverOptions,
         ...skeinOptions,
       },
     });

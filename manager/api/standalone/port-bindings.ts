@@ -39,11 +39,11 @@ export function parseBindings(
   const bindings = [...new Set([...Object.keys(given), ...exposed])].flatMap((key) => {
     const hostPorts = asArray(given[key]);
     const wanted = hostPorts.length === 0 && exposed.includes(key) ? [{}] : hostPorts;
-    return [...Map.groupBy(wanted, (one) => asString(getField(one, "HostPort")))].map(([hostPort, same]) =>
+    return [...Map.groupBy(wanted, (binding) => asString(getField(binding, "HostPort")))].map(([hostPort, same]) =>
       toBinding(
         key,
         hostPort,
-        same.map((one) => asString(getField(one, "HostIp"))),
+        same.map((binding) => asString(getField(binding, "HostIp"))),
       ),
     );
   });

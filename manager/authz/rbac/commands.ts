@@ -158,7 +158,7 @@ function authorizeSpecContents(caller: Caller, spec: ServiceSpec, rows: SpecCont
   if (!isUnchanged) requireVisible(spec, visible);
   const privileges = caller.privileged === true ? [] : listAllPrivileges(caller, spec, all);
   const previous = isUnchanged ? listAllPrivileges(caller, before, all) : [];
-  const privilege = privileges.find((one) => !previous.includes(one));
+  const privilege = privileges.find((name) => !previous.includes(name));
   if (privilege !== undefined)
     throw permissionError(caller, `permission to use ${privilege} (\`skein access grant --privileged\`)`);
   const isLimited = caller.stacks !== undefined && caller.privileged !== true;
@@ -203,9 +203,9 @@ function mayBeOfOtherStack(caller: Caller, name: string): boolean {
 
 /** An alias or a hostname must not take over the DNS name of another stack's service. */
 function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, before }: SpecContext): void {
-  const attachmentsOf = (one: ServiceSpec | undefined) => [
-    ...(one?.Networks ?? []),
-    ...(one?.TaskTemplate.Networks ?? []),
+  const attachmentsOf = (candidate: ServiceSpec | undefined) => [
+    ...(candidate?.Networks ?? []),
+    ...(candidate?.TaskTemplate.Networks ?? []),
   ];
   const stack = spec.Labels[stackLabel] ?? "";
   const [hostname, previousHostname] = [getSampleHostname(spec), before && getSampleHostname(before)];
@@ -317,7 +317,7 @@ function listAllPrivileges(caller: Caller, spec: ServiceSpec, all: View): readon
 /** Replaces network IDs in the spec with names. */
 function withNetworkNames(spec: ServiceSpec, all: View): ServiceSpec {
   const named = (networks: ServiceSpec["Networks"] = []): NonNullable<ServiceSpec["Networks"]> =>
-    networks.map((one) => ({ ...one, Target: all.network(asId(one.Target))?.spec.Name ?? one.Target }));
+    networks.map((network) => ({ ...network, Target: all.network(asId(network.Target))?.spec.Name ?? network.Target }));
   const { TaskTemplate, Networks } = spec;
   return {
     ...spec,

@@ -55,7 +55,9 @@ export function listTaskPrivileges(permissions: Permissions, { spec, networks }:
  * count, because the host's own interface may be part of the bridge.
  */
 export function listNetworkPrivileges(networks: readonly (Network | undefined)[]): readonly string[] {
-  return networks.flatMap((one) => (one?.kind === "local" ? [`the ${one.spec.Driver} network ${one.spec.Name}`] : []));
+  return networks.flatMap((network) =>
+    network?.kind === "local" ? [`the ${network.spec.Driver} network ${network.spec.Name}`] : [],
+  );
 }
 
 function listMountPrivileges(

@@ -70,7 +70,7 @@ export async function prepareFirstRoot(
 function withRoots(config: CaConfig, current: string): CaConfig {
   const { ExternalCAs } = config;
   if (ExternalCAs === undefined) return config;
-  return { ...config, ExternalCAs: ExternalCAs.map((one) => ({ ...one, CACert: one.CACert ?? current })) };
+  return { ...config, ExternalCAs: ExternalCAs.map((ca) => ({ ...ca, CACert: ca.CACert ?? current })) };
 }
 
 /** Parses and validates a user-supplied root CA. Throws INVALID. */

@@ -46,12 +46,12 @@ test.each([
     "it is not signed by any root CA of this swarm",
   ],
   [
-    "another swarm's, with a certificate of ours behind it",
+    "another swarm's certificate with our certificate appended to its chain",
     () => present(createExpiredCertificate(foreign) + successor),
     "it is not signed by any root CA of this swarm",
   ],
   [
-    "a stolen one, without its key",
+    "a stolen certificate without its key",
     () => present(createExpiredCertificate(current), generateKey()),
     "signed with another key",
   ],

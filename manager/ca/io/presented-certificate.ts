@@ -82,16 +82,16 @@ function readChain(pem: string): readonly X509Certificate[] {
 /** Whether the chain leads from its first certificate to one of the roots (PEM). */
 function isIssuedBy(chain: readonly X509Certificate[], roots: readonly string[]): boolean {
   const trusted = roots.map((root) => new X509Certificate(root));
-  for (const [position, one] of chain.entries()) {
-    if (trusted.some((root) => isSigned(one, root))) return true;
+  for (const [position, entry] of chain.entries()) {
+    if (trusted.some((root) => isSigned(entry, root))) return true;
     const next = chain[position + 1];
-    if (next === undefined || !next.ca || !isSigned(one, next)) return false;
+    if (next === undefined || !next.ca || !isSigned(entry, next)) return false;
   }
   return false;
 }
 
-function isSigned(one: X509Certificate, by: X509Certificate): boolean {
-  return one.checkIssued(by) && one.verify(by.publicKey);
+function isSigned(candidate: X509Certificate, by: X509Certificate): boolean {
+  return candidate.checkIssued(by) && candidate.verify(by.publicKey);
 }
 
 function createRejectedError(problem: string, cause?: unknown): SkeinError {

@@ -77,8 +77,8 @@ export function getExtension(certificate: string, identifier: string): Asn1 | un
   const all = readItems(content).slice(7).at(-1);
   const wanted = encode(oid(identifier));
   const extensions = all === undefined ? [] : readItems(readItems(all)[0]);
-  return extensions.find((one) => {
-    const [name] = readItems(one);
+  return extensions.find((extension) => {
+    const [name] = readItems(extension);
     return name !== undefined && encode(name).equals(wanted);
   });
 }

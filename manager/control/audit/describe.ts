@@ -151,7 +151,7 @@ function describeServiceChanges(before: ServiceSpec | undefined, after: ServiceS
 function withNetworkIds(spec: ServiceSpec, view: View): ServiceSpec {
   const { Networks, TaskTemplate } = spec;
   const resolved = (networks: ServiceSpec["Networks"]): ServiceSpec["Networks"] =>
-    networks?.map((one) => ({ ...one, Target: view.networkByName(one.Target)?.id ?? one.Target }));
+    networks?.map((network) => ({ ...network, Target: view.networkByName(network.Target)?.id ?? network.Target }));
   return {
     ...spec,
     ...(Networks && { Networks: resolved(Networks) }),

@@ -49,7 +49,7 @@ test("removes grants that expired a month ago when a new grant is stored", () =>
 test("limits the number of grants to 1,000 but still allows replacing a grant", () => {
   const harness = new World();
   const all = Array.from({ length: limits.grantsMax }, (_, index) => grant(`user${index}`));
-  harness.turn(all.map((one) => ({ kind: "putGrant", grant: one })));
+  harness.turn(all.map((sample) => ({ kind: "putGrant", grant: sample })));
   const [result] = harness.turn([{ kind: "putGrant", grant: grant("more") }]).results;
   expect(result).toMatchObject({ message: expect.stringContaining("the limit of 1000 grants") });
   expect(put(harness, "user7")).toHaveLength(1);

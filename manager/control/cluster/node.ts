@@ -131,7 +131,7 @@ export function setRole(draft: Draft, command: Command & { kind: "setRole" }): C
 function rejectMeshOverlap(draft: Draft, networks: readonly string[]): void {
   const blocks = getBlocksInUse(getCluster(draft).meshPool, (block) => draft.has("node", "block", `${block}`));
   for (const network of networks) {
-    const block = blocks.find((one) => overlaps(parseSubnet(one), parseSubnet(network)));
+    const block = blocks.find((block) => overlaps(parseSubnet(block), parseSubnet(network)));
     if (block === undefined) continue;
     const hint = "a swarm initialized on this host would avoid that network";
     throw precondition(`this host's network ${network} overlaps with the swarm's routing mesh range ${block}: ${hint}`);

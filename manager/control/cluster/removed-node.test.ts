@@ -15,7 +15,7 @@ test("blocks a removed node until its certificate expires, even after the expiry
   };
   const removed = (id: string): number => {
     harness.must({ kind: "removeNode", id: asId(id), force: true });
-    const ban = harness.state.cluster()?.removedNodes.find((one) => one.id === id);
+    const ban = harness.state.cluster()?.removedNodes.find((node) => node.id === id);
     return (ban?.until ?? 0) - harness.now;
   };
   expiry(90 * 24);

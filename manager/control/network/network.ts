@@ -211,7 +211,7 @@ function chooseVni(draft: Draft, spec: NetworkSpec): number {
   if (spec.Ingress) return ingressVni;
   if (requested === undefined || requested === "") return allocateVni(new Set([...draft.networks()].map(getVni)));
   const vni = Number.parseInt(requested, 10);
-  const usable = requested.split(",").every((one) => /^\d+$/.test(one)) && vni >= 1 && vni < 2 ** 24;
+  const usable = requested.split(",").every((candidate) => /^\d+$/.test(candidate)) && vni >= 1 && vni < 2 ** 24;
   if (!usable) throw invalid(`vxlanid_list "${requested}" is not a valid VXLAN identifier from 1 to ${2 ** 24 - 1}`);
   if (vni === meshVni || vni === ingressVni || listActiveNetworks(draft).some((network) => getVni(network) === vni))
     throw invalid(`VXLAN identifier ${vni} is used by another network`);

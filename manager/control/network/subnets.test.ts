@@ -41,7 +41,7 @@ function upgraded(): World {
 
 function addresses({ state }: World): readonly string[] {
   return [...state.tasks()]
-    .flatMap(({ attachments }) => attachments.map((one) => `${one.address} ${one.ipv6Address}`))
+    .flatMap(({ attachments }) => attachments.map((attachment) => `${attachment.address} ${attachment.ipv6Address}`))
     .sort();
 }
 

@@ -91,9 +91,9 @@ function rejectNodeAddressOverlap(draft: Draft, subnet: string): void {
  */
 export function rejectHostNetworkOverlap(draft: Draft, subnet: string): void {
   const parsed = parseSubnet(subnet);
-  const network = listHostNetworks(draft).find((one) => overlaps(parseSubnet(one), parsed));
+  const network = listHostNetworks(draft).find((network) => overlaps(parseSubnet(network), parsed));
   if (network === undefined) return;
-  const node = [...draft.nodes()].find((one) => getHostSubnets(one).includes(network));
+  const node = [...draft.nodes()].find((node) => getHostSubnets(node).includes(network));
   const reason = `overlaps with the host network ${network} of node ${node && getHostname(node)}`;
   throw invalid(`subnet ${subnet} ${reason}: tasks could not reach hosts on that network; choose another subnet`);
 }

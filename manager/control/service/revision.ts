@@ -19,7 +19,7 @@ export function rollBackTo(
   const service = requireRow(draft, "service", id);
   const { number, spec, specVersion } = getCurrentRevision(service);
   if (number === revision) throw precondition(`service ${spec.Name} is already at revision ${revision}`);
-  const target = service.revisions?.find((one) => one.number === revision);
+  const target = service.revisions?.find((candidate) => candidate.number === revision);
   if (target === undefined)
     throw precondition(`service ${spec.Name} has no revision ${revision}; ${formatAvailableRevisions(service)}`);
   // The networks, secrets and configs of that revision may have been removed.

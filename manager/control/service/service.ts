@@ -257,7 +257,9 @@ function withTaskFieldsFrom(before: ServiceSpec, after: ServiceSpec): ServiceSpe
  * up to date.
  */
 function nextSpecVersion(draft: Draft, service: Service): number {
-  const used = [...draft.tasksOfService(service.id), ...(service.revisions ?? [])].map((one) => one.specVersion);
+  const used = [...draft.tasksOfService(service.id), ...(service.revisions ?? [])].map(
+    (revision) => revision.specVersion,
+  );
   return maxOf([service.specVersion, service.previousSpecVersion ?? 0, ...used]) + 1;
 }
 

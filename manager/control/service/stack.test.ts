@@ -46,9 +46,9 @@ const update = (harness: World, version: number, spec: ServiceSpec): Command => 
 
 describe("creating an object that a concurrent deploy has already created", () => {
   test.each([
-    ["in the same turn", true],
-    ["in a turn before", false],
-  ])("returns the existing object for %s", (_, isSameTurn) => {
+    ["in the same planning cycle", true],
+    ["in an earlier planning cycle", false],
+  ])("returns the existing object when it was created %s", (_, isSameTurn) => {
     const harness = new World();
     const turns = isSameTurn ? [[...creations(), ...creations()]] : [creations(), creations()];
     const ids = turns.flatMap((commands) => getWarnings(harness.turn(commands).results));
@@ -59,9 +59,9 @@ describe("creating an object that a concurrent deploy has already created", () =
   });
 
   test.each([
-    ["in the same turn", true],
-    ["in a turn before", false],
-  ])("replaces %s when the service content differs", (_, isSameTurn) => {
+    ["in the same planning cycle", true],
+    ["in an earlier planning cycle", false],
+  ])("replaces a service with different content that was created %s", (_, isSameTurn) => {
     const harness = new World();
     const other = creations(["image=web:2", "replicas=3"]);
     const turns = isSameTurn ? [[...creations(), ...other]] : [creations(), other];

@@ -75,6 +75,6 @@ export class Prometheus {
       const { activeTargets } = answer as { readonly activeTargets: readonly Target[] }; // The cast follows the Prometheus API schema.
       return activeTargets.length >= count && activeTargets.every(({ health }) => health === "up") && activeTargets;
     });
-    return found.map(({ labels }) => labels).sort((one, other) => `${one["job"]}`.localeCompare(`${other["job"]}`));
+    return found.map(({ labels }) => labels).sort((left, right) => `${left["job"]}`.localeCompare(`${right["job"]}`));
   }
 }

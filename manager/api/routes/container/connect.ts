@@ -232,7 +232,7 @@ export async function reconcileConnections(
 /** Adds the user's engine-only endpoint settings, taken from the request or from the connection being recreated. */
 function buildEndpointSettings({ container, body }: NetworkChange, { network, endpoint }: Endpoint): Document {
   if (network.startsWith("skein_gateway_")) return endpoint;
-  const existing = container.connections.find((one) => one.network === network);
+  const existing = container.connections.find((connection) => connection.network === network);
   const { Links, MacAddress, GwPriority, IPAMConfig } = existing?.endpoint ?? asObject(body["EndpointConfig"]);
   // On an overlay network, the MAC address is derived from the IP address, which may have changed.
   const isDerived = existing !== undefined && "skein.interface" in asObject(endpoint["DriverOpts"]);

@@ -86,7 +86,9 @@ function buildEngineUrl(
   );
   const translated = {
     ...filters,
-    ...(networkFilter && { network: [...networkFilter, ...matching.map((one) => asString(getField(one, "Id")))] }),
+    ...(networkFilter && {
+      network: [...networkFilter, ...matching.map((network) => asString(getField(network, "Id")))],
+    }),
     ...(isTask === true && { label: [...(filters["label"] ?? []), taskLabel] }),
   };
   const params = new URLSearchParams(query);

@@ -51,7 +51,8 @@ export function withClusterStats(routes: readonly LocalRoute[], clock: Clock): L
   };
   const list = async (route: LocalRoute, context: LocalContext, call: Call): Promise<ApiResponse> => {
     const watched = [...watches].findLast(
-      (one) => clock.monotonic() - one.at <= listWindowMs && isListForSubscription(one.call, call),
+      (subscription) =>
+        clock.monotonic() - subscription.at <= listWindowMs && isListForSubscription(subscription.call, call),
     );
     if (watched === undefined) return await route.handle(context, call);
     watches.delete(watched);

@@ -52,7 +52,7 @@ async function addAlert(manager: ManagerBackend, call: Call): Promise<ApiRespons
 }
 
 function parseFormat(input: string): AlertFormat {
-  const format = alertFormats.find((one) => one === input);
+  const format = alertFormats.find((candidate) => candidate === input);
   if (format !== undefined) return format;
   throw new SkeinError("BAD_REQUEST", { reason: `Format: "${input}" is not one of ${alertFormats.join(", ")}` });
 }

@@ -109,7 +109,7 @@ async function requestUsage(
     const body = { names: onNode.map(({ name }) => name), withContainers };
     const within = AbortSignal.any([signal, AbortSignal.timeout(usageTimeoutMs)]);
     const reply = await manager.questionsOf(nodeId)?.ask("volume-usage", body, within);
-    for (const one of parseVolumeUsage(reply ?? [])) usage.set(volumeId(nodeId, one.name), one);
+    for (const candidate of parseVolumeUsage(reply ?? [])) usage.set(volumeId(nodeId, candidate.name), candidate);
   };
   const available = copies.filter((copy) => availabilityOf(manager.view(), copy) === "available");
   // The copies of a node that does not respond have no size.

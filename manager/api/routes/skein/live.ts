@@ -120,9 +120,10 @@ class PendingChanges {
   }
 
   add(committed: readonly CommittedChange[]): void {
-    for (const one of committed) {
-      const { change } = one;
-      if (this.areTooMany || !Object.hasOwn(summaries, change.table) || !isRelevantTo(this.#reader, one)) continue;
+    for (const committedChange of committed) {
+      const { change } = committedChange;
+      if (this.areTooMany || !Object.hasOwn(summaries, change.table) || !isRelevantTo(this.#reader, committedChange))
+        continue;
       const table = change.table as SummaryTable; // The cast is safe because of the check above.
       const ids = this.#changedIds.get(table) ?? new Set();
       this.#changedIds.set(table, ids.add(change.id));

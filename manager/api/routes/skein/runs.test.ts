@@ -9,12 +9,12 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-const [one, two] = [Date.parse("2026-01-01T01:00:00Z"), Date.parse("2026-01-01T02:00:00Z")];
+const [candidate, two] = [Date.parse("2026-01-01T01:00:00Z"), Date.parse("2026-01-01T02:00:00Z")];
 
 const activeRuns: JobRuns = {
   due: two + 3_600_000,
   queued: two,
-  history: [{ due: one, iteration: 4, startedAt: one, outcome: "running" }],
+  history: [{ due: candidate, iteration: 4, startedAt: candidate, outcome: "running" }],
 };
 
 function put(labels: Record<string, string>, runs = activeRuns): void {
