@@ -6,7 +6,7 @@ import { sleep } from "./system.ts";
 import { type Cell, formatTable } from "./table.ts";
 
 interface Disturbance {
-  readonly what: string;
+  readonly label: string;
   readonly seconds: number;
   /** Starts the disturbance for a run of `seconds`. Returns a function that stops it. */
   readonly begin: (bench: BenchContext, system: RaftSystem, seconds: number) => Promise<() => void>;
@@ -17,10 +17,10 @@ const stoppedShare = 0.8;
 /** Measures leader changes and write throughput while a loaded cluster is disturbed. */
 export async function measureStability(bench: BenchContext): Promise<BenchResults> {
   const rows: Cell[][] = [];
-  for (const { what, seconds, begin } of listDisturbances(bench.quick)) {
-    bench.progress(`calm: ${what}, ${seconds} s`);
+  for (const { label, seconds, begin } of listDisturbances(bench.quick)) {
+    bench.progress(`calm: ${label}, ${seconds} s`);
     const { workshop, certificate, client } = bench;
-    const system = await RaftSystem.start({ name: what, encrypted: true, workshop, certificate });
+    const system = await RaftSystem.start({ name: label, encrypted: true, workshop, certificate });
     const { setup, worker } = await system.waitForLeader();
     const { path, addresses } = system;
     const targets = [setup.address, ...addresses.filter((address) => address !== setup.address)];
@@ -32,7 +32,7 @@ export async function measureStability(bench: BenchContext): Promise<BenchResult
     // A member that resumed late may still cause an election.
     await sleep(3_000);
     const after = await (await system.waitForLeader()).worker.call("status", {});
-    rows.push([what, String(seconds), String(after.term - before.term), outcome.writesPerSecond, outcome.maxMs]);
+    rows.push([label, String(seconds), String(after.term - before.term), outcome.writesPerSecond, outcome.maxMs]);
     await system.close();
   }
   const columns = ["disturbance", "seconds", "leader changes", "writes/s", "max write ms"];
@@ -44,11 +44,11 @@ export async function measureStability(bench: BenchContext): Promise<BenchResult
 
 function listDisturbances(quick: boolean): readonly Disturbance[] {
   return [
-    { what: "none", seconds: quick ? 3 : 20, begin: () => Promise.resolve(() => undefined) },
-    { what: "all cores busy", seconds: quick ? 5 : 60, begin: keepCoresBusy },
-    { what: "fdatasync delayed by 50 to 500 ms on the leader", seconds: quick ? 5 : 60, begin: slowDownLeader },
+    { label: "none", seconds: quick ? 3 : 20, begin: () => Promise.resolve(() => undefined) },
+    { label: "all cores busy", seconds: quick ? 5 : 60, begin: keepCoresBusy },
+    { label: "fdatasync delayed by 50 to 500 ms on the leader", seconds: quick ? 5 : 60, begin: slowDownLeader },
     {
-      what: `follower resumes after a ${quick ? 6 : 60} s pause`,
+      label: `follower resumes after a ${quick ? 6 : 60} s pause`,
       seconds: (quick ? 6 : 60) / stoppedShare,
       begin: stopFollower,
     },

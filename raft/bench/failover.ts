@@ -6,7 +6,7 @@ import { sleep } from "./system.ts";
 import { type Cell, formatTable } from "./table.ts";
 
 interface LeaderFailure {
-  readonly what: string;
+  readonly label: string;
   /** Whether members connect through link proxies. A proxy would keep accepting connections for a killed member. */
   readonly usesProxies: boolean;
   readonly inject: (leader: Member, proxies: LinkProxies) => void;
@@ -15,19 +15,19 @@ interface LeaderFailure {
 
 const failureModes: readonly LeaderFailure[] = [
   {
-    what: "process killed",
+    label: "process killed",
     usesProxies: false,
     inject: ({ worker }) => worker.process.kill("SIGKILL"),
     undo: (leader) => leader.restart(),
   },
   {
-    what: "process stopped (SIGSTOP)",
+    label: "process stopped (SIGSTOP)",
     usesProxies: false,
     inject: ({ worker }) => worker.process.kill("SIGSTOP"),
     undo: ({ worker }) => worker.process.kill("SIGCONT"),
   },
   {
-    what: "network link cut",
+    label: "network link cut",
     usesProxies: true,
     inject: ({ setup }, proxies) => proxies.cut(memberName(setup.id)),
     undo: ({ setup }, proxies) => proxies.heal(memberName(setup.id)),
@@ -43,7 +43,7 @@ export async function measureFailover(bench: BenchContext): Promise<BenchResults
   for (const failure of failureModes) {
     const times = await measureOutages(bench, failure, bench.quick ? 5 : 50);
     const { p50Ms, p95Ms, maxMs } = summarize(times);
-    rows.push([failure.what, String(times.length), p50Ms, p95Ms, maxMs]);
+    rows.push([failure.label, String(times.length), p50Ms, p95Ms, maxMs]);
   }
   const title =
     "time from leader failure to the next successful write, default timings (tick 100 ms, election 11 to 15 ticks)";
@@ -54,12 +54,12 @@ async function measureOutages(bench: BenchContext, failure: LeaderFailure, times
   const { workshop, certificate, client } = bench;
   const proxies = new LinkProxies();
   const between = (id: number, address: string): Promise<string> => proxies.listen(memberName(id), address);
-  const options = { name: failure.what, encrypted: true, workshop, certificate };
+  const options = { name: failure.label, encrypted: true, workshop, certificate };
   const system = await RaftSystem.start(failure.usesProxies ? { ...options, between } : options);
   const { path, addresses: targets } = system;
   const outagesMs: number[] = [];
   while (outagesMs.length < times) {
-    bench.progress(`failover: ${failure.what}, ${outagesMs.length + 1} of ${times}`);
+    bench.progress(`failover: ${failure.label}, ${outagesMs.length + 1} of ${times}`);
     const leader = await system.waitForLeader();
     await client.call("firstWrite", { path, targets });
     // Fail the leader at a random point between two heartbeats.

@@ -165,28 +165,28 @@ test("keeps writing when there is no space for the next segment, until that segm
 });
 
 interface Fault {
-  readonly what: string;
+  readonly label: string;
   readonly code: "EIO" | "ENOSPC";
   readonly hits: (call: FileCall) => boolean;
 }
 
 const faults: readonly Fault[] = [
-  { what: "a write", code: "EIO", hits: (call) => call.name === "write" && isLog(call) },
-  { what: "an fdatasync", code: "EIO", hits: ({ name }) => name === "fdatasync" },
-  { what: "an fdatasync", code: "ENOSPC", hits: ({ name }) => name === "fdatasync" },
-  { what: "renaming a new segment", code: "EIO", hits: ({ name }) => name === "rename" },
-  { what: "the directory", code: "EIO", hits: ({ name }) => name === "syncDirectory" },
-  { what: "the directory", code: "ENOSPC", hits: ({ name }) => name === "syncDirectory" },
-  { what: "the spare segment", code: "EIO", hits: ({ name, path }) => name === "write" && path.endsWith("spare.tmp") },
+  { label: "a write", code: "EIO", hits: (call) => call.name === "write" && isLog(call) },
+  { label: "an fdatasync", code: "EIO", hits: ({ name }) => name === "fdatasync" },
+  { label: "an fdatasync", code: "ENOSPC", hits: ({ name }) => name === "fdatasync" },
+  { label: "renaming a new segment", code: "EIO", hits: ({ name }) => name === "rename" },
+  { label: "the directory", code: "EIO", hits: ({ name }) => name === "syncDirectory" },
+  { label: "the directory", code: "ENOSPC", hits: ({ name }) => name === "syncDirectory" },
+  { label: "the spare segment", code: "EIO", hits: ({ name, path }) => name === "write" && path.endsWith("spare.tmp") },
   {
-    what: "the spare segment's fsync",
+    label: "the spare segment's fsync",
     code: "EIO",
     hits: ({ name, path }) => name === "fsync" && path.endsWith(".tmp"),
   },
 ];
 
 test.each(faults)(
-  "fails on $code from $what without confirming more saves or losing confirmed saves",
+  "fails on $code from $label without confirming more saves or losing confirmed saves",
   async (fault) => {
     for (const healthy of [0, 1, 2, 3, 5, 8]) {
       await rm(directory, { recursive: true, force: true });

@@ -19,26 +19,26 @@ test("keeps at most 32 MiB of large entries, unless a reachable member needs the
 });
 
 test.each([
-  { what: "without followers", change: {}, index: 80 },
-  { what: "when all followers are nearly up to date", change: { matches: [99, 85] }, index: 80 },
-  { what: "for a follower that is within keepBytes", change: { matches: [99, 72] }, index: 72 },
-  { what: "for a follower that is exactly at keepBytes", change: { matches: [70] }, index: 70 },
-  { what: "for a follower that is beyond keepBytes", change: { matches: [69] }, index: 80 },
-  { what: "for the slowest follower within keepBytes", change: { matches: [0, 75, 71, 69] }, index: 71 },
+  { label: "without followers", change: {}, index: 80 },
+  { label: "when all followers are nearly up to date", change: { matches: [99, 85] }, index: 80 },
+  { label: "for a follower that is within keepBytes", change: { matches: [99, 72] }, index: 72 },
+  { label: "for a follower that is exactly at keepBytes", change: { matches: [70] }, index: 70 },
+  { label: "for a follower that is beyond keepBytes", change: { matches: [69] }, index: 80 },
+  { label: "for the slowest follower within keepBytes", change: { matches: [0, 75, 71, 69] }, index: 71 },
   {
-    what: "from the start of the log when there is no limit",
+    label: "from the start of the log when there is no limit",
     change: { matches: [0], keepBytes: Number.POSITIVE_INFINITY },
     index: 0,
   },
-  { what: "when the log starts later", change: { matches: [0, 75], entries: entries.slice(70) }, index: 75 },
+  { label: "when the log starts later", change: { matches: [0, 75], entries: entries.slice(70) }, index: 75 },
   {
-    what: "when the missing entries are already compacted",
+    label: "when the missing entries are already compacted",
     change: { matches: [69], entries: entries.slice(70) },
     index: 80,
   },
-  { what: "when the log is very short", change: { snapshotIndex: 5 }, index: 0 },
-  { what: "when a snapshot has just replaced the log", change: { entries: [], matches: [80] }, index: 80 },
-])("computes the compaction index $what", ({ change, index }) => {
+  { label: "when the log is very short", change: { snapshotIndex: 5 }, index: 0 },
+  { label: "when a snapshot has just replaced the log", change: { entries: [], matches: [80] }, index: 80 },
+])("computes the compaction index $label", ({ change, index }) => {
   expect(getCompactionIndex({ ...defaults, ...change })).toBe(index);
 });
 

@@ -29,10 +29,10 @@ test("replaces a leader that receives no messages, which then rejoins as a follo
   const others = cluster.members.filter((member) => member !== isolated);
   await eventually(() => others.some((member) => member.running.status().role === "leader"), "another leader");
   const next = others.find((member) => member.running.status().role === "leader");
-  await next?.running.propose(bytes("meanwhile"));
+  await next?.running.propose(bytes("during"));
   hops.get(isolated.id)?.thaw();
   await eventually(() => isolated.recorder.values.length === 2, "the old leader to catch up");
-  expect(isolated.recorder.values).toEqual(["before", "meanwhile"]);
+  expect(isolated.recorder.values).toEqual(["before", "during"]);
   expect(isolated.running.status().role).toBe("follower");
 });
 

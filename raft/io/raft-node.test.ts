@@ -275,15 +275,15 @@ test("ignores messages from an unauthorized peer", async () => {
       throw new Error("untrusted certificate");
     },
   });
-  const stranger = await cluster.prepare();
-  await stranger.start();
+  const untrusted = await cluster.prepare();
+  await untrusted.start();
   const controller = new AbortController();
-  const joining = first.running.addMember(stranger, { signal: controller.signal });
+  const joining = first.running.addMember(untrusted, { signal: controller.signal });
   const outcome = expect(joining).rejects.toThrow("cancelled");
-  await eventually(() => refused.includes(stranger.id), "the unauthorized peer to be rejected");
+  await eventually(() => refused.includes(untrusted.id), "the unauthorized peer to be rejected");
   controller.abort(new Error("cancelled"));
   await outcome;
-  expect(first.running.status().members.find(({ id }) => id === stranger.id)?.learner).toBe(true);
+  expect(first.running.status().members.find(({ id }) => id === untrusted.id)?.learner).toBe(true);
 });
 
 test("rejects and notifies a peer that `authorize` reports as removed", async () => {

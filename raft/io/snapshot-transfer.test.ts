@@ -240,11 +240,11 @@ async function createPartialSnapshot(
 }
 
 test.each([
-  { what: "in its file header", at: 20, kept: 0 },
-  { what: "in its snapshot header", at: 110, kept: 0 },
-  { what: "in its first chunk", at: 2_000, kept: 0 },
-  { what: "in its fifth chunk", at: 4 * snapshotChunkBytes + 5_000, kept: 4 },
-])("resends the data after a bit flip in the partial file ($what)", async ({ at, kept }) => {
+  { label: "in its file header", at: 20, kept: 0 },
+  { label: "in its snapshot header", at: 110, kept: 0 },
+  { label: "in its first chunk", at: 2_000, kept: 0 },
+  { label: "in its fifth chunk", at: 4 * snapshotChunkBytes + 5_000, kept: 4 },
+])("resends the data after a bit flip in the partial file ($label)", async ({ at, kept }) => {
   const content = randomBytes(10 * mebibyte);
   const { snapshot, path } = await createPartialSnapshot(content);
   const file = await open(path, "r+");

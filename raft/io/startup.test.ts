@@ -21,7 +21,7 @@ function snapshot(index: number, term: number): SnapshotFile {
 }
 
 interface Case {
-  readonly what: string;
+  readonly label: string;
   readonly hard: HardState;
   readonly log: readonly Entry[];
   readonly snapshot?: SnapshotFile;
@@ -32,52 +32,52 @@ const hard = { term: 3, vote: 2, commit: 4 };
 
 const cases: readonly Case[] = [
   {
-    what: "loads an empty directory",
+    label: "loads an empty directory",
     hard: { term: 0, vote: 0, commit: 0 },
     log: [],
     result: { base: 0, last: 0, hard: { term: 0, vote: 0, commit: 0 }, applied: 0 },
   },
   {
-    what: "loads a log without a snapshot",
+    label: "loads a log without a snapshot",
     hard,
     log: entries(1, [1, 1, 2, 3, 3]),
     result: { base: 0, last: 5, hard, applied: 0 },
   },
   {
-    what: "caps a commit index that is beyond the recovered log",
+    label: "caps a commit index that is beyond the recovered log",
     hard,
     log: entries(1, [1, 1]),
     result: { base: 0, last: 2, hard: { ...hard, commit: 2 }, applied: 0 },
   },
   {
-    what: "takes the term from an entry that was saved before its hard state",
+    label: "takes the term from an entry that was saved before its hard state",
     hard,
     log: entries(1, [1, 1, 2, 3, 4]),
     result: { base: 0, last: 5, hard: { term: 4, vote: 0, commit: 4 }, applied: 0 },
   },
   {
-    what: "keeps some earlier entries when the snapshot is within the log",
+    label: "keeps some earlier entries when the snapshot is within the log",
     hard: { ...hard, commit: 8 },
     log: entries(1, [1, 1, 1, 1, 2, 2, 2, 3]),
     snapshot: snapshot(6, 2),
     result: { base: 4, last: 8, hard: { ...hard, commit: 8 }, applied: 6 },
   },
   {
-    what: "keeps a log that starts right after the snapshot",
+    label: "keeps a log that starts right after the snapshot",
     hard: { ...hard, commit: 0 },
     log: entries(7, [3, 3]),
     snapshot: snapshot(6, 2),
     result: { base: 6, last: 8, hard: { ...hard, commit: 6 }, applied: 6 },
   },
   {
-    what: "discards a log that is older than the snapshot",
+    label: "discards a log that is older than the snapshot",
     hard,
     log: entries(1, [1, 1, 1]),
     snapshot: snapshot(6, 5),
     result: { base: 6, last: 6, hard: { term: 5, vote: 0, commit: 6 }, applied: 6 },
   },
   {
-    what: "discards a log that conflicts with the snapshot",
+    label: "discards a log that conflicts with the snapshot",
     hard: { ...hard, commit: 2 },
     log: entries(1, [1, 1, 1, 1, 1, 1]),
     snapshot: snapshot(4, 2),
@@ -85,7 +85,7 @@ const cases: readonly Case[] = [
   },
 ];
 
-test.each(cases)("$what", ({ hard: saved, log, snapshot: file, result }) => {
+test.each(cases)("$label", ({ hard: saved, log, snapshot: file, result }) => {
   const state = combineLogAndSnapshot({ hard: saved, entries: log, mark: undefined }, file, {
     directory: "d",
     keepEntries: 2,
@@ -102,7 +102,7 @@ test("rejects a log whose first entries are missing and not covered by a snapsho
 });
 
 interface MarkCase {
-  readonly what: string;
+  readonly label: string;
   readonly log: readonly Entry[];
   readonly mark?: { readonly index: number; readonly term: number };
   readonly snapshot?: SnapshotFile;
@@ -110,27 +110,27 @@ interface MarkCase {
 }
 
 const markCases: readonly MarkCase[] = [
-  { what: "needs no marker without a snapshot", log: entries(1, [1, 1]), missing: undefined },
+  { label: "needs no marker without a snapshot", log: entries(1, [1, 1]), missing: undefined },
   {
-    what: "adds a marker when the log ends before the snapshot",
+    label: "adds a marker when the log ends before the snapshot",
     log: entries(1, [1, 1]),
     snapshot: snapshot(6, 5),
     missing: { index: 6, term: 5 },
   },
   {
-    what: "adds a marker when the log conflicts with the snapshot",
+    label: "adds a marker when the log conflicts with the snapshot",
     log: entries(1, [1, 1, 1, 1, 1, 1]),
     snapshot: snapshot(4, 2),
     missing: { index: 4, term: 2 },
   },
   {
-    what: "needs no marker when the log continues after the snapshot",
+    label: "needs no marker when the log continues after the snapshot",
     log: entries(1, [1, 1, 1, 2]),
     snapshot: snapshot(3, 1),
     missing: undefined,
   },
   {
-    what: "does not repeat an existing marker",
+    label: "does not repeat an existing marker",
     log: [],
     mark: { index: 6, term: 5 },
     snapshot: snapshot(6, 5),
@@ -138,7 +138,7 @@ const markCases: readonly MarkCase[] = [
   },
 ];
 
-test.each(markCases)("$what", ({ log, mark, snapshot: file, missing }) => {
+test.each(markCases)("$label", ({ log, mark, snapshot: file, missing }) => {
   const recovered = { hard, entries: log, mark };
   const saved = combineLogAndSnapshot(recovered, file, { directory: "d", keepEntries: 2 });
   expect(findMissingMark(recovered, saved)).toEqual(missing);
@@ -178,10 +178,10 @@ function append(log: DiskLog, added: readonly Entry[], term: number): Promise<vo
 }
 
 test.each([
-  { what: "that is newer than the log", log: [1, 1, 1], index: 6, next: [2, 2] },
-  { what: "that conflicts with the log", log: [1, 1, 1, 1, 1, 1], index: 4, next: [2] },
-  { what: "in an empty log", log: [], index: 4, next: [2] },
-])("keeps entries after a snapshot $what when a crash lost the snapshot marker", async ({ log, index, next }) => {
+  { label: "that is newer than the log", log: [1, 1, 1], index: 6, next: [2, 2] },
+  { label: "that conflicts with the log", log: [1, 1, 1, 1, 1, 1], index: 4, next: [2] },
+  { label: "in an empty log", log: [], index: 4, next: [2] },
+])("keeps entries after a snapshot $label when a crash lost the snapshot marker", async ({ log, index, next }) => {
   const before = await start();
   await append(before.log, entries(1, log), 1);
   await before.log.close();

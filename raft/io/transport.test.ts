@@ -291,26 +291,26 @@ const entries = [{ term: 1, change: { transition, changes: [] } }];
 const invalidMessages = raft.Batch.encode({ messages: [{ term: 1, append: { previousIndex: 1, entries } }] }).finish();
 
 test.each([
-  { what: "garbage", message: Buffer.alloc(64, 0xff), code: grpc.status.INVALID_ARGUMENT, line: "invalid message" },
+  { label: "garbage", message: Buffer.alloc(64, 0xff), code: grpc.status.INVALID_ARGUMENT, line: "invalid message" },
   {
-    what: "a truncated message",
+    label: "a truncated message",
     message: Buffer.from([10, 20, 1]),
     code: grpc.status.INVALID_ARGUMENT,
     line: "invalid message",
   },
   {
-    what: "an unsupported enum value",
+    label: "an unsupported enum value",
     message: Buffer.from(invalidMessages),
     code: grpc.status.INVALID_ARGUMENT,
     line: "invalid message",
   },
   {
-    what: "an oversized message",
+    label: "an oversized message",
     message: Buffer.alloc(5 * mebibyte),
     code: grpc.status.RESOURCE_EXHAUSTED,
     line: "was interrupted",
   },
-])("closes the stream and keeps running when a peer sends $what", async ({ message, code, line }) => {
+])("closes the stream and keeps running when a peer sends $label", async ({ message, code, line }) => {
   const cluster = await TestCluster.create();
   cleanups.push(() => cluster.close());
   const member = await cluster.bootstrap({ log });

@@ -8,14 +8,14 @@ import { eventually } from "./cluster.ts";
 /** A script that creates a RunScope with a stopped child process (SIGSTOP). */
 const command = `
 import { spawn } from "node:child_process";
-const { exitOnSignals, Workshop } = await import(${JSON.stringify(new URL("./workshop.ts", import.meta.url).href)});
+const { exitOnSignals, RunScope } = await import(${JSON.stringify(new URL("./workshop.ts", import.meta.url).href)});
 exitOnSignals();
-const workshop = new Workshop("raft-workshop-");
+const scope = new RunScope("raft-workshop-");
 const child = spawn(process.execPath, ["--eval", "setInterval(() => {}, 1000)"]);
-workshop.adopt(child);
+scope.adopt(child);
 child.once("spawn", () => {
   child.kill("SIGSTOP");
-  console.log(JSON.stringify({ folder: workshop.folder, pid: child.pid }));
+  console.log(JSON.stringify({ directory: scope.directory, pid: child.pid }));
 });
 `;
 
@@ -24,7 +24,7 @@ test.each(["SIGTERM", "SIGINT", "SIGHUP"] as const)(
   async (signal) => {
     const running = spawn(process.execPath, ["--input-type=module", "--eval", command]);
     const [line] = await once(createInterface(running.stdout), "line");
-    const { folder: directory, pid } = JSON.parse(line);
+    const { directory, pid } = JSON.parse(line);
     expect(existsSync(directory)).toBe(true);
     running.kill(signal);
     await once(running, "exit");

@@ -76,7 +76,7 @@ export class ProcessCluster {
     this.#members = [...this.#members, newMember];
     const { id, address } = newMember.options;
     const description = `member ${id} to replace member ${departing.id}`;
-    await this.#retryCommand({ kind: "replace", id, address, leaver: departing.id }, description);
+    await this.#retryCommand({ kind: "replace", id, address, departing: departing.id }, description);
     this.#markRemoved(departing);
   }
 

@@ -124,7 +124,7 @@ export class MemberProcess {
         clearTimeout(timer);
         resolve(response);
       });
-      child.send({ number, question: command });
+      child.send({ number, command });
     });
   }
 
@@ -139,7 +139,7 @@ export class MemberProcess {
       this.status = message;
       this.#onStatus(message);
     } else {
-      this.#settle(message.number, message.answer);
+      this.#settle(message.number, message.response);
     }
   }
 

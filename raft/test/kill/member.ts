@@ -63,9 +63,9 @@ async function serve(raftNode: RaftNode): Promise<void> {
   };
   raftNode.on("status", report);
   process.on("message", (envelope: CommandEnvelope) => {
-    handleCommand(raftNode, envelope.question).then(
-      (response) => sendToParent({ kind: "answer", number: envelope.number, answer: response }),
-      (error: unknown) => sendToParent({ kind: "answer", number: envelope.number, answer: toErrorResponse(error) }),
+    handleCommand(raftNode, envelope.command).then(
+      (response) => sendToParent({ kind: "response", number: envelope.number, response }),
+      (error: unknown) => sendToParent({ kind: "response", number: envelope.number, response: toErrorResponse(error) }),
     );
   });
   // The test process has exited.
@@ -92,7 +92,7 @@ async function handleCommand(raftNode: RaftNode, command: Command): Promise<Resp
       await raftNode.removeMember(command.id);
       return { kind: "done" };
     case "replace": {
-      const { address: at, leaver: departing } = command;
+      const { address: at, departing } = command;
       await raftNode.changeMembers([
         { kind: "add", id: command.id, address: at },
         { kind: "remove", id: departing },

@@ -8,7 +8,7 @@ export type Command =
   | { readonly kind: "request"; readonly request: Request }
   | { readonly kind: "add"; readonly id: number; readonly address: string }
   | { readonly kind: "remove"; readonly id: number }
-  | { readonly kind: "replace"; readonly id: number; readonly address: string; readonly leaver: number }
+  | { readonly kind: "replace"; readonly id: number; readonly address: string; readonly departing: number }
   | { readonly kind: "dump" };
 
 export interface Dump {
@@ -25,14 +25,14 @@ export type Response =
 
 export interface CommandEnvelope {
   readonly number: number;
-  readonly question: Command;
+  readonly command: Command;
 }
 
 /** A message from a member process to the test. */
 export type MemberMessage =
   | { readonly kind: "ready" }
   | { readonly kind: "status"; readonly term: number; readonly leads: boolean; readonly leaderId: number }
-  | { readonly kind: "answer"; readonly number: number; readonly answer: Response };
+  | { readonly kind: "response"; readonly number: number; readonly response: Response };
 
 /** The options of a member process, which are the same for every restart. */
 export interface MemberOptions {

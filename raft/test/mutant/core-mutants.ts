@@ -4,7 +4,7 @@ import type { Mutant } from "./mutant.ts";
 export const coreMutants: readonly Mutant[] = [
   {
     name: "vote sent before it is saved",
-    story: "The response is sent while the vote is only in memory, so a restarted member can vote again.",
+    description: "The response is sent while the vote is only in memory, so a restarted member can vote again.",
     file: "core/state.ts",
     find: "state.messagesAfterSave.push(message);",
     replace: `if (message.kind === "vote-reply" && message.to !== state.id) state.messages.push(message);
@@ -12,14 +12,14 @@ export const coreMutants: readonly Mutant[] = [
   },
   {
     name: "vote saved without a sync",
-    story: "Only a new term or new entries trigger a sync, so a vote alone is confirmed from the page cache.",
+    description: "Only a new term or new entries trigger a sync, so a vote alone is confirmed from the page cache.",
     file: "core/raft-core.ts",
-    find: "const promised = hard !== undefined && (hard.term !== this.#hard.term || hard.vote !== this.#hard.vote);",
-    replace: "const promised = hard !== undefined && hard.term !== this.#hard.term;",
+    find: "const termOrVoteChanged = hard !== undefined && (hard.term !== this.#hard.term || hard.vote !== this.#hard.vote);",
+    replace: "const termOrVoteChanged = hard !== undefined && hard.term !== this.#hard.term;",
   },
   {
     name: "append acknowledged before it is saved",
-    story: "A follower acknowledges entries that are not on its disk yet, and the leader counts them as durable.",
+    description: "A follower acknowledges entries that are not on its disk yet, and the leader counts them as durable.",
     file: "core/state.ts",
     find: "state.messagesAfterSave.push(message);",
     replace: `if (message.kind === "append-reply" && message.to !== state.id) state.messages.push(message);
@@ -27,14 +27,16 @@ export const coreMutants: readonly Mutant[] = [
   },
   {
     name: "votes requested before the own vote is saved",
-    story: "A candidate crashes, forgets its campaign, and campaigns again in the same term with a truncated log.",
+    description:
+      "A candidate crashes, forgets its campaign, and campaigns again in the same term with a truncated log.",
     file: "core/state.ts",
     find: '    case "vote":\n    case "vote-reply":',
     replace: '    case "vote-reply":',
   },
   {
     name: "leader counts itself before its own save",
-    story: "The leader counts its own copy before it is saved, so an entry commits with one durable copy too few.",
+    description:
+      "The leader counts its own copy before it is saved, so an entry commits with one durable copy too few.",
     file: "core/replicate.ts",
     find: "// Like a follower, the leader acknowledges its entries only after they are saved.",
     replace: `state.tracker.progress.get(state.id)?.advanceTo(state.log.lastIndex);
@@ -42,7 +44,7 @@ export const coreMutants: readonly Mutant[] = [
   },
   {
     name: "older term committed by counting",
-    story:
+    description:
       "An entry from an earlier term commits once a majority has it, although another leader can still overwrite it.",
     file: "core/log.ts",
     find: "if (index <= this.committed || this.term(index) !== term) return false;",
@@ -50,21 +52,21 @@ export const coreMutants: readonly Mutant[] = [
   },
   {
     name: "logs compared by length before term",
-    story: "A long log from an old term wins an election against a log with committed entries.",
+    description: "A long log from an old term wins an election against a log with committed entries.",
     file: "core/log.ts",
     find: "return term > this.lastTerm || (term === this.lastTerm && index >= this.lastIndex);",
     replace: "return index > this.lastIndex || (index === this.lastIndex && term >= this.lastTerm);",
   },
   {
     name: "second vote in one term",
-    story: "A member that has already voted votes for another candidate in the same term.",
+    description: "A member that has already voted votes for another candidate in the same term.",
     file: "core/election.ts",
-    find: "const free = state.vote === nobody && state.leader === nobody;",
-    replace: "const free = state.leader === nobody;",
+    find: "const isUndecided = state.vote === nobody && state.leader === nobody;",
+    replace: "const isUndecided = state.leader === nobody;",
   },
   {
     name: "vote forgotten on stepping down",
-    story: "Becoming a follower within a term clears the vote for that term.",
+    description: "Becoming a follower within a term clears the vote for that term.",
     file: "core/state.ts",
     find: `  if (state.term !== term) {
     state.term = term;
@@ -75,7 +77,7 @@ export const coreMutants: readonly Mutant[] = [
   },
   {
     name: "vote kept into the next term",
-    story: "A higher term does not clear the vote, so the member can only vote for its old candidate.",
+    description: "A higher term does not clear the vote, so the member can only vote for its old candidate.",
     file: "core/state.ts",
     find: `    state.vote = nobody;
   }
@@ -85,7 +87,7 @@ export const coreMutants: readonly Mutant[] = [
   },
   {
     name: "pre-vote changes the term",
-    story: "A pre-vote raises every member's term, which defeats its purpose.",
+    description: "A pre-vote raises every member's term, which defeats its purpose.",
     file: "core/step.ts",
     find: `      if (message.kind === "vote") becomeFollower(state, { term: message.term, leader: nobody });
       else handleVoteRequest(state, message);
@@ -95,99 +97,100 @@ export const coreMutants: readonly Mutant[] = [
   },
   {
     name: "append from a stale leader accepted",
-    story: "Appends from an older term are accepted, so a deposed leader overwrites its successor's entries.",
+    description: "Appends from an older term are accepted, so a deposed leader overwrites its successor's entries.",
     file: "core/step.ts",
     find: "if (message.term < state.term) {",
     replace: 'if (message.term < state.term && message.kind !== "append") {',
   },
   {
     name: "new leader without its no-op",
-    story: "The new leader appends no entry in its term, so earlier entries stay uncommitted until a client writes.",
+    description:
+      "The new leader appends no entry in its term, so earlier entries stay uncommitted until a client writes.",
     file: "core/election.ts",
-    find: 'appendOwn(state, [{ kind: "normal", data: noData }]);',
+    find: 'appendAsLeader(state, [{ kind: "normal", data: noData }]);',
     replace: "noData.toString();",
   },
   {
     name: "match index kept from an earlier term",
-    story: "A re-elected leader trusts its old match indexes, although the followers' logs were truncated since.",
+    description: "A re-elected leader trusts its old match indexes, although the followers' logs were truncated since.",
     file: "core/tracker.ts",
     find: "if (id === self) fresh.match = lastIndex;",
     replace: "fresh.match = id === self ? lastIndex : old.match;",
   },
   {
     name: "append accepted without checking the previous term",
-    story: "Only the existence of the previous entry is checked, so logs diverge below the acknowledged index.",
+    description: "Only the existence of the previous entry is checked, so logs diverge below the acknowledged index.",
     file: "core/log.ts",
     find: "if (this.term(previous.index) !== previous.term) return undefined;",
     replace: "if (this.term(previous.index) === undefined) return undefined;",
   },
   {
     name: "follower truncates on a matching append",
-    story: "A delayed append truncates later acknowledged entries instead of only conflicting entries.",
+    description: "A delayed append truncates later acknowledged entries instead of only conflicting entries.",
     file: "core/log.ts",
-    find: "const fresh = entries.findIndex((entry) => this.term(entry.index) !== entry.term);",
-    replace: "const fresh = entries.findIndex((entry) => entry.index > this.committed);",
+    find: "const firstConflict = entries.findIndex((entry) => this.term(entry.index) !== entry.term);",
+    replace: "const firstConflict = entries.findIndex((entry) => entry.index > this.committed);",
   },
   {
     name: "commit index taken from a rejected append",
-    story: "A follower commits up to the end of its log although that log does not match the leader's.",
+    description: "A follower commits up to the end of its log although that log does not match the leader's.",
     file: "core/follow.ts",
-    find: "const hint = log.agreementBefore(Math.min(message.previousIndex, log.lastIndex), message.previousTerm);",
+    find: "const hint = log.findConflictByTerm(Math.min(message.previousIndex, log.lastIndex), message.previousTerm);",
     replace: `log.commitTo(Math.min(message.commit, log.lastIndex));
-  const hint = log.agreementBefore(Math.min(message.previousIndex, log.lastIndex), message.previousTerm);`,
+  const hint = log.findConflictByTerm(Math.min(message.previousIndex, log.lastIndex), message.previousTerm);`,
   },
   {
     name: "heartbeat carries the commit index beyond match",
-    story: "A heartbeat commits follower entries that are not known to match the leader's log.",
+    description: "A heartbeat commits follower entries that are not known to match the leader's log.",
     file: "core/replicate.ts",
     find: "const commit = Math.min(progress.match, state.log.committed);",
     replace: "const commit = state.log.committed;",
   },
   {
     name: "late append acknowledged without being stored",
-    story: "An append that starts below the commit index is ignored, but acknowledged in full.",
+    description: "An append that starts below the commit index is ignored, but acknowledged in full.",
     file: "core/follow.ts",
     find: "acknowledge(state, message.from, log.committed);",
     replace: "acknowledge(state, message.from, message.previousIndex + message.entries.length);",
   },
   {
     name: "acknowledged save of overwritten entries",
-    story: "The save of the old entries at an index completes, and the new entries count as durable (ABA).",
+    description: "The save of the old entries at an index completes, and the new entries count as durable (ABA).",
     file: "core/log.ts",
-    find: "for (const handout of this.#handouts) handout.last = Math.min(handout.last, index - 1);",
+    find: "for (const pendingSave of this.#pendingSaves) pendingSave.last = Math.min(pendingSave.last, index - 1);",
     replace: "",
   },
   {
     name: "backoff below the match index",
-    story: "A delayed rejection makes the leader resend entries that the follower has already acknowledged.",
+    description: "A delayed rejection makes the leader resend entries that the follower has already acknowledged.",
     file: "core/progress.ts",
     find: "this.next = Math.max(Math.min(rejected, hint + 1), this.match + 1);",
     replace: "this.next = Math.max(Math.min(rejected, hint + 1), 1);",
   },
   {
     name: "backoff too far",
-    story: "After a rejection, the leader backs up one term too many and resends entries that the follower has.",
+    description: "After a rejection, the leader backs up one term too many and resends entries that the follower has.",
     file: "core/lead.ts",
-    find: "const hint = reply.hintTerm > 0 ? state.log.agreementBefore(reply.hintIndex, reply.hintTerm).index : reply.hintIndex;",
-    replace: "const hint = state.log.agreementBefore(reply.hintIndex, reply.hintTerm - 1).index;",
+    find: "reply.hintTerm > 0 ? state.log.findConflictByTerm(reply.hintIndex, reply.hintTerm).index : reply.hintIndex;",
+    replace: "state.log.findConflictByTerm(reply.hintIndex, reply.hintTerm - 1).index;",
   },
   {
     name: "read before the first commit of the term",
-    story: "A new leader serves reads at a commit index that may lag behind what its predecessor acknowledged.",
+    description: "A new leader serves reads at a commit index that may lag behind what its predecessor acknowledged.",
     file: "core/lead.ts",
-    find: "if (!committedInOwnTerm(state)) {",
+    find: "if (!hasCommittedInTerm(state)) {",
     replace: 'if (state.role !== "leader") {',
   },
   {
     name: "read of a single voter before its first commit",
-    story: "A sole voter trusts its commit index, which may be stale after a restart.",
+    description: "A sole voter trusts its commit index, which may be stale after a restart.",
     file: "core/lead.ts",
-    find: "if (!committedInOwnTerm(state)) {",
-    replace: "if (!committedInOwnTerm(state) && !state.tracker.singleton) {",
+    find: "if (!hasCommittedInTerm(state)) {",
+    replace: "if (!hasCommittedInTerm(state) && !state.tracker.singleton) {",
   },
   {
     name: "read confirmed by an older heartbeat",
-    story: "A response to a heartbeat that was sent before the read request only proves past leadership.",
+    description: "A response to a heartbeat that was sent before the read request only proves past leadership.",
     file: "core/lead.ts",
     find: "state.reads.acknowledge(reply.from, reply.read);",
     replace: "state.reads.acknowledge(reply.from, state.reads.newest);",

@@ -29,7 +29,7 @@ test.each(byName)("still applies to the source: %s", (_name, mutant) => {
 });
 
 test("throws when the text to replace is missing or ambiguous", () => {
-  const mutant = { name: "m", story: "", file: "core/log.ts", find: "no such text", replace: "" };
+  const mutant = { name: "m", description: "", file: "core/log.ts", find: "no such text", replace: "" };
   expect(() => applyMutant(mutant, sourceOf(mutant.file))).toThrow("occurs 0 times in core/log.ts");
   expect(() => applyMutant({ ...mutant, find: "this" }, sourceOf(mutant.file))).toThrow(/occurs \d+ times/);
 });

@@ -4,7 +4,7 @@ import { assert } from "../../core/assert.ts";
 export interface Mutant {
   readonly name: string;
   /** The real-world mistake that the mutant models, and what it breaks. */
-  readonly story: string;
+  readonly description: string;
   /** A path relative to the package. */
   readonly file: string;
   /** The exact text to replace, which must occur once in the file. */

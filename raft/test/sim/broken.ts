@@ -1,15 +1,15 @@
 /** A violation of a Raft guarantee, which aborts the simulation. */
 export class InvariantViolation extends Error {
-  readonly who: number;
+  readonly memberId: number;
 
-  constructor(who: number, message: string) {
+  constructor(memberId: number, message: string) {
     super(message);
     this.name = "Broken";
-    this.who = who;
+    this.memberId = memberId;
   }
 }
 
 /** Throws if the condition is false. The message is built lazily. */
-export function checkInvariant(holds: boolean, who: number, message: () => string): asserts holds {
-  if (!holds) throw new InvariantViolation(who, message());
+export function checkInvariant(holds: boolean, memberId: number, message: () => string): asserts holds {
+  if (!holds) throw new InvariantViolation(memberId, message());
 }

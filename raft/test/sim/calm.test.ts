@@ -12,7 +12,7 @@ const seconds = 1_000;
 const minutes = 60 * seconds;
 
 interface Case {
-  readonly what: string;
+  readonly label: string;
   readonly members: number;
   readonly seeds: number;
   readonly profile: Partial<FaultProfile>;
@@ -23,14 +23,14 @@ interface Case {
 
 const cases: readonly Case[] = [
   {
-    what: "a fifth of all messages is lost for ten minutes",
+    label: "a fifth of all messages is lost for ten minutes",
     members: 5,
     seeds: 3,
     profile: { faultPhaseMs: 10 * minutes, loss: 0.2, thinkMs: seconds },
     elections: 1,
   },
   {
-    what: "syncs on the leader's disk take 50 to 500 ms for five minutes",
+    label: "syncs on the leader's disk take 50 to 500 ms for five minutes",
     members: 3,
     seeds: 5,
     profile: { faultPhaseMs: 5 * minutes },
@@ -38,7 +38,7 @@ const cases: readonly Case[] = [
     elections: 1,
   },
   {
-    what: "syncs on all disks take 50 to 500 ms, and a tenth of all messages is lost",
+    label: "syncs on all disks take 50 to 500 ms, and a tenth of all messages is lost",
     members: 5,
     seeds: 3,
     profile: { faultPhaseMs: 5 * minutes, loss: 0.1 },
@@ -49,7 +49,7 @@ const cases: readonly Case[] = [
     elections: 1,
   },
   {
-    what: "a member returns after an hour of partition",
+    label: "a member returns after an hour of partition",
     members: 3,
     seeds: 2,
     profile: { faultPhaseMs: 62 * minutes, thinkMs: 2 * seconds },
@@ -60,7 +60,7 @@ const cases: readonly Case[] = [
     elections: 1,
   },
   {
-    what: "a member can send but not receive for ten minutes",
+    label: "a member can send but not receive for ten minutes",
     members: 3,
     seeds: 3,
     profile: { faultPhaseMs: 12 * minutes, thinkMs: seconds },
@@ -74,7 +74,7 @@ const cases: readonly Case[] = [
     elections: 1,
   },
   {
-    what: "a member returns from a pause of a minute",
+    label: "a member returns from a pause of a minute",
     members: 3,
     seeds: 5,
     profile: { faultPhaseMs: 2 * minutes },
@@ -82,7 +82,7 @@ const cases: readonly Case[] = [
     elections: 1,
   },
   {
-    what: "every process repeatedly stalls for up to 300 ms",
+    label: "every process repeatedly stalls for up to 300 ms",
     members: 5,
     seeds: 3,
     profile: { faultPhaseMs: 5 * minutes },
@@ -90,14 +90,14 @@ const cases: readonly Case[] = [
     elections: 1,
   },
   {
-    what: "every process is CPU-starved for ten minutes, with mean waits of up to a second",
+    label: "every process is CPU-starved for ten minutes, with mean waits of up to a second",
     members: 5,
     seeds: 5,
     profile: { faultPhaseMs: 10 * minutes, starvedMs: 400, thinkMs: seconds },
     elections: 1,
   },
   {
-    what: "a leader that pauses for a minute is replaced once and is not re-elected",
+    label: "a leader that pauses for a minute is replaced once and is not re-elected",
     members: 3,
     seeds: 5,
     profile: { faultPhaseMs: 3 * minutes },
@@ -105,7 +105,7 @@ const cases: readonly Case[] = [
     elections: 2,
   },
   {
-    what: "a leader that is partitioned for an hour is replaced once and is not re-elected",
+    label: "a leader that is partitioned for an hour is replaced once and is not re-elected",
     members: 3,
     seeds: 1,
     profile: { faultPhaseMs: 62 * minutes, thinkMs: 2 * seconds },
@@ -117,7 +117,7 @@ const cases: readonly Case[] = [
   },
 ];
 
-test.each(cases)("$what: $elections elections", ({ members, seeds, profile, script, elections }) => {
+test.each(cases)("$label: $elections elections", ({ members, seeds, profile, script, elections }) => {
   const context = { ...createQuietProfile(members), ...profile };
   const options = { climate: context, ...(script === undefined ? {} : { script }) };
   const counted = Array.from({ length: seeds }, (_, at) => simulate(at + 1, options).counts.elections);

@@ -5,8 +5,8 @@ export interface FaultIntervals {
   readonly crash: number;
   readonly blackout: number;
   readonly partition: number;
-  readonly mend: number;
-  readonly weather: number;
+  readonly heal: number;
+  readonly conditions: number;
   readonly diskSpeed: number;
   readonly diskFull: number;
   readonly drift: number;
@@ -14,7 +14,7 @@ export interface FaultIntervals {
   readonly change: number;
   readonly transfer: number;
   readonly snapshot: number;
-  readonly rumour: number;
+  readonly spuriousReport: number;
   /** The interval between worst-case scenarios for a leader that relies on its lease (see lease-traps.ts). */
   readonly trap: number;
 }
@@ -143,8 +143,8 @@ const noFaults: FaultIntervals = {
   crash: never,
   blackout: never,
   partition: never,
-  mend: never,
-  weather: never,
+  heal: never,
+  conditions: never,
   diskSpeed: never,
   diskFull: never,
   drift: never,
@@ -152,7 +152,7 @@ const noFaults: FaultIntervals = {
   change: never,
   transfer: never,
   snapshot: never,
-  rumour: never,
+  spuriousReport: never,
   trap: never,
 };
 
@@ -182,8 +182,8 @@ function createMixedProfile(random: Random): FaultProfile {
       crash: maybe(1_000, 20_000),
       blackout: maybe(10_000, 60_000),
       partition: maybe(2_000, 20_000),
-      mend: between(1_000, 10_000),
-      weather: maybe(2_000, 20_000),
+      heal: between(1_000, 10_000),
+      conditions: maybe(2_000, 20_000),
       diskSpeed: maybe(2_000, 20_000),
       diskFull: maybe(5_000, 40_000),
       drift: maybe(1_000, 10_000),
@@ -191,7 +191,7 @@ function createMixedProfile(random: Random): FaultProfile {
       change: maybe(500, 10_000),
       transfer: maybe(1_000, 20_000),
       snapshot: maybe(500, 10_000),
-      rumour: maybe(1_000, 20_000),
+      spuriousReport: maybe(1_000, 20_000),
       trap: maybe(3_000, 30_000),
     },
     latencyMs: random.pick([8, 8, 8, 30, 100]) ?? 8,
@@ -266,7 +266,7 @@ function createSplitsProfile(base: FaultProfile, random: Random): FaultProfile {
   const intervals = {
     ...base.intervals,
     partition: 1_000 + random.below(2_000),
-    mend: 1_000 + random.below(2_000),
+    heal: 1_000 + random.below(2_000),
     transfer: 1_000 + random.below(3_000),
     crash: random.chance(0.5) ? never : 5_000,
     blackout: never,
@@ -295,7 +295,7 @@ function createSplitsProfile(base: FaultProfile, random: Random): FaultProfile {
 /** A profile with constant membership changes, crashes and partitions. */
 function createMembershipProfile(base: FaultProfile, random: Random): FaultProfile {
   const change = 150 + random.below(500);
-  const intervals = { ...base.intervals, change, crash: 5_000, partition: 2_000 + random.below(4_000), mend: 2_000 };
+  const intervals = { ...base.intervals, change, crash: 5_000, partition: 2_000 + random.below(4_000), heal: 2_000 };
   return {
     ...base,
     name: "reshuffles",
@@ -313,7 +313,7 @@ function createLeasesProfile(base: FaultProfile, random: Random): FaultProfile {
     crash: random.chance(0.7) ? never : base.intervals.crash,
     blackout: never,
     partition: 8_000,
-    weather: never,
+    conditions: never,
     diskSpeed: random.chance(0.7) ? never : base.intervals.diskSpeed,
     diskFull: never,
     pause: 8_000,

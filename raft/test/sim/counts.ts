@@ -9,7 +9,7 @@ export interface Counts {
   leaderChanges: number;
   crashes: number;
   /** New leaders that crashed shortly after their election. These are also included in `crashes`. */
-  coups: number;
+  newLeaderCrashes: number;
   blackouts: number;
   tornWrites: number;
   restarts: number;
@@ -38,7 +38,7 @@ export interface Counts {
   drifts: number;
   pauses: number;
   /** The number of times that a process had to wait for a CPU. */
-  holdUps: number;
+  cpuStalls: number;
   suspicions: number;
   traps: number;
   simulatedMs: number;
@@ -56,7 +56,7 @@ export function createCounts(): Counts {
     elections: 0,
     leaderChanges: 0,
     crashes: 0,
-    coups: 0,
+    newLeaderCrashes: 0,
     blackouts: 0,
     tornWrites: 0,
     restarts: 0,
@@ -84,7 +84,7 @@ export function createCounts(): Counts {
     stepDowns: 0,
     drifts: 0,
     pauses: 0,
-    holdUps: 0,
+    cpuStalls: 0,
     suspicions: 0,
     traps: 0,
     simulatedMs: 0,

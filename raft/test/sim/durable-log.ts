@@ -24,13 +24,13 @@ export class DurableLog {
   }
 
   /** Reads the newly durable bytes of the current segment, up to `end`. */
-  syncedTo(bytes: Buffer, end: number, who: number): void {
+  syncedTo(bytes: Buffer, end: number, memberId: number): void {
     while (this.#at < end) {
       const result = this.#reader?.read(bytes, this.#at);
-      checkInvariant(result?.kind === "frame", who, () => "failed to read back a frame that was just written");
+      checkInvariant(result?.kind === "frame", memberId, () => "failed to read back a frame that was just written");
       const { frame } = result;
       const records = frame.kind === frameKind.batch ? decodeRecords(frame.payload) : [frame];
-      for (const record of records) this.#take(record, who);
+      for (const record of records) this.#take(record, memberId);
       this.#at = result.frame.next;
     }
   }
@@ -54,7 +54,7 @@ export class DurableLog {
 
   #take(
     { kind, index, term, payload }: Pick<LogRecord, "kind" | "index" | "term"> & { payload: Buffer },
-    who: number,
+    memberId: number,
   ): void {
     if (kind === frameKind.hardState) {
       this.hard = decodeHardState(payload);
@@ -66,7 +66,7 @@ export class DurableLog {
       const next = this.#next ?? index;
       checkInvariant(
         index <= next,
-        who,
+        memberId,
         () => `entry ${index} follows entry ${next - 1} on disk, which recovery would reject`,
       );
       for (let gone = index; gone < next; gone += 1) this.#terms.delete(gone);

@@ -34,13 +34,13 @@ export class FaultInjector {
     this.#scheduleFault("crash", () => this.#crash());
     this.#scheduleFault("blackout", () => this.#blackout());
     this.#scheduleFault("partition", () => this.#partition());
-    this.#scheduleFault("mend", () => this.#network.heal());
-    this.#scheduleFault("weather", () => this.#changeNetworkConditions(profile));
+    this.#scheduleFault("heal", () => this.#network.heal());
+    this.#scheduleFault("conditions", () => this.#changeNetworkConditions(profile));
     this.#scheduleFault("diskSpeed", () => this.#changeDiskSpeed());
     this.#scheduleFault("diskFull", () => this.#fillDisk());
     this.#scheduleFault("drift", () => this.#drift(this.#pickMember()));
     this.#scheduleFault("pause", () => this.#pause());
-    const traps = new LeaseTraps({ world: this.#context, members, network: this.#network });
+    const traps = new LeaseTraps({ context: this.#context, members, network: this.#network });
     this.#scheduleFault("trap", () => traps.trigger());
   }
 
@@ -66,7 +66,7 @@ export class FaultInjector {
     queue.after(1 + random.below(random.pick([10, 50, 300]) ?? 50), () => {
       const member = this.#byId.get(id);
       if (!this.#context.faultsEnabled || member?.up !== true) return;
-      counts.coups += 1;
+      counts.newLeaderCrashes += 1;
       this.#fail(member, !random.chance(profile.killShare));
     });
   }
@@ -276,7 +276,7 @@ export class FaultInjector {
         meanMs = 2 * profile.starvedMs * random.next() ** 2;
       }
       const waitMs = 1 + Math.floor(-Math.log(1 - random.next()) * meanMs);
-      counts.holdUps += 1;
+      counts.cpuStalls += 1;
       member.pause(waitMs);
       queue.after(waitMs + 1 + random.below(20), wait);
     };

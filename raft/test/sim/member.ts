@@ -166,7 +166,7 @@ export class Member {
     const mark = findMissingMark(recovered, saved);
     if (mark !== undefined) log.append({ hard: undefined, mark, entries: [], mustSync: true, done: () => undefined });
     counts.restarts += 1;
-    this.process = new Process({ id: this.id, run, world: this.#context, disk: this.disk, log, ticks, after }, saved);
+    this.process = new Process({ id: this.id, run, context: this.#context, disk: this.disk, log, ticks, after }, saved);
     this.#startTicker(run);
   }
 

@@ -23,7 +23,7 @@ export class Operator {
     this.#schedulePeriodically("change", (process) => this.change(process));
     this.#schedulePeriodically("transfer", (process) => this.#transfer(process));
     this.#schedulePeriodically("snapshot", (process) => process.takeSnapshotIfDue(1));
-    this.#schedulePeriodically("rumour", (process) => this.#reportSpuriousFailure(process));
+    this.#schedulePeriodically("spuriousReport", (process) => this.#reportSpuriousFailure(process));
   }
 
   /** Proposes a random membership change, or leaves a joint configuration. */

@@ -14,7 +14,7 @@ import type { SimContext } from "./world.ts";
 export interface Machine {
   readonly id: number;
   readonly run: number;
-  readonly world: SimContext;
+  readonly context: SimContext;
   readonly disk: Disk;
   readonly log: SimLog;
   /** The local monotonic clock, in ticks. */
@@ -59,7 +59,7 @@ export class Process {
   #taking = false;
 
   constructor(machine: Machine, saved: SavedState) {
-    const { id, run, world: context, disk } = machine;
+    const { id, run, context, disk } = machine;
     this.#machine = machine;
     this.#context = context;
     this.id = id;

@@ -27,7 +27,7 @@ const minimumCounts: Omit<Record<keyof Counts, number>, "simulatedMs" | "recover
   elections: 1_500,
   leaderChanges: 700,
   crashes: 2_000,
-  coups: 200,
+  newLeaderCrashes: 200,
   blackouts: 100,
   tornWrites: 300,
   restarts: 4_000,
@@ -55,7 +55,7 @@ const minimumCounts: Omit<Record<keyof Counts, number>, "simulatedMs" | "recover
   stepDowns: 100,
   drifts: 3_000,
   pauses: 2_000,
-  holdUps: 10_000,
+  cpuStalls: 10_000,
   suspicions: 500,
   traps: 500,
 };

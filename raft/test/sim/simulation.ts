@@ -124,13 +124,13 @@ class Simulation implements SimContext {
     return { seed: this.#seed, profile: name, members: members.length, hash, events: count, counts: this.counts };
   }
 
-  note(event: string, who: number, detail?: string | number | Message): void {
+  note(event: string, memberId: number, detail?: string | number | Message): void {
     checkInvariant(
       this.trace.count < eventsMax,
-      who,
+      memberId,
       () => `more than ${eventsMax} events: the simulation is probably in a livelock`,
     );
-    this.trace.note(this.queue.now, event, who, detail);
+    this.trace.note(this.queue.now, event, memberId, detail);
   }
 
   send(message: Message): void {
@@ -142,11 +142,11 @@ class Simulation implements SimContext {
   }
 
   describe(error: unknown): string {
-    const who = error instanceof InvariantViolation ? error.who : 0;
+    const memberId = error instanceof InvariantViolation ? error.memberId : 0;
     const event = error instanceof Error ? error.message : String(error);
     const at = error instanceof Error && !(error instanceof InvariantViolation) ? `\n${error.stack}` : "";
     return [
-      `seed ${this.#seed} (${this.profile.name}) at ${this.queue.now} ms: ${who === 0 ? "" : `member ${who}: `}${event}`,
+      `seed ${this.#seed} (${this.profile.name}) at ${this.queue.now} ms: ${memberId === 0 ? "" : `member ${memberId}: `}${event}`,
       ...[...this.#members.values()].map((member) => `  ${describeMember(member)}`),
       "most recent events:",
       ...this.trace.last().map((line) => `  ${line}`),

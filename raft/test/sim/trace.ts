@@ -3,8 +3,8 @@ import type { Message } from "../../core/types.ts";
 /** A recorded event. It is formatted lazily. */
 interface TraceEvent {
   readonly at: number;
-  readonly what: string;
-  readonly who: number;
+  readonly action: string;
+  readonly memberId: number;
   readonly detail: Detail;
 }
 
@@ -24,13 +24,13 @@ export class Trace {
     this.#sink = sink;
   }
 
-  note(at: number, what: string, who: number, detail?: Detail): void {
-    const event = { at, what, who, detail };
+  note(at: number, action: string, memberId: number, detail?: Detail): void {
+    const event = { at, action, memberId, detail };
     this.#recent[this.#count % recentCount] = event;
     this.#count += 1;
     this.#mix(at);
-    this.#mix(this.#code(what));
-    this.#mix(who);
+    this.#mix(this.#code(action));
+    this.#mix(memberId);
     if (typeof detail === "number") this.#mix(detail);
     else if (typeof detail === "object") this.#mixMessage(detail);
     this.#sink?.(formatEvent(event));
@@ -80,8 +80,8 @@ export class Trace {
   }
 }
 
-function formatEvent({ at, what, who, detail }: TraceEvent): string {
-  const where = `${String(at).padStart(7)} ms  ${who === 0 ? "-" : who}  ${what}`;
+function formatEvent({ at, action, memberId, detail }: TraceEvent): string {
+  const where = `${String(at).padStart(7)} ms  ${memberId === 0 ? "-" : memberId}  ${action}`;
   if (detail === undefined) return where;
   return `${where} ${typeof detail === "object" ? formatMessage(detail) : detail}`;
 }

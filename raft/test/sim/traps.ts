@@ -4,7 +4,7 @@ import type { Network } from "./network.ts";
 import type { SimContext } from "./world.ts";
 
 interface TrapOptions {
-  readonly world: SimContext;
+  readonly context: SimContext;
   readonly members: readonly Member[];
   readonly network: Network;
 }
@@ -18,7 +18,7 @@ export class LeaseTraps {
   readonly #members: readonly Member[];
   readonly #network: Network;
 
-  constructor({ world: context, members, network }: TrapOptions) {
+  constructor({ context, members, network }: TrapOptions) {
     this.#context = context;
     this.#members = members;
     this.#network = network;

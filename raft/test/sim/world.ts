@@ -19,7 +19,7 @@ export interface SimContext {
   readonly faultsEnabled: boolean;
   /** Checks that a replaced leader no longer serves lease reads. */
   checkLeases(): void;
-  note(action: string, who: number, detail?: string | number | Message): void;
+  note(action: string, memberId: number, detail?: string | number | Message): void;
   send(message: Message): void;
   /** Sends a snapshot. The sender is always notified of the result, possibly late. */
   sendSnapshot(shipment: SnapshotTransfer): void;
