@@ -7,7 +7,7 @@ import type { EngineNetwork } from "../../model/network/container-networking.ts"
 import type { ContainerSpec } from "../../model/service/spec.ts";
 import { DockerEngine } from "../../worker/engine/docker/client.ts";
 import { taskWith } from "../../worker/test/sample.ts";
-import { brokenCall } from "../docker/broken-call.ts";
+import { brokenCall } from "../docker/retryable-error.ts";
 
 /* A fake engine on a Unix socket. It offers the API version `offered`, and records all requests. */
 

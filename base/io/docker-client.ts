@@ -1,7 +1,7 @@
 import { Agent, type ClientRequest, type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
 import { engineMinorMin, spokenMinor } from "../docker/api-version.ts";
-import { brokenCall } from "../docker/broken-call.ts";
 import { EngineError, type EngineFailure } from "../docker/error.ts";
+import { brokenCall } from "../docker/retryable-error.ts";
 import { getErrorMessage } from "../error.ts";
 
 /** Idle timeouts after which the engine is considered unavailable. */

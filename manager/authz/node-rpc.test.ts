@@ -4,7 +4,7 @@ import * as grpc from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { limits } from "../../base/limit.ts";
 import { authority } from "../../proto/rpc.ts";
-import { raftService } from "../../raft/io/wire.ts";
+import { raftService } from "../../raft/io/transport/wire.ts";
 import { ManagerListener } from "../io/manager-listener.ts";
 import { callOnce, clientTo } from "../io/rpc.ts";
 import {

@@ -1,6 +1,6 @@
 import type { NodeId } from "../../base/id.ts";
 import { times } from "../../base/limit.ts";
-import { DelayTracker } from "../../raft/core/delays.ts";
+import { DelayTracker } from "../../raft/core/delay-tracker.ts";
 
 interface Lease {
   readonly until: number;

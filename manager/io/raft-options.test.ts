@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { CoreNetwork } from "../../raft/test/net.ts";
+import { CoreNetwork } from "../../raft/test/core-network.ts";
 import { heartbeatTicks } from "./raft-options.ts";
 
 test("sends three heartbeats per second when idle, without delaying the detection of a failed leader", () => {

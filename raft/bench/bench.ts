@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { RunScope } from "../test/workshop.ts";
+import type { RunScope } from "../test/run-scope.ts";
 import { type Certificate, createCertificate } from "./certificate.ts";
 import type { ClientCalls } from "./client.ts";
 import { Worker } from "./ipc.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import * as grpc from "@grpc/grpc-js";
 import protobuf from "protobufjs/minimal.js";
 import { freePort } from "../test/free-port.ts";
-import type { RunScope } from "../test/workshop.ts";
+import type { RunScope } from "../test/run-scope.ts";
 import { type Certificate, getServerName, readCertificate } from "./certificate.ts";
 import { putPath } from "./put.ts";
 import { poll, type System } from "./system.ts";

@@ -1,5 +1,5 @@
 import type { BenchContext, BenchResults } from "./bench.ts";
-import { LinkProxies, memberName } from "./cable.ts";
+import { LinkProxies, memberName } from "./link-proxy.ts";
 import { summarize } from "./load.ts";
 import { type Member, RaftSystem } from "./raft-system.ts";
 import { sleep } from "./system.ts";

@@ -1,5 +1,5 @@
 import { type ChildProcess, fork } from "node:child_process";
-import type { RunScope } from "../test/workshop.ts";
+import type { RunScope } from "../test/run-scope.ts";
 
 /** The functions that a child process exposes to its parent. Each is called by name with one argument. */
 export type Calls = Readonly<Record<string, (argument: never) => unknown>>;

@@ -1,10 +1,10 @@
-import { exitOnSignals, RunScope } from "../test/workshop.ts";
+import { exitOnSignals, RunScope } from "../test/run-scope.ts";
 import { type BenchContext, type BenchResults, prepareBench } from "./bench.ts";
-import { measureStability } from "./calm.ts";
 import { measureFailover } from "./failover.ts";
-import { describeMachine } from "./machine.ts";
+import { describeMachine } from "./host.ts";
 import { measureRecovery } from "./recovery-time.ts";
 import { measureSnapshot } from "./snapshot.ts";
+import { measureStability } from "./stability.ts";
 import { measureSteps } from "./steps.ts";
 import { measureInProcess, measureWrites } from "./writes.ts";
 

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import * as grpc from "@grpc/grpc-js";
 import protobuf from "protobufjs/minimal.js";
-import { toBuffer } from "../io/codec.ts";
+import { toBuffer } from "../io/transport/codec.ts";
 import { getServerName, type readCertificate } from "./certificate.ts";
 
 /** raft-ts accepts the same request as etcd: `PutRequest { bytes key = 1; bytes value = 2; }`. */

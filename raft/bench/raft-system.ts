@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import type { RaftStatus } from "../io/types.ts";
 import { freePort } from "../test/free-port.ts";
-import type { RunScope } from "../test/workshop.ts";
+import type { RunScope } from "../test/run-scope.ts";
 import type { Certificate } from "./certificate.ts";
 import { Worker } from "./ipc.ts";
 import type { MemberCalls, MemberSetup } from "./member.ts";

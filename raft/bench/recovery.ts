@@ -6,11 +6,11 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import * as grpc from "@grpc/grpc-js";
 import type { Entry } from "../core/types.ts";
-import { DiskLog, type DiskLogOptions } from "../io/disk-log.ts";
 import { realFiles } from "../io/files.ts";
 import { type Key, KeyRing } from "../io/keys.ts";
+import { DiskLog, type DiskLogOptions } from "../io/log/disk-log.ts";
+import { recoverLog } from "../io/log/recover.ts";
 import { startRaft } from "../io/raft-node.ts";
-import { recoverLog } from "../io/recover.ts";
 
 /*
  * Measures log replay time. Usage: node raft/bench/recovery.ts [ENTRIES] [BYTES]. The log is written by the production

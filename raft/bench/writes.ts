@@ -1,7 +1,7 @@
 import type { BenchContext, BenchResults } from "./bench.ts";
+import { getCpuSeconds } from "./cpu-time.ts";
 import { EtcdSystem, ensureEtcd } from "./etcd-system.ts";
 import type { Outcome } from "./load.ts";
-import { getCpuSeconds } from "./processor.ts";
 import { RaftSystem } from "./raft-system.ts";
 import { type System, sleep } from "./system.ts";
 import { type Cell, formatTable } from "./table.ts";

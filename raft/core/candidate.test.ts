@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { CoreNetwork, createCore } from "../test/net.ts";
+import { CoreNetwork, createCore } from "../test/core-network.ts";
 
 test("requests votes only after the candidate's own vote is saved", () => {
   const core = createCore(1, { voters: [1, 2, 3] }, { preVote: false });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { CoreNetwork, createCore } from "../test/net.ts";
+import { CoreNetwork, createCore } from "../test/core-network.ts";
 import type { MemberChange, Message } from "./types.ts";
 
 const threeVoters = { voters: [1, 2, 3] };

@@ -11,8 +11,7 @@ import {
   stepDownAndTransfer,
   tickLeader,
   transferLeadership,
-} from "./lead.ts";
-import type { Progress } from "./progress.ts";
+} from "./leader.ts";
 import { propose } from "./propose.ts";
 import { appliedTo, applyChange } from "./reconfigure.ts";
 import {
@@ -25,6 +24,7 @@ import {
   type RaftState,
 } from "./state.ts";
 import { step } from "./step.ts";
+import type { Progress } from "./tracker/progress.ts";
 import {
   type ConfigChange,
   type ConfigState,

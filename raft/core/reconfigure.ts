@@ -1,7 +1,7 @@
 import { assert } from "./assert.ts";
 import { changeConfig, listVoters, toConfigState } from "./config.ts";
 import { handleTimeoutNow } from "./election.ts";
-import { completeRemoval, releaseReads } from "./lead.ts";
+import { completeRemoval, releaseReads } from "./leader.ts";
 import { propose } from "./propose.ts";
 import { broadcastAppend, maybeCommit, probeNewMembers } from "./replicate.ts";
 import { becomeFollower, isPromotable, type RaftState } from "./state.ts";

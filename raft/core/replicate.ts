@@ -1,7 +1,7 @@
 import { assert } from "./assert.ts";
 import { totalPayloadBytes } from "./entry.ts";
-import type { Progress } from "./progress.ts";
 import { type RaftState, send } from "./state.ts";
+import type { Progress } from "./tracker/progress.ts";
 import type { Entry, Proposal } from "./types.ts";
 
 /** Appends a leader's entries to its own log. `broadcastAppend` sends them to the other members. */

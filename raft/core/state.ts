@@ -1,9 +1,9 @@
+import { AdaptiveTimeout } from "./adaptive-timeout.ts";
 import { fromConfigState } from "./config.ts";
 import { Lease } from "./lease.ts";
 import { Log } from "./log.ts";
-import { ReadIndexTracker } from "./reads.ts";
-import { AdaptiveTimeout } from "./slowness.ts";
-import { ProgressTracker } from "./tracker.ts";
+import { ReadIndexTracker } from "./read-index.ts";
+import { ProgressTracker } from "./tracker/tracker.ts";
 import {
   type CoreOptions,
   type HardState,

@@ -1,7 +1,7 @@
 import { unreachable } from "./assert.ts";
 import { adoptCommitIndex, handleTimeoutNow, handleVoteReply, handleVoteRequest, rejectVote } from "./election.ts";
-import { handleAppend, handleHeartbeat, handleSnapshot, notifyStaleLeader } from "./follow.ts";
-import { handleAppendReply, handleHeartbeatReply } from "./lead.ts";
+import { handleAppend, handleHeartbeat, handleSnapshot, notifyStaleLeader } from "./follower.ts";
+import { handleAppendReply, handleHeartbeatReply } from "./leader.ts";
 import { becomeFollower, getElectionTimeout, isBoundByLease, isPromotable, type RaftState } from "./state.ts";
 import { type Append, type Heartbeat, type InstallSnapshot, type Message, nobody } from "./types.ts";
 

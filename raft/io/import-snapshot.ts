@@ -3,8 +3,8 @@ import { emptyConfigState } from "../core/config.ts";
 import { OptionInvalidError } from "./errors.ts";
 import { realFiles } from "./files.ts";
 import { KeyRing } from "./keys.ts";
-import { publishSnapshot, writeSnapshot } from "./snapshot-file.ts";
-import { type SnapshotSource, verifySnapshot } from "./snapshot-verification.ts";
+import { publishSnapshot, writeSnapshot } from "./snapshot/file.ts";
+import { type SnapshotSource, verifySnapshot } from "./snapshot/verification.ts";
 import type { RaftOptions } from "./types.ts";
 
 /** The options of `importSnapshot`. Start the member with the same `id`, `address`, `directory` and key. */

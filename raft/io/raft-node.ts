@@ -1,10 +1,10 @@
 import type * as grpc from "@grpc/grpc-js";
-import { Driver } from "./driver.ts";
+import { Driver } from "./driver/driver.ts";
 import { KeyRing } from "./keys.ts";
-import { createRaftHandlers, serverDefinition } from "./service.ts";
 import { withDefaults } from "./settings.ts";
-import { readSnapshot } from "./snapshot-file.ts";
+import { readSnapshot } from "./snapshot/file.ts";
 import { load } from "./startup.ts";
+import { createRaftHandlers, serverDefinition } from "./transport/service.ts";
 import type { RaftNode, RaftOptions } from "./types.ts";
 
 /**

@@ -5,10 +5,10 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { emptyConfigState } from "../core/config.ts";
 import { noData } from "../core/entry.ts";
 import type { Entry, HardState } from "../core/types.ts";
-import type { DiskLog } from "./disk-log.ts";
 import { realFiles } from "./files.ts";
 import { KeyRing } from "./keys.ts";
-import { publishSnapshot, type SnapshotFile, writeSnapshot } from "./snapshot-file.ts";
+import type { DiskLog } from "./log/disk-log.ts";
+import { publishSnapshot, type SnapshotFile, writeSnapshot } from "./snapshot/file.ts";
 import { combineLogAndSnapshot, findMissingMark, type LoadedStorage, load } from "./startup.ts";
 
 function entries(first: number, terms: readonly number[]): readonly Entry[] {

@@ -1,13 +1,13 @@
 import { join } from "node:path";
 import { emptyConfigState } from "../core/config.ts";
 import type { Entry, SavedState } from "../core/types.ts";
-import { DiskLog, type DiskLogOptions, type QueuedSave } from "./disk-log.ts";
 import { DamagedError, DiskFullError, NotLeaderError, OptionInvalidError } from "./errors.ts";
 import { removeTemporaries } from "./files.ts";
-import type { ReplayedLog } from "./replay.ts";
-import { findNewestSnapshot, type SnapshotFile } from "./snapshot-file.ts";
-import type { SnapshotStore } from "./snapshot-frames.ts";
-import { planForcedCluster, type Survivor } from "./survivor.ts";
+import { DiskLog, type DiskLogOptions, type QueuedSave } from "./log/disk-log.ts";
+import type { ReplayedLog } from "./log/replay.ts";
+import { planForcedCluster, type Survivor } from "./membership/force-new-cluster.ts";
+import { findNewestSnapshot, type SnapshotFile } from "./snapshot/file.ts";
+import type { SnapshotStore } from "./snapshot/frames.ts";
 import type { Member } from "./types.ts";
 
 export interface LoadedStorage {

@@ -1,8 +1,8 @@
 import type { Entry, HardState } from "../core/types.ts";
-import { fileHeaderBytes, peekLength } from "../io/frame.ts";
 import type { Key, KeyRing } from "../io/keys.ts";
-import { LogWriter, requiresSync, type Save, segmentName } from "../io/log-writer.ts";
-import { LogReplay, type ReplayedLog, type Truncation } from "../io/replay.ts";
+import { fileHeaderBytes, peekLength } from "../io/log/frame.ts";
+import { LogReplay, type ReplayedLog, type Truncation } from "../io/log/replay.ts";
+import { LogWriter, requiresSync, type Save, segmentName } from "../io/log/writer.ts";
 import type { Random } from "./random.ts";
 
 /** The content of a log, in a comparable form. */

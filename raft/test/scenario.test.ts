@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { etcdScenarios } from "./scenario/etcd-scenarios.ts";
 import { rewriteScenario } from "./scenario/parse.ts";
-import { runScenario } from "./scenario/play.ts";
+import { runScenario } from "./scenario/runner.ts";
 
 const own = join(import.meta.dirname, "../scenario");
 const ofEtcd = etcdScenarios === undefined ? [] : scenariosIn(etcdScenarios);

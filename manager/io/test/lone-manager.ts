@@ -7,7 +7,7 @@ import { asId } from "../../../base/id.ts";
 import { realClock, realRandom } from "../../../base/io/real.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
 import { authority, dispatcher, managers } from "../../../proto/rpc.ts";
-import { raftService } from "../../../raft/io/wire.ts";
+import { raftService } from "../../../raft/io/transport/wire.ts";
 import type { CertificateRole } from "../../ca/identity.ts";
 import { createRoot, signNode } from "../../ca/io/certificate.ts";
 import { generateKey, getPublicKey } from "../../ca/io/key.ts";

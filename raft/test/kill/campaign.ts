@@ -9,8 +9,8 @@ import { drawRound, type Fault, type Victim } from "./faults.ts";
 import { History } from "./history.ts";
 import type { MemberProcess } from "./member-process.ts";
 import type { Direction } from "./network.ts";
-import { verifyRun } from "./verdict.ts";
-import type { Dump } from "./words.ts";
+import type { Dump } from "./protocol.ts";
+import { verifyRun } from "./verify.ts";
 
 export interface CampaignOptions {
   readonly members: number;

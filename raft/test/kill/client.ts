@@ -2,7 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { Random } from "../random.ts";
 import type { History, Outcome } from "./history.ts";
 import type { MemberProcess } from "./member-process.ts";
-import type { Request, Response } from "./words.ts";
+import type { Request, Response } from "./protocol.ts";
 
 /** Error codes that guarantee that nothing was written. */
 const definiteFailureCodes = new Set(["NOT_LEADER", "QUEUE_FULL"]);

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { eventually } from "../cluster.ts";
-import { RunScope } from "../workshop.ts";
+import { RunScope } from "../run-scope.ts";
 import { createCa, issueCertificate } from "./certificates.ts";
 import { MemberProcess, type MemberStatus } from "./member-process.ts";
 import { Network } from "./network.ts";
-import type { Command, Dump } from "./words.ts";
+import type { Command, Dump } from "./protocol.ts";
 
 const changeDeadlineMs = 90_000;
 const agreementDeadlineMs = 90_000;

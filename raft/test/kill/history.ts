@@ -1,5 +1,5 @@
 import type { Operation } from "../linearizable/operation.ts";
-import type { Request } from "./words.ts";
+import type { Request } from "./protocol.ts";
 
 export type Outcome = { readonly kind: "ok"; readonly result?: string } | { readonly kind: "failed" | "unknown" };
 

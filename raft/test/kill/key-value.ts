@@ -1,5 +1,5 @@
 import type { AppliedEntry, StateMachine } from "../../io/types.ts";
-import type { Request } from "./words.ts";
+import type { Request } from "./protocol.ts";
 
 const chunkBytes = 64 * 1024;
 

@@ -2,7 +2,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { eventually } from "../cluster.ts";
-import type { Command, MemberMessage, MemberOptions, Response } from "./words.ts";
+import type { Command, MemberMessage, MemberOptions, Response } from "./protocol.ts";
 
 export interface MemberStatus {
   readonly term: number;

@@ -6,7 +6,7 @@ import { addRaftService, startRaft } from "../../io/raft-node.ts";
 import type { PeerCall, RaftNode } from "../../io/types.ts";
 import { callName, commonName, readCertificates } from "./certificates.ts";
 import { KeyValue } from "./key-value.ts";
-import type { Command, CommandEnvelope, MemberMessage, MemberOptions, Response } from "./words.ts";
+import type { Command, CommandEnvelope, MemberMessage, MemberOptions, Response } from "./protocol.ts";
 
 /*
  * Runs one member in a separate process. The test may kill it at any time and restart it with the same command line:

@@ -1,4 +1,4 @@
-import { type Flow, TcpProxy } from "../hop.ts";
+import { type Flow, TcpProxy } from "../tcp-proxy.ts";
 import { parseCallerId } from "./certificates.ts";
 
 /** A one-way link from one member to another. */

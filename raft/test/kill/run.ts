@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { exitOnSignals } from "../workshop.ts";
+import { exitOnSignals } from "../run-scope.ts";
 import { campaign, type Report } from "./campaign.ts";
 
 /*

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { etcdScenarios } from "../scenario/etcd-scenarios.ts";
-import { runScenario } from "../scenario/play.ts";
+import { runScenario } from "../scenario/runner.ts";
 import { simulate } from "../sim/simulation.ts";
 import { diskChecks } from "./disk-checks.ts";
 

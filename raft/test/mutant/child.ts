@@ -2,9 +2,9 @@ import { registerHooks } from "node:module";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Finding } from "./checks.ts";
-import type { MutantJob } from "./examine.ts";
 import { applyMutant } from "./mutant.ts";
 import { mutants } from "./mutants.ts";
+import type { MutantJob } from "./run-checks.ts";
 
 /** Loads the package with at most one mutant applied, and prints the findings of the checks as JSON. */
 const job = JSON.parse(process.argv[2] ?? "") as MutantJob; // The cast is safe because run-checks.ts wrote this JSON.

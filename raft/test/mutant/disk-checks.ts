@@ -1,10 +1,10 @@
 import { assert } from "../../core/assert.ts";
 import type { Entry, HardState } from "../../core/types.ts";
-import { DiskLog } from "../../io/disk-log.ts";
 import { DamagedError } from "../../io/errors.ts";
 import { KeyRing } from "../../io/keys.ts";
-import type { Save } from "../../io/log-writer.ts";
-import type { ReplayedLog } from "../../io/replay.ts";
+import { DiskLog } from "../../io/log/disk-log.ts";
+import type { ReplayedLog } from "../../io/log/replay.ts";
+import type { Save } from "../../io/log/writer.ts";
 import { Random } from "../random.ts";
 import { MemoryFiles } from "./memory-files.ts";
 

@@ -2,9 +2,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { soakSize } from "../soak.ts";
-import { type MutantJob, runJobs, selectChecks } from "./examine.ts";
 import { applyMutant } from "./mutant.ts";
 import { mutants } from "./mutants.ts";
+import { type MutantJob, runJobs, selectChecks } from "./run-checks.ts";
 
 /** The scenarios, disk checks and this many seeds detect every mutant. `npm run raft:mutants` tries more seeds. */
 const seedsMax = 60;

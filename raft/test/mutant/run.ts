@@ -1,6 +1,6 @@
 import { parseArgs } from "node:util";
-import { type MutantJob, type MutantResult, runJobs, selectChecks } from "./examine.ts";
 import { mutants } from "./mutants.ts";
+import { type MutantJob, type MutantResult, runJobs, selectChecks } from "./run-checks.ts";
 
 /**
  * Usage: npm run raft:mutants [-- --seeds N] [-- --only WORDS]. Shows which check detects each mutant. Exits with 0

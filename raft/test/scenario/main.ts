@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { lineDiff } from "./diff.ts";
 import { rewriteScenario } from "./parse.ts";
-import { runScenario, type ScenarioResult } from "./play.ts";
+import { runScenario, type ScenarioResult } from "./runner.ts";
 
 /*
  * Usage: node raft/test/scenario/main.ts [--rewrite] FILE…. Runs interaction scenarios, and exits with 0 only if all

@@ -1,7 +1,7 @@
+import type { SimContext } from "./context.ts";
 import type { Member } from "./member.ts";
 import type { Outcome } from "./requests.ts";
 import { encodeCommand } from "./state-machine.ts";
-import type { SimContext } from "./world.ts";
 
 /** A client call in the history. `returned` is undefined while the outcome is unknown. */
 export interface Call {

@@ -1,10 +1,10 @@
-import { checkInvariant } from "./broken.ts";
-import { tickMs } from "./climate.ts";
+import type { SimContext } from "./context.ts";
+import { tickMs } from "./fault-profile.ts";
+import { checkInvariant } from "./invariant.ts";
 import type { Member } from "./member.ts";
 import type { Operator } from "./operator.ts";
 import type { Process } from "./process.ts";
 import { encodeCommand } from "./state-machine.ts";
-import type { SimContext } from "./world.ts";
 
 /** The time limit for the cluster to converge after healing, in milliseconds. */
 const boundMs = 60_000;

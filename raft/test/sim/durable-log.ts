@@ -1,9 +1,9 @@
 import type { HardState } from "../../core/types.ts";
-import { type FileContext, FrameReader, fileHeaderBytes, frameKind } from "../../io/frame.ts";
-import { decodeRecords, type LogRecord } from "../../io/log-records.ts";
-import { decodeHardState } from "../../io/log-writer.ts";
-import type { ReplayedLog } from "../../io/replay.ts";
-import { checkInvariant } from "./broken.ts";
+import { type FileContext, FrameReader, fileHeaderBytes, frameKind } from "../../io/log/frame.ts";
+import { decodeRecords, type LogRecord } from "../../io/log/records.ts";
+import type { ReplayedLog } from "../../io/log/replay.ts";
+import { decodeHardState } from "../../io/log/writer.ts";
+import { checkInvariant } from "./invariant.ts";
 
 /**
  * The part of a log that would survive a power failure, decoded from the bytes on disk. It shares no code with log

@@ -1,8 +1,8 @@
-import { type FaultIntervals, type FaultProfile, lacksElectionGuards, tickMs } from "./climate.ts";
+import type { SimContext } from "./context.ts";
+import { type FaultIntervals, type FaultProfile, lacksElectionGuards, tickMs } from "./fault-profile.ts";
+import { LeaseTraps } from "./lease-traps.ts";
 import type { Member } from "./member.ts";
 import type { Network } from "./network.ts";
-import { LeaseTraps } from "./traps.ts";
-import type { SimContext } from "./world.ts";
 
 /** Injects host, disk, clock and network faults while `faultsEnabled` is true. */
 export class FaultInjector {

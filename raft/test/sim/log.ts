@@ -1,8 +1,8 @@
-import { fileHeaderBytes, saltBytes } from "../../io/frame.ts";
 import { type Key, KeyRing, keyIdOf, keyName } from "../../io/keys.ts";
-import { estimateSaveBytes, LogWriter, requiresSync, type Save, segmentName } from "../../io/log-writer.ts";
-import { LogReplay, type ReplayedLog } from "../../io/replay.ts";
-import type { Segments } from "../../io/segments.ts";
+import { fileHeaderBytes, saltBytes } from "../../io/log/frame.ts";
+import { LogReplay, type ReplayedLog } from "../../io/log/replay.ts";
+import type { Segments } from "../../io/log/segments.ts";
+import { estimateSaveBytes, LogWriter, requiresSync, type Save, segmentName } from "../../io/log/writer.ts";
 import type { Random } from "../random.ts";
 import { type Disk, LogFile } from "./disk.ts";
 

@@ -1,7 +1,7 @@
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
-import { runSeedPool, type SeedPoolOptions, type SeedResult } from "./crew.ts";
 import { runSeed } from "./run-seed.ts";
+import { runSeedPool, type SeedPoolOptions, type SeedResult } from "./seed-pool.ts";
 import { Summary } from "./summary.ts";
 
 const usage = `npm run sim -- --seed S [--trace]           replays one seed exactly; --trace prints every event

@@ -1,13 +1,13 @@
 import type { Message } from "../../core/types.ts";
-import type { ReplayedLog } from "../../io/replay.ts";
+import type { ReplayedLog } from "../../io/log/replay.ts";
 import { combineLogAndSnapshot, findMissingMark } from "../../io/startup.ts";
-import { tickMs } from "./climate.ts";
 import { Clock } from "./clock.ts";
+import type { SimContext } from "./context.ts";
 import { Disk, type StoredSnapshot } from "./disk.ts";
 import { DurableLog } from "./durable-log.ts";
+import { tickMs } from "./fault-profile.ts";
 import { recoverDisk, SimLog } from "./log.ts";
 import { Process } from "./process.ts";
-import type { SimContext } from "./world.ts";
 
 const key = Buffer.alloc(32, 7);
 

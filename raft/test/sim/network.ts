@@ -1,6 +1,6 @@
 import type { Message } from "../../core/types.ts";
+import type { SimContext, SnapshotTransfer } from "./context.ts";
 import type { Member } from "./member.ts";
-import type { SimContext, SnapshotTransfer } from "./world.ts";
 
 /** The current latency and error rates of the network. */
 export interface NetworkConditions {

@@ -1,10 +1,10 @@
 import type { RaftCore } from "../../core/raft-core.ts";
 import type { ConfigChange, MemberChange } from "../../core/types.ts";
-import type { FaultIntervals } from "./climate.ts";
+import type { SimContext } from "./context.ts";
+import type { FaultIntervals } from "./fault-profile.ts";
 import type { Member } from "./member.ts";
 import type { Process } from "./process.ts";
 import { leaveJoint } from "./requests.ts";
-import type { SimContext } from "./world.ts";
 
 /**
  * Simulates an operator who changes membership, transfers leadership and takes snapshots. Also injects spurious

@@ -2,13 +2,13 @@ import { isNonBinding } from "../../core/election.ts";
 import { RaftCore } from "../../core/raft-core.ts";
 import type { ConfigChange, CoreOptions, Entry, Message, Ready, SavedState, SnapshotMark } from "../../core/types.ts";
 import { slownessMax } from "../../io/settings.ts";
-import { checkInvariant } from "./broken.ts";
-import { electionTicks, lacksElectionGuards } from "./climate.ts";
+import type { SimContext } from "./context.ts";
 import type { Disk, StoredSnapshot } from "./disk.ts";
+import { electionTicks, lacksElectionGuards } from "./fault-profile.ts";
+import { checkInvariant } from "./invariant.ts";
 import type { SimLog } from "./log.ts";
 import { type ReadRequest, Requests, type WriteRequest } from "./requests.ts";
 import { emptyImage, StateMachine } from "./state-machine.ts";
-import type { SimContext } from "./world.ts";
 
 /** The host resources that a process uses. */
 export interface Machine {

@@ -1,4 +1,4 @@
-import type { SeedResult } from "./crew.ts";
+import type { SeedResult } from "./seed-pool.ts";
 import { type SimOptions, simulate } from "./simulation.ts";
 
 /** Runs one seed, and returns a failure as a result instead of throwing. */

@@ -1,23 +1,23 @@
 import { emptyConfigState } from "../../core/config.ts";
 import type { Message } from "../../core/types.ts";
 import { Random } from "../random.ts";
-import { EventQueue } from "./agenda.ts";
-import { checkInvariant, InvariantViolation } from "./broken.ts";
 import { Checks } from "./checks/checks.ts";
+import { assertLinearizable } from "./checks/linearizability.ts";
 import { Client, History } from "./client.ts";
-import { type FaultProfile, pickProfile } from "./climate.ts";
+import type { SimContext, SnapshotTransfer } from "./context.ts";
 import { Convergence } from "./convergence.ts";
 import { type Counts, createCounts } from "./counts.ts";
 import type { StoredSnapshot } from "./disk.ts";
+import { EventQueue } from "./event-queue.ts";
+import { type FaultProfile, pickProfile } from "./fault-profile.ts";
 import { FaultInjector } from "./faults.ts";
-import { assertLinearizable } from "./judge-history.ts";
+import { checkInvariant, InvariantViolation } from "./invariant.ts";
 import { Member } from "./member.ts";
 import { Network } from "./network.ts";
 import { Operator } from "./operator.ts";
 import type { Process } from "./process.ts";
 import { emptyImage } from "./state-machine.ts";
 import { Trace } from "./trace.ts";
-import type { SimContext, SnapshotTransfer } from "./world.ts";
 
 /** The result of one seed. `hash` is a fingerprint of all events in their order. */
 export interface SimReport {

@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { assertPresent } from "../../../base/assert.ts";
 import { until } from "../../../deploy/tools/until.ts";
 import { Worker } from "../../../raft/bench/ipc.ts";
-import type { RunScope } from "../../../raft/test/workshop.ts";
+import type { RunScope } from "../../../raft/test/run-scope.ts";
 import { freePort } from "../../cluster/harness/cluster.ts";
 import { Rest } from "../rest.ts";
 import type { ManagerCalls, ManagerSetup } from "./manager.ts";

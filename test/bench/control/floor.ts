@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { type Certificate, createCertificate, readCertificate } from "../../../raft/bench/certificate.ts";
 import { dial, put } from "../../../raft/bench/put.ts";
 import { RaftSystem } from "../../../raft/bench/raft-system.ts";
-import type { RunScope } from "../../../raft/test/workshop.ts";
+import type { RunScope } from "../../../raft/test/run-scope.ts";
 import { Rest } from "../rest.ts";
 import { socketOf } from "./floor-front.ts";
 import { createsPerSecond } from "./measures.ts";

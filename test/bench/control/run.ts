@@ -1,8 +1,8 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { getErrorMessage } from "../../../base/error.ts";
-import { describeMachine } from "../../../raft/bench/machine.ts";
-import { exitOnSignals, RunScope } from "../../../raft/test/workshop.ts";
+import { describeMachine } from "../../../raft/bench/host.ts";
+import { exitOnSignals, RunScope } from "../../../raft/test/run-scope.ts";
 import { Cluster } from "./cluster.ts";
 import { measureFloor } from "./floor.ts";
 import { Phases } from "./phases.ts";

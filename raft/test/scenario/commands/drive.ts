@@ -1,10 +1,10 @@
 import type { Arguments } from "../arguments.ts";
+import type { Handler, ScenarioCluster } from "../cluster.ts";
 import { describeEnvelope } from "../describe.ts";
 import { isTypeName } from "../envelope.ts";
 import type { Member } from "../member.ts";
 import type { Selection } from "../network.ts";
 import { ScenarioError } from "../scenario-error.ts";
-import type { Handler, ScenarioCluster } from "../world.ts";
 import { setLevel } from "./set-up.ts";
 
 /** Commands that process pending work and deliver messages. */

@@ -1,8 +1,8 @@
 import type { ConfigChange, MemberChange, Transition } from "../../../core/types.ts";
 import { type Arguments, asBoolean } from "../arguments.ts";
+import type { Handler, ScenarioCluster } from "../cluster.ts";
 import type { LegacyChange } from "../describe.ts";
 import { CommandError, ScenarioError } from "../scenario-error.ts";
-import type { Handler, ScenarioCluster } from "../world.ts";
 
 /** Commands that propose entries and configuration changes. */
 export const proposeCommands: Readonly<Record<string, Handler>> = {

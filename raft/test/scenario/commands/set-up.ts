@@ -1,11 +1,11 @@
 import { emptyConfigState } from "../../../core/config.ts";
 import type { CoreOptions, SnapshotMark } from "../../../core/types.ts";
 import type { Arguments } from "../arguments.ts";
+import type { Handler, ScenarioCluster } from "../cluster.ts";
 import { scenarioOptions } from "../options.ts";
 import { levelNamed, levelNames } from "../output.ts";
 import { CommandError, ScenarioError } from "../scenario-error.ts";
 import { emptySnapshot, Storage } from "../storage.ts";
-import type { Handler, ScenarioCluster } from "../world.ts";
 
 /** Commands that add or restart members, or set the log level. */
 export const setUpCommands: Readonly<Record<string, Handler>> = {

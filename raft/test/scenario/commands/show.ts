@@ -1,6 +1,6 @@
+import type { Handler, ScenarioCluster } from "../cluster.ts";
 import { describeEntry, roleNames } from "../describe.ts";
 import type { Member } from "../member.ts";
-import type { Handler, ScenarioCluster } from "../world.ts";
 
 /** Commands that only show the state of members. */
 export const showCommands: Readonly<Record<string, Handler>> = {

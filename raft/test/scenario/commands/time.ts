@@ -1,5 +1,5 @@
+import type { Handler } from "../cluster.ts";
 import { ScenarioError } from "../scenario-error.ts";
-import type { Handler } from "../world.ts";
 
 /** Commands that advance time. */
 export const timeCommands: Readonly<Record<string, Handler>> = {

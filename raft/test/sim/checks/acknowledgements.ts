@@ -1,4 +1,4 @@
-import { checkInvariant } from "../broken.ts";
+import { checkInvariant } from "../invariant.ts";
 
 /** Checks that no acknowledged write is lost, and that a read sees every write acknowledged before it started. */
 export class AcknowledgementCheck {

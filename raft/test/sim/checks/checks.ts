@@ -1,14 +1,14 @@
 import type { Entry, SavedState, SnapshotMark } from "../../../core/types.ts";
-import { checkInvariant } from "../broken.ts";
+import { checkInvariant } from "../invariant.ts";
 import type { Process } from "../process.ts";
 import { writtenValue } from "../state-machine.ts";
 import { AcknowledgementCheck } from "./acknowledgements.ts";
 import { CommitCheck, type Committer } from "./commits.ts";
 import { ConfigCheck, isQuorum } from "./configs.ts";
+import { DurabilityCheck } from "./durability.ts";
 import { ElectionCheck } from "./elections.ts";
 import { LogCheck } from "./logs.ts";
 import { MatchCheck } from "./matches.ts";
-import { DurabilityCheck } from "./promises.ts";
 
 /** The view of the simulation that the checks use. */
 export interface SimulationView {

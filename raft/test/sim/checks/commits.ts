@@ -1,5 +1,5 @@
 import type { Entry } from "../../../core/types.ts";
-import { checkInvariant } from "../broken.ts";
+import { checkInvariant } from "../invariant.ts";
 
 interface CommittedEntry {
   readonly term: number;

@@ -1,5 +1,5 @@
 import type { ConfigState } from "../../../core/types.ts";
-import { checkInvariant } from "../broken.ts";
+import { checkInvariant } from "../invariant.ts";
 
 interface KnownConfig {
   readonly index: number;

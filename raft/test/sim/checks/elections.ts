@@ -1,4 +1,4 @@
-import { checkInvariant } from "../broken.ts";
+import { checkInvariant } from "../invariant.ts";
 
 /** Checks election safety: a term has at most one leader, and a restarted member never leads the same term again. */
 export class ElectionCheck {

@@ -1,4 +1,4 @@
-import { checkInvariant } from "../broken.ts";
+import { checkInvariant } from "../invariant.ts";
 import type { Process } from "../process.ts";
 
 /**

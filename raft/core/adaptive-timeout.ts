@@ -1,0 +1,44 @@
+import { DelayTracker } from "./delay-tracker.ts";
+
+/** Timeouts allow for this multiple of the recently observed delay. */
+const margin = 5;
+
+export interface AdaptiveTimeoutOptions {
+  readonly electionTicks: number;
+  readonly heartbeatTicks: number;
+  /** The maximum factor. A value of 1 disables adaptive timeouts. */
+  readonly factorMax: number;
+}
+
+/**
+ * Extends timeouts based on observed delays. On CPU-starved hosts, heartbeats and responses arrive late. Treating that
+ * as a failure would cause one election after another.
+ */
+export class AdaptiveTimeout {
+  readonly #options: AdaptiveTimeoutOptions;
+  readonly #delays = new DelayTracker();
+  #source = 0;
+  #term = 0;
+  #lastContactAt = 0;
+
+  constructor(options: AdaptiveTimeoutOptions) {
+    this.#options = options;
+  }
+
+  /** Records contact with the leader (on a follower) or with a quorum (on the leader). Times are in ticks. */
+  recordContact(source: number, term: number, at: number): void {
+    const delay = at - this.#lastContactAt - this.#options.heartbeatTicks;
+    const isFirst = source !== this.#source || term !== this.#term;
+    this.#source = source;
+    this.#term = term;
+    this.#lastContactAt = at;
+    if (!isFirst && delay > 0) this.#delays.add(delay, at);
+  }
+
+  /** Returns the factor, at least 1, by which to extend the timeout for a heartbeat or response. */
+  factor(now: number): number {
+    const { electionTicks, heartbeatTicks, factorMax } = this.#options;
+    const waitTicks = heartbeatTicks + margin * this.#delays.getRecentDelay(now);
+    return Math.min(Math.max(waitTicks / electionTicks, 1), factorMax);
+  }
+}

@@ -1,0 +1,225 @@
+import { broadcastAppend, broadcastHeartbeat, maybeCommit, sendAppend } from "./replicate.ts";
+import { becomeFollower, getElectionTimeout, type RaftState, sendTimeoutNow } from "./state.ts";
+import type { Progress } from "./tracker/progress.ts";
+import { type AppendReply, type HeartbeatReply, nobody } from "./types.ts";
+
+/**
+ * Advances a leader by one tick: sends heartbeats, and checks once per election timeout that a quorum is still
+ * responding.
+ */
+export function tickLeader(state: RaftState): void {
+  state.heartbeatElapsed += 1;
+  state.electionElapsed += 1;
+  const answeredAt = getQuorumContactTime(state);
+  if (answeredAt > 0) state.adaptiveTimeout.recordContact(state.id, state.term, answeredAt);
+  if (state.electionElapsed >= getElectionTimeout(state)) {
+    state.electionElapsed = 0;
+    if (state.options.checkQuorum) checkQuorum(state);
+    // Abort a leadership transfer that has not completed within an election timeout.
+    state.transferee = nobody;
+  }
+  if (state.role === "leader" && state.heartbeatElapsed >= state.options.heartbeatTicks) {
+    state.heartbeatElapsed = 0;
+    broadcastHeartbeat(state);
+  }
+}
+
+export function handleAppendReply(state: RaftState, reply: AppendReply): void {
+  const progress = state.tracker.progress.get(reply.from);
+  if (progress === undefined) return;
+  progress.recentActive = true;
+  progress.answeredAt = state.now;
+  if (reply.reject) handleRejection(state, progress, reply);
+  else handleAcknowledgement(state, progress, reply);
+  if (state.isLeaving) completeRemoval(state);
+}
+
+export function handleHeartbeatReply(state: RaftState, reply: HeartbeatReply): void {
+  const progress = state.tracker.progress.get(reply.from);
+  if (progress === undefined) return;
+  progress.recentActive = true;
+  progress.answeredAt = state.now;
+  progress.flowPaused = false;
+  if (progress.match < state.log.lastIndex || progress.state === "probe") {
+    sendAppend(state, { to: reply.from, progress, evenIfEmpty: true });
+  }
+  if (reply.promise) state.lease.recordPromise(reply.from, reply.read);
+  if (reply.read > 0) {
+    state.reads.acknowledge(reply.from, reply.read);
+    releaseReads(state);
+  }
+  if (state.isLeaving) completeRemoval(state);
+}
+
+/** Requests a read index for a linearizable read. The result appears in the `reads` of a later Ready. */
+export function requestReadIndex(state: RaftState, id: number): void {
+  if (!hasCommittedInTerm(state)) {
+    state.deferredReads.push(id);
+    return;
+  }
+  state.reads.add(id, state.log.committed);
+  // A sole voter forms a quorum on its own.
+  releaseReads(state);
+  if (state.reads.waiting) broadcastHeartbeat(state);
+}
+
+/** Like `requestReadIndex`, but completes immediately while the leader holds a valid lease. */
+export function requestLeaseRead(state: RaftState, id: number): void {
+  if (hasCommittedInTerm(state) && hasLease(state)) state.readPoints.push({ id, index: state.log.committed });
+  else requestReadIndex(state, id);
+}
+
+/**
+ * Returns a read index for another member if that member and this leader form a quorum. The member was still in this
+ * term when it sent the request, so no later leader had been elected and this leader has every committed entry.
+ */
+export function readIndexFor(state: RaftState, member: number, term: number): number | undefined {
+  if (term !== state.term || !hasCommittedInTerm(state)) return undefined;
+  const isQuorum = state.tracker.quorumOf((id) => Number(id === state.id || id === member)) === 1;
+  return isQuorum ? state.log.committed : undefined;
+}
+
+/** Brings a voter up to date and then sends it TimeoutNow. Proposals are rejected during the transfer. */
+export function transferLeadership(state: RaftState, to: number): void {
+  const progress = state.tracker.progress.get(to);
+  if (progress === undefined || progress.learner || to === state.transferee) return;
+  if (to === state.id) {
+    // A transfer to the leader itself cancels a pending transfer, although its target may already have received
+    // TimeoutNow.
+    state.transferee = nobody;
+    return;
+  }
+  state.electionElapsed = 0;
+  state.transferee = to;
+  if (progress.match === state.log.lastIndex) {
+    sendTimeoutNow(state, to);
+  } else {
+    sendAppend(state, { to, progress, evenIfEmpty: true });
+  }
+}
+
+/** Handles a delivery failure. Pipelined appends are probably lost, so the member goes back to the probe state. */
+export function reportUnreachable(state: RaftState, id: number): void {
+  const progress = state.tracker.progress.get(id);
+  if (progress?.state === "replicate") progress.becomeProbe();
+}
+
+export function reportSnapshot(state: RaftState, id: number, delivered: boolean): void {
+  const progress = state.tracker.progress.get(id);
+  if (progress?.state !== "snapshot") return;
+  // After a failed snapshot, the probe must not start after entries that the member does not have.
+  if (!delivered) progress.pendingSnapshot = 0;
+  progress.becomeProbe();
+  // Appends resume when the member responds to the snapshot or to the next heartbeat.
+  progress.flowPaused = true;
+}
+
+/**
+ * Makes a leader that is no longer a voter step down, once a successor has all entries and has seen the removal commit.
+ * If it stepped down immediately, the remaining members might still need votes from removed members.
+ */
+export function completeRemoval(state: RaftState): void {
+  const { incoming } = state.tracker.config;
+  const successors = [...state.tracker.progress].filter(
+    ([id, { match }]) => id !== state.id && incoming.has(id) && match === state.log.lastIndex,
+  );
+  if (successors.length === 0) return;
+  if (state.leaveMark === 0) {
+    state.leaveMark = state.reads.mark();
+    broadcastHeartbeat(state);
+    return;
+  }
+  const successor = successors.find(([id]) => state.reads.acknowledgedBy(id) >= state.leaveMark);
+  if (successor === undefined) return;
+  sendTimeoutNow(state, successor[0]);
+  becomeFollower(state, { term: state.term, leader: nobody });
+}
+
+/** Steps down and sends TimeoutNow to the most up-to-date voter, which wins immediately if its log is recent enough. */
+export function stepDownAndTransfer(state: RaftState): void {
+  const { incoming } = state.tracker.config;
+  const successors = [...state.tracker.progress]
+    .filter(([id, { recentActive }]) => id !== state.id && incoming.has(id) && recentActive)
+    .sort(([left, { match: near }], [right, { match: far }]) => far - near || left - right);
+  const [successor] = successors[0] ?? [];
+  if (successor !== undefined) sendTimeoutNow(state, successor);
+  becomeFollower(state, { term: state.term, leader: nobody });
+}
+
+/** Returns the latest time by which this leader had processed responses from a quorum, or 0 if it never has. */
+function getQuorumContactTime({ id: self, now, tracker }: RaftState): number {
+  return tracker.quorumOf((id) => (id === self ? now : (tracker.progress.get(id)?.answeredAt ?? 0)));
+}
+
+function checkQuorum(state: RaftState): void {
+  // A removed leader stays in charge until a successor takes over, because it may be the only member with the latest
+  // entries.
+  const hasLostQuorum = !state.isLeaving && !state.tracker.quorumActive();
+  if (hasLostQuorum) becomeFollower(state, { term: state.term, leader: nobody });
+  for (const [id, progress] of state.tracker.progress) {
+    if (id !== state.id) progress.recentActive = false;
+  }
+}
+
+function handleRejection(state: RaftState, progress: Progress, reply: AppendReply): void {
+  // Skip indexes where this log has a higher term than the follower's hint, because the logs cannot match there.
+  const hint =
+    reply.hintTerm > 0 ? state.log.findConflictByTerm(reply.hintIndex, reply.hintTerm).index : reply.hintIndex;
+  if (!progress.retreatTo(reply.index, hint)) return;
+  if (progress.state === "replicate") progress.becomeProbe();
+  sendAppend(state, { to: reply.from, progress, evenIfEmpty: true });
+}
+
+function handleAcknowledgement(state: RaftState, progress: Progress, reply: AppendReply): void {
+  const confirmsProbe = progress.state === "probe" && progress.match === reply.index;
+  if (!progress.advanceTo(reply.index) && !confirmsProbe) return;
+  if (progress.state === "probe") {
+    progress.becomeReplicate();
+  } else if (progress.state === "replicate") {
+    progress.inflights.freeUpTo(reply.index);
+  } else if (progress.match + 1 >= state.log.firstIndex) {
+    // This log has all entries after the snapshot that the member restored.
+    progress.becomeProbe();
+    progress.becomeReplicate();
+  }
+  const isPeer = reply.from !== state.id;
+  if (maybeCommit(state)) {
+    releaseEarlyReads(state);
+    broadcastAppend(state);
+  } else if (isPeer && progress.canBumpCommit(state.log.committed)) {
+    sendAppend(state, { to: reply.from, progress, evenIfEmpty: true });
+  }
+  // The acknowledgement may have freed enough of the window for several messages.
+  while (isPeer && sendAppend(state, { to: reply.from, progress, evenIfEmpty: false })) {}
+  if (reply.from === state.transferee && progress.match === state.log.lastIndex) {
+    sendTimeoutNow(state, reply.from);
+  }
+}
+
+/** Returns true if a quorum granted the lease so recently that no other leader can have been elected. */
+function hasLease(state: RaftState): boolean {
+  const { lease, tracker, options } = state;
+  if (options.leaseTicks === 0) return false;
+  const since = tracker.quorumOf((id) => (id === state.id ? lease.ownPromiseAt : lease.promisedAt(id)));
+  return state.now - since < options.leaseTicks;
+}
+
+/** Completes the reads that a quorum has confirmed. */
+export function releaseReads(state: RaftState): void {
+  const { reads, tracker } = state;
+  if (!reads.waiting) return;
+  // The leader implicitly confirms its own leadership.
+  const confirmed = tracker.quorumOf((id) => (id === state.id ? reads.newest : reads.acknowledgedBy(id)));
+  state.readPoints.push(...reads.takeUpTo(confirmed));
+}
+
+function releaseEarlyReads(state: RaftState): void {
+  if (state.deferredReads.length === 0 || !hasCommittedInTerm(state)) return;
+  const early = state.deferredReads;
+  state.deferredReads = [];
+  for (const id of early) requestReadIndex(state, id);
+}
+
+function hasCommittedInTerm(state: RaftState): boolean {
+  return state.log.term(state.log.committed) === state.term;
+}

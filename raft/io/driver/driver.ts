@@ -1,0 +1,483 @@
+import { isNonBinding } from "../../core/election.ts";
+import { RaftCore } from "../../core/raft-core.ts";
+import type { ConfigChange, Message, Ready } from "../../core/types.ts";
+import type { raft } from "../../proto/gen/raft.js";
+import {
+  ChangeInvalidError,
+  ChangePendingError,
+  DiskFullError,
+  NotLeaderError,
+  OutcomeUnknownError,
+  ProposalTooLargeError,
+  type RaftError,
+  StoppedError,
+} from "../errors.ts";
+import { Mutex } from "../exclusive.ts";
+import { keysInUse, rotateKey } from "../key-rotation.ts";
+import { Listeners } from "../listeners.ts";
+import type { DiskLog } from "../log/disk-log.ts";
+import {
+  addMember,
+  type MemberAddress,
+  type MembershipPort,
+  removeMember,
+  transferLeadership,
+  updateMember,
+} from "../membership/changes.ts";
+import { changeMembers } from "../membership/joint-change.ts";
+import { Members } from "../membership/members.ts";
+import { RemovalNotifier } from "../membership/removal-notifier.ts";
+import { rejectLater } from "../refuse.ts";
+import { applyBytesPerIteration, coreOptions, pickElectionTimeout, type Settings } from "../settings.ts";
+import { SnapshotManager } from "../snapshot/manager.ts";
+import type { IncomingTransfer } from "../snapshot/receiver.ts";
+import { Snapshots } from "../snapshot/storage.ts";
+import type { LoadedStorage } from "../startup.ts";
+import { fromWire } from "../transport/codec.ts";
+import { ContactTracker } from "../transport/contact-tracker.ts";
+import { DiskFullReports } from "../transport/disk-full-reports.ts";
+import { Peers } from "../transport/peers.ts";
+import type { CallOptions, MembershipChange, MembershipOptions, RaftNode, RaftStatus, ReadOptions } from "../types.ts";
+import { Applier } from "./applier.ts";
+import { EntryArena } from "./entry-arena.ts";
+import { FastElection } from "./fast-election.ts";
+import { IterationWaiters } from "./iteration-waiters.ts";
+import { ProposalQueue } from "./proposals.ts";
+import { ReadQueue } from "./reads.ts";
+import { IterationScheduler } from "./scheduler.ts";
+import { Ticker } from "./ticker.ts";
+
+/**
+ * Drives the RaftCore: feeds it ticks, messages and proposals, and performs the effects in the order that Ready
+ * requires. Each iteration processes all input since the previous iteration, so that many proposals share one write,
+ * one fdatasync and one message per follower.
+ */
+export class Driver implements RaftNode {
+  readonly settings: Settings;
+  readonly #core: RaftCore;
+  readonly #disk: DiskLog;
+  readonly #snapshots: Snapshots;
+  readonly #members: Members;
+  readonly #peers: Peers;
+  readonly #ticker: Ticker;
+  readonly #applier: Applier;
+  readonly #snapshotManager: SnapshotManager;
+  readonly #proposals = new ProposalQueue();
+  readonly #arena = new EntryArena();
+  readonly #reads = new ReadQueue();
+  readonly #statusListeners = new Listeners<RaftStatus>();
+  readonly #removal: RemovalNotifier;
+  readonly #waiters = new IterationWaiters();
+  readonly #contacts: ContactTracker;
+  readonly #fullPeers: DiskFullReports;
+  readonly #scheduler = new IterationScheduler(
+    () => this.#run(),
+    () => this.#proposals.pendingCount,
+  );
+  readonly #membership: MembershipPort;
+  readonly #memberChanges = new Mutex();
+  readonly #fastElection = new FastElection();
+  #stopped = false;
+  readonly #stopping = new AbortController();
+  readonly stopping: AbortSignal = this.#stopping.signal;
+
+  constructor(settings: Settings, storage: LoadedStorage) {
+    this.settings = settings;
+    this.#removal = new RemovalNotifier(settings.id);
+    this.#disk = storage.log;
+    this.#contacts = new ContactTracker(settings.tickMs * settings.electionTicks);
+    this.#fullPeers = new DiskFullReports(5 * settings.tickMs * settings.electionTicks);
+    const keepSnapshots = (): number => settings.logLimits?.()?.keepSnapshots ?? 0;
+    this.#snapshots = new Snapshots(storage.store, storage.snapshot, this.#stopping.signal, keepSnapshots);
+    this.#members = new Members(storage.snapshot?.header.addresses ?? new Map());
+    this.#core = new RaftCore(coreOptions(settings), storage.saved);
+    this.#peers = new Peers({
+      self: { id: settings.id, address: settings.address },
+      credentials: settings.channelCredentials,
+      peerName: (id) => settings.peerName?.(id),
+      slowness: () => this.#core.slowness,
+      log: settings.log,
+      onLost: (id) => this.#input(() => this.#core.reportUnreachable(id)),
+      onGone: (id) => this.#input(() => this.#fastElection.onPeerExit(id, this.#core, settings.log)),
+      onRemoved: () => this.#notifyRemoval(),
+    });
+    this.#peers.setMembers(this.#members.addresses);
+    this.#applier = new Applier({
+      core: this.#core,
+      members: this.#members,
+      proposals: this.#proposals,
+      stateMachine: settings.stateMachine,
+      onChange: (change, left) => this.#onChange(change, left),
+    });
+    this.#snapshotManager = new SnapshotManager({
+      settings,
+      core: this.#core,
+      disk: this.#disk,
+      snapshots: this.#snapshots,
+      members: this.#members,
+      applier: this.#applier,
+      peers: this.#peers,
+      stopping: this.#stopping.signal,
+      isReachable: (id) => this.#contacts.hasRecentContact(id),
+      input: (action) => this.#input(action),
+      deliver: (message) => {
+        this.#contacts.record(message.from);
+        this.#input(() => this.#core.step(message));
+        this.#run();
+      },
+      fail: (error) => this.fail(error),
+      save: (ready, mark) => this.#save(ready, mark),
+      onInstalled: () => this.#statusListeners.emit(this.status()),
+    });
+    this.#membership = this.#createMembershipPort();
+    const tick = (): void => this.#core.tick(pickElectionTimeout(settings), this.#now());
+    this.#ticker = new Ticker({
+      tickMs: settings.tickMs,
+      tick: () => this.#input(tick),
+      getBatchSize: () => this.#core.ticksTogether,
+    });
+    // Apply the first batch of committed entries before any caller can read the state.
+    this.#run();
+    this.updateElectability();
+  }
+
+  status(): RaftStatus {
+    const { id } = this.settings;
+    const { role, leader } = this.#core.soft;
+    const { term, commit } = this.#core.hard;
+    const leaderAddress = leader === id ? this.settings.address : this.#peers.addressOf(leader);
+    return {
+      id,
+      term,
+      role,
+      leaderId: leader,
+      ...(leaderAddress === undefined ? {} : { leaderAddress }),
+      commitIndex: commit,
+      appliedIndex: this.#core.appliedIndex,
+      members: this.#members.list(this.#core.config).map((listed) => {
+        const fullDirectory = this.#fullDirectoryOf(listed.id);
+        const member = fullDirectory === undefined ? listed : { ...listed, fullDirectory };
+        if (role !== "leader") return member;
+        return { ...member, reachable: member.id === id || this.#contacts.hasRecentContact(member.id) };
+      }),
+      diskFull: this.#disk.full,
+    };
+  }
+
+  propose(data: Uint8Array, options?: CallOptions): Promise<number> {
+    if (this.#stopped) return rejectLater(new StoppedError());
+    if (this.#disk.full || this.#core.soft.role !== "leader") return rejectLater(this.#createRejection());
+    const limit = this.settings.maxProposalBytes;
+    if (data.byteLength > limit) return rejectLater(new ProposalTooLargeError({ bytes: data.byteLength, limit }));
+    const added = this.#proposals.add(this.#arena.store(data), options?.signal);
+    this.#scheduler.scheduleSoon();
+    return added;
+  }
+
+  readIndex(options?: ReadOptions): Promise<number> {
+    if (this.#stopped) return rejectLater(new StoppedError());
+    if (this.#core.soft.role !== "leader") return rejectLater(this.#createNotLeaderError());
+    const { reader } = options ?? {};
+    const index = reader && this.#core.readIndexFor(reader.id, reader.term);
+    if (index !== undefined) return Promise.resolve(index);
+    this.#scheduler.scheduleNext();
+    return this.#reads.add(options?.consistency ?? "quorum", options?.signal);
+  }
+
+  applied(index: number, options?: CallOptions): Promise<void> {
+    return this.#waiters.until(() => this.#core.appliedIndex >= index, options?.signal);
+  }
+
+  addMember(member: MemberAddress, options?: MembershipOptions): Promise<void> {
+    return addMember(this.#membership, member, options);
+  }
+
+  removeMember(id: number, options?: CallOptions): Promise<void> {
+    return removeMember(this.#membership, id, options?.signal);
+  }
+
+  updateMember(member: MemberAddress, options?: CallOptions): Promise<void> {
+    return updateMember(this.#membership, member, options?.signal);
+  }
+
+  changeMembers(changes: readonly MembershipChange[], options?: MembershipOptions): Promise<void> {
+    return changeMembers(this.#membership, changes, options);
+  }
+
+  transferLeadership(to?: number, options?: CallOptions): Promise<void> {
+    return transferLeadership(this.#membership, to, options?.signal);
+  }
+
+  async rotateKey(key: Uint8Array, options?: CallOptions): Promise<void> {
+    if (this.#stopped) throw new StoppedError();
+    await rotateKey({ disk: this.#disk, snapshots: this.#snapshots }, key, options?.signal);
+    this.#scheduler.scheduleNext();
+  }
+
+  keysInUse(): readonly string[] {
+    return keysInUse({ disk: this.#disk, snapshots: this.#snapshots });
+  }
+
+  on(event: "status", listener: (status: RaftStatus) => void): () => void;
+  on(event: "removed", listener: () => void): () => void;
+  on(event: "status" | "removed", listener: (status: RaftStatus) => void): () => void {
+    if (event === "status") return this.#statusListeners.add(listener);
+    return this.#removal.listen(() => listener(this.status()));
+  }
+
+  async stop(): Promise<void> {
+    if (this.#stopped) return;
+    this.#halt(new StoppedError());
+    await this.#snapshotManager.idle();
+    await this.#disk.close();
+  }
+
+  /**
+   * Updates whether this member is electable, after a change in disk space or after its removal. A leader that cannot
+   * save would block all commits. A removed member must not lead either, although members that missed the removal would
+   * follow it.
+   */
+  updateElectability(): void {
+    const { full } = this.#disk;
+    const mayLead = !full && !this.#removal.isNotified;
+    this.#input(() => {
+      this.#core.setElectable(mayLead);
+      // A sole voter campaigns immediately, because there is no other leader to wait for.
+      if (mayLead && this.#core.config.voters.join() === String(this.settings.id)) this.#core.campaign();
+    });
+    if (full) this.#proposals.rejectQueued(this.#createRejection());
+    this.#statusListeners.emit(this.status());
+  }
+
+  /** Processes a batch of messages from a peer's stream. */
+  receive(from: number, batch: raft.Batch.$Shape): void {
+    if (this.#stopped) return;
+    this.#contacts.record(from);
+    for (const wire of batch.messages ?? []) {
+      const message = fromWire(wire, { from, to: this.settings.id });
+      if (message !== undefined)
+        this.#runGuarded(() => this.#core.step(this.#arena.storeEntries(message), this.#now()));
+      if (this.#fullPeers.record(from, wire.fullDirectory ?? "")) this.#statusListeners.emit(this.status());
+    }
+    this.#scheduler.scheduleSoon();
+  }
+
+  /** Records the address that a peer advertises. */
+  hint(from: number, address: string): void {
+    this.#peers.hint(from, address);
+  }
+
+  receiveSnapshot(from: number, incoming: IncomingTransfer): Promise<void> {
+    return this.#snapshotManager.receive(from, incoming);
+  }
+
+  /**
+   * Returns true if a campaigning member was removed while it was offline. Only a leader that a quorum has just
+   * confirmed can decide this, because a stale leader might not have seen a member that joined later.
+   */
+  async isRemovedMember(id: number): Promise<boolean> {
+    const isUnknownToLeader = (): boolean => this.#core.soft.role === "leader" && !this.#core.progress.has(id);
+    if (!isUnknownToLeader()) return false;
+    await this.readIndex();
+    return isUnknownToLeader();
+  }
+
+  #input(action: () => void): void {
+    this.#runGuarded(action);
+    this.#scheduler.scheduleNext();
+  }
+
+  #runGuarded(action: () => void): void {
+    if (this.#stopped) return;
+    try {
+      action();
+    } catch (error) {
+      this.fail(error);
+    }
+  }
+
+  /** Runs one iteration: passes all pending input to the core and performs the effects. */
+  #run(): void {
+    if (this.#stopped) return;
+    try {
+      this.#submit();
+      let appliedBytes = 0;
+      while (this.#core.hasReady() && appliedBytes < applyBytesPerIteration && !this.#stopped) {
+        appliedBytes += this.#processReady(this.#core.ready());
+        this.#submit();
+      }
+      this.#peers.flush();
+      if (this.#core.hasReady()) this.#scheduler.scheduleNext();
+      this.#snapshotManager.takeIfDue();
+      if (this.#removal.isDue && this.#core.soft.role !== "leader") this.#notifyRemoval();
+    } catch (error) {
+      this.fail(error);
+    }
+    this.#waiters.notify();
+  }
+
+  #submit(): void {
+    this.#reads.submit(
+      (id, consistency) => this.#core.read(id, consistency === "lease" ? { lease: true, now: this.#now() } : undefined),
+      () => this.#createNotLeaderError(),
+    );
+    this.#submitProposals();
+  }
+
+  /** Submits queued proposals until the core stops accepting them. */
+  #submitProposals(): void {
+    while (this.#proposals.hasQueued) {
+      const batch = this.#proposals.nextBatch();
+      if (batch.length === 0) return;
+      const result = this.#core.propose(batch);
+      if (result.kind === "appended") {
+        this.#proposals.markAppended(batch.length, result.firstIndex, this.#core.hard.term);
+        continue;
+      }
+      switch (result.refusal) {
+        case "transferring":
+        case "full":
+          // The batch stays in the bounded queue until the core accepts it or the leader changes.
+          return;
+        case "change-pending":
+          this.#proposals.rejectBatch(batch.length, new ChangePendingError(result.detail));
+          break;
+        case "invalid":
+          this.#proposals.rejectBatch(batch.length, new ChangeInvalidError(result.detail));
+          break;
+        default:
+          this.#proposals.rejectQueued(this.#createRejection());
+      }
+    }
+  }
+
+  /**
+   * Sends messages first, so that followers write in parallel with this member. Returns the number of bytes applied.
+   */
+  #processReady(ready: Ready): number {
+    for (const message of ready.messages) this.#send(message);
+    this.#peers.flush();
+    this.#snapshotManager.save(ready);
+    const bytes = this.#applier.apply(ready.committed);
+    for (const { id, index } of ready.reads) this.#reads.markConfirmed(id, index);
+    this.#reads.markApplied(this.#core.appliedIndex);
+    if (ready.soft !== undefined) {
+      this.settings.log("info", "role or leader changed", { ...ready.soft, term: this.#core.hard.term });
+      if (ready.soft.role !== "leader") {
+        // The next leader may still commit entries that this member appended.
+        this.#proposals.rejectAppended(new OutcomeUnknownError("leadership was lost before the entry was committed"));
+        this.#proposals.rejectQueued(this.#createRejection());
+        this.#reads.rejectAll(this.#createNotLeaderError());
+        this.#snapshotManager.stopSending();
+      }
+      this.#statusListeners.emit(this.status());
+    }
+    return bytes;
+  }
+
+  #save(ready: Ready, mark?: { readonly index: number; readonly term: number }): void {
+    const { hard, entries, mustSync, sequence, messagesAfterSave } = ready;
+    // Send pre-vote responses before the save, so that an election does not wait for a large write.
+    for (const message of messagesAfterSave) if (isNonBinding(message)) this.#send(message);
+    this.#peers.flush();
+    const done = (): void => {
+      for (const message of messagesAfterSave) if (!isNonBinding(message)) this.#send(message);
+      this.#runGuarded(() => this.#core.saved(sequence));
+      this.#scheduler.scheduleSoon();
+    };
+    const save = { hard, mark, entries, mustSync, done };
+    const isAwaited = mustSync || mark !== undefined || ready.promises.length > 0;
+    const sentFirst = ready.messages.length > 0 && this.#scheduler.isQuiet;
+    this.#disk.append(save, isAwaited ? (sentFirst ? "after-sending" : "now") : "with-next");
+  }
+
+  #send(message: Message): void {
+    if (message.kind === "snapshot") this.#snapshotManager.send(message.to, message.term);
+    else this.#peers.send(this.#disk.full ? { ...message, fullDirectory: this.settings.directory } : message);
+  }
+
+  #fullDirectoryOf(id: number): string | undefined {
+    if (id !== this.settings.id) return this.#fullPeers.getDirectory(id);
+    return this.#disk.full ? this.settings.directory : undefined;
+  }
+
+  #onChange(change: ConfigChange, left: readonly number[]): void {
+    const joined = change.changes.flatMap(({ kind, id }) => (kind === "remove" ? [] : [id]));
+    for (const id of joined) this.#contacts.add(id);
+    for (const id of left) this.#contacts.remove(id);
+    this.#peers.setMembers(this.#members.addresses);
+    this.#statusListeners.emit(this.status());
+    this.#removal.onConfigChange(joined, left);
+  }
+
+  #notifyRemoval(): void {
+    if (this.#stopped || !this.#removal.notify()) return;
+    this.settings.log("warn", "this member was removed from the cluster", { id: this.settings.id });
+    this.updateElectability();
+  }
+
+  #createMembershipPort(): MembershipPort {
+    return {
+      core: this.#core,
+      self: this.settings.id,
+      members: () => this.#members.list(this.#core.config),
+      propose: (change, signal) => {
+        this.#scheduler.scheduleNext();
+        return this.#proposals.addChange(change, signal);
+      },
+      until: (condition, signal) => {
+        this.#scheduler.scheduleNext();
+        return this.#waiters.until(condition, signal);
+      },
+      exclusive: (work) =>
+        this.#memberChanges.run(async () => {
+          if (this.#stopped) throw new StoppedError();
+          await work();
+        }),
+      createRejection: () => this.#createRejection(),
+      // A member with a full disk cannot become leader.
+      isReachable: (id) => this.#contacts.hasRecentContact(id) && this.#fullDirectoryOf(id) === undefined,
+    };
+  }
+
+  #createNotLeaderError(): NotLeaderError {
+    const id = this.#core.soft.leader;
+    return new NotLeaderError({ id, address: this.#peers.addressOf(id) });
+  }
+
+  /** Returns the error for proposals that this member cannot accept. */
+  #createRejection(): RaftError {
+    const leader = this.#createNotLeaderError();
+    return this.#disk.full ? new DiskFullError(this.settings.directory, leader) : leader;
+  }
+
+  /** Returns monotonic time in ticks. It keeps advancing even when the Ticker drops ticks. */
+  #now(): number {
+    return performance.now() / this.settings.tickMs;
+  }
+
+  /** Stops this member after an unrecoverable error, and calls `onFatal`. */
+  fail(error: unknown): void {
+    if (this.#stopped) return;
+    const cause = error instanceof Error ? error : new Error(String(error));
+    this.settings.log("error", "stopping this member after a fatal error", {
+      id: this.settings.id,
+      error: cause.message,
+    });
+    this.#halt(new OutcomeUnknownError(cause.message));
+    this.settings.onFatal(cause);
+  }
+
+  #halt(error: Error): void {
+    this.#stopped = true;
+    this.#ticker.stop();
+    this.#scheduler.stop();
+    this.#peers.close();
+    this.#proposals.rejectAppended(new OutcomeUnknownError("this member stopped"));
+    this.#proposals.rejectQueued(error);
+    this.#reads.rejectAll(error);
+    this.#waiters.close();
+    // This closes the peers' streams with the "not running" status, so that they start an election if needed.
+    this.#stopping.abort(new StoppedError());
+  }
+}

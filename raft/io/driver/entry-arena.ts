@@ -1,0 +1,43 @@
+import type { Message } from "../../core/types.ts";
+
+const chunkBytes = 64 * 1024;
+
+/**
+ * An arena for entry payloads, which are long-lived. Most payloads arrive as small slices of large buffers, and each
+ * slice would keep its whole buffer alive. The arena packs adjacent entries into shared chunks, which are freed once
+ * all their entries are gone.
+ */
+export class EntryArena {
+  #chunk = Buffer.alloc(0);
+  #used = 0;
+
+  /** Copies the data into the arena. Data that fills at least half of its buffer is returned without copying. */
+  store(data: Uint8Array): Uint8Array {
+    const bytes = data.byteLength;
+    if (bytes * 2 >= data.buffer.byteLength) return data;
+    if (bytes * 4 > chunkBytes) return copyToNewBuffer(data);
+    if (this.#used + bytes > this.#chunk.byteLength) {
+      this.#chunk = Buffer.allocUnsafeSlow(chunkBytes);
+      this.#used = 0;
+    }
+    const kept = this.#chunk.subarray(this.#used, this.#used + bytes);
+    kept.set(data);
+    this.#used += bytes;
+    return kept;
+  }
+
+  /** Returns the message with the payloads of its entries passed through `keep`. */
+  storeEntries(message: Message): Message {
+    if (message.kind !== "append" || message.entries.length === 0) return message;
+    const entries = message.entries.map((entry) =>
+      entry.kind === "normal" ? { ...entry, data: this.store(entry.data) } : entry,
+    );
+    return { ...message, entries };
+  }
+}
+
+function copyToNewBuffer(data: Uint8Array): Uint8Array {
+  const copy = Buffer.allocUnsafeSlow(data.byteLength);
+  copy.set(data);
+  return copy;
+}

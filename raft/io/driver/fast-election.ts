@@ -1,0 +1,31 @@
+import type { RaftCore } from "../../core/raft-core.ts";
+import type { Log } from "../types.ts";
+
+/** A member campaigns within this many ticks after the leader's process exits. */
+const spreadTicks = 4;
+/** The number of ticks that a campaign may take on slow disks. */
+const campaignTicks = 2;
+
+/** Triggers an early election when the leader's process has exited. */
+export class FastElection {
+  /** The ID of the exited leader until a new leader is known, otherwise 0. */
+  #suspected = 0;
+
+  /**
+   * Called each time that member `id` is found to have exited. Picks a new random delay each time, so that simultaneous
+   * campaigns do not repeat forever.
+   */
+  onPeerExit(id: number, core: Pick<RaftCore, "soft" | "suspectLeader">, log: Log): void {
+    const { leader, role } = core.soft;
+    if (leader !== 0) this.#suspected = 0;
+    const jitter = Math.floor(Math.random() * spreadTicks);
+    if (id === leader) {
+      this.#suspected = id;
+      log("info", "the leader's process has exited", { leader: id });
+      core.suspectLeader(jitter);
+    } else if (id === this.#suspected && (role === "pre-candidate" || role === "candidate")) {
+      // No quorum yet, because the other members had not detected the exit or campaigned at the same time.
+      core.suspectLeader(campaignTicks + jitter);
+    }
+  }
+}

@@ -1,0 +1,130 @@
+import { payloadBytes } from "../../core/entry.ts";
+import type { ConfigChange, Entry, Proposal } from "../../core/types.ts";
+import { QueueFullError } from "../errors.ts";
+import { rejectLater } from "../refuse.ts";
+
+interface Waiter {
+  readonly proposal: Proposal;
+  readonly resolve: (index: number) => void;
+  readonly reject: (error: unknown) => void;
+  /** Set once the caller's signal has aborted. An entry that was already appended may still be committed. */
+  isAborted: boolean;
+}
+
+/** Limits for proposals that are waiting to be appended to the log. */
+const queueMax = 16_384;
+const queueBytesMax = 64 * 1024 * 1024;
+/** Maximum number and payload size of proposals that are submitted to the core in one batch. */
+const batchMax = 1_024;
+const batchBytesMax = 4 * 1024 * 1024;
+
+/** Pending proposals. They are queued until they are appended, and then tracked by index until they are applied. */
+export class ProposalQueue {
+  #queue: Waiter[] = [];
+  #queueBytes = 0;
+  #appended = new Map<number, { readonly waiter: Waiter; readonly term: number }>();
+
+  /** Queues a proposal. Rejects with the signal's reason if the signal aborts first. */
+  add(data: Uint8Array, signal: AbortSignal | undefined): Promise<number> {
+    return this.#enqueue({ kind: "normal", data }, signal);
+  }
+
+  addChange(change: ConfigChange, signal: AbortSignal | undefined): Promise<number> {
+    return this.#enqueue({ kind: "change", change }, signal);
+  }
+
+  get hasQueued(): boolean {
+    return this.#queue.length > 0;
+  }
+
+  /** The number of proposals that are queued, or appended but not yet applied. */
+  get pendingCount(): number {
+    return this.#queue.length + this.#appended.size;
+  }
+
+  /**
+   * Returns the next batch to append. A membership change is always alone in its batch, so that its rejection affects
+   * no other proposals.
+   */
+  nextBatch(): readonly Proposal[] {
+    if (this.#queue.some((waiter) => waiter.isAborted)) {
+      this.#queue = this.#queue.filter((waiter) => !waiter.isAborted);
+      this.#queueBytes = sumPayloadBytes(this.#queue);
+    }
+    const batch: Proposal[] = [];
+    let bytes = 0;
+    for (const { proposal } of this.#queue) {
+      const alone = proposal.kind === "change" || batch[0]?.kind === "change";
+      bytes += payloadBytes(proposal);
+      if (batch.length > 0 && (alone || bytes > batchBytesMax || batch.length >= batchMax)) break;
+      batch.push(proposal);
+    }
+    return batch;
+  }
+
+  /** Called when the core has appended the batch, starting at `firstIndex`. */
+  markAppended(count: number, firstIndex: number, term: number): void {
+    for (const [at, waiter] of this.#take(count).entries()) {
+      this.#appended.set(firstIndex + at, { waiter, term });
+    }
+  }
+
+  /** Called when the core has rejected the batch. None of it was written. */
+  rejectBatch(count: number, error: Error): void {
+    for (const waiter of this.#take(count)) waiter.reject(error);
+  }
+
+  /** Settles the pending proposals for entries that have been applied. */
+  markApplied(entries: readonly Entry[], createUnknownError: (reason: string) => Error): void {
+    if (this.#appended.size === 0) return;
+    for (const entry of entries) {
+      const found = this.#appended.get(entry.index);
+      if (found === undefined) continue;
+      this.#appended.delete(entry.index);
+      // A different term at this index means that another leader overwrote the proposed entry.
+      if (found.term === entry.term) found.waiter.resolve(entry.index);
+      else found.waiter.reject(createUnknownError("the entry was overwritten by another leader"));
+    }
+  }
+
+  /** Rejects all queued proposals. None of them will be written. */
+  rejectQueued(error: Error): void {
+    this.rejectBatch(this.#queue.length, error);
+  }
+
+  /** Rejects all appended proposals. They may or may not take effect. */
+  rejectAppended(error: Error): void {
+    const markAppended = [...this.#appended.values()];
+    this.#appended.clear();
+    for (const { waiter } of markAppended) waiter.reject(error);
+  }
+
+  #enqueue(proposal: Proposal, signal: AbortSignal | undefined): Promise<number> {
+    if (signal?.aborted === true) return Promise.reject(signal.reason);
+    const bytes = payloadBytes(proposal);
+    if (this.#queue.length >= queueMax || (this.#queue.length > 0 && this.#queueBytes + bytes > queueBytesMax)) {
+      return rejectLater(new QueueFullError(`${this.#queue.length} proposals with ${this.#queueBytes} bytes`));
+    }
+    const { promise, resolve, reject } = Promise.withResolvers<number>();
+    const waiter: Waiter = { proposal, resolve, reject, isAborted: false };
+    this.#queue.push(waiter);
+    this.#queueBytes += bytes;
+    if (signal === undefined) return promise;
+    const abort = (): void => {
+      waiter.isAborted = true;
+      reject(signal.reason);
+    };
+    signal.addEventListener("abort", abort, { once: true });
+    return promise.finally(() => signal.removeEventListener("abort", abort));
+  }
+
+  #take(count: number): readonly Waiter[] {
+    const taken = this.#queue.splice(0, count);
+    this.#queueBytes = this.#queue.length === 0 ? 0 : this.#queueBytes - sumPayloadBytes(taken);
+    return taken;
+  }
+}
+
+function sumPayloadBytes(waiters: readonly Waiter[]): number {
+  return waiters.reduce((sum, { proposal }) => sum + payloadBytes(proposal), 0);
+}

@@ -1,0 +1,49 @@
+import { requireKey } from "./keys.ts";
+import type { DiskLog } from "./log/disk-log.ts";
+import type { Snapshots } from "./snapshot/storage.ts";
+
+/** The components that write encrypted files. */
+export interface EncryptedStorage {
+  readonly disk: DiskLog;
+  readonly snapshots: Snapshots;
+}
+
+/** Resolves once the log continues with the new key. The next snapshot replaces the files with older keys. */
+export async function rotateKey(
+  storage: EncryptedStorage,
+  key: Uint8Array,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  requireKey(key);
+  signal?.throwIfAborted();
+  storage.snapshots.store.keys.rotate(key);
+  const rotated = storage.disk.rotate();
+  if (signal === undefined) return rotated;
+  const aborted = Promise.withResolvers<never>();
+  const abort = (): void => aborted.reject(signal.reason);
+  signal.addEventListener("abort", abort, { once: true });
+  await Promise.race([rotated, aborted.promise]).finally(() => signal.removeEventListener("abort", abort));
+}
+
+/** Names of the keys that are needed to read all files, the current key first. */
+export function keysInUse({ disk, snapshots }: EncryptedStorage): readonly string[] {
+  return [...new Set([snapshots.store.keys.currentName, ...disk.keyNames, ...snapshots.keyNames])];
+}
+
+/**
+ * Returns the next step toward removing files with older keys. "replace": take a new snapshot. "remove": delete log
+ * segments that the snapshot already covers. "none": nothing can be done right now.
+ */
+export function getRekeyAction(
+  { disk, snapshots }: EncryptedStorage,
+  appliedIndex: number,
+): "replace" | "remove" | "none" {
+  const { current, store } = snapshots;
+  const upTo = disk.olderKeysUpTo;
+  if (current !== undefined && current.keyName !== store.keys.currentName) {
+    return appliedIndex >= (upTo ?? 0) ? "replace" : "none";
+  }
+  if (upTo === undefined) return "none";
+  if (upTo <= (current?.header.index ?? 0)) return "remove";
+  return appliedIndex >= upTo ? "replace" : "none";
+}

@@ -1,0 +1,324 @@
+import { randomBytes } from "node:crypto";
+import { dirname, join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { assert } from "../../core/assert.ts";
+import { DiskError, StoppedError } from "../errors.ts";
+import { type FileLayer, isNoSpace, removeTemporaries, writeAll } from "../files.ts";
+import type { KeyRing } from "../keys.ts";
+import type { Log } from "../types.ts";
+import { fileHeaderBytes, frameOverheadBytes, saltBytes } from "./frame.ts";
+import { recoverLog } from "./recover.ts";
+import type { ReplayedLog } from "./replay.ts";
+import type { Segments } from "./segments.ts";
+import { SpareSegment } from "./spare-segment.ts";
+import { estimateSaveBytes, LogWriter, type NewSegment, requiresSync, type Save, segmentName } from "./writer.ts";
+
+export interface DiskLogOptions {
+  readonly directory: string;
+  readonly files: FileLayer;
+  readonly keys: KeyRing;
+  /** Entries before this index are dropped when the log is read, because the newest snapshot covers them. */
+  readonly keepFrom: number;
+  readonly segmentBytes: number;
+  readonly log: Log;
+  /** Called once if the log fails. No save completes after that. */
+  readonly onError: (error: Error) => void;
+  /** Called when the disk is full. Saves stay pending until there is free space. */
+  readonly onFull: () => void;
+  /** Called when a write succeeds again after `onFull`. */
+  readonly onSpace: () => void;
+}
+
+/** A queued save. */
+export interface QueuedSave extends Save {
+  readonly done: () => void;
+}
+
+/**
+ * When to write a save. "after-sending" waits for the next event loop iteration, so that queued messages reach the
+ * kernel before the write blocks the loop. "with-next" is for saves that no caller waits for: they are written with the
+ * next save, or after an idle timeout.
+ */
+export type SaveStart = "now" | "after-sending" | "with-next";
+
+/** Maximum size of the saves in one write, which bounds memory usage. */
+const writeBytesMax = 8 * 1024 * 1024;
+/** After this much idle time, `LogWriter.addProof` writes a proof that the last save was durable. */
+const idleMs = 50;
+const firstRetryMs = 100;
+const lastRetryMs = 2_000;
+
+/**
+ * The write-ahead log. Segments are append-only. All queued saves share one write and one fdatasync, and saves that
+ * arrive in the meantime form the next batch. Any error is fatal, because the disk state is unknown after a failed
+ * fdatasync. The exception is a full disk, which is retried.
+ */
+export class DiskLog {
+  readonly #options: DiskLogOptions;
+  readonly #segments: Segments;
+  readonly #writer: LogWriter;
+  readonly #spare: SpareSegment;
+  readonly #closing = new AbortController();
+  #queue: QueuedSave[] = [];
+  #rotations: PromiseWithResolvers<void>[] = [];
+  #draining: Promise<void> | undefined;
+  #failed = false;
+  #full = false;
+  #file: number | undefined;
+  #position = 0;
+  #syncedTo = 0;
+  readonly #idle: NodeJS.Timeout;
+  #proofDue = false;
+
+  private constructor(options: DiskLogOptions, recovered: ReplayedLog) {
+    const { directory, files, segmentBytes } = options;
+    this.#options = options;
+    this.#segments = recovered.segments;
+    this.#writer = new LogWriter(recovered);
+    this.#spare = new SpareSegment({ directory, files, bytes: segmentBytes, onError: (error) => this.#fail(error) });
+    this.#idle = setTimeout(() => this.#onIdle(), idleMs).unref();
+  }
+
+  /**
+   * Replays the existing segments and starts a new segment. On a full disk, the new segment is created once there is
+   * space.
+   */
+  static async open(options: DiskLogOptions): Promise<{ readonly log: DiskLog; readonly recovered: ReplayedLog }> {
+    const { directory, files } = options;
+    await files.makeDirectory(directory);
+    // Sync the parent, because this member would forget its vote if the directory vanished in a crash.
+    await files.syncDirectory(dirname(directory));
+    await removeTemporaries(files, directory);
+    const recovered = await recoverLog(options);
+    const opened = Promise.withResolvers<void>();
+    let open = false;
+    const log = new DiskLog(
+      {
+        ...options,
+        onError: (error) => (open ? options.onError(error) : opened.reject(error)),
+        onFull: () => {
+          opened.resolve();
+          options.onFull();
+        },
+      },
+      recovered,
+    );
+    try {
+      await Promise.race([opened.promise, log.rotate()]);
+    } catch (error) {
+      await log.close();
+      throw error;
+    }
+    open = true;
+    return { log, recovered };
+  }
+
+  /** True while saves are waiting for free disk space. */
+  get full(): boolean {
+    return this.#full;
+  }
+
+  /** Names of the keys that are needed to read the log. */
+  get keyNames(): readonly string[] {
+    return this.#segments.keyNames;
+  }
+
+  /** The last entry index in segments that were not written with the current key, or undefined if there are none. */
+  get olderKeysUpTo(): number | undefined {
+    return this.#segments.otherKeysUpTo(this.#options.keys.currentName);
+  }
+
+  /** Queues a save. `done` is called once this and all earlier saves are written, and synced if required. */
+  append(save: QueuedSave, start: SaveStart = "now"): void {
+    this.#queue.push(save);
+    if (start === "now") this.#wake();
+    else if (start === "after-sending") setImmediate(() => this.#wake());
+    else if (this.#queue.length === 1) this.#idle.refresh();
+  }
+
+  /** Starts a new segment, encrypted with the key that is current when the segment is created. */
+  rotate(): Promise<void> {
+    const rotation = Promise.withResolvers<void>();
+    this.#rotations.push(rotation);
+    this.#wake();
+    return rotation.promise;
+  }
+
+  /** Removes segments whose entries are all at or before `index`. A durable snapshot must cover them. */
+  async compact(index: number): Promise<void> {
+    const { directory, files } = this.#options;
+    for (
+      let file = this.#segments.findRemovable(index);
+      file !== undefined;
+      file = this.#segments.findRemovable(index)
+    ) {
+      await files.unlink(join(directory, file.name));
+      // Sync after each removal. Otherwise a crash could persist only a later removal and leave a gap in the log.
+      await files.syncDirectory(directory);
+      this.#segments.removeOldest();
+    }
+  }
+
+  /** Flushes the queued saves if there is space, writes a clean-shutdown marker and closes the file. */
+  async close(): Promise<void> {
+    this.#closing.abort();
+    clearTimeout(this.#idle);
+    this.#wake();
+    await this.#draining;
+    for (const rotation of this.#rotations) rotation.reject(new StoppedError());
+    const file = this.#file;
+    this.#file = undefined;
+    if (file !== undefined && !this.#failed && !this.#full) {
+      this.#writer.addStop(this.#syncedTo);
+      await this.#write(file);
+      await this.#sync(file);
+    }
+    await this.#spare.close();
+    if (file !== undefined) await this.#options.files.close(file);
+  }
+
+  #wake(): void {
+    const idle = this.#rotations.length === 0 && this.#queue.length === 0 && !this.#proofDue;
+    if (!this.#failed && !idle) this.#draining ??= this.#drain();
+  }
+
+  async #drain(): Promise<void> {
+    try {
+      while (!this.#failed) {
+        const rotations = this.#rotations.length;
+        const batch = rotations > 0 ? [] : this.#takeBatch();
+        if (rotations > 0) await this.#rollOver();
+        else if (batch.length > 0) await this.#flush(batch);
+        else if (this.#proofDue) await this.#writeProof();
+        else break;
+        // The log may have failed in the meantime while preallocating the spare segment.
+        if (this.#failed) break;
+        for (const rotation of this.#rotations.splice(0, rotations)) rotation.resolve();
+        for (const save of batch) save.done();
+      }
+      this.#idle.refresh();
+      this.#draining = undefined;
+    } catch (cause) {
+      // Closing on a full disk is not a failure, because the pending saves were never confirmed.
+      if (!this.#closing.signal.aborted || !this.#full) this.#fail(cause);
+    }
+  }
+
+  /** Writes one durability proof per idle period. This is only useful if the last save was synced. */
+  #onIdle(): void {
+    if (this.#closing.signal.aborted) return;
+    this.#proofDue = this.#file !== undefined && this.#syncedTo === this.#position;
+    this.#wake();
+  }
+
+  async #writeProof(): Promise<void> {
+    this.#proofDue = false;
+    this.#writer.addProof(this.#syncedTo);
+    await this.#write(this.#requireFile());
+  }
+
+  #fail(cause: unknown): void {
+    if (this.#failed) return;
+    this.#failed = true;
+    for (const rotation of this.#rotations) rotation.reject(new StoppedError());
+    this.#options.onError(cause instanceof DiskError ? cause : new DiskError("writing the log", cause));
+  }
+
+  #takeBatch(): readonly QueuedSave[] {
+    let bytes = 0;
+    let count = 0;
+    for (const save of this.#queue) {
+      if (bytes >= writeBytesMax) break;
+      bytes += estimateSaveBytes(save);
+      count += 1;
+    }
+    return this.#queue.splice(0, count);
+  }
+
+  async #flush(batch: readonly QueuedSave[]): Promise<void> {
+    const needed = batch.reduce((sum, save) => sum + estimateSaveBytes(save), frameOverheadBytes + 64);
+    const fits = this.#position + needed <= this.#options.segmentBytes;
+    if (!fits && this.#position > fileHeaderBytes + 256) await this.#rollOver();
+    this.#writer.add(batch, this.#syncedTo);
+    for (const { mark, entries } of batch) {
+      if (mark !== undefined) this.#segments.recordSnapshotMark(mark.index);
+      const [first] = entries;
+      if (first !== undefined) this.#segments.recordEntries(first.index, first.index + entries.length - 1);
+    }
+    await this.#write(this.#requireFile());
+    if (batch.some(requiresSync)) await this.#sync(this.#requireFile());
+  }
+
+  /** Writes the bytes buffered in the LogWriter. The position advances only after a complete write. */
+  async #write(file: number): Promise<void> {
+    const { files } = this.#options;
+    const bytes = this.#writer.take();
+    if (bytes.length > 0) await this.#retryWhileFull(() => writeAll(files, file, bytes, this.#position));
+    this.#position += bytes.length;
+  }
+
+  #requireFile(): number {
+    assert(this.#file !== undefined, "an opened log must have a segment file");
+    return this.#file;
+  }
+
+  async #sync(file: number): Promise<void> {
+    const position = this.#position;
+    try {
+      const synced = this.#options.files.fdatasync(file);
+      // Prepare the next cipher while another thread waits for the disk.
+      this.#writer.prepare();
+      await synced;
+    } catch (cause) {
+      throw new DiskError("fdatasync of the log", cause);
+    }
+    this.#syncedTo = position;
+  }
+
+  /** Switches to a new segment. The current segment stays open until the new file exists. */
+  async #rollOver(): Promise<void> {
+    const { directory, files, keys } = this.#options;
+    const file = await this.#retryWhileFull(() => this.#spare.take());
+    const old = this.#file;
+    if (old !== undefined) {
+      await this.#sync(old);
+      this.#file = undefined;
+      await files.close(old);
+    }
+    const { sequence, bytes } = this.#writer.next(newSegment(keys));
+    const segment = { name: segmentName(sequence), sequence, keyName: keys.currentName };
+    this.#file = file;
+    this.#position = bytes.length;
+    await this.#retryWhileFull(() => writeAll(files, file, bytes, 0));
+    await this.#sync(file);
+    await this.#retryWhileFull(() => files.rename(this.#spare.path, join(directory, segment.name)));
+    await files.syncDirectory(directory);
+    this.#segments.add(segment);
+    this.#spare.prepare();
+  }
+
+  /** Retries the operation until there is enough disk space or the log is closed. */
+  async #retryWhileFull<Result>(attempt: () => Promise<Result>): Promise<Result> {
+    for (let waitMs = firstRetryMs; ; waitMs = Math.min(2 * waitMs, lastRetryMs)) {
+      try {
+        const result = await attempt();
+        if (this.#full) {
+          this.#full = false;
+          this.#options.onSpace();
+        }
+        return result;
+      } catch (error) {
+        if (!isNoSpace(error)) throw error;
+      }
+      if (!this.#full) {
+        this.#full = true;
+        this.#options.onFull();
+      }
+      await pause(waitMs, undefined, { signal: this.#closing.signal });
+    }
+  }
+}
+
+function newSegment(keys: KeyRing): NewSegment {
+  return { key: keys.current, salt: randomBytes(saltBytes) };
+}

@@ -1,0 +1,51 @@
+import { entryBytes } from "../../core/entry.ts";
+import type { Entry } from "../../core/types.ts";
+
+export interface RetentionInput {
+  /** The last index that the newest snapshot covers. */
+  readonly snapshotIndex: number;
+  /** This many entries before the snapshot's end are kept, unless they exceed 32 MiB. */
+  readonly keepEntries: number;
+  /** At most this many bytes of entries are kept for slow members. */
+  readonly keepBytes: number;
+  /** The match index of each member that may still need entries. */
+  readonly matches: readonly number[];
+  /** The entries in memory, up to `snapshotIndex` or beyond. */
+  readonly entries: readonly Entry[];
+}
+
+/**
+ * Returns the index up to which the log can be compacted. Entries that a slow but reachable member needs are kept up to
+ * `keepBytes`, beyond which a snapshot is cheaper. Nothing is kept for a member that is further behind, because part of
+ * the entries would not help.
+ */
+export function getCompactionIndex(input: RetentionInput): number {
+  const { snapshotIndex, keepEntries, keepBytes, matches } = input;
+  const byCount = Math.max(0, snapshotIndex - keepEntries);
+  const limited = findLowestIndexWithin(input, { lowest: byCount, bytes: keptBytesMax });
+  const defaultIndex = limited.isOverLimit ? limited.index : byCount;
+  const floor = findLowestIndexWithin(input, { lowest: Math.min(defaultIndex, ...matches), bytes: keepBytes }).index;
+  return Math.min(defaultIndex, ...matches.filter((match) => match >= floor));
+}
+
+/** Kept entries stay in memory, and 500 entries of a megabyte each would exhaust a small host. */
+const keptBytesMax = 32 * 1024 * 1024;
+
+/**
+ * Returns the lowest index, at least `lowest`, such that the entries from there to the snapshot index fit in `bytes`.
+ */
+function findLowestIndexWithin(
+  { snapshotIndex, entries }: RetentionInput,
+  limit: { readonly lowest: number; readonly bytes: number },
+): { readonly index: number; readonly isOverLimit: boolean } {
+  let index = snapshotIndex;
+  let bytes = 0;
+  for (let at = snapshotIndex - (entries[0]?.index ?? 0); at >= 0 && index > limit.lowest; at -= 1) {
+    const entry = entries[at];
+    if (entry === undefined) break;
+    bytes += entryBytes(entry);
+    if (bytes > limit.bytes) return { index, isOverLimit: true };
+    index = entry.index - 1;
+  }
+  return { index, isOverLimit: false };
+}

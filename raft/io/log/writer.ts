@@ -1,0 +1,167 @@
+import { assert } from "../../core/assert.ts";
+import type { Entry, HardState } from "../../core/types.ts";
+import type { Key } from "../keys.ts";
+import { encodeChange } from "../transport/codec.ts";
+import { createFileContext, encodeFileHeader, type FileContext, FrameWriter, frameKind } from "./frame.ts";
+import { RecordBuffer, recordOverheadBytes } from "./records.ts";
+
+export const segmentMagic = "RAFTLOG1";
+
+/** The data to persist for one Ready, in this order: hard state, snapshot marker, entries. */
+export interface Save {
+  readonly hard: HardState | undefined;
+  readonly mark: { readonly index: number; readonly term: number } | undefined;
+  readonly entries: readonly Entry[];
+  /** False if losing this save in a crash is harmless, for example because it only updates the commit index. */
+  readonly mustSync: boolean;
+}
+
+/** The state from which a new segment continues the log, as determined by replay. */
+export interface LogStart {
+  readonly hard: HardState;
+  readonly chain: number;
+  readonly nextSequence: number;
+}
+
+export interface NewSegment {
+  readonly key: Key;
+  readonly salt: Buffer;
+}
+
+export interface StartedSegment {
+  readonly sequence: number;
+  readonly sealing: FileContext;
+  readonly bytes: Buffer;
+}
+
+const noBytes = new Uint8Array(0);
+
+/** Encodes saves into log segments. The caller writes the resulting bytes to disk. */
+export class LogWriter {
+  #frames: FrameWriter | undefined;
+  #chain: number;
+  #nextSequence: number;
+  #hard: HardState;
+  /** Set while a new commit index is unwritten. It is written with the next save that requires a sync. */
+  #hardPending = false;
+  #synced = 0;
+  readonly #records = new RecordBuffer();
+
+  constructor(start: LogStart) {
+    this.#chain = start.chain;
+    this.#nextSequence = start.nextSequence;
+    this.#hard = start.hard;
+  }
+
+  /**
+   * Starts the next segment. Its first frame repeats the hard state, so that the segment does not depend on older
+   * segments. The returned bytes must be durable before the file gets its final name.
+   */
+  next({ key, salt }: NewSegment): StartedSegment {
+    const sequence = this.#nextSequence;
+    this.#nextSequence += 1;
+    const previousChain = this.#frames?.chain ?? this.#chain;
+    const frames = new FrameWriter(createFileContext({ magic: segmentMagic, sequence, previousChain, key }, salt));
+    this.#frames = frames;
+    this.#hardPending = false;
+    frames.add({ kind: frameKind.hardState, index: 0, term: 0, synced: 0 }, encodeHardState(this.#hard));
+    const { sealing } = frames;
+    return { sequence, sealing, bytes: Buffer.concat([encodeFileHeader(sealing), frames.take()]) };
+  }
+
+  /** Adds saves to the next write. The current file is durable up to the offset `synced`. */
+  add(saves: readonly Save[], synced: number): void {
+    this.#synced = synced;
+    for (const save of saves) this.#add(save);
+    if (saves.some(requiresSync)) this.#addHard();
+  }
+
+  /**
+   * Adds a durability proof: a frame that repeats the hard state and is not synced. If the frame survives a crash, it
+   * proves that the file was durable up to `synced`, so bad data before that offset is not a torn write.
+   */
+  addProof(synced: number): void {
+    this.#synced = synced;
+    this.#hardPending = true;
+    this.#addHard();
+  }
+
+  /** Adds a clean-shutdown marker, which proves that the file was durable up to `synced`. */
+  addStop(synced: number): void {
+    this.#synced = synced;
+    this.#addHard();
+    this.#records.add({ kind: frameKind.cleanStop, index: 0, term: 0, payload: noBytes });
+  }
+
+  /**
+   * Returns the next bytes to write as a single frame, so that a crash keeps either all records or none. The bytes are
+   * valid until more data is added.
+   */
+  take(): Buffer {
+    assert(this.#frames !== undefined, "a segment must be started before records are added");
+    if (!this.#records.empty) {
+      this.#frames.add({ kind: frameKind.batch, index: 0, term: 0, synced: this.#synced }, this.#records.take());
+    }
+    return this.#frames.take();
+  }
+
+  /** Creates the cipher for the next frame. Call this while otherwise idle. */
+  prepare(): void {
+    this.#frames?.prepare();
+  }
+
+  #add(save: Save): void {
+    if (save.hard !== undefined) {
+      const termOrVoteChanged = save.hard.term !== this.#hard.term || save.hard.vote !== this.#hard.vote;
+      this.#hard = save.hard;
+      this.#hardPending = true;
+      // Write the hard state first, so that the log never ends with an entry whose term is higher than the hard
+      // state's.
+      if (termOrVoteChanged) this.#addHard();
+    }
+    if (save.mark !== undefined) this.#records.add({ kind: frameKind.snapshotMark, ...save.mark, payload: noBytes });
+    for (const entry of save.entries) {
+      const { index, term } = entry;
+      if (entry.kind === "normal") this.#records.add({ kind: frameKind.entry, index, term, payload: entry.data });
+      else this.#records.add({ kind: frameKind.change, index, term, payload: encodeChange(entry.change) });
+    }
+  }
+
+  #addHard(): void {
+    if (!this.#hardPending) return;
+    this.#hardPending = false;
+    this.#records.add({ kind: frameKind.hardState, index: 0, term: 0, payload: encodeHardState(this.#hard) });
+  }
+}
+
+/** Returns true if other members will rely on this save, so it must be synced before it completes. */
+export function requiresSync(save: Save): boolean {
+  return save.mustSync || save.mark !== undefined;
+}
+
+/** Returns an upper bound for the encoded size of a save. */
+export function estimateSaveBytes(save: Save): number {
+  const fixed = 3 * (recordOverheadBytes + 24);
+  return save.entries.reduce((sum, entry) => sum + recordOverheadBytes + estimatePayloadBytes(entry), fixed);
+}
+
+export function segmentName(sequence: number): string {
+  return `log-${String(sequence).padStart(10, "0")}.seg`;
+}
+
+export function decodeHardState(bytes: Buffer): HardState {
+  return { term: bytes.readDoubleLE(0), vote: bytes.readDoubleLE(8), commit: bytes.readDoubleLE(16) };
+}
+
+function encodeHardState(hard: HardState): Buffer {
+  const bytes = Buffer.allocUnsafe(24);
+  bytes.writeDoubleLE(hard.term, 0);
+  bytes.writeDoubleLE(hard.vote, 8);
+  bytes.writeDoubleLE(hard.commit, 16);
+  return bytes;
+}
+
+/** Overestimates the size of a configuration change, to avoid encoding it twice. */
+function estimatePayloadBytes(entry: Entry): number {
+  return entry.kind === "normal" ? entry.data.byteLength : 64 + entry.change.changes.length * 512;
+}

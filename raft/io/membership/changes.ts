@@ -1,0 +1,185 @@
+import type { RaftCore } from "../../core/raft-core.ts";
+import type { ConfigChange, MemberChange } from "../../core/types.ts";
+import {
+  CatchUpTimeoutError,
+  ChangeInvalidError,
+  MemberExistsError,
+  MemberUnknownError,
+  RaftError,
+  TransferFailedError,
+} from "../errors.ts";
+import { isMemberId } from "../settings.ts";
+import type { Member, MembershipOptions } from "../types.ts";
+
+/** The driver operations that membership changes depend on. */
+export interface MembershipPort {
+  readonly core: RaftCore;
+  readonly self: number;
+  members(): readonly Member[];
+  propose(proposeChanges: ConfigChange, signal: AbortSignal | undefined): Promise<number>;
+  /**
+   * Waits for a condition, which is checked after every driver iteration. Rejects if the member stops or the signal
+   * aborts.
+   */
+  until(condition: () => boolean, signal: AbortSignal | undefined): Promise<void>;
+  /** Serializes membership changes, so that each change sees the result of the previous change. */
+  exclusive(work: () => Promise<void>): Promise<void>;
+  /** Returns the error for changes that this member cannot accept. */
+  createRejection(): RaftError;
+  isReachable(id: number): boolean;
+}
+
+/**
+ * A learner is promoted once it is at most this many entries behind. It must also have every entry that existed when
+ * the wait began, because even a few large entries take minutes on a slow link.
+ */
+const promotionGap = 64;
+const catchUpDefaultMs = 60_000;
+const retryableCodes = new Set(["CHANGE_PENDING"]);
+
+export interface MemberAddress {
+  readonly id: number;
+  readonly address: string;
+}
+
+/**
+ * Adds a member as a learner and promotes it once it has caught up. A voter with an empty log would make the quorum
+ * harder to reach.
+ */
+export async function addMember(
+  port: MembershipPort,
+  member: MemberAddress,
+  options: MembershipOptions = {},
+): Promise<void> {
+  validateMember(member);
+  const { signal } = options;
+  let complete = false;
+  await port.exclusive(async () => {
+    const existing = findMember(port, member.id);
+    if (existing !== undefined && existing.address !== member.address) throw new MemberExistsError(existing);
+    complete = existing?.learner === false;
+    if (existing === undefined) await change(port, [{ kind: "add-learner", ...member }], signal);
+  });
+  if (complete) return;
+  try {
+    // This runs outside `exclusive`, because catching up can be slow and should not block other membership changes.
+    await catchUp(port, member.id, options);
+  } catch (error) {
+    if (error instanceof CatchUpTimeoutError) await removeMember(port, member.id, signal);
+    throw error;
+  }
+  await port.exclusive(async () => {
+    const existing = findMember(port, member.id);
+    if (existing === undefined) throw new MemberUnknownError(member.id);
+    if (existing.learner) await change(port, [{ kind: "add-voter", ...member }], signal);
+  });
+}
+
+export function removeMember(port: MembershipPort, id: number, signal?: AbortSignal): Promise<void> {
+  return port.exclusive(async () => {
+    const existing = findMember(port, id);
+    if (existing === undefined) return;
+    const voters = port.members().filter((member) => !member.learner);
+    if (!existing.learner && voters.length === 1) throw new ChangeInvalidError("the last voter cannot be removed");
+    await change(port, [{ kind: "remove", id, address: "" }], signal);
+    // A leader that removes itself must keep running until it has transferred leadership.
+    if (id === port.self) await port.until(() => port.core.soft.role !== "leader", signal);
+  });
+}
+
+export function updateMember(port: MembershipPort, member: MemberAddress, signal?: AbortSignal): Promise<void> {
+  return port.exclusive(async () => {
+    validateMember(member);
+    const existing = findMember(port, member.id);
+    if (existing === undefined) throw new MemberUnknownError(member.id);
+    if (existing.address !== member.address) await change(port, [{ kind: "update", ...member }], signal);
+  });
+}
+
+/** Resolves once `to` is the leader. The default target is the most up-to-date reachable voter. */
+export async function transferLeadership(port: MembershipPort, to?: number, signal?: AbortSignal): Promise<void> {
+  requireLeader(port);
+  const { core } = port;
+  const successor = to ?? pickSuccessor(port);
+  if (successor === undefined) throw new TransferFailedError("no other voter is reachable");
+  if (successor === port.self) return;
+  if (!core.config.voters.includes(successor)) throw new TransferFailedError(`member ${successor} is not a voter`);
+  const { term } = core.hard;
+  core.transferLeadership(successor);
+  await port.until(() => {
+    const { role, leader } = core.soft;
+    const isAborted = role === "leader" && core.transferee !== successor;
+    return isAborted || core.hard.term > term + 1 || (role !== "leader" && leader !== 0);
+  }, signal);
+  if (core.soft.leader !== successor)
+    throw new TransferFailedError(`member ${successor} did not become leader in time`);
+}
+
+/** Waits up to `catchUpMs` for a learner to catch up. */
+export async function catchUp(port: MembershipPort, id: number, options: MembershipOptions): Promise<void> {
+  const { signal, catchUpMs = catchUpDefaultMs } = options;
+  const timeout = AbortSignal.timeout(catchUpMs);
+  const combinedSignal = signal === undefined ? timeout : AbortSignal.any([timeout, signal]);
+  const { core } = port;
+  const { lastIndex } = core;
+  try {
+    await port.until(() => {
+      const progress = core.progress.get(id);
+      const isCaughtUp = progress !== undefined && progress.match >= Math.max(lastIndex, core.lastIndex - promotionGap);
+      return isCaughtUp || progress === undefined || core.soft.role !== "leader";
+    }, combinedSignal);
+  } catch (error) {
+    if (error === timeout.reason) throw new CatchUpTimeoutError({ id, seconds: catchUpMs / 1_000 });
+    throw error;
+  }
+  requireLeader(port);
+  if (!core.progress.has(id)) throw new MemberUnknownError(id);
+}
+
+/**
+ * Proposes the changes as one entry and waits until this member has applied it. Retries if an earlier change is still
+ * pending.
+ */
+export async function change(
+  port: MembershipPort,
+  changes: readonly MemberChange[],
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  for (;;) {
+    requireLeader(port);
+    const { appliedIndex } = port.core;
+    try {
+      await port.propose({ transition: "auto", changes }, signal);
+      return;
+    } catch (error) {
+      if (!(error instanceof RaftError && retryableCodes.has(error.code))) throw error;
+    }
+    await port.until(() => port.core.appliedIndex > appliedIndex || port.core.soft.role !== "leader", signal);
+  }
+}
+
+function pickSuccessor(port: MembershipPort): number | undefined {
+  const { core } = port;
+  return core.config.voters
+    .filter((id) => id !== port.self && port.isReachable(id))
+    .sort((left, right) => getMatchIndex(core, right) - getMatchIndex(core, left) || left - right)[0];
+}
+
+function getMatchIndex(core: RaftCore, id: number): number {
+  return core.progress.get(id)?.match ?? 0;
+}
+
+/** Finds a member by ID. Throws unless this member is the leader, because only the leader's view is authoritative. */
+export function findMember(port: MembershipPort, id: number): Member | undefined {
+  requireLeader(port);
+  return port.members().find((member) => member.id === id);
+}
+
+export function validateMember({ id, address }: MemberAddress): void {
+  if (!isMemberId(id)) throw new ChangeInvalidError(`${id} is not a valid member ID`);
+  if (address === "") throw new ChangeInvalidError(`member ${id} has no address`);
+}
+
+function requireLeader(port: MembershipPort): void {
+  if (port.core.soft.role !== "leader") throw port.createRejection();
+}

@@ -1,0 +1,109 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+import type { ConfigChange, Entry } from "../../core/types.ts";
+import { bytes, eventually, TestCluster, type TestMember, until } from "../../test/cluster.ts";
+import { planForcedCluster } from "./force-new-cluster.ts";
+
+let cluster: TestCluster;
+
+beforeEach(async () => {
+  cluster = await TestCluster.create();
+});
+
+afterEach(async () => {
+  await cluster.close();
+});
+
+const newId = 99;
+const formerIds = [1, 2, 3];
+
+/** Three members with entries in their logs. All but the first are stopped. */
+async function loseQuorum(snapshotEntries = 10_000): Promise<readonly [TestMember, TestMember, TestMember]> {
+  const members = [await cluster.bootstrap({ snapshotEntries }), await cluster.join(), await cluster.join()] as const;
+  const leader = await cluster.leader();
+  for (const value of ["a", "b", "c"]) await leader.running.propose(bytes(value));
+  const [survivor, ...lost] = members;
+  await eventually(() => survivor.recorder.values.length === 3, "the survivor to apply the entries");
+  for (const member of lost) await member.stop();
+  return members;
+}
+
+test.each([10_000, 2])(
+  "continues as a single member with all acknowledged entries (snapshots every %i)",
+  async (every) => {
+    const [survivor] = await loseQuorum(every);
+    await survivor.stop();
+    const node = await survivor.start({ id: newId, formerIds });
+    await until(node, ({ role }) => role === "leader");
+    await node.propose(bytes("d"));
+    expect(survivor.recorder.values).toEqual(["a", "b", "c", "d"]);
+    expect(node.status().members.map(({ id }) => id)).toEqual([newId]);
+
+    const newMember = await cluster.prepare();
+    await newMember.start();
+    await node.addMember({ id: newMember.id, address: newMember.address });
+    await eventually(() => newMember.recorder.values.length === 4, "the new member to catch up");
+    // The new member finds the old members in its log and calls them. That must not be reported as its own removal.
+    await node.transferLeadership(newMember.id);
+    await newMember.running.propose(bytes("e"));
+  },
+);
+
+test("keeps newly joined members on the second start", async () => {
+  const [survivor] = await loseQuorum();
+  await survivor.stop();
+  const node = await survivor.start({ id: newId, formerIds });
+  await until(node, ({ role }) => role === "leader");
+  const newMember = await cluster.prepare();
+  await newMember.start();
+  await node.addMember({ id: newMember.id, address: newMember.address });
+  await survivor.stop();
+  const again = await survivor.start({ id: newId, formerIds });
+  await until(again, ({ members }) => members.length === 2);
+  await until(again, ({ leaderId }) => leaderId !== 0);
+  expect(again.status().members.map(({ id }) => id)).toEqual([newMember.id, newId]);
+});
+
+test("notifies returning members of their removal and prevents them from becoming leader", async () => {
+  const [survivor, ...lost] = await loseQuorum();
+  await survivor.stop();
+  const node = await survivor.start({ id: newId, formerIds });
+  await until(node, ({ role }) => role === "leader");
+  const removed: number[] = [];
+  for (const member of lost) (await member.start()).on("removed", () => removed.push(member.id));
+  await eventually(() => removed.length === lost.length, "both members to be notified of their removal");
+  await eventually(
+    () => lost.every(({ running }) => running.status().role !== "leader"),
+    "both old members to be non-leaders",
+  );
+  await expect(lost[0]?.running.propose(bytes("x"))).rejects.toMatchObject({ code: "NOT_LEADER" });
+  await node.propose(bytes("d"));
+  expect(survivor.recorder.values).toEqual(["a", "b", "c", "d"]);
+});
+
+const change = (part: Partial<ConfigChange>): ConfigChange => ({ transition: "auto", changes: [], ...part });
+const add = (id: number) => ({ kind: "add-voter", id, address: `host-${id}` }) as const;
+const saved = (changes: readonly ConfigChange[]) => ({
+  hard: { term: 4, vote: 2, commit: 2 },
+  base: { index: 10, term: 3 },
+  entries: changes.map((one, at): Entry => ({ kind: "change", index: 11 + at, term: 4, change: one })),
+  applied: 10,
+  config: { voters: [1], outgoing: [], learners: [], learnersNext: [], autoLeave: false },
+  snapshot: undefined,
+});
+const self = { id: newId, address: "here", formerIds: [1] };
+
+test("writes nothing if the ID is already a member or formerIds matches no member", () => {
+  expect(planForcedCluster(saved([change({ changes: [add(newId)] })]), self)).toBeUndefined();
+  expect(planForcedCluster(saved([]), { ...self, formerIds: [7] })).toBeUndefined();
+  expect(planForcedCluster(saved([]), { ...self, formerIds: [] })).toBeUndefined();
+});
+
+test("first completes a joint change that the old cluster left unfinished", () => {
+  const last = planForcedCluster(saved([change({ transition: "explicit", changes: [add(2), add(3)] })]), self);
+  expect(last?.hard).toEqual({ term: 5, vote: 0, commit: 14 });
+  expect(last?.entries.map(({ index, term }) => [index, term])).toEqual([
+    [12, 5],
+    [13, 5],
+    [14, 5],
+  ]);
+});

@@ -1,0 +1,84 @@
+import type { MemberChange } from "../../core/types.ts";
+import {
+  CatchUpTimeoutError,
+  ChangeInvalidError,
+  MemberExistsError,
+  MemberUnknownError,
+  OutcomeUnknownError,
+} from "../errors.ts";
+import type { MembershipChange, MembershipOptions } from "../types.ts";
+import { catchUp, change, findMember, type MembershipPort, removeMember, validateMember } from "./changes.ts";
+
+type Addition = Extract<MembershipChange, { kind: "add" }>;
+
+/**
+ * Applies several membership changes atomically. New members first catch up as learners. A single joint change then
+ * promotes them and removes the departing members, so that no quorum ever operates with only some of the changes.
+ */
+export async function changeMembers(
+  port: MembershipPort,
+  changes: readonly MembershipChange[],
+  options: MembershipOptions = {},
+): Promise<void> {
+  validateChanges(changes);
+  const { signal } = options;
+  let newMembers: readonly Addition[] = [];
+  const addedLearners: Addition[] = [];
+  await port.exclusive(async () => {
+    newMembers = listNewMembers(port, changes);
+    for (const { id, address } of newMembers) {
+      if (findMember(port, id) !== undefined) continue;
+      await change(port, [{ kind: "add-learner", id, address }], signal);
+      addedLearners.push({ kind: "add", id, address });
+    }
+  });
+  try {
+    await Promise.all(newMembers.map(({ id }) => catchUp(port, id, options)));
+  } catch (error) {
+    // If any new member fails to catch up, roll back by removing the learners that were added for this change.
+    const failed = error instanceof CatchUpTimeoutError || error instanceof MemberUnknownError;
+    for (const { id } of failed ? addedLearners : []) await removeMember(port, id, signal);
+    throw error;
+  }
+  await port.exclusive(() => commitJointChange(port, changes, signal));
+}
+
+/** Proposes the joint change and waits until the cluster has left the joint configuration. */
+async function commitJointChange(
+  port: MembershipPort,
+  changes: readonly MembershipChange[],
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const needed = changes.flatMap((item): readonly MemberChange[] => {
+    const existing = findMember(port, item.id);
+    if (item.kind === "remove") return existing ? [{ kind: "remove", id: item.id, address: "" }] : [];
+    if (existing === undefined) throw new MemberUnknownError(item.id);
+    return existing.learner ? [{ kind: "add-voter", id: item.id, address: item.address }] : [];
+  });
+  if (needed.length === 0) return;
+  await change(port, needed, signal);
+  const { core } = port;
+  const isJoint = (): boolean => core.config.outgoing.length > 0;
+  await port.until(() => !isJoint() || core.soft.role !== "leader", signal);
+  if (isJoint()) throw new OutcomeUnknownError("leadership was lost; the next leader will complete the change");
+  // A leader that removes itself must keep running until it has transferred leadership.
+  const removesSelf = needed.some(({ kind, id }) => kind === "remove" && id === port.self);
+  if (removesSelf) await port.until(() => core.soft.role !== "leader", signal);
+}
+
+function validateChanges(changes: readonly MembershipChange[]): void {
+  const ids = new Set(changes.map(({ id }) => id));
+  if (ids.size !== changes.length) throw new ChangeInvalidError("a member is listed more than once");
+  for (const item of changes) if (item.kind === "add") validateMember(item);
+}
+
+/** The members to add that are not voters yet. */
+function listNewMembers(port: MembershipPort, changes: readonly MembershipChange[]): readonly Addition[] {
+  return changes
+    .filter((item) => item.kind === "add")
+    .filter(({ id, address }) => {
+      const existing = findMember(port, id);
+      if (existing !== undefined && existing.address !== address) throw new MemberExistsError(existing);
+      return existing?.learner !== false;
+    });
+}

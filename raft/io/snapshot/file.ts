@@ -1,0 +1,169 @@
+import { join } from "node:path";
+import type { SnapshotHeader } from "../transport/codec.ts";
+import { type SnapshotStore, snapshotChunkBytes, wrapDiskError } from "./frames.ts";
+import { SnapshotReader } from "./reader.ts";
+import { SnapshotWriter } from "./writer.ts";
+
+/** A complete snapshot on disk, durable under this path. */
+export interface SnapshotFile {
+  readonly header: SnapshotHeader;
+  readonly path: string;
+  /** The name of the key with which the file was written. */
+  readonly keyName: string;
+  /** The size of the state machine's content. */
+  readonly bytes: number;
+}
+
+/**
+ * Writes and syncs a snapshot under a temporary name. It is not used until `publishSnapshot`. Rejects with the error
+ * from `chunks`, with the system error on a full disk, or with DiskError, and removes the file on failure.
+ */
+export async function writeSnapshot(
+  store: SnapshotStore,
+  snapshot: { readonly header: SnapshotHeader; readonly chunks: AsyncIterable<Uint8Array>; readonly name: string },
+): Promise<SnapshotFile> {
+  const { header } = snapshot;
+  const path = join(store.directory, `${snapshot.name}.tmp`);
+  const writer = await SnapshotWriter.create(store, { header, path }).catch(async (error: unknown) => {
+    await removeFile(store, path);
+    throw error;
+  });
+  try {
+    for await (const piece of splitIntoChunks(snapshot.chunks)) await writer.add(piece);
+    await writer.finish();
+  } catch (error) {
+    await writer.close();
+    await removeFile(store, path);
+    throw error;
+  }
+  await writer.close();
+  return { header, path, keyName: writer.keyName, bytes: writer.bytes };
+}
+
+/**
+ * Renames a snapshot to its final name. Removes all but `keep` older snapshots, and any partial snapshots that are not
+ * newer.
+ */
+export async function publishSnapshot(store: SnapshotStore, written: SnapshotFile, keep = 0): Promise<SnapshotFile> {
+  const { files, directory } = store;
+  const name = snapshotName(written.header);
+  const path = join(directory, name);
+  await wrapDiskError(files.rename(written.path, path));
+  await wrapDiskError(files.syncDirectory(directory));
+  const older = (await listSnapshotNames(store)).filter((other) => other < name).reverse();
+  for (const [age, other] of older.entries()) {
+    const otherPath = join(directory, other);
+    if (age >= keep || !(await hasCurrentKey(store, otherPath))) await removeFile(store, otherPath);
+  }
+  for (const partial of await listPartialNames(store)) {
+    if (Number(partial.slice(8, 24)) <= written.header.index) await removeFile(store, join(directory, partial));
+  }
+  return { ...written, path };
+}
+
+/**
+ * A rotated key may be compromised, so files that use it must not be kept. Also returns false for an unreadable file.
+ */
+async function hasCurrentKey(store: SnapshotStore, path: string): Promise<boolean> {
+  const reader = await SnapshotReader.open(store, path).catch(() => undefined);
+  await reader?.close();
+  return reader?.keyName === store.keys.currentName;
+}
+
+/**
+ * Returns the newest snapshot. Only its first and last frames are verified here. The rest is verified when it is read.
+ */
+export async function findNewestSnapshot(store: SnapshotStore): Promise<SnapshotFile | undefined> {
+  const name = (await listSnapshotNames(store)).at(-1);
+  if (name === undefined) return undefined;
+  const path = join(store.directory, name);
+  const reader = await SnapshotReader.open(store, path);
+  await reader.close();
+  return { header: reader.header, path, keyName: reader.keyName, bytes: reader.totalBytes };
+}
+
+/** Streams a snapshot in chunks. Throws if the file is corrupt or the signal aborts. */
+export async function* readSnapshot(
+  store: SnapshotStore,
+  path: string,
+  signal?: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  const reader = await SnapshotReader.open(store, path);
+  try {
+    for await (const piece of reader.pieces(0)) {
+      signal?.throwIfAborted();
+      yield piece;
+    }
+  } finally {
+    await reader.close();
+  }
+}
+
+/**
+ * Returns the path of a partially received snapshot. The name includes the snapshot ID, so that the next attempt can
+ * resume.
+ */
+export function partialPath(
+  store: SnapshotStore,
+  snapshot: { readonly header: SnapshotHeader; readonly id: Uint8Array },
+): string {
+  return join(
+    store.directory,
+    `partial-${padNumber(snapshot.header.index)}-${Buffer.from(snapshot.id).toString("hex")}.part`,
+  );
+}
+
+/** Removes all partial snapshots except the file at `except`. */
+export async function removePartials(store: SnapshotStore, except: string | undefined): Promise<void> {
+  for (const name of await listPartialNames(store)) {
+    const path = join(store.directory, name);
+    if (path !== except) await removeFile(store, path);
+  }
+}
+
+/**
+ * Splits a byte stream into fixed-size chunks, because a state machine may yield anything from ten bytes to ten
+ * megabytes at a time. Each chunk is valid until the next chunk is requested.
+ */
+async function* splitIntoChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const piece = Buffer.allocUnsafe(snapshotChunkBytes);
+  let filled = 0;
+  for await (const chunk of chunks) {
+    for (let at = 0; at < chunk.byteLength; ) {
+      const part = chunk.subarray(at, at + snapshotChunkBytes - filled);
+      piece.set(part, filled);
+      at += part.byteLength;
+      filled += part.byteLength;
+      if (filled < snapshotChunkBytes) continue;
+      yield piece;
+      filled = 0;
+    }
+  }
+  if (filled > 0) yield piece.subarray(0, filled);
+}
+
+/** Removes a file if it exists. */
+export async function removeFile(store: SnapshotStore, path: string): Promise<void> {
+  try {
+    await store.files.unlink(path);
+  } catch (error) {
+    const isMissing = error instanceof Error && "code" in error && error.code === "ENOENT";
+    if (!isMissing) await wrapDiskError(Promise.reject(error instanceof Error ? error : new Error(String(error))));
+  }
+}
+
+async function listSnapshotNames(store: SnapshotStore): Promise<readonly string[]> {
+  return (await store.files.list(store.directory)).filter((name) => /^snapshot-\d{16}-\d{16}\.snap$/.test(name)).sort();
+}
+
+async function listPartialNames(store: SnapshotStore): Promise<readonly string[]> {
+  return (await store.files.list(store.directory)).filter((name) => /^partial-\d{16}-[0-9a-f]{32}\.part$/.test(name));
+}
+
+function snapshotName(header: SnapshotHeader): string {
+  return `snapshot-${padNumber(header.index)}-${padNumber(header.term)}.snap`;
+}
+
+function padNumber(number: number): string {
+  return String(number).padStart(16, "0");
+}

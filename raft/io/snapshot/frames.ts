@@ -1,0 +1,103 @@
+import { DamagedError, DiskError, KeyMissingError } from "../errors.ts";
+import { type FileLayer, isNoSpace, readExactly } from "../files.ts";
+import type { KeyRing } from "../keys.ts";
+import {
+  decodeFileHeader,
+  type FileContext,
+  type FrameReader,
+  type FrameResult,
+  fileHeaderBytes,
+  frameBytes,
+  peekLength,
+} from "../log/frame.ts";
+
+export interface SnapshotStore {
+  readonly directory: string;
+  readonly files: FileLayer;
+  readonly keys: KeyRing;
+}
+
+export const snapshotMagic = "RAFTSNP1";
+/**
+ * The size of every snapshot chunk except the last. A fixed size allows seeking to any offset, fits in one message, and
+ * keeps memory usage low on both sides.
+ */
+export const snapshotChunkBytes = 256 * 1024;
+const frameBytesMax = snapshotChunkBytes + 1024 * 1024;
+
+/** An open snapshot file. */
+export interface OpenSnapshot {
+  readonly path: string;
+  readonly files: FileLayer;
+  readonly file: number;
+  readonly sealing: FileContext;
+}
+
+/** Opens a snapshot and reads its file header. Rejects with DamagedError or KeyMissingError. */
+export async function openSnapshotFile(store: SnapshotStore, path: string, flags: "r" | "r+"): Promise<OpenSnapshot> {
+  const { files, keys } = store;
+  const file = await files.open(path, flags);
+  try {
+    const header = decodeFileHeader(await read({ files, file, path }, 0, fileHeaderBytes), {
+      magic: snapshotMagic,
+      keys,
+    });
+    if (header.kind === "damaged") throw createDamagedError(path, 0, header.reason);
+    if (header.kind === "key-missing") {
+      throw new KeyMissingError({ file: path, keyName: header.keyName, given: keys.names });
+    }
+    return { path, files, file, sealing: header.sealing };
+  } catch (error) {
+    await files.close(file);
+    throw error;
+  }
+}
+
+/**
+ * Returns a buffer that can be reused for every frame, because decryption copies the payload. Returns undefined for an
+ * unencrypted file, whose payloads reference the read buffer.
+ */
+export function allocateFrameBuffer({ sealing }: OpenSnapshot): Buffer | undefined {
+  return sealing.key === undefined ? undefined : Buffer.allocUnsafe(frameBytes(sealing, snapshotChunkBytes));
+}
+
+/** Reads the frame at `at`, reusing the `room` buffer if it is large enough. */
+export async function readFrame(
+  open: OpenSnapshot,
+  reader: FrameReader,
+  place: { readonly at: number; readonly room?: Buffer | undefined },
+): Promise<FrameResult> {
+  const { at, room } = place;
+  const head = await read(open, at, 40);
+  const length = Math.max(peekLength(head, 0) ?? 0, head.length);
+  if (length > frameBytesMax) return { kind: "bad", reason: "invalid frame length" };
+  const into = room !== undefined && length <= room.length ? room.subarray(0, length) : Buffer.allocUnsafe(length);
+  return reader.read(await readInto(open, at, into), 0, at);
+}
+
+/** Reads `length` bytes, or fewer at the end of the file. */
+export function read(open: ReadSource, at: number, length: number): Promise<Buffer> {
+  return readInto(open, at, Buffer.allocUnsafe(length));
+}
+
+type ReadSource = Pick<OpenSnapshot, "files" | "file" | "path">;
+
+function readInto(open: ReadSource, at: number, into: Buffer): Promise<Buffer> {
+  return readExactly(open.files, open.file, into, at).catch((error: unknown) => {
+    throw new DiskError(`reading ${open.path}`, error);
+  });
+}
+
+/** Wraps errors in DiskError, except for disk-full errors, which are recoverable. */
+export async function wrapDiskError<Result>(work: Promise<Result>): Promise<Result> {
+  try {
+    return await work;
+  } catch (error) {
+    throw isNoSpace(error) ? error : new DiskError("writing a snapshot", error);
+  }
+}
+
+/** Creates the error for a snapshot that was corrupted or truncated after it was completed. */
+export function createDamagedError(file: string, offset: number, reason: string): DamagedError {
+  return new DamagedError({ file, offset, why: reason });
+}

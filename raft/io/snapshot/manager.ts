@@ -1,0 +1,273 @@
+import { assert } from "../../core/assert.ts";
+import type { RaftCore } from "../../core/raft-core.ts";
+import type { InstallSnapshot, Ready } from "../../core/types.ts";
+import type { Applier } from "../driver/applier.ts";
+import { DamagedError, DiskError } from "../errors.ts";
+import { isNoSpace } from "../files.ts";
+import { getRekeyAction } from "../key-rotation.ts";
+import type { DiskLog } from "../log/disk-log.ts";
+import { getCompactionIndex } from "../log/retention.ts";
+import type { Members } from "../membership/members.ts";
+import type { Settings } from "../settings.ts";
+import type { Peers } from "../transport/peers.ts";
+import type { LogLimits } from "../types.ts";
+import type { IncomingTransfer } from "./receiver.ts";
+import { SnapshotSender } from "./sender.ts";
+import type { Snapshots } from "./storage.ts";
+import { VerificationFailure } from "./verification.ts";
+
+/** The driver components that snapshot handling depends on. */
+export interface SnapshotPort {
+  readonly settings: Settings;
+  readonly core: RaftCore;
+  readonly disk: DiskLog;
+  readonly snapshots: Snapshots;
+  readonly members: Members;
+  readonly applier: Applier;
+  readonly peers: Peers;
+  readonly stopping: AbortSignal;
+  readonly isReachable: (id: number) => boolean;
+  readonly input: (action: () => void) => void;
+  /** Passes a message to the core and performs the effects. */
+  readonly deliver: (message: InstallSnapshot) => void;
+  readonly fail: (error: unknown) => void;
+  readonly save: (ready: Ready, mark?: { readonly index: number; readonly term: number }) => void;
+  readonly onInstalled: () => void;
+}
+
+/** Take a snapshot after this many applied bytes, regardless of the entry count. */
+const snapshotBytes = 64 * 1024 * 1024;
+
+/**
+ * Maximum size of the entries kept for a member during a snapshot transfer. A member that falls further behind needs
+ * another snapshot.
+ */
+const sendingBytesMax = 256 * 1024 * 1024;
+
+/** The retry delay after a snapshot failed because the disk was full. */
+const retryMs = 1_000;
+
+interface OutgoingTransfer {
+  readonly abort: AbortController;
+  readonly ended: Promise<void>;
+  /** The index of the snapshot that is being sent. The entries after it must stay in the log until it has arrived. */
+  index: number | undefined;
+}
+
+/** Takes, sends, receives and installs snapshots. Taking and installing are serialized. */
+export class SnapshotManager {
+  readonly #port: SnapshotPort;
+  readonly #sender: SnapshotSender;
+  /** Readys that are held back until the current snapshot is installed. Undefined if no installation is in progress. */
+  #held: Ready[] | undefined;
+  #work: Promise<void> = Promise.resolve();
+  readonly #sending = new Map<number, OutgoingTransfer>();
+  /** After a disk-full error, no snapshot is taken before this time. */
+  #retryAt = 0;
+  /** After the state machine fails to produce a snapshot, no snapshot is taken until this index is applied. */
+  #retryAtIndex = 0;
+  #removing = false;
+  /** True if the newest snapshot is corrupt and must be replaced. */
+  #isCorrupt = false;
+
+  constructor(port: SnapshotPort) {
+    this.#port = port;
+    const { snapshots, peers, settings } = port;
+    this.#sender = new SnapshotSender({
+      peer: (id) => peers.peer(id),
+      open: () => snapshots.open(),
+      log: settings.log,
+    });
+  }
+
+  /**
+   * Resolves when no snapshot is being received, sent, taken or installed. This happens promptly after the member
+   * stops.
+   */
+  async idle(): Promise<void> {
+    await this.#port.snapshots.receiver.idle();
+    await Promise.all([...this.#sending.values()].map(({ ended }) => ended));
+    await this.#work;
+  }
+
+  /** Saves Readys in order. A Ready with a snapshot is saved only after the snapshot is published and restored. */
+  save(ready: Ready): void {
+    if (ready.snapshot !== undefined) this.#install(ready, ready.snapshot);
+    else if (this.#held !== undefined) this.#held.push(ready);
+    else this.#port.save(ready);
+  }
+
+  /** Sends the newest snapshot to a member. It may be newer than the snapshot that the core requested. */
+  send(to: number, term: number): void {
+    this.#sending.get(to)?.abort.abort(new Error("superseded by a new snapshot request"));
+    const { core, settings, input, stopping } = this.#port;
+    const abort = new AbortController();
+    const onStart = (index: number): void => {
+      sending.index = index;
+      settings.log("info", "sending a snapshot", { to, index });
+    };
+    const signal = AbortSignal.any([abort.signal, stopping]);
+    const ended = this.#sender.send(to, { term, onStart, signal }).then(
+      () => true,
+      (error: unknown) => {
+        this.#isCorrupt ||= error instanceof DamagedError;
+        const level = this.#isCorrupt ? "error" : "warn";
+        if (!signal.aborted) settings.log(level, "failed to send a snapshot", { to, error: String(error) });
+        return false;
+      },
+    );
+    const sending: OutgoingTransfer = {
+      abort,
+      index: undefined,
+      ended: ended.then((delivered) => {
+        // A later `send` has superseded this transfer, so the core no longer expects its result.
+        if (this.#sending.get(to) !== sending) return;
+        this.#sending.delete(to);
+        input(() => core.reportSnapshot(to, delivered));
+      }),
+    };
+    this.#sending.set(to, sending);
+  }
+
+  /** Aborts all transfers. Called when this member loses leadership, because only the leader sends snapshots. */
+  stopSending(): void {
+    for (const { abort } of this.#sending.values()) abort.abort(new Error("this member is no longer the leader"));
+  }
+
+  /** Receives a snapshot from the leader. Resolves once it is on disk and the core has received it. */
+  async receive(from: number, incoming: IncomingTransfer): Promise<void> {
+    const { settings, stopping, deliver } = this.#port;
+    const signal = AbortSignal.any([incoming.signal, stopping]);
+    const { receiver } = this.#port.snapshots;
+    const received = await receiver.receive({ ...incoming, signal }).catch((error: unknown) => {
+      if (error instanceof DiskError) this.#port.fail(error);
+      throw error;
+    });
+    if (received === undefined) return;
+    const { term, file } = received;
+    settings.log("info", "received a snapshot", { from, index: file.header.index });
+    if (!stopping.aborted) deliver({ kind: "snapshot", from, to: settings.id, term, snapshot: file.header });
+    // This is a no-op if the core has accepted the snapshot.
+    await receiver.discardReceived();
+  }
+
+  /** Takes a snapshot if it is due, and then compacts the entries that no member is likely to need. */
+  takeIfDue(): void {
+    const { core, snapshots } = this.#port;
+    if (snapshots.busy || this.#held !== undefined || performance.now() < this.#retryAt) return;
+    const index = core.appliedIndex;
+    const stale = getRekeyAction(this.#port, index);
+    if (stale === "remove") this.#removeStale();
+    if (index >= this.#retryAtIndex && (stale === "replace" || this.#isDue(index))) this.#take(index);
+  }
+
+  get #limits(): LogLimits {
+    const { settings } = this.#port;
+    return settings.logLimits?.() ?? settings;
+  }
+
+  #isDue(index: number): boolean {
+    const { snapshots, applier } = this.#port;
+    const last = snapshots.current?.header.index ?? 0;
+    // The threshold grows with the state. Otherwise the amortized cost per write would grow with the state size.
+    const large = applier.bytesSinceSnapshot >= Math.max(snapshotBytes, snapshots.current?.bytes ?? 0);
+    return index - last >= this.#limits.snapshotEntries || ((large || this.#isCorrupt) && index > last);
+  }
+
+  #take(index: number): void {
+    const { settings, core, snapshots, applier, members, disk, stopping } = this.#port;
+    const bytes = applier.bytesSinceSnapshot;
+    applier.bytesSinceSnapshot = 0;
+    this.#isCorrupt = false;
+    const header = { index, term: core.termAt(index) ?? 0, config: core.config, addresses: members.addresses };
+    const taking = snapshots.take(header, settings.stateMachine);
+    // The queued task below handles a failure later. Prevent an unhandled rejection until then.
+    taking.catch(() => undefined);
+    this.#queue(async () => {
+      const taken = await taking.catch((error: unknown) => {
+        if (error instanceof DiskError) throw error;
+        applier.bytesSinceSnapshot += bytes;
+        if (!stopping.aborted) this.#scheduleRetry(index, error);
+        return undefined;
+      });
+      if (taken === undefined || stopping.aborted) return;
+      core.snapshotTaken(header);
+      const compactTo = this.#compactionIndex(index);
+      core.compact(compactTo);
+      await disk.compact(compactTo);
+      settings.log("info", "took a snapshot", { index });
+    });
+  }
+
+  /** Schedules a retry. The delay is harmless, because the log still has all entries. */
+  #scheduleRetry(index: number, error: unknown): void {
+    const { settings } = this.#port;
+    if (isNoSpace(error)) {
+      this.#retryAt = performance.now() + retryMs;
+      settings.log("warn", "failed to take a snapshot: no space left on device; will retry", { index });
+    } else {
+      this.#retryAtIndex = index + Math.ceil(this.#limits.snapshotEntries / 10);
+      const message =
+        error instanceof VerificationFailure
+          ? "a new snapshot failed verification; keeping the log and retrying later"
+          : "the state machine failed to produce a snapshot; will retry";
+      settings.log("error", message, { index, error: String(error) });
+    }
+  }
+
+  /**
+   * Removes log segments that use an older key. A slow member may still need their entries, but those remain in memory.
+   */
+  #removeStale(): void {
+    const { disk } = this.#port;
+    if (this.#removing) return;
+    this.#removing = true;
+    this.#queue(async () => {
+      await disk.compact(disk.olderKeysUpTo ?? 0);
+      this.#removing = false;
+    });
+  }
+
+  #compactionIndex(snapshotIndex: number): number {
+    const { core, settings, isReachable } = this.#port;
+    const { keepEntries } = this.#limits;
+    const { keepBytes } = settings;
+    // Skip members that are unreachable or receiving a snapshot, because the log cannot catch them up.
+    const reachable = [...core.progress].filter(
+      ([id, { state }]) => id !== settings.id && state !== "snapshot" && isReachable(id),
+    );
+    const matches = core.soft.role === "leader" ? reachable.map(([, { match }]) => match) : [];
+    const sent = [...this.#sending.values()].flatMap(({ index }) => index ?? []);
+    const log = { snapshotIndex, keepEntries, entries: core.entriesFrom(core.firstIndex) };
+    return Math.min(
+      getCompactionIndex({ ...log, keepBytes, matches }),
+      getCompactionIndex({ ...log, keepBytes: sendingBytesMax, matches: sent }),
+    );
+  }
+
+  #install(ready: Ready, mark: { readonly index: number; readonly term: number }): void {
+    const { snapshots, settings, members, peers, disk, stopping } = this.#port;
+    this.#held = [];
+    const claimed = this.#port.snapshots.receiver.claim(mark.index);
+    assert(claimed !== undefined, "a snapshot that the core accepts must have been received");
+    this.#queue(async () => {
+      const file = await snapshots.publish(claimed);
+      await settings.stateMachine.restore(snapshots.read(file), mark.index);
+      if (stopping.aborted) return;
+      members.replace(file.header.addresses);
+      peers.setMembers(members.addresses);
+      const held = this.#held ?? [];
+      this.#held = undefined;
+      snapshots.receiver.markInstalled();
+      this.#port.save(ready, mark);
+      for (const later of held) this.#port.save(later);
+      await disk.compact(mark.index);
+      settings.log("info", "installed a snapshot", { index: mark.index });
+      this.#port.onInstalled();
+    });
+  }
+
+  #queue(work: () => Promise<void>): void {
+    this.#work = this.#work.then(work).catch((error: unknown) => this.#port.fail(error));
+  }
+}

@@ -1,0 +1,145 @@
+import { keyName } from "../keys.ts";
+import {
+  type Frame,
+  type FramePosition,
+  FrameReader,
+  fileHeaderBytes,
+  frameBytes,
+  frameKind,
+  peekChain,
+} from "../log/frame.ts";
+import { decodeHeader, type SnapshotHeader } from "../transport/codec.ts";
+import {
+  allocateFrameBuffer,
+  createDamagedError,
+  type OpenSnapshot,
+  openSnapshotFile,
+  read,
+  readFrame,
+  type SnapshotStore,
+  snapshotChunkBytes,
+} from "./frames.ts";
+
+const endPayloadBytes = 8 + 32;
+
+interface SnapshotLayout {
+  readonly header: SnapshotHeader;
+  readonly piecesAt: number;
+  readonly firstPlace: FramePosition;
+  readonly totalBytes: number;
+  readonly digest: Buffer;
+}
+
+/**
+ * Reads a complete snapshot, starting at any chunk. An open reader keeps working after a newer snapshot replaces the
+ * file.
+ */
+export class SnapshotReader {
+  readonly path: string;
+  /** Uniquely identifies this file, even among files with the same content. */
+  readonly id: Buffer;
+  readonly keyName: string;
+  readonly header: SnapshotHeader;
+  readonly totalBytes: number;
+  /** SHA-256 of the snapshot's bytes. */
+  readonly digest: Buffer;
+  readonly #open: OpenSnapshot;
+  readonly #chunksOffset: number;
+  readonly #firstPosition: FramePosition;
+
+  private constructor(open: OpenSnapshot, layout: SnapshotLayout) {
+    this.path = open.path;
+    this.id = open.sealing.salt;
+    this.keyName = keyName(open.sealing.keyId);
+    this.header = layout.header;
+    this.totalBytes = layout.totalBytes;
+    this.digest = layout.digest;
+    this.#open = open;
+    this.#chunksOffset = layout.piecesAt;
+    this.#firstPosition = layout.firstPlace;
+  }
+
+  /** Opens a snapshot. Rejects with DamagedError if its first or last frame is invalid. */
+  static async open(store: SnapshotStore, path: string): Promise<SnapshotReader> {
+    const open = await openSnapshotFile(store, path, "r");
+    try {
+      return new SnapshotReader(open, await readLayout(open));
+    } catch (error) {
+      await open.files.close(open.file);
+      throw error;
+    }
+  }
+
+  /** Streams the bytes starting at `from`, which must be a chunk boundary or the end. Throws on corruption. */
+  async *pieces(from: number): AsyncGenerator<Buffer> {
+    if (from >= this.totalBytes) return;
+    const full = Math.floor(from / snapshotChunkBytes);
+    let at = this.#chunksOffset + full * frameBytes(this.#open.sealing, snapshotChunkBytes);
+    const reader = await this.#readerAt(full, at);
+    const room = allocateFrameBuffer(this.#open);
+    for (let bytes = full * snapshotChunkBytes; bytes < this.totalBytes; ) {
+      const frame = await this.#readFrame(reader, { at, room, kind: frameKind.snapshotChunk });
+      yield frame.payload;
+      bytes += frame.payload.length;
+      at = frame.next;
+    }
+    await this.#readFrame(reader, { at, room, kind: frameKind.snapshotEnd });
+  }
+
+  close(): Promise<void> {
+    return this.#open.files.close(this.#open.file);
+  }
+
+  /**
+   * Returns a frame reader positioned at `at`. In the middle of a file, it adopts the checksum chain of that frame, and
+   * verifies all later frames against it.
+   */
+  async #readerAt(pieces: number, at: number): Promise<FrameReader> {
+    const { sealing, path } = this.#open;
+    if (pieces === 0) return new FrameReader(sealing, this.#firstPosition);
+    const head = await read(this.#open, at, 40);
+    if (head.length < 40) throw createDamagedError(path, at, "the snapshot is truncated");
+    return new FrameReader(sealing, { chain: peekChain(head, 0), count: this.#firstPosition.count + pieces });
+  }
+
+  async #readFrame(
+    reader: FrameReader,
+    expected: { readonly at: number; readonly room: Buffer | undefined; readonly kind: number },
+  ): Promise<Frame> {
+    const { at, kind } = expected;
+    const result = await readFrame(this.#open, reader, expected);
+    if (result.kind === "bad") throw createDamagedError(this.path, at, result.reason);
+    if (result.frame.kind !== kind)
+      throw createDamagedError(this.path, at, `unexpected frame kind ${result.frame.kind}`);
+    return result.frame;
+  }
+}
+
+async function readLayout(open: OpenSnapshot): Promise<SnapshotLayout> {
+  const { sealing, path } = open;
+  const reader = new FrameReader(sealing);
+  const first = await readFrame(open, reader, { at: fileHeaderBytes });
+  if (first.kind === "bad") throw createDamagedError(path, fileHeaderBytes, first.reason);
+  if (first.frame.kind !== frameKind.snapshotHeader) {
+    throw createDamagedError(path, fileHeaderBytes, "the snapshot header is missing");
+  }
+  const piecesAt = first.frame.next;
+  const size = await open.files.size(open.file);
+  const endAt = size - frameBytes(sealing, endPayloadBytes);
+  const pieces = Math.ceil((endAt - piecesAt) / frameBytes(sealing, snapshotChunkBytes));
+  const head = await read(open, Math.max(endAt, piecesAt), 40);
+  if (endAt < piecesAt || head.length < 40) throw createDamagedError(path, size, "the snapshot is truncated");
+  const atEnd = new FrameReader(sealing, { chain: peekChain(head, 0), count: reader.place.count + pieces });
+  const end = await readFrame(open, atEnd, { at: endAt });
+  if (end.kind === "bad" || end.frame.kind !== frameKind.snapshotEnd) {
+    throw createDamagedError(path, endAt, "the snapshot is truncated");
+  }
+  const totalBytes = end.frame.payload.readUIntLE(0, 6);
+  const short = totalBytes % snapshotChunkBytes;
+  const full = Math.floor(totalBytes / snapshotChunkBytes) * frameBytes(sealing, snapshotChunkBytes);
+  const length = full + (short === 0 ? 0 : frameBytes(sealing, short));
+  if (piecesAt + length !== endAt)
+    throw createDamagedError(path, endAt, `the file size does not match the recorded length of ${totalBytes} bytes`);
+  const digest = Buffer.from(end.frame.payload.subarray(8));
+  return { header: decodeHeader(first.frame.payload), piecesAt, firstPlace: reader.place, totalBytes, digest };
+}

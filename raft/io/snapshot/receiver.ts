@@ -1,0 +1,199 @@
+import type { raft } from "../../proto/gen/raft.js";
+import { withDeadline } from "../async.ts";
+import { headerFromWire, type SnapshotHeader, toNumber } from "../transport/codec.ts";
+import { partialPath, removeFile, removePartials, type SnapshotFile } from "./file.ts";
+import { type SnapshotStore, snapshotChunkBytes } from "./frames.ts";
+import { SnapshotWriter } from "./writer.ts";
+
+type Part = raft.SnapshotPart.$Shape;
+
+/** An incoming snapshot transfer. */
+export interface IncomingTransfer {
+  readonly parts: AsyncIterator<Part>;
+  /**
+   * Reports the received byte count to the sender. The first report sets the resume offset, and later reports advance
+   * the send window.
+   */
+  readonly progress: (bytes: number) => void;
+  /** Aborts when the call closes or the member stops. */
+  readonly signal: AbortSignal;
+}
+
+/** A fully received snapshot that the core has not yet accepted or rejected. */
+export interface ReceivedSnapshot {
+  readonly term: number;
+  readonly file: SnapshotFile;
+}
+
+interface Offer {
+  readonly term: number;
+  readonly header: SnapshotHeader;
+  readonly id: Buffer;
+  readonly totalBytes: number;
+}
+
+/** After this long without data, the transfer fails and another sender may start. */
+const stallMs = 10_000;
+
+/**
+ * Receives one snapshot at a time. Data from an interrupted transfer stays on disk, so that the transfer can resume.
+ */
+export class SnapshotReceiver {
+  readonly #store: SnapshotStore;
+  #active: { readonly term: number; readonly abort: AbortController; readonly ended: Promise<void> } | undefined;
+  #received: { readonly file: SnapshotFile; readonly id: Buffer } | undefined;
+  /** The snapshot that the core has accepted, until it is installed. */
+  #claimed: SnapshotFile | undefined;
+  /** The id of the snapshot that the core accepted last. */
+  #claimedId: Buffer | undefined;
+  #writer: SnapshotWriter | undefined;
+
+  constructor(store: SnapshotStore) {
+    this.#store = store;
+  }
+
+  /**
+   * Resolves once the whole snapshot is durable. Resolves with undefined if the core has already accepted this file.
+   */
+  async receive(incoming: IncomingTransfer): Promise<ReceivedSnapshot | undefined> {
+    const offer = parseOffer(await withDeadline(incoming.parts.next(), { ms: stallMs, signal: incoming.signal }));
+    if (this.#claimedId?.equals(offer.id)) {
+      incoming.progress(offer.totalBytes);
+      return undefined;
+    }
+    await this.#preemptActiveTransfer(offer.term);
+    const abort = new AbortController();
+    const ended = Promise.withResolvers<void>();
+    this.#active = { term: offer.term, abort, ended: ended.promise };
+    try {
+      const signal = AbortSignal.any([incoming.signal, abort.signal]);
+      const file = await this.#receiveChunks(offer, { ...incoming, signal });
+      this.#received = { file, id: offer.id };
+      return { term: offer.term, file };
+    } finally {
+      this.#active = undefined;
+      ended.resolve();
+    }
+  }
+
+  /** Marks the received snapshot as accepted by the core, so that `discardReceived` does not remove it. */
+  claim(index: number): SnapshotFile | undefined {
+    const received = this.#received;
+    if (received?.file.header.index !== index) return undefined;
+    this.#received = undefined;
+    this.#claimed = received.file;
+    this.#claimedId = received.id;
+    return received.file;
+  }
+
+  /** Called once the accepted snapshot is published and restored, which allows receiving the next snapshot. */
+  markInstalled(): void {
+    this.#claimed = undefined;
+  }
+
+  /** Names of the keys of snapshots that are being received or installed. */
+  get keyNames(): readonly string[] {
+    const files = [this.#writer, this.#received?.file, this.#claimed];
+    return files.flatMap((file) => file?.keyName ?? []);
+  }
+
+  /** Removes the received snapshot, unless the core has accepted it. */
+  async discardReceived(): Promise<void> {
+    const received = this.#received;
+    this.#received = undefined;
+    if (received !== undefined) await removeFile(this.#store, received.file.path);
+  }
+
+  /** Resolves when no transfer is in progress. */
+  async idle(): Promise<void> {
+    await this.#active?.ended;
+  }
+
+  /**
+   * Aborts the active transfer unless it is from a leader of a later term. A new call implies that the previous call is
+   * dead, even if this member has not noticed yet.
+   */
+  async #preemptActiveTransfer(term: number): Promise<void> {
+    for (let active = this.#active; active !== undefined; active = this.#active) {
+      if (term < active.term) throw new Error("a leader with a higher term is already sending a snapshot");
+      active.abort.abort(new Error("superseded by a new snapshot transfer"));
+      await active.ended;
+    }
+    if (this.#received ?? this.#claimed) throw new Error("another snapshot is being installed");
+  }
+
+  async #receiveChunks(offer: Offer, incoming: IncomingTransfer): Promise<SnapshotFile> {
+    const writer = await this.#open(offer);
+    this.#writer = writer;
+    try {
+      incoming.progress(writer.bytes);
+      for (;;) {
+        const part = requirePart(await withDeadline(incoming.parts.next(), { ms: stallMs, signal: incoming.signal }));
+        if (part.end) return await finish(this.#store, writer, { ...offer, digest: part.end.digest ?? noBytes });
+        await writer.add(validateChunk(part, { at: writer.bytes, totalBytes: offer.totalBytes }));
+        incoming.progress(writer.bytes);
+      }
+    } finally {
+      this.#writer = undefined;
+      // A partial file does not need a sync, because the next attempt verifies it before appending.
+      await writer.close();
+    }
+  }
+
+  async #open(offer: Offer): Promise<SnapshotWriter> {
+    const target = { header: offer.header, path: partialPath(this.#store, offer) };
+    await removePartials(this.#store, target.path);
+    const writer = await SnapshotWriter.reopen(this.#store, target);
+    if (writer !== undefined && writer.bytes <= offer.totalBytes) return writer;
+    await writer?.close();
+    return SnapshotWriter.create(this.#store, target);
+  }
+}
+
+async function finish(
+  store: SnapshotStore,
+  writer: SnapshotWriter,
+  expected: { readonly totalBytes: number; readonly digest: Uint8Array },
+): Promise<SnapshotFile> {
+  const { header, path, bytes, keyName } = writer;
+  if (bytes !== expected.totalBytes)
+    throw new Error(`snapshot is truncated: received ${bytes} of ${expected.totalBytes} bytes`);
+  if (!writer.digest().equals(expected.digest)) {
+    await removeFile(store, path);
+    throw new Error("snapshot digest mismatch");
+  }
+  await writer.finish();
+  return { header, path, keyName, bytes };
+}
+
+const noBytes = new Uint8Array(0);
+
+function requirePart(step: IteratorResult<Part>): Part {
+  if (step.done === true) throw new Error("the call closed before the snapshot was complete");
+  return step.value;
+}
+
+function parseOffer(step: IteratorResult<Part>): Offer {
+  const { offer } = requirePart(step);
+  if (!offer?.header || offer.file?.byteLength !== 16)
+    throw new Error("the first message of a snapshot transfer must be a valid offer");
+  return {
+    term: toNumber(offer.term),
+    header: headerFromWire(offer.header),
+    id: Buffer.from(offer.file),
+    totalBytes: toNumber(offer.totalBytes),
+  };
+}
+
+/**
+ * Returns the next chunk. Throws if its offset or size is unexpected, because it then cannot belong to the offered
+ * file.
+ */
+function validateChunk(part: Part, expected: { readonly at: number; readonly totalBytes: number }): Uint8Array {
+  const data = part.chunk?.data ?? noBytes;
+  const bytes = Math.min(snapshotChunkBytes, expected.totalBytes - expected.at);
+  if (!part.chunk || toNumber(part.chunk.offset) !== expected.at || data.byteLength !== bytes || bytes === 0) {
+    throw new Error(`invalid snapshot chunk at byte ${expected.at}`);
+  }
+  return data;
+}

@@ -1,0 +1,180 @@
+import { createHash, type Hash, randomBytes } from "node:crypto";
+import { assert } from "../../core/assert.ts";
+import { DamagedError, KeyMissingError } from "../errors.ts";
+import { writeAll } from "../files.ts";
+import { keyName } from "../keys.ts";
+import {
+  createFileContext,
+  encodeFileHeader,
+  FrameReader,
+  FrameWriter,
+  fileHeaderBytes,
+  frameKind,
+  saltBytes,
+} from "../log/frame.ts";
+import { encodeHeader, type SnapshotHeader } from "../transport/codec.ts";
+import {
+  allocateFrameBuffer,
+  type OpenSnapshot,
+  openSnapshotFile,
+  readFrame,
+  type SnapshotStore,
+  snapshotChunkBytes,
+  snapshotMagic,
+  wrapDiskError,
+} from "./frames.ts";
+
+/** Sync after this many bytes, because one large fsync at the end would stall the log's fdatasync. */
+const syncBytes = 2 * 1024 * 1024;
+
+interface Target {
+  readonly header: SnapshotHeader;
+  readonly path: string;
+}
+
+interface WriterState {
+  readonly header: SnapshotHeader;
+  readonly frames: FrameWriter;
+  readonly at: number;
+  readonly bytes: number;
+  readonly hash: Hash;
+}
+
+/** Writes a snapshot chunk by chunk. After an error, only `close` may be called. */
+export class SnapshotWriter {
+  readonly header: SnapshotHeader;
+  readonly path: string;
+  /** The name of the key with which the file is written. */
+  readonly keyName: string;
+  readonly #open: OpenSnapshot;
+  readonly #frames: FrameWriter;
+  readonly #hash: Hash;
+  #offset: number;
+  #bytes: number;
+  #syncedTo: number;
+
+  private constructor(open: OpenSnapshot, start: WriterState) {
+    this.header = start.header;
+    this.path = open.path;
+    this.keyName = keyName(open.sealing.keyId);
+    this.#open = open;
+    this.#frames = start.frames;
+    this.#hash = start.hash;
+    this.#offset = start.at;
+    this.#bytes = start.bytes;
+    this.#syncedTo = start.at;
+  }
+
+  static async create(store: SnapshotStore, { header, path }: Target): Promise<SnapshotWriter> {
+    const { files, keys } = store;
+    const salt = randomBytes(saltBytes);
+    const sealing = createFileContext({ magic: snapshotMagic, sequence: 1, previousChain: 0, key: keys.current }, salt);
+    const file = await wrapDiskError(files.open(path, "w"));
+    const start = { header, frames: new FrameWriter(sealing), at: 0, bytes: 0, hash: createHash("sha256") };
+    const writer = new SnapshotWriter({ path, files, file, sealing }, start);
+    try {
+      await writer.#write(encodeFileHeader(sealing));
+      await writer.#writeFrame(frameKind.snapshotHeader, encodeHeader(header));
+    } catch (error) {
+      await writer.close();
+      throw error;
+    }
+    return writer;
+  }
+
+  /** Reopens a partial file after its last valid chunk. Returns undefined if the file is unusable. */
+  static async reopen(store: SnapshotStore, { header, path }: Target): Promise<SnapshotWriter | undefined> {
+    const open = await openSnapshotFile(store, path, "r+").catch(ignoreUnusableFile);
+    if (open === undefined) return undefined;
+    try {
+      const start = await resume(open, header);
+      if (start !== undefined) {
+        await wrapDiskError(open.files.truncate(open.file, start.at));
+        return new SnapshotWriter(open, start);
+      }
+    } catch (error) {
+      await open.files.close(open.file);
+      throw error;
+    }
+    await open.files.close(open.file);
+    return undefined;
+  }
+
+  /** Bytes of the snapshot written so far. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Adds a chunk. Every chunk except the last must have exactly `snapshotChunkBytes`. */
+  async add(chunk: Uint8Array): Promise<void> {
+    assert(
+      chunk.byteLength <= snapshotChunkBytes && this.#bytes % snapshotChunkBytes === 0,
+      "only the last chunk may be short",
+    );
+    this.#hash.update(chunk);
+    await this.#writeFrame(frameKind.snapshotChunk, chunk);
+    this.#bytes += chunk.byteLength;
+    if (this.#offset - this.#syncedTo < syncBytes) return;
+    await wrapDiskError(this.#open.files.fdatasync(this.#open.file));
+    this.#syncedTo = this.#offset;
+  }
+
+  /** Returns the SHA-256 of all chunks so far. */
+  digest(): Buffer {
+    return this.#hash.copy().digest();
+  }
+
+  /** Writes the end frame and syncs the file. */
+  async finish(): Promise<void> {
+    const end = Buffer.alloc(8);
+    end.writeUIntLE(this.#bytes, 0, 6);
+    await this.#writeFrame(frameKind.snapshotEnd, Buffer.concat([end, this.digest()]));
+    await wrapDiskError(this.#open.files.fsync(this.#open.file));
+  }
+
+  close(): Promise<void> {
+    return wrapDiskError(this.#open.files.close(this.#open.file));
+  }
+
+  async #writeFrame(kind: number, payload: Uint8Array): Promise<void> {
+    const { index, term } = this.header;
+    this.#frames.add({ kind, index, term, synced: 0 }, payload);
+    await this.#write(this.#frames.take());
+  }
+
+  async #write(bytes: Uint8Array): Promise<void> {
+    await wrapDiskError(writeAll(this.#open.files, this.#open.file, bytes, this.#offset));
+    this.#offset += bytes.length;
+  }
+}
+
+/** Finds the end of the last valid chunk. Returns undefined if the file does not start with this snapshot's header. */
+async function resume(open: OpenSnapshot, header: SnapshotHeader): Promise<WriterState | undefined> {
+  const reader = new FrameReader(open.sealing);
+  const hash = createHash("sha256");
+  const first = await readFrame(open, reader, { at: fileHeaderBytes });
+  if (first.kind === "bad" || !first.frame.payload.equals(encodeHeader(header))) return undefined;
+  let at = first.frame.next;
+  let place = reader.place;
+  let bytes = 0;
+  const room = allocateFrameBuffer(open);
+  // Only the last chunk may be short.
+  while (bytes % snapshotChunkBytes === 0) {
+    const result = await readFrame(open, reader, { at, room });
+    if (result.kind === "bad" || result.frame.kind !== frameKind.snapshotChunk) break;
+    hash.update(result.frame.payload);
+    bytes += result.frame.payload.length;
+    at = result.frame.next;
+    place = reader.place;
+  }
+  return { header, frames: new FrameWriter(open.sealing, place), at, bytes, hash };
+}
+
+/**
+ * Ignores a partial file that is missing, corrupt or encrypted with an unknown key, because the transfer can start
+ * over. Rethrows any other error.
+ */
+function ignoreUnusableFile(error: unknown): undefined {
+  const missing = error instanceof Error && "code" in error && error.code === "ENOENT";
+  if (!missing && !(error instanceof DamagedError) && !(error instanceof KeyMissingError)) throw error;
+}

@@ -1,0 +1,56 @@
+import type { Append, Message } from "../../core/types.ts";
+
+/** How long a notice is delayed. Under load, more entries arrive within this time, and no caller waits for a notice. */
+const delayMs = 5;
+
+export interface CommitNoticeOptions {
+  readonly send: (notice: Append) => void;
+  /** Called after the delay has expired and the notices have been sent. */
+  readonly onReleased: () => void;
+}
+
+/**
+ * Delays commit notices, which are appends without entries. A notice only carries the commit index, which the next
+ * regular append carries too. Sending notices immediately would double the number of messages under load.
+ */
+export class CommitNoticeBuffer {
+  readonly #options: CommitNoticeOptions;
+  readonly #held = new Map<number, Append>();
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(options: CommitNoticeOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Returns true if the message is a notice, and stores it in place of any older notice to that member. An append with
+   * entries discards the stored notice.
+   */
+  tryDelay(message: Message): boolean {
+    if (message.kind !== "append") return false;
+    if (message.entries.length > 0) {
+      this.#held.delete(message.to);
+      if (this.#held.size === 0) this.#stopTimer();
+      return false;
+    }
+    this.#held.set(message.to, message);
+    this.#timer ??= setTimeout(() => {
+      this.release();
+      this.#options.onReleased();
+    }, delayMs);
+    return true;
+  }
+
+  /** Sends all delayed notices. */
+  release(): void {
+    this.#stopTimer();
+    for (const notice of this.#held.values()) this.#options.send(notice);
+    this.#held.clear();
+  }
+
+  /** Stops the timer, so that the next notice is delayed for the full period. */
+  #stopTimer(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+  }
+}

@@ -1,0 +1,101 @@
+import { createServer } from "node:net";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { bytes, eventually, TestCluster, type TestMember } from "../../test/cluster.ts";
+import { freePort } from "../../test/free-port.ts";
+import { TcpProxy } from "../../test/tcp-proxy.ts";
+import { isConnectionRefused } from "./exit-probe.ts";
+
+test("treats only a refused connection as a process exit", async () => {
+  const server = createServer();
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  const bound = server.address();
+  const port = typeof bound === "object" && bound !== null ? bound.port : 0;
+  expect(await isConnectionRefused(`127.0.0.1:${port}`)).toBe(false);
+  expect(await isConnectionRefused("unix:/nowhere")).toBe(false);
+  server.close();
+  expect(await isConnectionRefused(`127.0.0.1:${await freePort()}`)).toBe(true);
+});
+
+let cluster: TestCluster;
+let hops: Map<number, TcpProxy>;
+/** The log messages of all members. */
+let logged: { readonly member: number; readonly message: string }[];
+
+beforeEach(async () => {
+  hops = new Map();
+  logged = [];
+  cluster = await TestCluster.create(async (id, address) => {
+    const { hop, address: own } = await TcpProxy.to(address);
+    hops.set(id, hop);
+    return own;
+  });
+});
+
+afterEach(async () => {
+  for (const hop of hops.values()) hop.thaw();
+  await cluster.close();
+  for (const hop of hops.values()) hop.close();
+});
+
+// These options make the election timeout two minutes, so it cannot be the cause of a leader change.
+const slow = { tickMs: 200, electionTicks: 600 } as const;
+
+async function threeMembers(): Promise<{ readonly leader: TestMember; readonly others: readonly TestMember[] }> {
+  const options = (id: number): object => ({
+    ...slow,
+    log: (_level: string, message: string) => logged.push({ member: id, message }),
+  });
+  const leader = await cluster.bootstrap(options(1));
+  const others = [await cluster.join(options(2)), await cluster.join(options(3))];
+  await leader.running.propose(bytes("before"));
+  for (const other of others) await eventually(() => other.running.status().leaderId === 1, "the leader to be known");
+  return { leader, others };
+}
+
+function listExitReports(): readonly number[] {
+  const found = logged.filter(({ message }) => message === "the leader's process has exited");
+  return found.map(({ member }) => member);
+}
+
+async function waitForNewLeader(others: readonly TestMember[]): Promise<void> {
+  await eventually(
+    () => others.some((other) => other.running.status().role === "leader"),
+    "another leader, long before the election timeout",
+  );
+  expect(listExitReports().length).toBeGreaterThan(0);
+  const next = others.find((other) => other.running.status().role === "leader");
+  await next?.running.propose(bytes("after"));
+  expect(next?.recorder.values).toEqual(["before", "after"]);
+}
+
+test("replaces the leader immediately when its process exits", async () => {
+  const { leader, others } = await threeMembers();
+  // Close connections and ports without a final message, as the kernel does for a killed process.
+  hops.get(leader.id)?.close();
+  await leader.stop();
+  await waitForNewLeader(others);
+});
+
+test("replaces the leader immediately when it stops but its gRPC server keeps running", async () => {
+  const { leader, others } = await threeMembers();
+  await leader.stop();
+  await waitForNewLeader(others);
+});
+
+test("does not start an early election on broken connections or a silent leader", async () => {
+  const { leader, others } = await threeMembers();
+  const { term } = leader.running.status();
+  const losses = (): number => logged.filter(({ message }) => message === "lost the connection to a peer").length;
+  const before = losses();
+  hops.get(leader.id)?.cut();
+  await eventually(() => losses() >= before + 2, "both to lose the leader");
+  await leader.running.propose(bytes("on"));
+  hops.get(leader.id)?.freeze();
+  hops.get(leader.id)?.cut();
+  await eventually(() => losses() >= before + 4, "both to lose the leader again");
+  hops.get(leader.id)?.thaw();
+  await leader.running.propose(bytes("and on"));
+  for (const other of others) await eventually(() => other.recorder.values.length === 3, "the entries on all members");
+  expect(listExitReports()).toEqual([]);
+  expect(leader.running.status()).toMatchObject({ role: "leader", term });
+});

@@ -1,0 +1,95 @@
+import { totalPayloadBytes } from "../../core/entry.ts";
+import type { OutgoingMessage } from "./codec.ts";
+
+/** The maximum batch size, well below the 4 MiB that gRPC servers accept by default. */
+const batchBytes = 1024 * 1024;
+/** Queue limits for a peer that is not reading. Raft retransmits dropped messages when needed. */
+export const outboxLimits = { appendBytes: 32 * 1024 * 1024, appends: 4096, others: 4096 } as const;
+
+/**
+ * The send queue for one peer. Messages that do not fit are dropped, as on a network. Appends, including empty appends,
+ * stay in order, because the peer would reject an append that arrives out of order.
+ */
+export class Outbox {
+  #appends: OutgoingMessage[] = [];
+  #appendBytes = 0;
+  /** Control messages: heartbeats, votes and all responses. */
+  #control: OutgoingMessage[] = [];
+
+  get hasAppends(): boolean {
+    return this.#appends.length > 0;
+  }
+
+  get hasControl(): boolean {
+    return this.#control.length > 0;
+  }
+
+  get bytes(): number {
+    return this.#appendBytes + this.#control.length * fixedBytes;
+  }
+
+  /** Queues a message. Returns false if messages were dropped because the queue was full. */
+  add(message: OutgoingMessage): boolean {
+    if (message.kind !== "append") {
+      // This queue only fills up if the peer reads nothing at all. The new message is more useful than the old
+      // messages.
+      const full = this.#control.length >= outboxLimits.others;
+      if (full) this.#control = [];
+      this.#control.push(message);
+      return !full;
+    }
+    const bytes = estimateBytes(message);
+    const full = this.#appendBytes + bytes > outboxLimits.appendBytes || this.#appends.length >= outboxLimits.appends;
+    if (full && this.#appends.length > 0) {
+      // Drop the new append too, because the peer would reject it after the gap.
+      this.#appends = [];
+      this.#appendBytes = 0;
+      return false;
+    }
+    this.#appends.push(message);
+    this.#appendBytes += bytes;
+    return true;
+  }
+
+  /** Drops all queued appends. Returns true if there were any. */
+  clearAppends(): boolean {
+    const lost = this.hasAppends;
+    this.#appends = [];
+    this.#appendBytes = 0;
+    return lost;
+  }
+
+  /** Removes and returns the next batch of appends. */
+  takeAppends(): Batch {
+    let bytes = 0;
+    let count = 0;
+    for (const message of this.#appends) {
+      const size = estimateBytes(message);
+      if (count > 0 && bytes + size > batchBytes) break;
+      bytes += size;
+      count += 1;
+    }
+    this.#appendBytes -= bytes;
+    return { messages: this.#appends.splice(0, count), bytes };
+  }
+
+  /** Removes and returns all queued control messages. */
+  takeControl(): Batch {
+    const messages = this.#control;
+    this.#control = [];
+    return { messages, bytes: messages.length * fixedBytes };
+  }
+}
+
+export interface Batch {
+  readonly messages: readonly OutgoingMessage[];
+  readonly bytes: number;
+}
+
+const fixedBytes = 64;
+
+function estimateBytes(message: OutgoingMessage): number {
+  return (
+    fixedBytes + (message.kind === "append" ? totalPayloadBytes(message.entries) + message.entries.length * 16 : 0)
+  );
+}

@@ -1,0 +1,135 @@
+import * as grpc from "@grpc/grpc-js";
+import type { Log } from "../types.ts";
+import type { OutgoingMessage } from "./codec.ts";
+import type { Peer } from "./dial.ts";
+import { probeForExit } from "./exit-probe.ts";
+import { Outbox } from "./outbox.ts";
+import { type Failure, PeerStream } from "./peer-stream.ts";
+import { ProbeFilter } from "./probe-filter.ts";
+import { notRunningDetails } from "./wire.ts";
+
+export interface LinkOptions extends Peer {
+  readonly log: Log;
+  /** Called when messages to this peer were lost. */
+  readonly onLost: () => void;
+  /** Called when the peer's process has exited or no longer runs a member. */
+  readonly onGone: () => void;
+  /** Called when the peer reports that this member was removed from the cluster. */
+  readonly onRemoved: () => void;
+}
+
+/** When a stream holds this many unsent bytes, further messages wait in the outbox, which is bounded. */
+const streamBytesMax = 512 * 1024;
+/**
+ * Status codes that indicate a connection failure. Other codes are deliberate rejections and are logged as warnings.
+ */
+const connectionErrorCodes = new Set([grpc.status.UNAVAILABLE, grpc.status.CANCELLED, grpc.status.DEADLINE_EXCEEDED]);
+
+/**
+ * Sends messages to one peer, and drops them instead of queueing without bound. Appends use a separate connection,
+ * because a megabyte of entries takes about twenty round trips (seconds on busy hosts) and must not delay heartbeats,
+ * votes or responses. Raft tolerates reordering between the two connections: a heartbeat's commit index never exceeds
+ * the peer's match index, and votes and responses do not depend on appends.
+ */
+export class PeerLink {
+  readonly options: LinkOptions;
+  readonly #outbox = new Outbox();
+  readonly #probes = new ProbeFilter();
+  readonly #appends: PeerStream;
+  readonly #control: PeerStream;
+  /** Cancels the probe for the peer's exit when the peer reconnects or this link is closed. */
+  #exitProbe: AbortController | undefined;
+  #lastRejection = "";
+
+  constructor(options: LinkOptions) {
+    this.options = options;
+    this.#control = new PeerStream({
+      ...options,
+      onOpen: () => {
+        this.#exitProbe?.abort();
+        options.log("debug", "connected to a peer", { peer: options.id, address: options.address });
+        this.flush();
+      },
+      onSent: () => this.flush(),
+      onFailed: (failure) => {
+        this.#outbox.takeControl();
+        // Both connections break when the peer exits, so watching this connection is enough.
+        if (failure.broken) this.#probeForExit(failure.error);
+        this.#report(failure);
+      },
+    });
+    this.#appends = new PeerStream({
+      ...options,
+      onOpen: () => this.flush(),
+      onSent: () => {
+        this.flush();
+        if (this.#appends.pendingBytes === 0) this.#probes.markWritten(performance.now());
+      },
+      onFailed: (failure) => {
+        this.#probes.reset();
+        // Appends that were still buffered in a broken stream are lost too.
+        if (this.#outbox.clearAppends() || failure.broken) options.onLost();
+        if (isRejection(failure.error)) this.#report(failure);
+      },
+    });
+  }
+
+  /** The number of bytes queued for this peer, bounded by the outbox and stream limits. */
+  get backlogBytes(): number {
+    return this.#outbox.bytes + this.#appends.pendingBytes + this.#control.pendingBytes;
+  }
+
+  /** Queues a message until the next `flush`. */
+  send(message: OutgoingMessage): void {
+    if (!this.#probes.shouldSend(message, performance.now()) || this.#outbox.add(message)) return;
+    this.#probes.reset();
+    this.options.onLost();
+  }
+
+  flush(): void {
+    if (this.#outbox.hasControl && isWritable(this.#control)) this.#control.write(this.#outbox.takeControl());
+    while (this.#outbox.hasAppends && isWritable(this.#appends)) this.#appends.write(this.#outbox.takeAppends());
+  }
+
+  /** Sends the queued messages if possible, and closes the streams. */
+  close(): void {
+    this.flush();
+    this.#exitProbe?.abort();
+    this.#control.close();
+    this.#appends.close();
+  }
+
+  /** A broken stream is inconclusive, but a refused connection shows that the peer's process has exited. */
+  #probeForExit(error: Failure["error"]): void {
+    const { address, onGone } = this.options;
+    if ("details" in error && error.details === notRunningDetails) {
+      onGone();
+      return;
+    }
+    this.#exitProbe?.abort();
+    const exitProbe = new AbortController();
+    this.#exitProbe = exitProbe;
+    // The probe is aborted if the peer reconnects. If it fails, the election timeout serves as the fallback.
+    probeForExit(address, { onRefused: onGone, signal: exitProbe.signal }).catch(() => undefined);
+  }
+
+  #report({ error, wasStable: worked }: Failure): void {
+    const { id, address, log } = this.options;
+    if (worked) this.#lastRejection = "";
+    const fields = { peer: id, address, error: error.message };
+    if (!isRejection(error) || error.message === this.#lastRejection) {
+      log("debug", "lost the connection to a peer", fields);
+      return;
+    }
+    this.#lastRejection = error.message;
+    log("warn", "failed to communicate with a peer", fields);
+  }
+}
+
+function isRejection(error: Failure["error"]): boolean {
+  return !("code" in error) || !connectionErrorCodes.has(error.code);
+}
+
+function isWritable(stream: PeerStream): boolean {
+  return stream.isOpen && stream.pendingBytes < streamBytesMax;
+}

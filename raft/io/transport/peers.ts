@@ -1,0 +1,116 @@
+import type * as grpc from "@grpc/grpc-js";
+import type { Log } from "../types.ts";
+import type { OutgoingMessage } from "./codec.ts";
+import { CommitNoticeBuffer } from "./commit-notices.ts";
+import type { Peer } from "./dial.ts";
+import { PeerLink } from "./peer-link.ts";
+
+export interface PeersOptions {
+  readonly self: { readonly id: number; readonly address: string };
+  readonly credentials: () => grpc.ChannelCredentials;
+  readonly peerName: (id: number) => string | undefined;
+  /** Returns the factor, at least 1, by which timeouts are extended on CPU-starved hosts. */
+  readonly slowness: () => number;
+  readonly log: Log;
+  readonly onLost: (id: number) => void;
+  /** Called when the peer's process has exited or no longer runs a member. */
+  readonly onGone: (id: number) => void;
+  readonly onRemoved: (id: number) => void;
+}
+
+/**
+ * Holds the member addresses and one link per peer. A peer's advertised address applies until a configuration change
+ * overrides it.
+ */
+export class Peers {
+  readonly #options: PeersOptions;
+  readonly #links = new Map<number, PeerLink>();
+  readonly #notices = new CommitNoticeBuffer({
+    send: (notice) => this.#link(notice.to)?.send(notice),
+    onReleased: () => this.flush(),
+  });
+  /** The addresses from configuration changes. */
+  #members: ReadonlyMap<number, string> = new Map();
+  /**
+   * The addresses that peers advertised when they connected. They let this member respond before it has the
+   * configuration.
+   */
+  readonly #hints = new Map<number, string>();
+
+  constructor(options: PeersOptions) {
+    this.#options = options;
+  }
+
+  /** Updates the addresses from the configuration. Links to removed members are flushed and closed. */
+  setMembers(members: ReadonlyMap<number, string>): void {
+    for (const [id, address] of this.#members) {
+      // Keep the addresses of removed members, because a leader that removed itself needs responses to transfer
+      // leadership.
+      if (!members.has(id) && !this.#hints.has(id)) this.#hints.set(id, address);
+    }
+    for (const [id, address] of members) {
+      if (this.#members.get(id) !== address) this.#hints.delete(id);
+    }
+    // Send delayed notices first, so that a removed member learns that its removal is committed.
+    this.#notices.release();
+    this.#members = members;
+    for (const [id, link] of this.#links) {
+      if (this.addressOf(id) === undefined || !members.has(id)) this.#close(id, link);
+    }
+    for (const id of members.keys()) this.#link(id);
+  }
+
+  hint(id: number, address: string): void {
+    if (address === "" || this.addressOf(id) === address) return;
+    this.#hints.set(id, address);
+  }
+
+  addressOf(id: number): string | undefined {
+    return this.#hints.get(id) ?? this.#members.get(id);
+  }
+
+  /** Queues a message until the next `flush`, which sends one batch per peer. */
+  send(message: OutgoingMessage): void {
+    if (!this.#notices.tryDelay(message)) this.#link(message.to)?.send(message);
+  }
+
+  flush(): void {
+    for (const link of this.#links.values()) link.flush();
+  }
+
+  /** Returns the connection parameters for a member, or undefined for this member or an unknown address. */
+  peer(id: number): Peer | undefined {
+    const { self, credentials, peerName, slowness } = this.#options;
+    const address = this.addressOf(id);
+    if (address === undefined || id === self.id) return undefined;
+    return { self, id, address, credentials, peerName: peerName(id), slowness };
+  }
+
+  close(): void {
+    this.#notices.release();
+    for (const [id, link] of this.#links) this.#close(id, link);
+  }
+
+  #link(id: number): PeerLink | undefined {
+    const { log, onLost, onGone, onRemoved } = this.#options;
+    const peer = this.peer(id);
+    if (peer === undefined) return undefined;
+    const existing = this.#links.get(id);
+    if (existing?.options.address === peer.address) return existing;
+    if (existing !== undefined) this.#close(id, existing);
+    const link = new PeerLink({
+      ...peer,
+      log,
+      onLost: () => onLost(id),
+      onGone: () => onGone(id),
+      onRemoved: () => onRemoved(id),
+    });
+    this.#links.set(id, link);
+    return link;
+  }
+
+  #close(id: number, link: PeerLink): void {
+    this.#links.delete(id);
+    link.close();
+  }
+}

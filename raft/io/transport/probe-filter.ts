@@ -1,0 +1,43 @@
+import { totalPayloadBytes } from "../../core/entry.ts";
+import type { OutgoingMessage } from "./codec.ts";
+
+/** Smaller appends are not filtered, because they cross even a slow link within one heartbeat interval. */
+const largeBytes = 16 * 1024;
+/** An append that has left the stream still has to cross the network, and the peer has to sync it. */
+const replyMs = 1_000;
+
+/**
+ * Drops retransmissions of a large append that is still in transit. A leader that probes a member resends its append
+ * after every heartbeat. A megabyte takes eight seconds at 1 Mbit/s, so the copies would pile up and delay newer
+ * entries for minutes.
+ */
+export class ProbeFilter {
+  #last:
+    | { readonly term: number; readonly previousIndex: number; readonly queuedAt: number; repeatAt: number }
+    | undefined;
+
+  /** Returns true if the message should be sent. `now` is monotonic time in milliseconds. */
+  shouldSend(message: OutgoingMessage, now: number): boolean {
+    if (message.kind !== "append" || message.entries.length === 0) return true;
+    const { term, previousIndex, entries } = message;
+    const last = this.#last;
+    if (last?.term === term && last.previousIndex === previousIndex && now < last.repeatAt) return false;
+    const isLarge = totalPayloadBytes(entries) >= largeBytes;
+    this.#last = isLarge ? { term, previousIndex, queuedAt: now, repeatAt: Number.POSITIVE_INFINITY } : undefined;
+    return true;
+  }
+
+  /**
+   * Called when all appends have been flushed. The reply is given as much time as the flush took, because a
+   * retransmission would take that long too.
+   */
+  markWritten(now: number): void {
+    const last = this.#last;
+    if (last !== undefined) last.repeatAt = Math.min(last.repeatAt, now + Math.max(replyMs, now - last.queuedAt));
+  }
+
+  /** Called when appends were lost, so that the next retransmission is allowed. */
+  reset(): void {
+    this.#last = undefined;
+  }
+}
