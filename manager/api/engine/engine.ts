@@ -174,8 +174,8 @@ function parseJsonOrText(text: string): unknown {
 }
 
 function parseMinor(version: string | undefined): number | undefined {
-  const [, getApiMinor] = /^1\.(\d+)$/.exec(version ?? "") ?? [];
-  return getApiMinor === undefined ? undefined : Number(getApiMinor);
+  const [, minor] = /^1\.(\d+)$/.exec(version ?? "") ?? [];
+  return minor === undefined ? undefined : Number(minor);
 }
 
 function getStringField(value: unknown, key: string): string | undefined {

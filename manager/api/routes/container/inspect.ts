@@ -1,4 +1,4 @@
-import { type ApiResponse, bufferResponse, type Call } from "../../call.ts";
+import { type ApiResponse, type BufferedResponse, bufferResponse, type Call } from "../../call.ts";
 import { parseExact } from "../../engine/exact-json.ts";
 import { parseBooleanFilter, parseFilters } from "../../filters.ts";
 import { asArray, asObject, asString, getField } from "../../json.ts";
@@ -37,7 +37,7 @@ async function listContainers({ engine, node }: LocalContext, call: Call): Promi
   return withSwarmIds(transformBody(response, select), networks);
 }
 
-function transformBody(response: WholeAnswer, change: (value: unknown) => unknown): WholeAnswer {
+function transformBody(response: BufferedResponse, change: (value: unknown) => unknown): BufferedResponse {
   if (response.status !== 200) return response;
   return { ...response, body: Buffer.from(JSON.stringify(change(parseExact(response.body.toString("utf8"))))) };
 }
@@ -58,7 +58,7 @@ async function getContainer({ engines, node }: LocalContext, call: Call): Promis
 }
 
 /** Replaces network IDs in the response text, so that integers above 2^53 and all other content stay unchanged. */
-function withSwarmIds(response: WholeAnswer, networks: readonly unknown[]): ApiResponse {
+function withSwarmIds(response: BufferedResponse, networks: readonly unknown[]): ApiResponse {
   const ids = new Map(networks.map((network) => [asString(getField(network, "Id")), getSwarmId(network)]));
   const text = response.body.toString("utf8");
   const shown = text.replace(/(?<="NetworkID":")\w+(?=")/g, (id) => ids.get(id) ?? id);
@@ -100,5 +100,3 @@ function buildEngineUrl(
   }
   return `/v1.${minor}/containers/json?${params}`;
 }
-
-type WholeAnswer = ApiResponse & { readonly body: Buffer };
