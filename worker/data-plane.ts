@@ -12,6 +12,8 @@ export interface DataPlane {
    * overlap.
    */
   apply(assignments: Assignments): Promise<void>;
+  /** Calls the listener after each successful reconcile. After a failed `apply`, the data plane retries automatically. */
+  onApplied?(listener: () => void): void;
   /** Returns the networks and DNS servers for the task's container. Throws while the assignments are incomplete. */
   networkingOf(task: TaskItem, assignments: Assignments): ContainerNetworking;
   /** Runs one step of `skein doctor`. */

@@ -75,6 +75,8 @@ export interface DataPlane {
    * Failures are retried automatically.
    */
   apply(assignments: Assignments): Promise<void>;
+  /** Calls the listener after each successful reconcile, including automatic retries. */
+  onApplied(listener: () => void): void;
   /** Returns the network configuration for a task's container. Throws SkeinError if a network is not assigned yet. */
   networkingOf(task: TaskItem, assignments: Assignments): ContainerNetworking;
   /** Runs one step of `skein doctor`. */
@@ -239,6 +241,10 @@ class KernelDataPlane implements DataPlane {
     return getContainerNetworking(task, assignments);
   }
 
+  onApplied(listener: () => void): void {
+    this.#drift.onApplied(listener);
+  }
+
   onCutOff(listener: (reason: string | undefined) => void): void {
     this.#drift.onCutOff(listener);
   }
@@ -311,12 +317,12 @@ class KernelDataPlane implements DataPlane {
     const mtu = this.underlay.updatePeers(assignments);
     const assigned = this.#computeDesired(mtu);
     if (assigned === undefined) return;
+    this.#drift.markApplying();
     const reachable = this.#prober.filterUnresponsive(withOtherRoutes(assigned, this.#store));
     const { self } = reachable;
     // Updates DNS first, because tasks are already sending queries after a restart and DNS needs no kernel changes.
     this.#zone = Promise.resolve(buildZone(reachable));
     this.#firstZone.resolve(this.#zone);
-    this.#drift.markApplying();
     await this.#store.setSelf(self);
     if (!this.#hasRemovedStaleEndpoints) await removeStaleEndpoints(this.#store, this.#overlays, this.#host);
     this.#hasRemovedStaleEndpoints = true;

@@ -82,8 +82,11 @@ test("retries an unfinished reconcile every second until it succeeds", async () 
   const { monitor, target, log } = startMonitor();
   const error = new Error("nft failed");
   target.reconcile.mockRejectedValueOnce(error).mockRejectedValueOnce(error);
+  const onApplied = vi.fn();
+  monitor.onApplied(onApplied);
   monitor.markApplying();
   await vi.advanceTimersByTimeAsync(5_000);
+  expect(onApplied).toHaveBeenCalledTimes(1);
   expect(target.reconcile).toHaveBeenCalledTimes(3);
   expect(log).toHaveBeenCalledTimes(2);
   expect(log).toHaveBeenCalledWith("failed to reconcile the data plane; retrying", error);

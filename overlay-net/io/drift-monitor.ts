@@ -41,6 +41,7 @@ export class DriftMonitor {
   #lastFullCheckAt: number | undefined;
   /** When assignments that had been applied successfully first failed. */
   #failingSince: number | undefined;
+  #onApplied: () => void = () => {};
   #onCutOff: (reason: string | undefined) => void = () => {};
 
   constructor(target: DriftTarget, log: (message: string, error?: unknown) => void) {
@@ -51,6 +52,10 @@ export class DriftMonitor {
   /** Calls the listener with the reason when repairs have been failing for a while, and with undefined on recovery. */
   onCutOff(listener: (reason: string | undefined) => void): void {
     this.#onCutOff = listener;
+  }
+
+  onApplied(listener: () => void): void {
+    this.#onApplied = listener;
   }
 
   /** Records the start of a reconcile, which ends the idle state. */
@@ -68,6 +73,7 @@ export class DriftMonitor {
     this.#lastApplied = assignments;
     if (this.#failingSince !== undefined) this.#onCutOff(undefined);
     this.#failingSince = undefined;
+    this.#onApplied();
   }
 
   /** Runs until the signal aborts. Failures are logged and retried. */

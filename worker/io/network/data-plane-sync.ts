@@ -2,7 +2,6 @@ import type { Clock, MonotonicTime } from "../../../base/clock.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import type { TaskId } from "../../../base/id.ts";
 import { abortable } from "../../../base/io/abortable.ts";
-import { wait } from "../../../base/io/wait.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import type { Assignments } from "../../../model/task/assignment.ts";
 import { type DrainRequest, drainTimeoutMs, drainTopic } from "../../../model/task/drain.ts";
@@ -22,9 +21,10 @@ export interface DataPathOptions {
   readonly onChange: (version: number) => void;
 }
 
-const retryMs = { first: 100, most: 5_000 } as const;
-
-/** Applies the newest assignments to the data path, one run at a time, and retries until that works. */
+/**
+ * Passes the latest assignments to the data plane, one call at a time, and tracks which version is in effect. It has no
+ * retry timer, because the data plane retries failures itself.
+ */
 export class DataPath {
   readonly #options: DataPathOptions;
   #wanted: { readonly version: number; readonly assignments: Assignments } | undefined;
@@ -45,6 +45,7 @@ export class DataPath {
   constructor(options: DataPathOptions) {
     this.#options = options;
     this.#since = options.clock.monotonic();
+    options.dataplane.onApplied?.(() => this.#notify());
   }
 
   /** Sets the assignments to apply. Each call has a higher version than the one before. */
@@ -81,28 +82,27 @@ export class DataPath {
 
   async #run(): Promise<void> {
     const { dataplane, signal, onChange, log, clock } = this.#options;
-    for (let failures = 0; !signal.aborted; ) {
+    while (!signal.aborted) {
       const wanted = this.#wanted;
       if (wanted === undefined || wanted.version <= this.#applied) {
         this.#loop = undefined; // No await since the check, so the next `set` starts a new loop.
         return;
       }
+      const progress = this.#progress.promise;
       try {
         await dataplane.apply(wanted.assignments);
         const before = this.#applied;
         this.#applied = wanted.version;
         this.#since = clock.monotonic();
         this.#error = undefined;
-        failures = 0;
         this.#notify();
         onChange(before);
       } catch (error) {
         this.#error = getErrorMessage(error);
-        log("warn", "the data path is not as assigned; trying again", { error: this.#error });
+        log("warn", "failed to apply assignments to the data plane", { error: this.#error });
         onChange(this.#applied);
-        failures += 1;
-        const pause = Math.min(retryMs.first * 2 ** failures, retryMs.most);
-        await wait(pause, signal).catch(() => undefined); // Rejects only when the worker stops, which ends the loop.
+        // Continues when new assignments arrive or a retry has succeeded. Rejects only when the worker stops.
+        await abortable(progress, signal).catch(() => undefined);
       }
     }
   }

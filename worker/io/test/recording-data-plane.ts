@@ -23,7 +23,8 @@ export class RecordingDataPlane implements DataPlane {
   network: EngineNetwork | undefined;
   /** The second network of every task. */
   gateway: EngineNetwork | undefined;
-  broken = false;
+  #isBroken = false;
+  #onApplied: () => void = () => undefined;
   /** The ID of a task whose network is missing from the assignments. */
   taskWithoutNetwork: string | undefined;
   /** Notifies the worker that the node has lost or regained connectivity. */
@@ -34,8 +35,17 @@ export class RecordingDataPlane implements DataPlane {
     this.#calls = calls;
   }
 
+  /** While true, `apply` fails. Setting it to false simulates a successful retry. */
+  set broken(isBroken: boolean) {
+    this.#isBroken = isBroken;
+    if (!isBroken) this.#onApplied();
+  }
+
+  onApplied(listener: () => void): void {
+    this.#onApplied = listener;
+  }
   async apply(assignments: Assignments): Promise<void> {
-    if (this.broken) throw new Error("no such device");
+    if (this.#isBroken) throw new Error("no such device");
     const tasks = [...assignments.values()].flatMap((item) => (item.kind === "task" ? [item] : []));
     this.#calls.push(`apply ${tasks.map(({ id, desiredState }) => `${id}=${desiredState}`).join(" ")}`);
   }
