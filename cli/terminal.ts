@@ -12,7 +12,7 @@ interface Printer {
 export interface Terminal extends Printer {
   readonly isInteractive: boolean;
   /** Whether stderr is a terminal. It may be redirected separately from stdout. */
-  readonly isWarned: boolean;
+  readonly isStderrInteractive: boolean;
   readonly width: number;
   readonly height: number;
   /** Prints exactly one line, escaping any newlines in the text. */
@@ -44,7 +44,7 @@ export function createProcessTerminal(): Terminal {
   }
   return createTerminal({
     isInteractive: process.stdout.isTTY === true,
-    isWarned: process.stderr.isTTY === true,
+    isStderrInteractive: process.stderr.isTTY === true,
     width: process.stdout.columns ?? 120,
     height: process.stdout.rows ?? 40,
     exact: {

@@ -1,4 +1,4 @@
-import { setTimeout as pause } from "node:timers/promises";
+import { setTimeout as delay } from "node:timers/promises";
 import type { Service, Task } from "../model/api/responses.ts";
 import type { TaskUsageSummary } from "../model/usage/usage.ts";
 import { encodeFilters } from "./api/filters.ts";
@@ -45,12 +45,12 @@ export const top = command({
         .trimEnd()
         .split("\n");
       redraw(lines.slice(0, terminal.height - 1).map((line) => truncate(line, terminal.width - 1)));
-      await pause(refreshMs, undefined, { signal });
+      await delay(refreshMs, undefined, { signal });
     }
   },
 });
 
-interface Usage {
+interface TaskUsageRow {
   readonly id: string;
   readonly name: string;
   readonly node: string;
@@ -58,7 +58,7 @@ interface Usage {
   readonly used: (Pick<TaskUsageSummary, "cpu" | "memory" | "memoryLimit"> & Partial<TaskUsageSummary>) | undefined;
 }
 
-function buildUsageListing(found: readonly Usage[]): Listing {
+function buildUsageListing(found: readonly TaskUsageRow[]): Listing {
   const rows = found.toSorted(
     (left, right) => (right.used?.cpu ?? -1) - (left.used?.cpu ?? -1) || compareNatural(left.name, right.name),
   );
@@ -91,7 +91,7 @@ function formatBytePair(first: number | undefined, second = 0): string {
   return first === undefined ? "--" : `${formatBytes(Math.round(first))} / ${formatBytes(Math.round(second))}`;
 }
 
-async function fetchUsage({ api }: Context, names: readonly string[]): Promise<readonly Usage[]> {
+async function fetchUsage({ api }: Context, names: readonly string[]): Promise<readonly TaskUsageRow[]> {
   const ids = await Promise.all(
     names.map((name) => api.get<Service>(`/services/${encodeURIComponent(name)}`).then(({ ID }) => ID)),
   );
@@ -101,7 +101,7 @@ async function fetchUsage({ api }: Context, names: readonly string[]): Promise<r
   );
   const { serviceNames, nodeNames } = await resolveNames(api, tasks, true);
   const measured = new Map((await fetchCollectedUsage(api, ids)).map((use) => [use.id, use]));
-  const found: Usage[] = [];
+  const found: TaskUsageRow[] = [];
   for (let offset = 0; offset < tasks.length; offset += concurrentStatsMax) {
     const batch = tasks.slice(offset, offset + concurrentStatsMax).map(async (task) => ({
       id: task.ID,
@@ -143,7 +143,7 @@ interface Stats {
   };
 }
 
-async function fetchContainerUsage(api: Context["api"], container: string): Promise<Usage["used"]> {
+async function fetchContainerUsage(api: Context["api"], container: string): Promise<TaskUsageRow["used"]> {
   try {
     const stats = await api.get<Stats>(`/containers/${container}/stats`, { stream: "false" });
     const { usage, limit = 0, stats: memoryStats = {} } = stats.memory_stats;

@@ -9,19 +9,19 @@ import { createStaticHandler } from "./pages.ts";
 
 /* On the remote API port these files need no authentication, so no request for them may harm skeind. */
 
-let folder: string;
+let directory: string;
 const server = createServer();
 const script = "x".repeat(1_000_000);
 beforeEach(async () => {
-  folder = mkdtempSync(join(tmpdir(), "skein-pages-"));
-  mkdirSync(join(folder, "assets"));
-  writeFileSync(join(folder, "index.html"), "<title>Skein</title>");
-  writeFileSync(join(folder, "assets/index-a1.js"), script);
-  server.removeAllListeners("request").on("request", createStaticHandler(folder));
+  directory = mkdtempSync(join(tmpdir(), "skein-pages-"));
+  mkdirSync(join(directory, "assets"));
+  writeFileSync(join(directory, "index.html"), "<title>Skein</title>");
+  writeFileSync(join(directory, "assets/index-a1.js"), script);
+  server.removeAllListeners("request").on("request", createStaticHandler(directory));
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
 });
 afterEach(async () => {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
   server.closeAllConnections();
   await new Promise((resolve) => server.close(resolve));
 });
@@ -57,7 +57,7 @@ test("does not access the file system for an invalid asset path", async () => {
 });
 
 test("keeps serving the same files after the package is upgraded or removed", async () => {
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
   expect(await text(await open("/assets/index-a1.js"))).toBe(script);
 });
 
@@ -71,5 +71,5 @@ test("leaks no file descriptor when a client disconnects early", async () => {
       return ""; // The descriptor that was used to list the directory.
     }
   });
-  expect(files.filter((path) => path.startsWith(folder))).toEqual([]);
+  expect(files.filter((path) => path.startsWith(directory))).toEqual([]);
 });

@@ -10,7 +10,7 @@ const uiDirectories = ["../web/", "../dist/skein/web/"].map((path) => fileURLToP
 
 /** Returns the directory of the built UI, or undefined if it has not been built. */
 export function findUiDirectory(): string | undefined {
-  return uiDirectories.find((folder) => existsSync(`${folder}assets`) && existsSync(`${folder}index.html`));
+  return uiDirectories.find((directory) => existsSync(`${directory}assets`) && existsSync(`${directory}index.html`));
 }
 
 /**
@@ -54,24 +54,24 @@ interface StaticFile {
  * Serves the directory's files from memory, because they are few and an upgrade replaces them while the process runs.
  * Any other path gets index.html for client-side routing.
  */
-export function createStaticHandler(folder: string): StaticHandler {
-  const entries = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+export function createStaticHandler(directory: string): StaticHandler {
+  const entries = readdirSync(directory, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
   const paths = entries.map((entry) => join(entry.parentPath, entry.name));
-  const files = new Map(paths.map((path) => [`/${relative(folder, path)}`, readStaticFile(path)]));
+  const files = new Map(paths.map((path) => [`/${relative(directory, path)}`, readStaticFile(path)]));
   return (request, response) => {
     const [path = ""] = (request.url ?? "").split("?");
-    const page = files.get(path) ?? (path.startsWith("/assets/") ? undefined : files.get("/index.html"));
-    if (page === undefined) response.writeHead(404, headers).end();
-    else if (request.headers["if-none-match"] === page.headers["etag"]) response.writeHead(304, page.headers).end();
-    else send(page, request, response);
+    const file = files.get(path) ?? (path.startsWith("/assets/") ? undefined : files.get("/index.html"));
+    if (file === undefined) response.writeHead(404, headers).end();
+    else if (request.headers["if-none-match"] === file.headers["etag"]) response.writeHead(304, file.headers).end();
+    else send(file, request, response);
   };
 }
 
-function send(page: StaticFile, request: IncomingMessage, response: ServerResponse): void {
+function send(file: StaticFile, request: IncomingMessage, response: ServerResponse): void {
   const isCompressed = /\bgzip\b/.test(request.headers["accept-encoding"] ?? "");
-  const body = isCompressed ? page.body : gunzipSync(page.body);
+  const body = isCompressed ? file.body : gunzipSync(file.body);
   const encoding = { vary: "accept-encoding", ...(isCompressed && { "content-encoding": "gzip" }) };
-  response.writeHead(200, { ...page.headers, ...encoding, "content-length": body.length }).end(body);
+  response.writeHead(200, { ...file.headers, ...encoding, "content-length": body.length }).end(body);
 }
 
 function readStaticFile(path: string): StaticFile {

@@ -17,8 +17,8 @@ type Upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
  * Adds the dashboard to an API server. Users authenticate with a client certificate or an access token, which the UI
  * sends with each request. Dashboard requests are then handled like any other API request.
  */
-export function addDashboard(server: Server, folder: string): void {
-  const serveStatic = createStaticHandler(folder);
+export function addDashboard(server: Server, directory: string): void {
+  const serveStatic = createStaticHandler(directory);
   // The server's existing listeners, with the types that node:http documents.
   const [serve] = server.listeners("request") as Serve[];
   const [upgrade] = server.listeners("upgrade") as Upgrade[];

@@ -11,16 +11,16 @@ import { type Outcome, skein } from "../test/session.ts";
 import { RemoteApiServer } from "./test/remote.ts";
 
 let remote: RemoteApiServer;
-let folder: string;
+let certDirectory: string;
 beforeEach(async () => {
   remote = await RemoteApiServer.start();
-  folder = mkdtempSync(join(tmpdir(), "skein-access-"));
+  certDirectory = mkdtempSync(join(tmpdir(), "skein-access-"));
   remote.endpoint.manager.put("node", listeningManager(remote.host));
   remote.endpoint.manager.put("service", sample.service("serviceoneserviceoneservi", sample.spec("shop_web")));
 });
 afterEach(async () => {
   await remote.stop();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(certDirectory, { recursive: true, force: true });
 });
 
 /** Returns a manager that advertises its remote API addresses. */
@@ -34,19 +34,23 @@ function listeningManager(hosts: string): Node {
 
 /** Runs skein on a manager, through its local socket. */
 function runOnManager(...words: readonly string[]): Promise<Outcome> {
-  return skein(words, { host: `unix://${remote.endpoint.socketPath}`, directory: folder, now: Date.now });
+  return skein(words, { host: `unix://${remote.endpoint.socketPath}`, directory: certDirectory, now: Date.now });
 }
 
 /** Runs skein on a remote host that has only these files and environment variables. */
 function runRemotely(variables: Readonly<Record<string, string>>, ...words: readonly string[]): Promise<Outcome> {
-  return skein(words, { host: remote.host, directory: folder, environment: { HOME: folder, ...variables } });
+  return skein(words, {
+    host: remote.host,
+    directory: certDirectory,
+    environment: { HOME: certDirectory, ...variables },
+  });
 }
 
 /** Runs the stock docker CLI on the remote host. */
 function runDockerRemotely(variables: Readonly<Record<string, string>>, words: readonly string[], input = "") {
-  const env = { HOME: folder, ...variables };
+  const env = { HOME: certDirectory, ...variables };
   return new Promise<Outcome>((resolve) => {
-    const child = execFile(docker, words, { env, cwd: folder }, (_error, stdout, stderr) => {
+    const child = execFile(docker, words, { env, cwd: certDirectory }, (_error, stdout, stderr) => {
       resolve({ exitCode: child.exitCode ?? -1, stdout, stderr });
     });
     child.stdin?.end(input);
@@ -60,14 +64,14 @@ describe("certificate directory", () => {
   const variables = () => ({
     DOCKER_HOST: remote.host,
     DOCKER_TLS_VERIFY: "1",
-    DOCKER_CERT_PATH: join(folder, "alice"),
+    DOCKER_CERT_PATH: join(certDirectory, "alice"),
   });
 
   test("gives docker and skein remote access until the grant is revoked", async () => {
     const granted = await runOnManager("access", "grant", "alice", "--role", "deploy", "--expires", "90d");
     expect(granted).toMatchObject({ exitCode: 0, stderr: "" });
     expect(granted.stdout).toContain(`export DOCKER_HOST=${remote.host} DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=~/alice`);
-    expect(readdirSync(join(folder, "alice")).toSorted()).toEqual(["ca.pem", "cert.pem", "key.pem"]);
+    expect(readdirSync(join(certDirectory, "alice")).toSorted()).toEqual(["ca.pem", "cert.pem", "key.pem"]);
     expect(await runRemotely(variables(), ...names)).toEqual(seen);
     if (existsSync(docker)) expect(await runDockerRemotely(variables(), names)).toEqual(seen);
     expect((await runRemotely(variables(), "access", "whoami")).stdout).toMatch(
@@ -82,8 +86,8 @@ describe("certificate directory", () => {
 
   test("is readable only by its owner, and managers store only the key hash", async () => {
     await runOnManager("access", "grant", "alice", "--role", "view", "--expires", "1d12h", "-o", "new/certs");
-    const read = (name: string): string => readFileSync(join(folder, "new/certs", name), "utf8");
-    expect(statSync(join(folder, "new/certs/key.pem")).mode & 0o777).toBe(0o600);
+    const read = (name: string): string => readFileSync(join(certDirectory, "new/certs", name), "utf8");
+    expect(statSync(join(certDirectory, "new/certs/key.pem")).mode & 0o777).toBe(0o600);
     const certificate = new X509Certificate(read("cert.pem"));
     expect(certificate.subject).toBe("CN=alice");
     expect(certificate.verify(certificate.publicKey)).toBe(true);
@@ -108,17 +112,20 @@ describe("certificate directory", () => {
 
   test("contains only the certificates from the --ca file", async () => {
     const grant = ["access", "grant", "alice", "--role", "view", "--ca", "own-ca.pem"];
-    expect((await runOnManager(...grant)).stderr).toContain(`no PEM certificate found in ${folder}/own-ca.pem`);
+    expect((await runOnManager(...grant)).stderr).toContain(`no PEM certificate found in ${certDirectory}/own-ca.pem`);
     const certificate = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----";
-    writeFileSync(join(folder, "own-ca.pem"), `Größte CA\n${certificate}\n-----BEGIN PRIVATE KEY-----\nsecret\n`);
+    writeFileSync(
+      join(certDirectory, "own-ca.pem"),
+      `Größte CA\n${certificate}\n-----BEGIN PRIVATE KEY-----\nsecret\n`,
+    );
     expect((await runOnManager(...grant)).exitCode).toBe(0);
-    expect(readFileSync(join(folder, "alice/ca.pem"), "utf8")).toBe(`${certificate}\n`);
+    expect(readFileSync(join(certDirectory, "alice/ca.pem"), "utf8")).toBe(`${certificate}\n`);
   });
 
   test("is removed when the managers reject the grant", async () => {
     remote.endpoint.manager.submit = () => Promise.reject(new Error("no"));
     expect(await runOnManager("access", "grant", "alice", "--role", "view")).toMatchObject({ exitCode: 1 });
-    expect(readdirSync(folder)).toEqual([]);
+    expect(readdirSync(certDirectory)).toEqual([]);
   });
 });
 
@@ -129,16 +136,19 @@ describe("docker context", () => {
     const imported = await runDockerRemotely({}, ["context", "import", "shop", "-"], piped.stdout);
     expect(imported).toMatchObject({ exitCode: 0 });
     expect(await runDockerRemotely({}, ["--context", "shop", ...names])).toEqual(seen);
-    expect(await skein(["--context", "shop", ...names], { host: remote.host, environment: { HOME: folder } })).toEqual(
-      seen,
-    );
+    expect(
+      await skein(["--context", "shop", ...names], { host: remote.host, environment: { HOME: certDirectory } }),
+    ).toEqual(seen);
     await runOnManager("access", "grant", "bob", "--role", "view", "--context", "bob.tar");
     expect(await runDockerRemotely({}, ["context", "import", "bobs", "bob.tar"])).toMatchObject({ exitCode: 0 });
     expect(await runDockerRemotely({ DOCKER_CONTEXT: "bobs" }, names)).toEqual(seen);
   });
 
   test("is named in the error when it does not exist", async () => {
-    const outcome = await skein(["--context", "shop", ...names], { host: remote.host, environment: { HOME: folder } });
+    const outcome = await skein(["--context", "shop", ...names], {
+      host: remote.host,
+      environment: { HOME: certDirectory },
+    });
     expect(outcome.stderr).toBe('docker context "shop" not found: run `docker context ls` to list contexts\n');
   });
 });
@@ -149,8 +159,8 @@ test("prints only the token on stdout, and docker and skein read it from an envi
   expect(stderr).toContain("skein swarm ca > ca.pem");
   const token = stdout.trim();
   expect(JSON.stringify([...remote.endpoint.manager.tables.grant.values()])).not.toContain(token);
-  writeFileSync(join(folder, "ca.pem"), (await runOnManager("swarm", "ca")).stdout);
-  const variables = { DOCKER_HOST: remote.host, DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: folder };
+  writeFileSync(join(certDirectory, "ca.pem"), (await runOnManager("swarm", "ca")).stdout);
+  const variables = { DOCKER_HOST: remote.host, DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: certDirectory };
   expect(await runRemotely({ ...variables, SKEIN_TOKEN: token }, ...names)).toEqual(seen);
   expect(await runRemotely(variables, ...names)).toMatchObject({ exitCode: 1 });
   const custom = { ...variables, DOCKER_CUSTOM_HEADERS: `Authorization=Bearer ${token}` };
@@ -175,7 +185,7 @@ describe("manager addresses", () => {
     expect(exitCode).toBe(1);
     expect(stderr).toContain("start skeind on a manager with --host tcp://0.0.0.0:2376");
     expect(remote.endpoint.manager.tables.grant.size).toBe(0);
-    expect(readdirSync(folder)).toEqual([]);
+    expect(readdirSync(certDirectory)).toEqual([]);
   });
 });
 

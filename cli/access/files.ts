@@ -22,21 +22,22 @@ export function writeNewFile(path: string, content: string | Buffer): () => void
 }
 
 /** Writes a directory for DOCKER_CERT_PATH. Returns a function that undoes the write. */
-export function writeCertDirectory(folder: string, files: ClientFiles): () => void {
+export function writeCertDirectory(certDirectory: string, files: ClientFiles): () => void {
   const undoSteps: (() => void)[] = [];
   const undo = (): void => {
     for (const step of undoSteps.toReversed()) step();
   };
   try {
-    if (!existsSync(folder)) {
-      mkdirSync(folder, { recursive: true, mode: 0o700 });
-      undoSteps.push(() => rmdirSync(folder));
+    if (!existsSync(certDirectory)) {
+      mkdirSync(certDirectory, { recursive: true, mode: 0o700 });
+      undoSteps.push(() => rmdirSync(certDirectory));
     }
-    for (const [name, content] of Object.entries(files)) undoSteps.push(writeNewFile(join(folder, name), content));
+    for (const [name, content] of Object.entries(files))
+      undoSteps.push(writeNewFile(join(certDirectory, name), content));
   } catch (error) {
     undo();
     if (error instanceof CliError) throw error;
-    throw new CliError(`failed to create ${folder}: ${error instanceof Error ? error.message : String(error)}`);
+    throw new CliError(`failed to create ${certDirectory}: ${error instanceof Error ? error.message : String(error)}`);
   }
   return undo;
 }

@@ -14,10 +14,10 @@ export async function grantCertDirectory(
   ca: string,
   output?: string,
 ): Promise<void> {
-  const folder = resolve(context.directory, output ?? request.name);
-  await grantFiles(context, request, ca, (files) => writeCertDirectory(folder, files));
-  const usageExample = `export ${formatClientEnvironment(request.hosts[0], `~/${basename(folder)}`)}\n  docker service ls`;
-  printInstructions(context, request, { credentialsPath: folder, destination: "home directory", usageExample });
+  const certDirectory = resolve(context.directory, output ?? request.name);
+  await grantFiles(context, request, ca, (files) => writeCertDirectory(certDirectory, files));
+  const usageExample = `export ${formatClientEnvironment(request.hosts[0], `~/${basename(certDirectory)}`)}\n  docker service ls`;
+  printInstructions(context, request, { credentialsPath: certDirectory, destination: "home directory", usageExample });
 }
 
 /** Writes an archive for `docker context import`. */

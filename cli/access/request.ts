@@ -27,6 +27,6 @@ export async function submitGrant(
 }
 
 /** Formats the environment variables that point docker and skein at the managers. `directory` contains ca.pem. */
-export function formatClientEnvironment(host: string, folder: string): string {
-  return `DOCKER_HOST=${host} DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=${folder}`;
+export function formatClientEnvironment(host: string, certDirectory: string): string {
+  return `DOCKER_HOST=${host} DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=${certDirectory}`;
 }

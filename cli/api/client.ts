@@ -35,7 +35,7 @@ interface DaemonCapabilities {
   /** The API path prefix, such as "/v1.41", or "" if the daemon reports no version. */
   readonly prefix: string;
   /** Whether the daemon deduplicates requests by idempotency key. */
-  readonly knowsKeys: boolean;
+  readonly supportsIdempotencyKeys: boolean;
 }
 
 /** A daemon's REST API. JSON responses are assumed to match the documented types. */
@@ -68,7 +68,7 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
     capabilities ??=
       pinnedVersion === undefined
         ? negotiate(endpoint)
-        : Promise.resolve({ prefix: `/v${pinnedVersion}`, knowsKeys: false });
+        : Promise.resolve({ prefix: `/v${pinnedVersion}`, supportsIdempotencyKeys: false });
     const response = await sendRequest(
       endpoint,
       method,
@@ -102,9 +102,11 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
       } catch (error) {
         if (!(error instanceof UnavailableError)) throw error;
         const isSafe =
-          !isChange || error.isUndone || (keyedOptions !== options && (await capabilities)?.knowsKeys === true);
+          !isChange ||
+          error.isUnapplied ||
+          (keyedOptions !== options && (await capabilities)?.supportsIdempotencyKeys === true);
         // Retry only if the managers have responded before, or may already be applying the change.
-        shouldWait ||= hasResponded || (isChange && !error.isUndone);
+        shouldWait ||= hasResponded || (isChange && !error.isUnapplied);
         if (!isSafe || !shouldWait) throw error;
         await outage.wait(error);
       }
@@ -117,7 +119,7 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
       try {
         return await requestOnce("GET", path, { query, signal });
       } catch (error) {
-        if (error instanceof UnavailableError) outage.note(error);
+        if (error instanceof UnavailableError) outage.report(error);
         throw error;
       }
     },
@@ -147,10 +149,10 @@ async function negotiate(endpoint: Endpoint): Promise<DaemonCapabilities> {
   const response = await sendRequest(endpoint, "HEAD", "/_ping", {});
   await readBody(response); // Drain the response so that the connection can be reused.
   const daemonVersion = String(response.headers["api-version"] ?? "");
-  const knowsKeys = String(response.headers["skein-features"] ?? "").includes("idempotency-key");
-  if (!/^1\.\d+$/.test(daemonVersion)) return { prefix: "", knowsKeys };
+  const supportsIdempotencyKeys = String(response.headers["skein-features"] ?? "").includes("idempotency-key");
+  if (!/^1\.\d+$/.test(daemonVersion)) return { prefix: "", supportsIdempotencyKeys };
   const minor = Math.min(Number(daemonVersion.slice(2)), Number(newestVersion.slice(2)));
-  return { prefix: `/v1.${minor}`, knowsKeys };
+  return { prefix: `/v1.${minor}`, supportsIdempotencyKeys };
 }
 
 /**
@@ -162,7 +164,7 @@ async function toResponseError(response: IncomingMessage): Promise<CliError> {
   const reason = parseErrorMessage(await readBody(response), status);
   const isTransient = response.headers["retry-after"] !== undefined || reason.includes("does not have a leader");
   const failure = new ApiError(status, reason);
-  return status === 503 && isTransient ? new UnavailableError(failure.message, { isUndone: true }) : failure;
+  return status === 503 && isTransient ? new UnavailableError(failure.message, { isUnapplied: true }) : failure;
 }
 
 function sendRequest(endpoint: Endpoint, method: string, path: string, options: SendOptions): Promise<IncomingMessage> {
@@ -246,9 +248,9 @@ async function toConnectionError(endpoint: Endpoint, error: NodeJS.ErrnoExceptio
       ? describeConnectionError(endpoint, error)
       : `its certificate is not trusted (the node reports: ${notice})`;
   const text = `Cannot connect to the daemon at ${endpoint.text}: ${reason}`;
-  const isUndone = error.code === "ENOENT" || error.code === "ECONNREFUSED";
-  return isUndone || error.code === "ECONNRESET" || error.code === "EPIPE"
-    ? new UnavailableError(text, { isUndone })
+  const isUnapplied = error.code === "ENOENT" || error.code === "ECONNREFUSED";
+  return isUnapplied || error.code === "ECONNRESET" || error.code === "EPIPE"
+    ? new UnavailableError(text, { isUnapplied })
     : new CliError(text);
 }
 
@@ -312,6 +314,6 @@ export async function* readChunks(response: IncomingMessage): AsyncGenerator<Buf
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     const text = `lost the connection to the daemon before the response was complete (${reason}): check whether the command took effect before retrying`;
-    throw new UnavailableError(text, { isUndone: false });
+    throw new UnavailableError(text, { isUnapplied: false });
   }
 }

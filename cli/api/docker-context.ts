@@ -14,11 +14,11 @@ export function readContextEndpoint(
   name: string,
   environment: Environment,
 ): { readonly host: string; readonly tls?: Tls } {
-  const folder = join(getDockerConfigDirectory(environment), "contexts");
+  const directory = join(getDockerConfigDirectory(environment), "contexts");
   // Loaded lazily, because few commands need this module and it slows startup.
   const { createHash } = process.getBuiltinModule("node:crypto");
   const id = createHash("sha256").update(name).digest("hex");
-  const text = readFileIfExists(join(folder, "meta", id, "meta.json"));
+  const text = readFileIfExists(join(directory, "meta", id, "meta.json"));
   if (text === undefined)
     throw new CliError(`docker context "${name}" not found: run \`docker context ls\` to list contexts`);
   const { Host: host = "", SkipTLSVerify: isUnverified } = parseMetadata(text, name).Endpoints?.docker ?? {};
@@ -27,7 +27,7 @@ export function readContextEndpoint(
       `context "${name}" skips TLS verification, which skein does not support: add a CA certificate to the context`,
     );
   const [ca, cert, key] = ["ca.pem", "cert.pem", "key.pem"].map((file) =>
-    readFileIfExists(join(folder, "tls", id, "docker", file)),
+    readFileIfExists(join(directory, "tls", id, "docker", file)),
   );
   if (ca === undefined) return { host };
   return { host, tls: { ca, ...(cert !== undefined && { cert }), ...(key !== undefined && { key }) } };

@@ -37,16 +37,16 @@ describe("context selection without --context", () => {
     desktop: "unix:///home/a/docker.sock",
     ssh: "ssh://m3",
   };
-  let folder: string;
+  let directory: string;
   beforeAll(() => {
-    folder = mkdtempSync(join(tmpdir(), "skein-contexts-"));
+    directory = mkdtempSync(join(tmpdir(), "skein-contexts-"));
     for (const [name, Host] of Object.entries(hosts)) {
-      const meta = join(folder, "contexts", "meta", createHash("sha256").update(name).digest("hex"));
+      const meta = join(directory, "contexts", "meta", createHash("sha256").update(name).digest("hex"));
       mkdirSync(meta, { recursive: true });
       writeFileSync(join(meta, "meta.json"), JSON.stringify({ Endpoints: { docker: { Host } } }));
     }
   });
-  afterAll(() => rmSync(folder, { recursive: true }));
+  afterAll(() => rmSync(directory, { recursive: true }));
 
   function selectEndpoint(
     currentContext: string,
@@ -54,8 +54,8 @@ describe("context selection without --context", () => {
     isNode: boolean,
     context?: string,
   ): string {
-    writeFileSync(join(folder, "config.json"), JSON.stringify({ currentContext }));
-    return chooseEndpoint(undefined, { DOCKER_CONFIG: folder, ...variables }, { context }, () => isNode).text;
+    writeFileSync(join(directory, "config.json"), JSON.stringify({ currentContext }));
+    return chooseEndpoint(undefined, { DOCKER_CONFIG: directory, ...variables }, { context }, () => isNode).text;
   }
 
   test("follows the docker CLI's precedence", () => {
@@ -76,7 +76,7 @@ describe("context selection without --context", () => {
   test("ignores a context that is invalid or meant for a Docker Engine", () => {
     for (const name of ["desktop", "ssh"]) expect(selectEndpoint("", { DOCKER_CONTEXT: name }, true)).toBe(own);
     for (const name of ["desktop", "ssh", "gone", ""]) expect(selectEndpoint(name, {}, false)).toBe(own);
-    writeFileSync(join(folder, "config.json"), "{");
-    expect(chooseEndpoint(undefined, { DOCKER_CONFIG: folder }, {}, () => false).text).toBe(own);
+    writeFileSync(join(directory, "config.json"), "{");
+    expect(chooseEndpoint(undefined, { DOCKER_CONFIG: directory }, {}, () => false).text).toBe(own);
   });
 });

@@ -3,10 +3,10 @@ import { CliError } from "../failure.ts";
 /** The managers are temporarily unavailable, for example during a leader election. */
 export class UnavailableError extends CliError {
   /** False if the request was sent and may have been applied. */
-  readonly isUndone: boolean;
-  constructor(message: string, { isUndone }: { readonly isUndone: boolean }) {
+  readonly isUnapplied: boolean;
+  constructor(message: string, { isUnapplied }: { readonly isUnapplied: boolean }) {
     super(message);
-    this.isUndone = isUndone;
+    this.isUnapplied = isUnapplied;
   }
 }
 
@@ -37,7 +37,7 @@ export class OutageTracker {
   }
 
   /** Warns once per outage that the managers are unavailable. */
-  note(error: UnavailableError): void {
+  report(error: UnavailableError): void {
     if (this.#since !== undefined) return;
     this.#since = performance.now();
     this.#options.warn(`waiting for the managers: ${error.message}\n`);
@@ -46,7 +46,7 @@ export class OutageTracker {
   /** Resolves when it is time to retry. Throws `error` after the timeout, or the signal's reason on abort. */
   async wait(error: UnavailableError): Promise<void> {
     const { timeoutMs = defaultTimeoutMs, signal } = this.#options;
-    this.note(error);
+    this.report(error);
     if (performance.now() - (this.#since ?? 0) > timeoutMs) throw error;
     // Loaded lazily, because few commands wait and the module slows startup.
     await process.getBuiltinModule("node:timers/promises").setTimeout(retryDelayMs, undefined, { signal });

@@ -8,18 +8,18 @@ import { RemoteApiServer } from "../access/test/remote.ts";
 import { skein } from "../test/session.ts";
 
 let remote: RemoteApiServer;
-let folder: string;
+let directory: string;
 beforeEach(async () => {
   remote = await RemoteApiServer.start();
-  folder = mkdtempSync(join(tmpdir(), "skein-tls-"));
+  directory = mkdtempSync(join(tmpdir(), "skein-tls-"));
 });
 afterEach(async () => {
   await remote.stop();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
 async function getConnectionError(host: string, environment: Readonly<Record<string, string>>): Promise<string> {
-  const all = { HOME: folder, DOCKER_CERT_PATH: folder, ...environment };
+  const all = { HOME: directory, DOCKER_CERT_PATH: directory, ...environment };
   const { exitCode, stderr } = await skein(["service", "ls"], { host, environment: all });
   expect(exitCode).toBe(1);
   return stderr;
@@ -27,11 +27,11 @@ async function getConnectionError(host: string, environment: Readonly<Record<str
 
 test("names ca.pem and how to get it when the file is missing", async () => {
   const said = await getConnectionError(remote.host, { DOCKER_TLS_VERIFY: "1" });
-  expect(said).toContain(`TLS file ${folder}/ca.pem not found: run \`skein swarm ca\``);
+  expect(said).toContain(`TLS file ${directory}/ca.pem not found: run \`skein swarm ca\``);
 });
 
 test("rejects a server certificate signed by another CA", async () => {
-  writeFileSync(join(folder, "ca.pem"), createRoot(Date.now(), realRandom).certificate);
+  writeFileSync(join(directory, "ca.pem"), createRoot(Date.now(), realRandom).certificate);
   expect(await getConnectionError(remote.host, { DOCKER_TLS_VERIFY: "1" })).toContain("not signed by the CA in ca.pem");
 });
 
@@ -39,10 +39,10 @@ test("reuses one connection for all requests of a command", async () => {
   const host = `unix://${remote.endpoint.socketPath}`;
   await skein(["access", "grant", "a", "--role", "view", "--host", remote.host], {
     host,
-    directory: folder,
+    directory,
     now: Date.now,
   });
-  const environment = { DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: join(folder, "a") };
+  const environment = { DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: join(directory, "a") };
   const { stderr } = await skein(["service", "ps", "none"], { host: remote.host, environment });
   expect(stderr).toContain("none");
   expect(remote.connections).toBe(1);
@@ -50,7 +50,7 @@ test("reuses one connection for all requests of a command", async () => {
 
 test("explains the mismatch when only one side uses TLS", async () => {
   expect(await getConnectionError(remote.host, {})).toContain("set DOCKER_TLS_VERIFY=1");
-  writeFileSync(join(folder, "ca.pem"), createRoot(Date.now(), realRandom).certificate);
+  writeFileSync(join(directory, "ca.pem"), createRoot(Date.now(), realRandom).certificate);
   const server = await remote.endpoint.api.listen({ host: "localhost", port: 0 });
   const { port } = server.address() as { readonly port: number }; // The server listens on TCP.
   expect(await getConnectionError(`tcp://localhost:${port}`, { DOCKER_TLS_VERIFY: "1" })).toContain(

@@ -21,13 +21,13 @@ export interface TlsFlags {
  * DOCKER_CERT_PATH or the Docker config directory. Only ca.pem is required.
  */
 export function readTls(flags: TlsFlags, environment: Readonly<Record<string, string | undefined>>): Tls {
-  const folder = environment["DOCKER_CERT_PATH"] || getDockerConfigDirectory(environment);
+  const directory = environment["DOCKER_CERT_PATH"] || getDockerConfigDirectory(environment);
   const optional = (input: string | undefined, name: string): string | undefined =>
-    input === undefined ? readFileIfExists(join(folder, name)) : readPem(input);
+    input === undefined ? readFileIfExists(join(directory, name)) : readPem(input);
   const cert = optional(flags.tlscert, "cert.pem");
   const key = optional(flags.tlskey, "key.pem");
   return {
-    ca: readPem(flags.tlscacert ?? join(folder, "ca.pem")),
+    ca: readPem(flags.tlscacert ?? join(directory, "ca.pem")),
     ...(cert !== undefined && { cert }),
     ...(key !== undefined && { key }),
   };

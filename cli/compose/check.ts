@@ -213,16 +213,16 @@ function checkFiles(kind: "secret" | "config", stack: Stack, read: ReadData): vo
     if (!/^(?=.{1,64}$)[a-zA-Z0-9](?:[-_.a-zA-Z0-9]*[a-zA-Z0-9])?$/.test(name)) {
       addError(location, `invalid name "${name}": use at most 64 letters, digits, -, _ and .`);
     }
-    attempt(location, () => checkContent(kind, object, { place: location, read }));
+    attempt(location, () => checkContent(kind, object, { location, read }));
   }
 }
 
 interface Content {
-  readonly place: SourceLocation;
+  readonly location: SourceLocation;
   readonly read: ReadData;
 }
 
-function checkContent(kind: "secret" | "config", object: FileObject, { place: location, read }: Content): void {
+function checkContent(kind: "secret" | "config", object: FileObject, { location, read }: Content): void {
   const { file, content, environment, value } = object;
   const origins = (["file", "content", "environment"] as const).filter((at) => object[at] !== undefined);
   if (origins.length === 0) fail(location, "requires either file or external: true");

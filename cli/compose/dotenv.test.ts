@@ -6,7 +6,7 @@ function parse(...texts: readonly string[]) {
   const warnings: string[] = [];
   const files = texts.map((text, index) => ({ name: `${index}.env`, text }));
   return {
-    found: parseDotenv(files, { variables: { SHELL: "shell", A: "shell" }, warnings, effort: createParseBudget() }),
+    found: parseDotenv(files, { variables: { SHELL: "shell", A: "shell" }, warnings, budget: createParseBudget() }),
     warnings,
   };
 }

@@ -19,16 +19,16 @@ export function parseDotenv(
   {
     variables,
     warnings,
-    effort,
-  }: { readonly variables: Variables; readonly warnings: string[]; readonly effort: ParseBudget },
+    budget,
+  }: { readonly variables: Variables; readonly warnings: string[]; readonly budget: ParseBudget },
 ): Readonly<Record<string, string>> {
   const found = new Map<string, string>();
   const known: Record<string, string | undefined> = { ...variables };
-  for (const { key, raw, quoted, position } of files.flatMap((file) => parseAssignments(file, effort))) {
+  for (const { key, raw, quoted, position } of files.flatMap((file) => parseAssignments(file, budget))) {
     const report = {
       fail: (message: string) => failAt(position, message),
       warn: (message: string) => void warnings.push(`${position}: ${message} Use single quotes to keep a literal $.`),
-      effort,
+      budget,
     };
     if (quoted === undefined && /^["']/.test(raw)) {
       warnings.push(`${position}: the quotes are kept in the value, because there is text after the closing quote`);
@@ -60,9 +60,9 @@ interface Assignment {
   readonly position: string;
 }
 
-function parseAssignments({ name, text }: NamedText, effort: ParseBudget): readonly Assignment[] {
+function parseAssignments({ name, text }: NamedText, budget: ParseBudget): readonly Assignment[] {
   if (text.length > fileLengthMax) throw new CliError(`${name}: file is longer than ${fileLengthMax} characters`);
-  consumeBudget(effort, text.length);
+  consumeBudget(budget, text.length);
   const lines = text.replace(/^\uFEFF/, "").split(/\r\n?|\n/);
   const found: Assignment[] = [];
   for (let at = 0; at < lines.length; at += 1) {
@@ -73,7 +73,7 @@ function parseAssignments({ name, text }: NamedText, effort: ParseBudget): reado
     const quoted = /^["']/.test(raw) ? parseQuotedValue(raw, lines, at + 1) : undefined;
     if (quoted === "open") failAt(position, `unterminated quoted value: add the closing ${raw[0]}`);
     found.push({ key, raw, position, ...(quoted === undefined ? {} : { quoted }) });
-    at += quoted?.more ?? 0;
+    at += quoted?.extraLines ?? 0;
   }
   return found;
 }
@@ -86,7 +86,7 @@ export function parseQuotedValue(
   first: string,
   lines: readonly string[],
   next: number,
-): (QuotedValue & { readonly more: number }) | "open" | undefined {
+): (QuotedValue & { readonly extraLines: number }) | "open" | undefined {
   const quote = first.slice(0, 1);
   const parts: string[] = [];
   for (let line: string | undefined = first.slice(1); line !== undefined; line = lines[next + parts.length - 1]) {
@@ -95,7 +95,7 @@ export function parseQuotedValue(
     if (end < 0) continue;
     if (!/^\s*(?:#.*)?$/s.test(line.slice(end + 1))) return undefined;
     const text = parts.join("\n");
-    return { quote, text: quote === "'" ? text.replaceAll("\\'", "'") : text, more: parts.length - 1 };
+    return { quote, text: quote === "'" ? text.replaceAll("\\'", "'") : text, extraLines: parts.length - 1 };
   }
   return "open";
 }

@@ -18,9 +18,9 @@ export function createParseBudget(): ParseBudget {
 /** Aborts parsing of all files, unlike an error in a single value. */
 export class ParseLimitError extends CliError {}
 
-export function consumeBudget(effort: ParseBudget, characters: number): void {
-  effort.remaining -= characters;
-  if (effort.remaining < 0)
+export function consumeBudget(budget: ParseBudget, characters: number): void {
+  budget.remaining -= characters;
+  if (budget.remaining < 0)
     throw new ParseLimitError(
       "the compose files are too large after expanding includes, extends, anchors and variables: deploy fewer files at a time",
     );

@@ -45,8 +45,8 @@ const fileLines: Parser<readonly string[]> = (value, location) => {
   const { singleLine, multiLine } = splitMultilineValues(content);
   const lines = parseEnvFile(singleLine, location.source.variables, path);
   warnIfComposeDiffers(parseKeyValues(lines), { name: path, text: singleLine }, location);
-  const more = Object.entries(parseDotenv([{ name: path, text: multiLine }], location.source));
-  return [...lines, ...more.map(([key, read]) => `${key}=${read}`)];
+  const extraLines = Object.entries(parseDotenv([{ name: path, text: multiLine }], location.source));
+  return [...lines, ...extraLines.map(([key, read]) => `${key}=${read}`)];
 };
 
 /**
@@ -60,8 +60,8 @@ function splitMultilineValues(content: string): { readonly singleLine: string; r
   for (let at = 0; at < singleLine.length; at += 1) {
     const [, raw] = /^\s*[A-Za-z_][\w.-]*=(["'].*)$/s.exec(singleLine[at] ?? "") ?? [];
     const quoted = raw === undefined ? undefined : parseQuotedValue(raw, singleLine, at + 1);
-    if (quoted === undefined || quoted === "open" || quoted.more === 0) continue;
-    for (const end = at + quoted.more; at <= end; at += 1) {
+    if (quoted === undefined || quoted === "open" || quoted.extraLines === 0) continue;
+    for (const end = at + quoted.extraLines; at <= end; at += 1) {
       multiLine[at] = singleLine[at] ?? "";
       singleLine[at] = "";
     }
@@ -108,7 +108,7 @@ export const labelFiles: Parser<Readonly<Record<string, string>>> = (value, loca
 
 function readReferencedFile(path: string, { source }: SourceLocation): string | undefined {
   const text = source.readText(resolve(source.directory, path));
-  consumeBudget(source.effort, text?.length ?? 0);
+  consumeBudget(source.budget, text?.length ?? 0);
   return text;
 }
 

@@ -48,7 +48,7 @@ function resolveService(service: Service, name: string, origin: ExtendsSource, a
   if (chain.length > chainLengthMax) fail(location, `the extends chain is longer than ${chainLengthMax} services`);
   const found = from.find(baseName) ?? fail(location, `service "${baseName}" not found in ${from.file.source.file}`);
   const inherited = { services: { [name]: resolveService(found, baseName, from, chain) } };
-  consumeBudget(location.source.effort, copyCost * estimateLineCount(inherited.services[name] ?? {}));
+  consumeBudget(location.source.budget, copyCost * estimateLineCount(inherited.services[name] ?? {}));
   // A tag on the whole service applies to earlier files, not to the extended service.
   const replaced = origin.file.source.replaced.filter((path) => path.length > 2);
   return removeDuplicates(mergeService(withoutReplaced(inherited, replaced).services?.[name] ?? {}, own));

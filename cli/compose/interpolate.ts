@@ -18,7 +18,7 @@ export function interpolate(value: unknown, location: SourceLocation): unknown {
 interface Reporter {
   readonly fail: (message: string) => never;
   readonly warn: (message: string) => void;
-  readonly effort: ParseBudget;
+  readonly budget: ParseBudget;
 }
 
 /** The maximum nesting depth of default values. */
@@ -28,7 +28,7 @@ function createReporter(location: SourceLocation): Reporter {
   return {
     fail: (message) => fail(location, message),
     warn: (message) => warn(location, message),
-    effort: location.source.effort,
+    budget: location.source.budget,
   };
 }
 
@@ -46,7 +46,7 @@ export function expandVariables(text: string, variables: Variables, report: Repo
     result += text.slice(at, dollar);
     const token = readToken(text, dollar, report);
     const value = token.kind === "dollar" ? "$" : resolveVariable(token, variables, { report, depth });
-    consumeBudget(report.effort, value.length);
+    consumeBudget(report.budget, value.length);
     result += value;
     at = token.end;
   }

@@ -8,7 +8,7 @@ export type Path = readonly (string | number)[];
 /** A location in a compose file, together with the lists that collect its errors and warnings. */
 export interface SourceLocation {
   readonly path: Path;
-  readonly source: Source;
+  readonly source: SourceFile;
 }
 
 export type Variables = Readonly<Record<string, string | undefined>>;
@@ -30,15 +30,15 @@ export interface LoadContext {
 export interface Diagnostics {
   readonly errors: string[];
   readonly warnings: string[];
-  readonly effort: ParseBudget;
+  readonly budget: ParseBudget;
   /** The source locations of list items and mapping values. Their object identity survives merging. */
   readonly origins: WeakMap<object, SourceLocation>;
   /** The merged files, in order. */
-  readonly files: Source[];
+  readonly files: SourceFile[];
 }
 
 export function createDiagnostics(): Diagnostics {
-  return { errors: [], warnings: [], effort: createParseBudget(), origins: new WeakMap(), files: [] };
+  return { errors: [], warnings: [], budget: createParseBudget(), origins: new WeakMap(), files: [] };
 }
 
 /** Limits the number of messages, because finding the line for each message is slow. */
@@ -46,7 +46,7 @@ const messagesMax = 1_000;
 const messageLengthMax = 2_000;
 
 /** A compose file that is being loaded. */
-export interface Source extends LoadContext, Diagnostics {
+export interface SourceFile extends LoadContext, Diagnostics {
   /** The file name shown in messages. */
   readonly file: string;
   readonly path: string;
@@ -77,12 +77,12 @@ export function recordLocation<Value>(value: Value, location: SourceLocation): V
 }
 
 /** Returns the recorded location of `part`, or else the location of the path in the last file that contains it. */
-export function findLocation(files: readonly Source[], path: Path, part?: unknown): SourceLocation {
+export function findLocation(files: readonly SourceFile[], path: Path, part?: unknown): SourceLocation {
   const [first, ...rest] = files.toReversed();
   assert(first !== undefined, "a stack must have at least one file");
   const recorded = typeof part === "object" && part !== null ? first.origins.get(part) : undefined;
   if (recorded !== undefined) return recorded;
-  const getMatchDepth = (source: Source): number => source.locate(path).depth;
+  const getMatchDepth = (source: SourceFile): number => source.locate(path).depth;
   const source = rest.reduce((best, other) => (getMatchDepth(other) > getMatchDepth(best) ? other : best), first);
   return { path, source };
 }

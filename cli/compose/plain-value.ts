@@ -9,7 +9,7 @@ const entriesMax = 10_000;
 const valueCost = 100;
 
 interface ConversionContext {
-  readonly effort: ParseBudget;
+  readonly budget: ParseBudget;
   /** Must throw. A path means that the YAML syntax is valid but the value at that path is not. */
   readonly reject: (node: unknown, reason: string, path?: Path) => never;
 }
@@ -17,20 +17,20 @@ interface ConversionContext {
 /** A node's path as a linked list. Most paths are never used, so this avoids building arrays. */
 interface PathNode {
   readonly key: string | number;
-  readonly above: PathNode | undefined;
+  readonly ancestors: PathNode | undefined;
   readonly depth: number;
 }
 
 interface AnchorValue {
   readonly value: unknown;
-  readonly effort: number;
+  readonly budget: number;
 }
 
 /**
  * Converts a YAML node to a plain value, resolving anchors and merge keys. The library's own conversion takes cubic
  * time on a chain of merge keys.
  */
-export function toPlainValue(top: unknown, { effort, reject }: ConversionContext): unknown {
+export function toPlainValue(top: unknown, { budget, reject }: ConversionContext): unknown {
   const anchors = new Map<string, AnchorValue>();
 
   const read = (node: unknown, at: PathNode | undefined): unknown => {
@@ -38,14 +38,14 @@ export function toPlainValue(top: unknown, { effort, reject }: ConversionContext
     if (isAlias(node)) {
       const found =
         anchors.get(node.source) ?? reject(node, `anchor &${node.source} must be defined before it is used`);
-      consumeBudget(effort, found.effort);
+      consumeBudget(budget, found.budget);
       return found.value;
     }
-    const before = effort.remaining;
-    consumeBudget(effort, valueCost);
+    const before = budget.remaining;
+    consumeBudget(budget, valueCost);
     const value = isMap(node) ? mapping(node, at) : isSeq(node) ? list(node, at) : toScalar(node);
     if (isNode(node) && "anchor" in node && typeof node.anchor === "string") {
-      anchors.set(node.anchor, { value, effort: before - effort.remaining });
+      anchors.set(node.anchor, { value, budget: before - budget.remaining });
     }
     return value;
   };
@@ -104,12 +104,12 @@ export function toPlainValue(top: unknown, { effort, reject }: ConversionContext
 }
 
 function childPath(ancestors: PathNode | undefined, key: string | number): PathNode {
-  return { key, above: ancestors, depth: (ancestors?.depth ?? 0) + 1 };
+  return { key, ancestors, depth: (ancestors?.depth ?? 0) + 1 };
 }
 
 function toPath(pathNode: PathNode | undefined): Path {
   const path: (string | number)[] = [];
-  for (let at = pathNode; at !== undefined; at = at.above) path.unshift(at.key);
+  for (let at = pathNode; at !== undefined; at = at.ancestors) path.unshift(at.key);
   return path;
 }
 

@@ -43,7 +43,7 @@ function parsePortEntry(value: unknown, location: SourceLocation): readonly Port
   }
   const { ports: found, address } = parseShortPort(typeof value === "number" ? String(value) : text(value, location));
   const hostIp = parseHostIp(address ?? "", location);
-  consumeBudget(location.source.effort, portCost * found.length);
+  consumeBudget(location.source.budget, portCost * found.length);
   return found.map((port) => ({
     mode: port.PublishMode === "host" ? "host" : "ingress",
     target: port.TargetPort === undefined ? fail(location, "ports must be numbers from 1 to 65535") : port.TargetPort,

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { parseDotenv } from "./dotenv.ts";
 import { resolveExtends } from "./extend.ts";
 import { mergeCompose } from "./merge.ts";
-import { attempt, childLocation, fail, type Source, type SourceLocation, warn } from "./place.ts";
+import { attempt, childLocation, fail, type SourceFile, type SourceLocation, warn } from "./place.ts";
 import { getDisplayName, openReferencedFile, readFile } from "./read-file.ts";
 import type { ParsedFile } from "./read-yaml.ts";
 import type { Compose } from "./schema.ts";
@@ -17,7 +17,7 @@ type Include = NonNullable<Compose["include"]>[number];
  * Merges files, resolving `extends` and `include` in each. A later file is merged over an earlier file's includes, so
  * an override file can change included services. `above` lists the files that include these files.
  */
-export function readProject(files: readonly ParsedFile[], ancestors: readonly Source[] = []): Compose {
+export function readProject(files: readonly ParsedFile[], ancestors: readonly SourceFile[] = []): Compose {
   let merged: Compose | undefined;
   for (const file of files) {
     file.source.files.push(file.source);
@@ -34,7 +34,7 @@ export function readProject(files: readonly ParsedFile[], ancestors: readonly So
 }
 
 /** An included project has its own directory and .env file. The including project's variables take precedence. */
-function readIncluded(entry: Include, location: SourceLocation, ancestors: readonly Source[]): Compose {
+function readIncluded(entry: Include, location: SourceLocation, ancestors: readonly SourceFile[]): Compose {
   const { source } = location;
   const paths = entry.path.map((path) => resolve(source.directory, path));
   const cycle = paths.find((path) => ancestors.some((other) => other.path === path));

@@ -1,7 +1,7 @@
 import { dirname, join, relative } from "node:path/posix";
 import { CliError } from "../failure.ts";
 import { interpolate } from "./interpolate.ts";
-import { attempt, childLocation, fail, type LoadContext, type Source, type SourceLocation, warn } from "./place.ts";
+import { attempt, childLocation, fail, type LoadContext, type SourceFile, type SourceLocation, warn } from "./place.ts";
 import { type ParsedFile, readYaml } from "./read-yaml.ts";
 import { type Compose, compose } from "./schema.ts";
 import { isMapping } from "./tree.ts";
@@ -42,7 +42,7 @@ export function openReferencedFile(
 }
 
 /** Returns the name to show for `path` in messages, based on the displayed name of the referencing file. */
-export function getDisplayName({ file, path: own }: Source, path: string): string {
+export function getDisplayName({ file, path: own }: SourceFile, path: string): string {
   return join(dirname(file), relative(dirname(own), path));
 }
 

@@ -1,14 +1,14 @@
 import { type Document, isMap, isNode, isPair, LineCounter, parseDocument, type ScalarTag } from "yaml";
 import { CliError } from "../failure.ts";
 import { consumeBudget } from "./effort.ts";
-import { type Diagnostics, formatPath, type LoadContext, type Path, type Source } from "./place.ts";
+import { type Diagnostics, formatPath, type LoadContext, type Path, type SourceFile } from "./place.ts";
 import { getKeySource, toPlainValue } from "./plain-value.ts";
 import { findReplacedPaths } from "./replace-tag.ts";
 import { findMisreadSpace, findYamlMistake } from "./yaml-mistakes.ts";
 
 export interface ParsedFile {
   readonly value: unknown;
-  readonly source: Source;
+  readonly source: SourceFile;
 }
 
 interface YamlInput {
@@ -29,7 +29,7 @@ const fileCost = 10_000;
 export function readYaml(input: YamlInput, context: LoadContext & Diagnostics): ParsedFile {
   const { name: file, path, text } = input;
   if (text.length > fileLengthMax) throw new CliError(`${file}: file is longer than ${fileLengthMax} characters`);
-  consumeBudget(context.effort, fileCost + text.length);
+  consumeBudget(context.budget, fileCost + text.length);
   const lines = new LineCounter();
   const rejectAt = (offset: number, reason: string): never => {
     const { line, col } = lines.linePos(offset);
@@ -41,7 +41,7 @@ export function readYaml(input: YamlInput, context: LoadContext & Diagnostics): 
     reject(item, `${item.tag} can only be used on the value of a key, not on a list item`),
   );
   const value = toPlainValue(document.contents, {
-    effort: context.effort,
+    budget: context.budget,
     reject: (node, reason, at) => reject(node, `${at === undefined ? "not valid YAML" : formatPath(at)}: ${reason}`),
   });
   const locate = (at: Path) => {

@@ -1,7 +1,7 @@
 import type { Network } from "../../model/api/responses.ts";
 import { encodeFilters } from "../api/filters.ts";
 import { command } from "../command.ts";
-import { boolFlag, stringListFlag as listFlag, stringFlag } from "../flag.ts";
+import { boolFlag, stringFlag, stringListFlag } from "../flag.ts";
 import { type Listing, printList } from "../template/list.ts";
 import { shortId } from "../text/table.ts";
 import { compareNatural } from "../text/words.ts";
@@ -16,7 +16,7 @@ export const list = command({
   ],
   next: "skein network inspect NAME",
   flags: {
-    filter: listFlag("Filter output by driver, id, label, name, scope or type (KEY=VALUE)", {
+    filter: stringListFlag("Filter output by driver, id, label, name, scope or type (KEY=VALUE)", {
       short: "f",
       placeholder: "filter",
     }),

@@ -55,7 +55,7 @@ function buildIpamPools(values: FlagValues<typeof networkFlags>): readonly Pool[
     ...auxAddresses.map(labelAuxAddress),
   ];
   const unmatched = input.find(({ address }) => !subnets.some((subnet) => subnetContains(subnet, address)));
-  if (unmatched !== undefined) throw new CliError(`no matching subnet for ${unmatched.what} ${unmatched.address}`);
+  if (unmatched !== undefined) throw new CliError(`no matching subnet for ${unmatched.kind} ${unmatched.address}`);
   return subnets.map((subnet) => ({
     Subnet: subnet,
     ...optionalField("IPRange", findSingleInSubnet(subnet, ranges, "ranges")),
@@ -68,10 +68,10 @@ function buildIpamPools(values: FlagValues<typeof networkFlags>): readonly Pool[
   }));
 }
 
-function findSingleInSubnet(subnet: string, addresses: readonly string[], what: string): string | undefined {
+function findSingleInSubnet(subnet: string, addresses: readonly string[], kind: string): string | undefined {
   const matches = addresses.filter((address) => subnetContains(subnet, address));
   if (matches.length > 1)
-    throw new CliError(`cannot configure multiple ${what} (${matches.join(", ")}) on the same subnet (${subnet})`);
+    throw new CliError(`cannot configure multiple ${kind} (${matches.join(", ")}) on the same subnet (${subnet})`);
   return matches[0];
 }
 
@@ -79,10 +79,10 @@ function splitCommas(texts: readonly string[]): readonly string[] {
   return texts.flatMap((text) => text.split(","));
 }
 
-function labelAddress(what: string): (address: string) => { what: string; address: string } {
-  return (address) => ({ what, address });
+function labelAddress(kind: string): (address: string) => { kind: string; address: string } {
+  return (address) => ({ kind, address });
 }
 
-function labelAuxAddress({ value }: { readonly value: string | undefined }): { what: string; address: string } {
-  return { what: "aux-address", address: value ?? "" };
+function labelAuxAddress({ value }: { readonly value: string | undefined }): { kind: string; address: string } {
+  return { kind: "aux-address", address: value ?? "" };
 }

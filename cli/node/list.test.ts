@@ -15,16 +15,16 @@ function node(hostname: string, labels: Readonly<Record<string, string>>): Node 
 }
 
 function formatNodes(nodes: readonly Node[]): readonly string[] {
-  let text = "";
+  let output = "";
   const exact = {
-    print: (words: string) => {
-      text += words;
+    print: (text: string) => {
+      output += text;
     },
     warn: () => {},
   };
-  const about = { exact, isInteractive: false, isWarned: false, width: 200, height: 20 };
+  const about = { exact, isInteractive: false, isStderrInteractive: false, width: 200, height: 20 };
   printList(createTerminal(about), buildNodeListing(nodes, undefined), {});
-  return text.trimEnd().split("\n");
+  return output.trimEnd().split("\n");
 }
 
 test("shows each node's version during a rolling upgrade", () => {

@@ -1,7 +1,7 @@
 import type { Info, Node } from "../../model/api/responses.ts";
 import { encodeFilters } from "../api/filters.ts";
 import { command } from "../command.ts";
-import { boolFlag, stringListFlag as listFlag, stringFlag } from "../flag.ts";
+import { boolFlag, stringFlag, stringListFlag } from "../flag.ts";
 import { type Listing, printList } from "../template/list.ts";
 import { capitalize } from "../text/table.ts";
 import { compareNatural } from "../text/words.ts";
@@ -19,7 +19,7 @@ export const list = command({
   ],
   next: "run 'skein node ps NAME' to list a node's tasks, or 'skein node update --availability drain NAME' to drain it",
   flags: {
-    filter: listFlag("Filter output by id, name, role, membership, label or node.label (KEY=VALUE)", {
+    filter: stringListFlag("Filter output by id, name, role, membership, label or node.label (KEY=VALUE)", {
       short: "f",
       placeholder: "filter",
     }),

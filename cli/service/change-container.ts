@@ -21,22 +21,26 @@ import { applyRemovals, formatUnmatched, matchesSourceAndTarget, type Removals }
 import { buildHealthcheck } from "./spec.ts";
 
 /** Values that must be resolved before a spec can be updated. */
-export interface LookedForChange {
+export interface ResolvedUpdateInputs {
   /** The network IDs for --network-rm. */
-  readonly networksGone: readonly string[];
+  readonly removedNetworkIds: readonly string[];
   /** The --network-add values, with targets resolved to IDs. */
-  readonly networksNew: readonly NetworkAttachment[];
-  readonly secretsNew: readonly SecretReference[];
-  readonly configsNew: readonly ConfigReference[];
+  readonly addedNetworks: readonly NetworkAttachment[];
+  readonly addedSecrets: readonly SecretReference[];
+  readonly addedConfigs: readonly ConfigReference[];
   readonly environment: readonly string[];
   readonly resolvePath: (path: string) => string;
   /** The service's current ports, including automatically assigned ports. */
-  readonly portsNow: readonly PortConfig[];
+  readonly currentPorts: readonly PortConfig[];
   readonly warn: Removals["warn"];
 }
 
 /** Applies the `service update` flags to a container spec. */
-export function updateContainer(before: ContainerSpec, values: UpdateValues, resolved: LookedForChange): ContainerSpec {
+export function updateContainer(
+  before: ContainerSpec,
+  values: UpdateValues,
+  resolved: ResolvedUpdateInputs,
+): ContainerSpec {
   const removals = { values, warn: resolved.warn };
   const after = {
     ...before,
@@ -64,7 +68,7 @@ export function updateMap(
   before: Readonly<Record<string, string>> | undefined,
   name: "label" | "container-label" | "sysctl",
   values: UpdateValues,
-  { warn }: Pick<LookedForChange, "warn">,
+  { warn }: Pick<ResolvedUpdateInputs, "warn">,
 ): Readonly<Record<string, string>> | undefined {
   const kept = applyRemovals(
     Object.entries(before ?? {}),
@@ -72,7 +76,7 @@ export function updateMap(
     { values, warn },
     {
       // As in the docker CLI, --sysctl-rm also accepts KEY=VALUE.
-      ways: [([key], value) => key === (name === "sysctl" ? cut(value, "=").key : value)],
+      predicates: [([key], value) => key === (name === "sysctl" ? cut(value, "=").key : value)],
       text: ([key]) => key,
     },
   );
@@ -84,7 +88,7 @@ function updateEnvironment(before: readonly string[] | undefined, removals: Remo
   if (add.length + removals.values["env-rm"].length === 0) return before;
   const nameOf = (line: string): string => cut(line, "=").key;
   const kept = applyRemovals(before ?? [], "env-rm", removals, {
-    ways: [(line, value) => nameOf(line) === value],
+    predicates: [(line, value) => nameOf(line) === value],
     text: nameOf,
   });
   return [...new Map([...kept, ...add].map((line) => [nameOf(line), line])).values()];
@@ -103,7 +107,7 @@ function updateGroups(
 function updateMounts(
   before: readonly Mount[] | undefined,
   values: UpdateValues,
-  { resolvePath, warn }: LookedForChange,
+  { resolvePath, warn }: ResolvedUpdateInputs,
 ): readonly Mount[] | undefined {
   const add = values["mount-add"].map((text) => parseMount(text, resolvePath));
   if (add.length + values["mount-rm"].length === 0) return before;
@@ -115,7 +119,7 @@ function updateMounts(
     "mount-rm",
     { values, warn },
     {
-      ways: [
+      predicates: [
         (mount, value) => targetOf(mount) === value,
         (mount, value) => posix.join(targetOf(mount), "/") === posix.join(value, "/"),
         (mount, value) => matchesSourceAndTarget(value, { source: mount.Source ?? "", target: targetOf(mount) }),
@@ -129,7 +133,7 @@ function updateMounts(
   );
 }
 
-const exactMatcher = { ways: [(item: string, value: string) => item === value], text: (item: string) => item };
+const exactMatcher = { predicates: [(item: string, value: string) => item === value], text: (item: string) => item };
 
 function updateHealthcheck(before: Healthcheck | undefined, values: UpdateValues): Healthcheck | undefined {
   if (values["no-healthcheck"] === true) return buildHealthcheck(values);
@@ -154,7 +158,7 @@ function updateHosts(
   });
   const kept = new Set(
     applyRemovals(lines.flat(), "host-rm", removals, {
-      ways: [({ name, address }, value) => value === name || value === `${name}:${address}`],
+      predicates: [({ name, address }, value) => value === name || value === `${name}:${address}`],
       text: ({ name, address }) => `${name}:${address}`,
     }),
   );
@@ -191,7 +195,7 @@ function updateUlimits(
   const add = values["ulimit-add"];
   if (add.length + values["ulimit-rm"].length === 0) return before;
   const kept = applyRemovals(before ?? [], "ulimit-rm", removals, {
-    ways: [({ Name }, value) => Name === cut(value, "=").key],
+    predicates: [({ Name }, value) => Name === cut(value, "=").key],
     text: ({ Name }) => Name,
   });
   const byName = new Map([...kept, ...add].map((limit) => [limit.Name, limit]));
@@ -210,7 +214,7 @@ function applyCapabilityFlags(before: ContainerSpec, values: UpdateValues) {
 function updateFileReferences(
   before: ContainerSpec,
   values: UpdateValues,
-  resolved: LookedForChange,
+  resolved: ResolvedUpdateInputs,
 ): Partial<ContainerSpec> {
   const credential = values["credential-spec"];
   const removals = { values, warn: resolved.warn };
@@ -221,12 +225,12 @@ function updateFileReferences(
   const configsKept = (before.Configs ?? []).filter((file) =>
     isRuntime(file) ? isReferencedByCredentialSpec(credential, file, before) : configsLeft.has(file),
   );
-  const configs = [...configsKept, ...resolved.configsNew];
+  const configs = [...configsKept, ...resolved.addedConfigs];
   if (credential !== undefined && Object.keys(credential).length === 0 && !before.Privileges?.CredentialSpec) {
     resolved.warn(formatUnmatched("credential-spec", '""', []));
   }
   return {
-    Secrets: [...secretsKept, ...resolved.secretsNew],
+    Secrets: [...secretsKept, ...resolved.addedSecrets],
     Configs: configs,
     ...(credential === undefined ? {} : { Privileges: withCredentialSpec(before, credential, configs) }),
   };
@@ -242,7 +246,7 @@ function createFileMatcher(folder: string) {
   const idOf = (file: FileReference): string => ("SecretID" in file ? file.SecretID : file.ConfigID);
   const nameOf = (file: FileReference): string => ("SecretName" in file ? file.SecretName : file.ConfigName);
   return {
-    ways: [
+    predicates: [
       (file: FileReference, value: string): boolean => nameOf(file) === value,
       (file: FileReference, value: string): boolean => idOf(file) === value,
       (file: FileReference, value: string): boolean => value.length >= idLengthMin && idOf(file).startsWith(value),

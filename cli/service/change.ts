@@ -9,7 +9,7 @@ import {
 import { CliError } from "../failure.ts";
 import { withTag } from "../text/image.ts";
 import { compareStrings, optionalField } from "../text/words.ts";
-import { type LookedForChange, updateContainer, updateMap } from "./change-container.ts";
+import { type ResolvedUpdateInputs, updateContainer, updateMap } from "./change-container.ts";
 import { limitFields, reservationFields } from "./flag-fields.ts";
 import type { UpdateValues } from "./flags.ts";
 import { updateGenericResources } from "./generic-resource.ts";
@@ -18,7 +18,11 @@ import { applyRemovals } from "./removal.ts";
 import { buildLogDriver, buildRestartPolicy, buildUpdateConfig } from "./spec.ts";
 
 /** Applies the `service update` flags to a spec. All other fields are preserved. */
-export function applyUpdateFlags(before: ServiceSpec, values: UpdateValues, resolved: LookedForChange): ServiceSpec {
+export function applyUpdateFlags(
+  before: ServiceSpec,
+  values: UpdateValues,
+  resolved: ResolvedUpdateInputs,
+): ServiceSpec {
   return {
     ...before,
     Labels: updateMap(before.Labels, "label", values, resolved) ?? {},
@@ -30,7 +34,7 @@ export function applyUpdateFlags(before: ServiceSpec, values: UpdateValues, reso
   };
 }
 
-function updateTask(before: TaskSpec, values: UpdateValues, resolved: LookedForChange): TaskSpec {
+function updateTask(before: TaskSpec, values: UpdateValues, resolved: ResolvedUpdateInputs): TaskSpec {
   const container = updateContainer(before.ContainerSpec, values, resolved);
   return {
     ...before,
@@ -66,7 +70,11 @@ function updateResources(before: Resources | undefined, values: UpdateValues): R
   };
 }
 
-function updatePlacement(before: TaskSpec, values: UpdateValues, resolved: LookedForChange): TaskSpec["Placement"] {
+function updatePlacement(
+  before: TaskSpec,
+  values: UpdateValues,
+  resolved: ResolvedUpdateInputs,
+): TaskSpec["Placement"] {
   const placement = before.Placement;
   const add = values["constraint-add"];
   const addedPreferences = values["placement-pref-add"];
@@ -76,14 +84,14 @@ function updatePlacement(before: TaskSpec, values: UpdateValues, resolved: Looke
   if (!isConstrained && !isPreferred && max === undefined) return placement;
   const removals = { values, warn: resolved.warn };
   const constraints = applyRemovals(placement?.Constraints ?? [], "constraint-rm", removals, {
-    ways: [
+    predicates: [
       (constraint, value) => constraint === value,
       (constraint, value) => normalizeConstraint(constraint) === normalizeConstraint(value),
     ],
     text: (constraint) => constraint,
   });
   const preferences = applyRemovals(placement?.Preferences ?? [], "placement-pref-rm", removals, {
-    ways: [(preference, value) => formatPreference(preference) === value],
+    predicates: [(preference, value) => formatPreference(preference) === value],
     text: formatPreference,
   });
   return omitEmpty({
@@ -103,18 +111,18 @@ function formatPreference(preference: { readonly Spread?: { readonly SpreadDescr
   return `spread=${preference.Spread?.SpreadDescriptor ?? ""}`;
 }
 
-function updateNetworks(before: TaskSpec, values: UpdateValues, resolved: LookedForChange): TaskSpec["Networks"] {
+function updateNetworks(before: TaskSpec, values: UpdateValues, resolved: ResolvedUpdateInputs): TaskSpec["Networks"] {
   if (values["network-add"].length + values["network-rm"].length === 0) return before.Networks;
-  const kept = (before.Networks ?? []).filter((network) => !resolved.networksGone.includes(network.Target));
+  const kept = (before.Networks ?? []).filter((network) => !resolved.removedNetworkIds.includes(network.Target));
   const seen = new Set(kept.map((network) => network.Target));
-  for (const [index, network] of resolved.networksNew.entries()) {
+  for (const [index, network] of resolved.addedNetworks.entries()) {
     if (seen.has(network.Target)) {
       const name = values["network-add"][index]?.Target ?? network.Target;
       throw new CliError(`service is already attached to network ${name}`);
     }
     seen.add(network.Target);
   }
-  return [...kept, ...resolved.networksNew].toSorted((left, right) => compareStrings(left.Target, right.Target));
+  return [...kept, ...resolved.addedNetworks].toSorted((left, right) => compareStrings(left.Target, right.Target));
 }
 
 function updateMode(before: ServiceSpec, values: UpdateValues): ServiceSpec["Mode"] {
@@ -126,7 +134,7 @@ function updateMode(before: ServiceSpec, values: UpdateValues): ServiceSpec["Mod
 function updateEndpoint(
   before: ServiceSpec,
   values: UpdateValues,
-  resolved: LookedForChange,
+  resolved: ResolvedUpdateInputs,
 ): ServiceSpec["EndpointSpec"] {
   const add = values["publish-add"].flat();
   const isPublished = add.length + values["publish-rm"].length > 0;
@@ -137,7 +145,9 @@ function updateEndpoint(
     "publish-rm",
     { values, warn: resolved.warn },
     {
-      ways: [(port, value) => parsePublish(value).some((pattern) => matchesPort(port, pattern, resolved.portsNow))],
+      predicates: [
+        (port, value) => parsePublish(value).some((pattern) => matchesPort(port, pattern, resolved.currentPorts)),
+      ],
       text: formatPort,
     },
   );

@@ -151,14 +151,14 @@ test("treats a job's first slot as the same slot when it is retried on another n
   const tasks = [task("0 shutdown failed boom"), { ...task("0 complete running"), NodeID: "n2" }];
   const {
     status: verdict,
-    targetState: aim,
+    targetState,
     slots,
   } = computeConvergence({ target: { id: "s" }, service: job, tasks, nodes });
-  expect([verdict.kind, aim, slots.map(({ name }) => name)]).toEqual(["working", "complete", ["web.0"]]);
+  expect([verdict.kind, targetState, slots.map(({ name }) => name)]).toEqual(["working", "complete", ["web.0"]]);
 });
 
 test("shows the error of a task that is waiting to retry after its image was not found", () => {
   const tasks = [task("1 ready rejected missing")];
   const { slots } = computeConvergence({ target: { id: "s" }, service: service(two), tasks, nodes });
-  expect(slots).toMatchObject([{ name: "web.1", error: "missing", isLost: false }]);
+  expect(slots).toMatchObject([{ name: "web.1", error: "missing", hasFailedPermanently: false }]);
 });

@@ -1,12 +1,12 @@
 import type { Service } from "../../model/api/responses.ts";
 import { encodeFilters } from "../api/filters.ts";
 import { command } from "../command.ts";
-import { boolFlag, stringListFlag as listFlag, stringFlag } from "../flag.ts";
+import { boolFlag, stringFlag, stringListFlag } from "../flag.ts";
 import { printList } from "../template/list.ts";
 import { buildServiceListing } from "./rows.ts";
 
 export const serviceListFlags = {
-  filter: listFlag("Filter output by id, label, mode or name (KEY=VALUE)", { short: "f", placeholder: "filter" }),
+  filter: stringListFlag("Filter output by id, label, mode or name (KEY=VALUE)", { short: "f", placeholder: "filter" }),
   format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.Name}} {{.Replicas}}'"),
   quiet: boolFlag("Only display IDs", "q"),
 };

@@ -92,7 +92,7 @@ function createFramePrinter(
     if (frame.stream === "system")
       throw new CliError(`error from daemon in stream: ${indentContinuationLines(frame.text)}`);
     const isError = frame.stream === "stderr";
-    const isTerminal = isError ? terminal.isWarned : terminal.isInteractive;
+    const isTerminal = isError ? terminal.isStderrInteractive : terminal.isInteractive;
     // Output from many containers is interleaved, so escape control characters that could overwrite another container's
     // lines.
     const show = isTerminal ? escapeLogText : (text: string): string => text;

@@ -1,4 +1,4 @@
-import { setTimeout as pause } from "node:timers/promises";
+import { setTimeout as delay } from "node:timers/promises";
 import type { Node, Rebalance, Service } from "../../model/api/responses.ts";
 import { type Context, command, usageError } from "../command.ts";
 import { CliError } from "../failure.ts";
@@ -76,7 +76,7 @@ async function waitForRebalance({ api, now, signal }: Context, name: string, tim
     if (timeoutMs > 0 && now() - startedAt > timeoutMs) {
       throw new CliError(`${name}: timed out after ${timeoutMs / 1_000}s; the rebalance continues in the background`);
     }
-    await pause(pollMs, undefined, { signal });
+    await delay(pollMs, undefined, { signal });
   }
 }
 

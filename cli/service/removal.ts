@@ -12,7 +12,7 @@ export interface Removals {
 
 interface ItemMatcher<Item> {
   /** Predicates that test whether a flag value refers to an item. The first predicate that matches any item is used. */
-  readonly ways: readonly ((item: Item, value: string) => boolean)[];
+  readonly predicates: readonly ((item: Item, value: string) => boolean)[];
   /** Formats an item for messages. */
   readonly text: (item: Item) => string;
 }
@@ -27,11 +27,12 @@ export function applyRemovals<Item>(
   current: readonly Item[],
   flag: RemovalFlag,
   { values, warn }: Removals,
-  { ways, text }: ItemMatcher<Item>,
+  { predicates, text }: ItemMatcher<Item>,
 ): readonly Item[] {
   const removed = new Set<Item>();
   const findMatches = (value: string): readonly Item[] =>
-    ways.map((predicate) => current.filter((item) => predicate(item, value))).find((found) => found.length > 0) ?? [];
+    predicates.map((predicate) => current.filter((item) => predicate(item, value))).find((found) => found.length > 0) ??
+    [];
   const take = (value: string): void => {
     const found = findMatches(value);
     if (found.length === 0) warn(formatUnmatched(flag, value, current.map(text)));

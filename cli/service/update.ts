@@ -78,13 +78,13 @@ async function resolveInputs(context: Context, values: UpdateValues, { Spec: bef
   const isNew = credential !== undefined && hasCredentialConfig !== true;
   const runtime: readonly RequestedConfig[] = isNew ? [{ source: credential, reference: { Runtime: {} } }] : [];
   return {
-    networksGone: await resolveRemovedNetworks(api, attached, { values, warn }),
-    networksNew: await resolveNetworkIds(api, values["network-add"]),
-    secretsNew: await resolveFileReferences(api, "secret", values["secret-add"]),
-    configsNew: await resolveFileReferences(api, "config", [...values["config-add"], ...runtime]),
+    removedNetworkIds: await resolveRemovedNetworks(api, attached, { values, warn }),
+    addedNetworks: await resolveNetworkIds(api, values["network-add"]),
+    addedSecrets: await resolveFileReferences(api, "secret", values["secret-add"]),
+    addedConfigs: await resolveFileReferences(api, "config", [...values["config-add"], ...runtime]),
     environment: values["env-add"].map((line) => expandBareVariable(environment, line)),
     resolvePath: (path: string) => resolve(directory, path),
-    portsNow: Endpoint?.Ports ?? [],
+    currentPorts: Endpoint?.Ports ?? [],
     warn,
   };
 }

@@ -1,4 +1,4 @@
-import { setTimeout as pause } from "node:timers/promises";
+import { setTimeout as delay } from "node:timers/promises";
 import type { Node, Service, Task } from "../../model/api/responses.ts";
 import { encodeFilters } from "../api/filters.ts";
 import { UnavailableError } from "../api/outage.ts";
@@ -79,7 +79,7 @@ async function watch(context: Context, targets: readonly WaitTarget[], options: 
       last = { views, states };
     }
     if (timeoutMs > 0 && now - startedAt > timeoutMs) return reportTimeout(context, last, timeoutMs);
-    await pause(pollMs, undefined, { signal: context.signal });
+    await delay(pollMs, undefined, { signal: context.signal });
   }
 }
 
@@ -150,7 +150,7 @@ function createPoller(
     fetchViews().catch((error: unknown) => {
       if (error instanceof UnavailableError) return error;
       if (deadline?.aborted === true && !signal.aborted)
-        return new UnavailableError("request timed out", { isUndone: true });
+        return new UnavailableError("request timed out", { isUnapplied: true });
       throw error;
     });
 }

@@ -45,7 +45,7 @@ export async function loadFiles(
   const names =
     input.length === 0 ? findDefaultFiles(directory, loadVariables(directory, context, values).variables) : input;
   const first = names[0] ?? "-";
-  const folder = first === "-" ? directory : dirname(resolve(directory, first));
+  const projectDirectory = first === "-" ? directory : dirname(resolve(directory, first));
   const files: { name: string; path: string; text: string }[] = [];
   for (const name of names) {
     const path = resolve(directory, name);
@@ -53,11 +53,11 @@ export async function loadFiles(
     if (text === undefined) throw new CliError(`${name}: no such file`);
     files.push({ name: name === "-" ? "stdin" : name, path, text });
   }
-  const { variables, warnings } = loadVariables(folder, context, values);
+  const { variables, warnings } = loadVariables(projectDirectory, context, values);
   const profiles = values.profile.length > 0 ? values.profile : [variables["COMPOSE_PROFILES"] ?? ""];
   const loaded = loadCompose({
     files,
-    directory: folder,
+    directory: projectDirectory,
     variables,
     profiles: profiles.flatMap((name) => name.split(",")).map((name) => name.trim()),
     readText,
@@ -71,12 +71,12 @@ export async function loadFiles(
  * Returns the variables from --env-file (or the directory's .env by default), overridden by the caller's environment.
  */
 function loadVariables(
-  folder: string,
+  projectDirectory: string,
   { directory, environment }: FileContext,
   values: FlagValues<typeof composeFlags>,
 ) {
   const input = values["env-file"];
-  const paths = input.length === 0 ? [join(folder, ".env")] : input.map((name) => resolve(directory, name));
+  const paths = input.length === 0 ? [join(projectDirectory, ".env")] : input.map((name) => resolve(directory, name));
   const files = paths.map((path) => {
     const name = relative(directory, path);
     const text = readText(path);
@@ -85,7 +85,7 @@ function loadVariables(
   });
   const warnings: string[] = [];
   const variables: Variables = {
-    ...parseDotenv(files, { variables: environment, warnings, effort: createParseBudget() }),
+    ...parseDotenv(files, { variables: environment, warnings, budget: createParseBudget() }),
     ...environment,
   };
   return { variables, warnings };

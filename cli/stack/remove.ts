@@ -1,4 +1,4 @@
-import { setTimeout as pause } from "node:timers/promises";
+import { setTimeout as delay } from "node:timers/promises";
 import type { Network, SecretOrConfig, Service, Task } from "../../model/api/responses.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import { type Api, ApiError } from "../api/client.ts";
@@ -133,6 +133,6 @@ async function waitForTasks({ api, signal }: Context, stack: string): Promise<vo
     const filters = encodeFilters([], { label: [`${namespaceLabel}=${stack}`] });
     const tasks = await api.get<readonly Task[]>("/tasks", { filters });
     if (tasks.every((task) => terminalStates.includes(task.Status.State))) return;
-    await pause(pollMs, undefined, { signal });
+    await delay(pollMs, undefined, { signal });
   }
 }

@@ -43,10 +43,10 @@ async function makeExternal(compose: Compose): Promise<void> {
   }
 }
 
-const folder = new URL("../compose/test/shapes/", import.meta.url);
-const examples = readdirSync(folder).flatMap((name) => {
+const fixtureDirectory = new URL("../compose/test/shapes/", import.meta.url);
+const examples = readdirSync(fixtureDirectory).flatMap((name) => {
   const entries = Object.entries(
-    parse(readFileSync(new URL(name, folder), "utf8")) as Readonly<Record<string, Example>>,
+    parse(readFileSync(new URL(name, fixtureDirectory), "utf8")) as Readonly<Record<string, Example>>,
   ); // The fixture format described above.
   return entries.map(([title, example]) => [`${name}: ${title}`, example] as const);
 });

@@ -1,4 +1,4 @@
-import { setTimeout as pause } from "node:timers/promises";
+import { setTimeout as delay } from "node:timers/promises";
 import type { Node, Swarm } from "../../model/api/responses.ts";
 import type { Context } from "../command.ts";
 
@@ -27,7 +27,7 @@ export async function waitForCaRotation(
     lastMessage = text;
     if (isDone) return swarm;
     try {
-      await pause(pollMs, undefined, { signal });
+      await delay(pollMs, undefined, { signal });
     } catch (error) {
       terminal.warn(
         "\nInterrupted. The CA rotation continues in the background. To check the current root CA, run: skein swarm ca\n",

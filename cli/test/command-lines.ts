@@ -6,7 +6,7 @@
 export interface CommandLine {
   readonly name: string;
   readonly before?: readonly (readonly string[])[];
-  readonly words: readonly string[];
+  readonly args: readonly string[];
 }
 
 const create = ["service", "create", "--detach"];
@@ -327,10 +327,10 @@ const createRichService = [
 ];
 
 const otherCommands: readonly CommandLine[] = [
-  { name: "pinned image", words: [...create, "--name", "web", "registry.example/app:1"] },
-  { name: "unpinned image", words: [...create, "--name", "web", "nginx"] },
-  { name: "scale", before: [[...web, "nginx"]], words: ["service", "scale", "--detach", "web=4"] },
-  { name: "rollback", before: [[...web, "nginx"]], words: ["service", "rollback", "--detach", "web"] },
+  { name: "pinned image", args: [...create, "--name", "web", "registry.example/app:1"] },
+  { name: "unpinned image", args: [...create, "--name", "web", "nginx"] },
+  { name: "scale", before: [[...web, "nginx"]], args: ["service", "scale", "--detach", "web=4"] },
+  { name: "rollback", before: [[...web, "nginx"]], args: ["service", "rollback", "--detach", "web"] },
   {
     name: "update that takes away",
     before: [
@@ -342,7 +342,7 @@ const otherCommands: readonly CommandLine[] = [
         "nginx",
       ],
     ],
-    words: [
+    args: [
       ...update,
       ...toArguments({ "--group-rm": "docker", "--dns-option-rm": "ndots:2", "--dns-search-rm": "lan" }),
       ...toArguments({ "--generic-resource-rm": "gpu", "--config-rm": "key" }),
@@ -350,12 +350,12 @@ const otherCommands: readonly CommandLine[] = [
       "web",
     ],
   },
-  { name: "update --rollback", before: [[...web, "nginx"]], words: [...update, "--rollback", "web"] },
-  { name: "service rm", before: [[...web, "nginx"]], words: ["service", "rm", "web"] },
-  { name: "swarm init", words: ["swarm", "init"] },
+  { name: "update --rollback", before: [[...web, "nginx"]], args: [...update, "--rollback", "web"] },
+  { name: "service rm", before: [[...web, "nginx"]], args: ["service", "rm", "web"] },
+  { name: "swarm init", args: ["swarm", "init"] },
   {
     name: "swarm init with everything",
-    words: [
+    args: [
       ...["swarm", "init", "--advertise-addr", "eth0:2400", "--listen-addr", "10.0.0.1", "--data-path-addr", "eth1"],
       ...["--data-path-port", "7777", "--default-addr-pool", "10.64.0.0/12", "--default-addr-pool-mask-length", "26"],
       ...[
@@ -378,10 +378,10 @@ const otherCommands: readonly CommandLine[] = [
       ],
     ],
   },
-  { name: "swarm join", words: ["swarm", "join", "--token", "SWMTKN-1-a-b", "10.0.0.11:2377"] },
+  { name: "swarm join", args: ["swarm", "join", "--token", "SWMTKN-1-a-b", "10.0.0.11:2377"] },
   {
     name: "swarm join with everything",
-    words: [
+    args: [
       "swarm",
       "join",
       "--token",
@@ -395,17 +395,17 @@ const otherCommands: readonly CommandLine[] = [
       "m1:2377",
     ],
   },
-  { name: "swarm leave", words: ["swarm", "leave", "--force"] },
-  { name: "join-token rotate", words: ["swarm", "join-token", "--rotate", "-q", "worker"] },
-  { name: "swarm update", words: ["swarm", "update", "--task-history-limit", "9", "--dispatcher-heartbeat", "2s"] },
-  { name: "node drain", words: ["node", "update", "--availability", "drain", "m1"] },
-  { name: "node labels", words: ["node", "update", "--label-add", "a=b", "--label-rm", "disk", "w1"] },
-  { name: "node promote", words: ["node", "promote", "w1"] },
-  { name: "node rm", words: ["node", "rm", "-f", "w1"] },
-  { name: "network create", words: ["network", "create", "-d", "overlay", "more"] },
+  { name: "swarm leave", args: ["swarm", "leave", "--force"] },
+  { name: "join-token rotate", args: ["swarm", "join-token", "--rotate", "-q", "worker"] },
+  { name: "swarm update", args: ["swarm", "update", "--task-history-limit", "9", "--dispatcher-heartbeat", "2s"] },
+  { name: "node drain", args: ["node", "update", "--availability", "drain", "m1"] },
+  { name: "node labels", args: ["node", "update", "--label-add", "a=b", "--label-rm", "disk", "w1"] },
+  { name: "node promote", args: ["node", "promote", "w1"] },
+  { name: "node rm", args: ["node", "rm", "-f", "w1"] },
+  { name: "network create", args: ["network", "create", "-d", "overlay", "more"] },
   {
     name: "network create with everything",
-    words: [
+    args: [
       ...[
         "network",
         "create",
@@ -431,40 +431,40 @@ const otherCommands: readonly CommandLine[] = [
       ],
     ],
   },
-  { name: "network rm", words: ["network", "rm", "front"] },
-  { name: "secret rm", words: ["secret", "rm", "key"] },
-  { name: "stack deploy", words: ["stack", "deploy", "--detach", "-c", "counter.yml", "counter"] },
-  { name: "stack deploy with everything", words: ["stack", "deploy", "--detach", "-c", "full.yml", "full"] },
+  { name: "network rm", args: ["network", "rm", "front"] },
+  { name: "secret rm", args: ["secret", "rm", "key"] },
+  { name: "stack deploy", args: ["stack", "deploy", "--detach", "-c", "counter.yml", "counter"] },
+  { name: "stack deploy with everything", args: ["stack", "deploy", "--detach", "-c", "full.yml", "full"] },
   {
     name: "stack deploy of two files",
-    words: ["stack", "deploy", "--detach", "-c", "merge-base.yml", "-c", "merge-over.yml", "two"],
+    args: ["stack", "deploy", "--detach", "-c", "merge-base.yml", "-c", "merge-over.yml", "two"],
   },
   {
     name: "stack deploy again",
     before: [["stack", "deploy", "--detach", "-c", "full.yml", "full"]],
-    words: ["stack", "deploy", "--detach", "-c", "full.yml", "full"],
+    args: ["stack", "deploy", "--detach", "-c", "full.yml", "full"],
   },
   {
     name: "stack deploy --prune",
     before: [["stack", "deploy", "--detach", "-c", "full.yml", "counter"]],
-    words: ["stack", "deploy", "--detach", "--prune", "--resolve-image", "never", "-c", "counter.yml", "counter"],
+    args: ["stack", "deploy", "--detach", "--prune", "--resolve-image", "never", "-c", "counter.yml", "counter"],
   },
   {
     name: "stack rm",
     before: [["stack", "deploy", "--detach", "-c", "counter.yml", "counter"]],
-    words: ["stack", "rm", "counter"],
+    args: ["stack", "rm", "counter"],
   },
 ];
 
 export const commandLines: readonly CommandLine[] = [
-  ...creations.map(([name, words]) => ({
+  ...creations.map(([name, args]) => ({
     name: `create: ${name}`,
-    words: [...create, "--no-resolve-image", ...words],
+    args: [...create, "--no-resolve-image", ...args],
   })),
-  ...updates.map(([name, words]) => ({
+  ...updates.map(([name, args]) => ({
     name: `update: ${name}`,
     before: [createRichService],
-    words: [...update, ...words, "web"],
+    args: [...update, ...args, "web"],
   })),
   ...otherCommands,
 ];

@@ -294,14 +294,14 @@ describe("help", () => {
 
 describe("CLI process", () => {
   const main = fileURLToPath(new URL("../main.ts", import.meta.url));
-  let folder: string;
+  let tempDirectory: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "skein-process-"));
+    tempDirectory = mkdtempSync(join(tmpdir(), "skein-process-"));
   });
-  afterEach(() => rmSync(folder, { recursive: true, force: true }));
+  afterEach(() => rmSync(tempDirectory, { recursive: true, force: true }));
 
   test("reads DOCKER_HOST, .env and standard input, and exits with the command's code", async () => {
-    writeFileSync(join(folder, ".env"), "IMAGE=nginx:from-dotenv\nSHELL_WINS=dotenv\n");
+    writeFileSync(join(tempDirectory, ".env"), "IMAGE=nginx:from-dotenv\nSHELL_WINS=dotenv\n");
     const compose = `services: {web: {image: '\${IMAGE}', environment: {A: $SHELL_WINS}}}`;
     const args = ["stack", "deploy", "-d", "--resolve-image", "never", "-c", "-", "s"];
     const result = await runProcess(args, compose, { DOCKER_HOST: stub.host, SHELL_WINS: "shell" });
@@ -314,7 +314,7 @@ describe("CLI process", () => {
 
   test("exits with code 130 on Ctrl-C and says that the operation continues", async () => {
     stub.state.tasks = () => [];
-    const options = { cwd: folder, env: { SKEIN_HOST: stub.host } };
+    const options = { cwd: tempDirectory, env: { SKEIN_HOST: stub.host } };
     const outcome = await new Promise<Outcome>((resolve) => {
       const child = execFile(process.execPath, [main, ...create, "nginx"], options, (_error, stdout, stderr) => {
         resolve({ exitCode: child.exitCode ?? -1, stdout, stderr });
@@ -348,7 +348,7 @@ describe("CLI process", () => {
 
   function runProcess(args: readonly string[], stdin: string, environment: Readonly<Record<string, string>>) {
     return new Promise<Outcome>((resolve) => {
-      const options = { cwd: folder, env: environment };
+      const options = { cwd: tempDirectory, env: environment };
       const child = execFile(process.execPath, [main, ...args], options, (_error, stdout, stderr) => {
         resolve({ exitCode: child.exitCode ?? -1, stdout, stderr });
       });

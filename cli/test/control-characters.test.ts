@@ -70,7 +70,7 @@ describe("escapes control characters and newlines from responses in every comman
   ])("%s", async (line) => {
     const args = line.replace("{{json.}}", "{{json .}}").split(/ (?!\.)/);
     const options = { host: stub.host, directory };
-    stub.disguise = (text) => text + hostile;
+    stub.transformString = (text) => text + hostile;
     const { stdout, stderr } = await skein(args, options);
     expect(stdout + stderr).not.toMatch(controlCharacters);
     expect(stdout + stderr).not.toMatch(/^false/m);
@@ -78,7 +78,7 @@ describe("escapes control characters and newlines from responses in every comman
 });
 
 test("moves the cursor only with its own sequences when redrawing progress", async () => {
-  stub.disguise = (text) => text + hostile;
+  stub.transformString = (text) => text + hostile;
   const args = ["service", "scale", "--timeout", "1s", "web=2"];
   const { stdout } = await skein(args, { host: stub.host, isInteractive: true });
   expect(stdout).toContain("\u001b[2K");
@@ -90,7 +90,7 @@ describe("user-supplied template", () => {
   const args = (format: string): readonly string[] => ["service", "ls", "--format", format];
 
   test("passes data unchanged to a pipe and escapes it on a terminal", async () => {
-    stub.disguise = (text) => text + hostile;
+    stub.transformString = (text) => text + hostile;
     const piped = await skein(args("{{.Name}}"), { host: stub.host });
     expect(piped.stdout).toContain(`web${hostile}\n`);
     const seen = await skein(args("{{.Name}}"), { host: stub.host, isInteractive: true });
@@ -108,7 +108,7 @@ describe("user-supplied template", () => {
   test.each(["{{json .}}", "{{json .Spec.Name}}", "json"])(
     "%s prints equivalent JSON to terminals and pipes",
     async (format) => {
-      stub.disguise = (text) => text + hostile;
+      stub.transformString = (text) => text + hostile;
       const inspect = ["service", "inspect", "--format", format, "web"];
       const piped = await skein(inspect, { host: stub.host });
       const seen = await skein(inspect, { host: stub.host, isInteractive: true });
@@ -132,9 +132,9 @@ describe("service logs", () => {
   });
 
   test.each([
-    { words: ["--raw"], isInteractive: true },
-    { words: [], isInteractive: false },
-  ])("are printed unchanged for $words (interactive: $isInteractive)", async ({ words: args, isInteractive }) => {
+    { args: ["--raw"], isInteractive: true },
+    { args: [], isInteractive: false },
+  ])("are printed unchanged for $args (interactive: $isInteractive)", async ({ args, isInteractive }) => {
     const { stdout } = await skein(["service", "logs", ...args, "web"], { host: stub.host, isInteractive });
     expect(stdout).toContain(`${line}\n`);
   });

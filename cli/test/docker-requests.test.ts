@@ -44,8 +44,8 @@ test.each([
   ["create", createFlags],
   ["update", updateFlags],
 ] as const)("covers every flag of service %s in a recorded command line", (verb, flags: Flags) => {
-  const lines = commandLines.filter(({ words: args }) => args[0] === "service" && args[1] === verb);
-  const input = lines.flatMap(({ words: args }) => {
+  const lines = commandLines.filter(({ args }) => args[0] === "service" && args[1] === verb);
+  const input = lines.flatMap(({ args }) => {
     const { values } = parseFlags(flags, args.slice(2), verb === "create");
     return Object.keys(values).filter((name) => values[name] !== flags[name]?.initial);
   });
@@ -69,7 +69,7 @@ describe("skein matches docker's recorded requests", () => {
     });
     // Unlike docker, skein also prunes networks, secrets and configs: see cli/stack/redeploy.test.ts.
     const isPruned = ({ call }: RecordedRequest): boolean =>
-      line.words.includes("--prune") && /^DELETE \/(?:networks|secrets|configs)\//.test(call);
+      line.args.includes("--prune") && /^DELETE \/(?:networks|secrets|configs)\//.test(call);
     expect(sent.filter((request) => !isPruned(request))).toEqual(golden[name]);
   });
 });
@@ -91,7 +91,7 @@ describe.runIf(hasDocker)("docker still matches the recorded requests", () => {
 async function recordWrites(line: CommandLine, runLine: (args: readonly string[]) => Promise<void>) {
   for (const args of line.before ?? []) await runLine(args);
   stub.requests.length = 0;
-  await runLine(line.words);
+  await runLine(line.args);
   return sortWrites(stub.writes()).map(stripCheckoutPath);
 }
 

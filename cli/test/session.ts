@@ -28,7 +28,7 @@ export async function skein(args: readonly string[], options: SessionOptions): P
     connect: (endpoint, outageOptions) => createApi(endpoint, undefined, outageOptions),
     terminal: createTerminal({
       isInteractive: options.isInteractive ?? false,
-      isWarned: options.isInteractive ?? false,
+      isStderrInteractive: options.isInteractive ?? false,
       width: 100,
       height: 40,
       exact: {

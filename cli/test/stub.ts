@@ -15,7 +15,7 @@ export interface Stub {
   readonly requests: RecordedRequest[];
   readonly state: StubState;
   /** Transforms every response string, except values that the CLI interprets, such as IDs and states. */
-  disguise: ((text: string) => string) | undefined;
+  transformString: ((text: string) => string) | undefined;
   /** Returns the write requests, in order. */
   writes(): readonly RecordedRequest[];
   stop(): Promise<void>;
@@ -25,8 +25,8 @@ export interface Stub {
  * Starts a fake manager that records requests and implements enough of Docker's API for both the skein and docker CLIs.
  */
 export async function startStub(): Promise<Stub> {
-  const folder = mkdtempSync(join(tmpdir(), "skein-cli-"));
-  const socket = join(folder, "stub.sock");
+  const tempDirectory = mkdtempSync(join(tmpdir(), "skein-cli-"));
+  const socket = join(tempDirectory, "stub.sock");
   const requests: RecordedRequest[] = [];
   const state = createStubState();
   const server = createServer((request, response) => {
@@ -36,12 +36,12 @@ export async function startStub(): Promise<Stub> {
     host: `unix://${socket}`,
     requests,
     state,
-    disguise: undefined,
+    transformString: undefined,
     writes: () => requests.filter(({ call }) => /^(POST|DELETE)/.test(call)),
     stop: async () => {
       server.closeAllConnections();
       await new Promise((resolve) => server.close(resolve));
-      rmSync(folder, { recursive: true, force: true });
+      rmSync(tempDirectory, { recursive: true, force: true });
     },
   };
   await new Promise<void>((resolve) => server.listen(socket, resolve));
@@ -71,7 +71,8 @@ async function handle(request: IncomingMessage, response: ServerResponse, stub: 
   }
   response.setHeader("Content-Type", "application/json");
   response.statusCode = answer.status;
-  const json = stub.disguise === undefined ? answer.json : transformStrings(answer.json ?? null, stub.disguise);
+  const json =
+    stub.transformString === undefined ? answer.json : transformStrings(answer.json ?? null, stub.transformString);
   response.end(answer.json === undefined ? "" : `${JSON.stringify(json)}\n`);
 }
 

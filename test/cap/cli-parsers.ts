@@ -78,12 +78,12 @@ const argumentsOf: Rows = {
 
 const files: Rows = {
   ".env": (given) =>
-    parseDotenv([{ name: ".env", text: given }], { ...setting, warnings: [], effort: createParseBudget() }),
+    parseDotenv([{ name: ".env", text: given }], { ...setting, warnings: [], budget: createParseBudget() }),
   "a value in .env": (given) =>
     parseDotenv([{ name: ".env", text: `A=${given}\nB="${given}\nC='${given}` }], {
       ...setting,
       warnings: [],
-      effort: createParseBudget(),
+      budget: createParseBudget(),
     }),
   "an env_file": (given) => dedupeEnvironment(parseEnvFile(given, { A: "a" }, "env")),
 };
@@ -160,7 +160,7 @@ const few: readonly HardCase[] = [
     parseDotenv([{ name: ".env", text: `V0=long\n${repeated(count, (at) => `V${at}=$V${at - 1}$V${at - 1}`)}` }], {
       ...setting,
       warnings: [],
-      effort: createParseBudget(),
+      budget: createParseBudget(),
     }),
   ),
   built("nested defaults", (count) => compose(`name: "${"${A:+".repeat(count)}${"}".repeat(count)}"`)),

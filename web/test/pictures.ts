@@ -13,10 +13,10 @@ import { DashboardUser } from "./user.ts";
  * also captures the empty, read-only and disconnected states.
  */
 
-const [link = "", folder = "dist/pictures"] = process.argv.slice(2);
+const [link = "", outputDirectory = "dist/pictures"] = process.argv.slice(2);
 const sizes = { wide: { width: 1280, height: 800 }, narrow: { width: 390, height: 844 } } as const;
 
-mkdirSync(folder, { recursive: true });
+mkdirSync(outputDirectory, { recursive: true });
 const browser = await startBrowser();
 const context = await browser.newContext({ viewport: sizes.wide });
 const page = await context.newPage();
@@ -173,7 +173,7 @@ async function captureCurrentPage(name: string): Promise<void> {
     await page.emulateMedia({ colorScheme });
     for (const [size, viewport] of Object.entries(sizes)) {
       await page.setViewportSize(viewport);
-      await page.screenshot({ path: `${folder}/${name}-${size}-${colorScheme}.png` });
+      await page.screenshot({ path: `${outputDirectory}/${name}-${size}-${colorScheme}.png` });
     }
   }
 }

@@ -22,8 +22,8 @@ interface ComposeTextProps {
 /** Shows running services as a compose file. */
 export function ComposeText({ stack, service, version }: ComposeTextProps): ReactNode {
   const filters = service === undefined ? { label: `com.docker.stack.namespace=${stack}` } : { id: service };
-  const { answer, error } = useFetch<readonly Service[]>(withFilters("/services", filters), version);
-  return answer === undefined ? <LoadingOrError error={error} /> : <ExportedCompose stack={stack} services={answer} />;
+  const { data, error } = useFetch<readonly Service[]>(withFilters("/services", filters), version);
+  return data === undefined ? <LoadingOrError error={error} /> : <ExportedCompose stack={stack} services={data} />;
 }
 
 function ExportedCompose({
@@ -34,7 +34,7 @@ function ExportedCompose({
   readonly services: readonly Service[];
 }): ReactNode {
   const specs = useMemo(() => services.map(({ Spec }) => Spec), [services]);
-  const { answer: networks, error } = useNetworks(specs);
+  const { data: networks, error } = useNetworks(specs);
   const text = useMemo(() => networks && exportCompose(specs, networks), [specs, networks]);
   const mayDeploy = useRole("deploy");
   const [, navigate] = useLocation();

@@ -14,7 +14,7 @@ export function createBrowserContext(
 ): Context {
   const terminal = createTerminal({
     isInteractive: false,
-    isWarned: false,
+    isStderrInteractive: false,
     width: 120,
     height: 40,
     exact: { print, warn: print },
@@ -45,7 +45,7 @@ async function call<ResponseBody>(
     );
   } catch (error) {
     if (error instanceof ApiResponseError) throw new ApiError(error.status, error.message);
-    throw error instanceof UnreachableError ? new UnavailableError(error.message, { isUndone: false }) : error;
+    throw error instanceof UnreachableError ? new UnavailableError(error.message, { isUnapplied: false }) : error;
   }
 }
 

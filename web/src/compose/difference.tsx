@@ -10,7 +10,7 @@ const tags: Readonly<Record<string, "ins" | "del">> = { "+": "ins", "-": "del" }
 /** Shows a diff of two specs in compose format. */
 export function SpecDiff({ before, after }: { readonly before: ServiceSpec; readonly after: ServiceSpec }): ReactNode {
   const specs = useMemo(() => [before, after], [before, after]);
-  const { answer: networks, error } = useNetworks(specs);
+  const { data: networks, error } = useNetworks(specs);
   if (networks === undefined) return <LoadingOrError error={error} />;
   const [old = "", now = ""] = specs.map((spec) => exportCompose([spec], networks));
   const { hunks } = structuredPatch("", "", old, now, "", "", { context: 2 });

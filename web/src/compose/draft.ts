@@ -46,7 +46,7 @@ export function readDraft(draft: Draft): { readonly request: StackRequest; reado
   const variables = parseDotenv([{ name: "variables", text: draft.variables }], {
     variables: {},
     warnings,
-    effort: createParseBudget(),
+    budget: createParseBudget(),
   });
   const read = createFileReader(draft.files);
   const loaded = loadCompose({

@@ -8,12 +8,12 @@ import { createBrowserContext } from "./context.ts";
 
 /** Fetches the specs' networks, because compose files refer to them by name. */
 export function useNetworks(specs: readonly ServiceSpec[]): FetchState<readonly Network[]> {
-  const [state, setState] = useState<FetchState<readonly Network[]>>({ answer: undefined, error: "" });
+  const [state, setState] = useState<FetchState<readonly Network[]>>({ data: undefined, error: "" });
   useEffect(() => {
     const controller = new AbortController();
     fetchReferencedNetworks(createBrowserContext(undefined, controller.signal).api, specs).then(
-      (answer) => setState({ answer, error: "" }),
-      (error: unknown) => controller.signal.aborted || setState({ answer: undefined, error: getErrorMessage(error) }),
+      (data) => setState({ data, error: "" }),
+      (error: unknown) => controller.signal.aborted || setState({ data: undefined, error: getErrorMessage(error) }),
     );
     return () => controller.abort();
   }, [specs]);

@@ -3,7 +3,7 @@ import { callApi, getErrorMessage } from "./api.ts";
 import { useClusterSelector } from "./live.ts";
 
 export interface FetchState<Data> {
-  readonly answer: Data | undefined;
+  readonly data: Data | undefined;
   readonly error: string;
 }
 
@@ -17,7 +17,7 @@ interface CompletedFetch<Data> extends FetchState<Data> {
  * only one request is in flight at a time.
  */
 export function useFetch<Data>(path: string, version: unknown = ""): FetchState<Data> {
-  const [done, setDone] = useState<CompletedFetch<Data>>({ path: "", version, answer: undefined, error: "" });
+  const [done, setDone] = useState<CompletedFetch<Data>>({ path: "", version, data: undefined, error: "" });
   const pendingPath = useRef<string>(undefined);
   const isConnected = useClusterSelector(
     ({ disconnectedSince: lostSince, leaderless }) => lostSince === undefined && leaderless === undefined,
@@ -34,14 +34,14 @@ export function useFetch<Data>(path: string, version: unknown = ""): FetchState<
       if (pendingPath.current !== path) return;
       pendingPath.current = undefined;
       setDone((before) => {
-        const answer = before.path === path ? before.answer : undefined;
-        return { path, version, answer, error: "", ...result };
+        const data = before.path === path ? before.data : undefined;
+        return { path, version, data, error: "", ...result };
       });
     };
     callApi<Data>(path).then(
-      (answer) => finish({ answer }),
+      (data) => finish({ data }),
       (error: unknown) => finish({ error: getErrorMessage(error) }),
     );
   }, [path, version, done]);
-  return done.path === path ? done : { answer: undefined, error: "" };
+  return done.path === path ? done : { data: undefined, error: "" };
 }

@@ -12,9 +12,9 @@ export interface ContainerPath {
 
 export interface Entry {
   readonly name: string;
-  readonly kind: "folder" | "link" | "file";
+  readonly kind: "directory" | "link" | "file";
   readonly size: number;
-  readonly changedAt: number;
+  readonly modifiedAt: number;
 }
 
 interface Listing {
@@ -24,7 +24,7 @@ interface Listing {
 
 /** `path` has symlinks resolved. */
 export type PathContent = { readonly path: string } & (
-  | ({ readonly kind: "folder" } & Listing)
+  | ({ readonly kind: "directory" } & Listing)
   | { readonly kind: "file"; readonly size: number; readonly text: string | undefined }
 );
 
@@ -44,7 +44,7 @@ export async function readPath(requested: ContainerPath): Promise<PathContent> {
   if (mode < 2 ** 31) return { kind: "file", path, size, text: await readTextPreview(target) };
   const { entries, isComplete } = await listWithExec(target).catch(() => listWithArchive(target));
   return {
-    kind: "folder",
+    kind: "directory",
     path,
     entries: entries.slice(0, entriesMax),
     isComplete: isComplete && entries.length <= entriesMax,
@@ -106,14 +106,19 @@ async function listWithExec(target: ContainerPath): Promise<Listing> {
     name: getBaseName(path),
     kind: kinds[type] ?? "file",
     size: Number(size),
-    changedAt: Number(seconds) * 1_000,
+    modifiedAt: Number(seconds) * 1_000,
   }));
   if (entries.length === 0) throw new Error("the directory is empty or cannot be listed from inside the container");
   return { entries, isComplete: output.size < 2 ** 20 };
 }
 
 /** Keyed by the first hex digit of a file mode, and by tar entry type. */
-const kinds: Readonly<Record<string, Entry["kind"]>> = { 4: "folder", a: "link", directory: "folder", symlink: "link" };
+const kinds: Readonly<Record<string, Entry["kind"]>> = {
+  4: "directory",
+  a: "link",
+  directory: "directory",
+  symlink: "link",
+};
 
 /** The archive contains the whole directory tree, so only its beginning is read. */
 async function listWithArchive(target: ContainerPath): Promise<Listing> {
@@ -123,7 +128,7 @@ async function listWithArchive(target: ContainerPath): Promise<Listing> {
   for await (const { header, body } of readTarEntries(target)) {
     const { name, type = "", size, mtime } = header;
     if (name.split("/").filter((part) => part !== "" && part !== ".").length === depth) {
-      entries.push({ name: getBaseName(name), kind: kinds[type] ?? "file", size, changedAt: mtime?.getTime() ?? 0 });
+      entries.push({ name: getBaseName(name), kind: kinds[type] ?? "file", size, modifiedAt: mtime?.getTime() ?? 0 });
     }
     read += size + 512;
     if (read > listedBytesMax) return { entries, isComplete: false };

@@ -14,7 +14,7 @@ const columns = { Name: "2fr", Permissions: "3fr", Credential: "8rem", Expires: 
 
 /** Shows the user's own permissions. Admins also see all grants. */
 export function AccessPage(): ReactNode {
-  const { answer: currentUser } = useFetch<Whoami>("/skein/v1/access/whoami");
+  const { data: currentUser } = useFetch<Whoami>("/skein/v1/access/whoami");
   const [granted, setGranted] = useState<NewToken>();
   const isAdmin = useRole("admin");
   return (
@@ -53,11 +53,11 @@ export function AccessPage(): ReactNode {
 function Grants({ granted }: { readonly granted: NewToken | undefined }): ReactNode {
   const [revoked, setRevoked] = useState("");
   const latest = useEvents().find(({ Type }) => Type === "grant");
-  const { answer, error } = useFetch<readonly Grant[]>(
+  const { data, error } = useFetch<readonly Grant[]>(
     "/skein/v1/access",
     `${latest?.timeNano} ${granted?.token} ${revoked}`,
   );
-  if (answer === undefined) return <LoadingOrError error={error} />;
+  if (data === undefined) return <LoadingOrError error={error} />;
   const renderRow = (grant: Grant): ReactNode => (
     <tr key={grant.ID}>
       <th scope="row">{grant.Name}</th>
@@ -76,7 +76,7 @@ function Grants({ granted }: { readonly granted: NewToken | undefined }): ReactN
       </td>
     </tr>
   );
-  return <Table columns={columns} rows={answer} renderRow={renderRow} empty="No remote access has been granted." />;
+  return <Table columns={columns} rows={data} renderRow={renderRow} empty="No remote access has been granted." />;
 }
 
 function Expiry({ grant: { Expired, ExpiresAt } }: { readonly grant: Grant }): ReactNode {

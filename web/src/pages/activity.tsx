@@ -31,12 +31,12 @@ export function ActivityPage({ tab }: { readonly tab: string }): ReactNode {
 }
 
 function AuditLog({ version }: { readonly version: unknown }): ReactNode {
-  const { answer, error } = useFetch<readonly AuditedChange[]>("/skein/v1/audit", version);
-  if (answer === undefined) return <LoadingOrError error={error} />;
+  const { data, error } = useFetch<readonly AuditedChange[]>("/skein/v1/audit", version);
+  if (data === undefined) return <LoadingOrError error={error} />;
   return (
     <Table
       columns={{ Age: "5.5rem", User: "1fr", Change: "4fr", Result: "3fr" }}
-      rows={answer}
+      rows={data}
       renderRow={renderAuditEntry}
       empty="No changes have been recorded yet."
     />

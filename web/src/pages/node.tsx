@@ -13,7 +13,7 @@ import { Usage } from "../parts/usage.tsx";
 export function NodePage({ id }: { readonly id: string }): ReactNode {
   const cluster = useCluster();
   const node = cluster.tables.node.get(id);
-  if (node === undefined) return <NotFound what="node" />;
+  if (node === undefined) return <NotFound kind="node" />;
   const tasks = groupTasksBy(cluster, "node").get(id) ?? [];
   const details = {
     Role: node.isManager ? "manager" : "worker",
@@ -37,7 +37,7 @@ export function NodePage({ id }: { readonly id: string }): ReactNode {
       {node.availability === "drain" && <DrainProgress node={node} />}
       <Outage node={node} />
       <h2>Usage</h2>
-      <Usage of="nodes" id={id} />
+      <Usage subject="nodes" id={id} />
       <h2>Tasks</h2>
       <TaskTable hidesNode filters={{ node: id }} version={getTasksVersion(tasks)} />
     </>

@@ -73,7 +73,7 @@ export function ResourcePage({ kind, id }: { readonly kind: Kind; readonly id: s
   const cluster = useCluster();
   const [, navigate] = useLocation();
   const row = cluster.tables[kind].get(id);
-  if (row === undefined) return <NotFound what={kind} />;
+  if (row === undefined) return <NotFound kind={kind} />;
   const users = getServiceRows(cluster).filter(({ service }) => usesResource(service, kind, row));
   const isRemovable = users.length === 0 && !isIngress(row) && cluster.caller?.stacks?.includes(row.stack) !== false;
   const remove = async (): Promise<void> => {
@@ -98,7 +98,7 @@ export function ResourcePage({ kind, id }: { readonly kind: Kind; readonly id: s
           )}
         </div>
       </div>
-      {kind === "network" ? <NetworkDetails id={id} facts={details} /> : <DetailList details={details} />}
+      {kind === "network" ? <NetworkDetails id={id} details={details} /> : <DetailList details={details} />}
       <h2>Used by</h2>
       {users.length === 0 ? <p className="soft">Not used by any service.</p> : <ServiceTable rows={users} />}
     </>
@@ -107,19 +107,19 @@ export function ResourcePage({ kind, id }: { readonly kind: Kind; readonly id: s
 
 function NetworkDetails({
   id,
-  facts: details,
+  details,
 }: {
   readonly id: string;
-  readonly facts: Readonly<Record<string, ReactNode>>;
+  readonly details: Readonly<Record<string, ReactNode>>;
 }): ReactNode {
-  const { answer } = useFetch<Network>(`/networks/${id}`);
-  const more = answer && {
-    Subnet: answer.IPAM.Config?.map(({ Subnet }) => Subnet).join(", "),
-    Driver: answer.Driver,
-    Internal: answer.Internal ? "yes" : "no",
-    Attachable: answer.Attachable ? "yes" : "no",
-    Options: formatUserLabels(answer.Options),
-    Labels: formatUserLabels(answer.Labels),
+  const { data } = useFetch<Network>(`/networks/${id}`);
+  const more = data && {
+    Subnet: data.IPAM.Config?.map(({ Subnet }) => Subnet).join(", "),
+    Driver: data.Driver,
+    Internal: data.Internal ? "yes" : "no",
+    Attachable: data.Attachable ? "yes" : "no",
+    Options: formatUserLabels(data.Options),
+    Labels: formatUserLabels(data.Labels),
   };
   return <DetailList details={{ ...details, ...more }} />;
 }

@@ -31,7 +31,7 @@ const tabs = {
 export function ServicePage({ id, tab }: { readonly id: string; readonly tab: string }): ReactNode {
   const cluster = useCluster();
   const service = cluster.tables.service.get(id);
-  if (service === undefined) return <NotFound what="service" />;
+  if (service === undefined) return <NotFound kind="service" />;
   const row = getServiceRow(service, groupTasksBy(cluster, "service").get(id) ?? []);
   const problem = cluster.problems.find(({ about }) => about.id === id);
   return (
@@ -67,7 +67,7 @@ export function ServicePage({ id, tab }: { readonly id: string; readonly tab: st
       <Tabs base={`/services/${id}`} current={tab} names={service.isScheduled ? { ...tabs, runs: "Runs" } : tabs} />
       {tab === "tasks" && <TaskTable filters={{ service: id }} version={getTasksVersion(row.tasks)} />}
       {tab === "logs" && <Logs path={`/services/${id}`} />}
-      {tab === "use" && <Usage of="services" id={id} />}
+      {tab === "use" && <Usage subject="services" id={id} />}
       {tab === "history" && <History service={service} />}
       {tab === "runs" && <Runs id={id} version={service.updatedAt} />}
       {tab === "compose" && (
@@ -164,6 +164,6 @@ function ScaleAction({ service }: { readonly service: LiveService }): ReactNode 
 }
 
 function SpecView({ service: { id, updatedAt } }: { readonly service: LiveService }): ReactNode {
-  const { answer, error } = useFetch<ServiceResponse>(`/services/${id}`, updatedAt);
-  return <pre className="spec">{error || JSON.stringify(answer?.Spec, undefined, 2)}</pre>;
+  const { data, error } = useFetch<ServiceResponse>(`/services/${id}`, updatedAt);
+  return <pre className="spec">{error || JSON.stringify(data?.Spec, undefined, 2)}</pre>;
 }

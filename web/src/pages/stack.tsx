@@ -16,7 +16,7 @@ import { pluralize, quoteShellArgument } from "../parts/text.ts";
 export function StackPage({ name, tab }: { readonly name: string; readonly tab: string }): ReactNode {
   const cluster = useCluster();
   const [, navigate] = useLocation();
-  if (!getStackNames(cluster).includes(name)) return <NotFound what="stack" />;
+  if (!getStackNames(cluster).includes(name)) return <NotFound kind="stack" />;
   const rows = getServiceRows(cluster).filter(({ service }) => service.stack === name);
   const remove = async (): Promise<void> => {
     await (await import("../compose/remove-stack.ts")).remove(name);

@@ -18,7 +18,7 @@ export function TaskPage({ id, tab }: { readonly id: string; readonly tab: strin
   const { tables, caller } = useCluster();
   // The live state omits finished tasks, so it is used only to trigger a refetch.
   const live = tables.task.get(id);
-  const { answer: task, error } = useFetch<Task>(`/tasks/${id}`, live && getTasksVersion([live]));
+  const { data: task, error } = useFetch<Task>(`/tasks/${id}`, live && getTasksVersion([live]));
   if (task === undefined || caller === undefined) return <p className="empty">{error || "Loading…"}</p>;
   const { State: state, Timestamp, Err, ContainerStatus } = task.Status;
   const service = tables.service.get(task.ServiceID);
@@ -56,7 +56,7 @@ export function TaskPage({ id, tab }: { readonly id: string; readonly tab: strin
         {activeTab === "logs" && <Logs path={`/tasks/${id}`} />}
         {activeTab === "shell" && <Shell container={container} />}
         {activeTab === "files" && <Files container={container} />}
-        {activeTab === "use" && <Usage of="tasks" id={id} />}
+        {activeTab === "use" && <Usage subject="tasks" id={id} />}
         {activeTab === "events" && <TaskEvents task={task} />}
       </Suspense>
     </>

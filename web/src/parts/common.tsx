@@ -90,9 +90,9 @@ export function NodeLink({ id }: { readonly id: string | undefined }): ReactNode
   );
 }
 
-export function NotFound({ what }: { readonly what: string }): ReactNode {
+export function NotFound({ kind }: { readonly kind: string }): ReactNode {
   const isLoaded = useClusterSelector((cluster) => cluster.isLoaded);
-  return <p className="empty">{isLoaded ? `This ${what} does not exist or has been removed.` : "Loading…"}</p>;
+  return <p className="empty">{isLoaded ? `This ${kind} does not exist or has been removed.` : "Loading…"}</p>;
 }
 
 export function StackLink({ name }: { readonly name: string }): ReactNode {

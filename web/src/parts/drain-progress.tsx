@@ -15,11 +15,11 @@ const movesShownMax = 30;
 export function DrainProgress({ node }: { readonly node: LiveNode }): ReactNode {
   const cluster = useCluster();
   // A drained node gets no new tasks, so one request is enough.
-  const { answer } = useFetch<readonly Task[]>(withFilters("/tasks", { node: node.id }));
+  const { data } = useFetch<readonly Task[]>(withFilters("/tasks", { node: node.id }));
   // A user restricted to some stacks would see the node as empty too early.
-  if (answer === undefined || cluster.caller?.stacks !== undefined) return undefined;
+  if (data === undefined || cluster.caller?.stacks !== undefined) return undefined;
   const tasksByService = groupTasksBy(cluster, "service");
-  const slots = new Map(answer.map((task) => [`${task.ServiceID} ${task.Slot}`, task]));
+  const slots = new Map(data.map((task) => [`${task.ServiceID} ${task.Slot}`, task]));
   const moves = [...slots.values()].flatMap(({ ID, ServiceID, Slot = 0 }) => {
     const service = cluster.tables.service.get(ServiceID);
     const tasks = (tasksByService.get(ServiceID) ?? []).filter(({ slot }) => slot === Slot);
@@ -40,12 +40,12 @@ export function DrainProgress({ node }: { readonly node: LiveNode }): ReactNode 
         {moves
           .toSorted((item, other) => item.tone.localeCompare(other.tone))
           .slice(0, movesShownMax)
-          .map(({ id, service, slot, tone, words, reason }) => (
+          .map(({ id, service, slot, tone, label, reason }) => (
             <li key={id}>
               <Link href={`/services/${service.id}`}>
                 {service.name}.{slot || node.name}
               </Link>
-              <Badge tone={tone}>{words}</Badge>
+              <Badge tone={tone}>{label}</Badge>
               <span className="said soft">{reason}</span>
             </li>
           ))}
@@ -57,7 +57,7 @@ export function DrainProgress({ node }: { readonly node: LiveNode }): ReactNode 
 interface Move {
   readonly isOnNode: boolean;
   readonly tone: Tone;
-  readonly words: string;
+  readonly label: string;
   readonly reason?: string;
 }
 
@@ -71,10 +71,10 @@ function getMoveProgress(tasks: readonly LiveTask[], node: string): Move | undef
     return {
       isOnNode,
       tone: "bad",
-      words: next.state === "pending" ? "cannot be scheduled" : "failed to start",
+      label: next.state === "pending" ? "cannot be scheduled" : "failed to start",
       reason: next.error,
     };
-  if (localTask?.desired === "shutdown") return { isOnNode, tone: "busy", words: "stopping" };
-  if (next !== undefined) return { isOnNode, tone: "busy", words: "starting on another node" };
-  return localTask && { isOnNode, tone: "off", words: "waiting to move" };
+  if (localTask?.desired === "shutdown") return { isOnNode, tone: "busy", label: "stopping" };
+  if (next !== undefined) return { isOnNode, tone: "busy", label: "starting on another node" };
+  return localTask && { isOnNode, tone: "off", label: "waiting to move" };
 }

@@ -10,16 +10,16 @@ interface NodeEligibility {
 /** Lists the nodes that cannot run the service's next task, with the reasons. */
 export function PlacementExplanation({ id }: { readonly id: string }): ReactNode {
   const { problems } = useCluster();
-  const { answer } = useFetch<{ readonly Nodes: readonly NodeEligibility[] }>(
+  const { data } = useFetch<{ readonly Nodes: readonly NodeEligibility[] }>(
     `/skein/v1/services/${id}/explain`,
     problems,
   );
-  const ineligibleNodes = answer?.Nodes.filter(({ Reasons }) => (Reasons ?? []).length > 0) ?? [];
+  const ineligibleNodes = data?.Nodes.filter(({ Reasons }) => (Reasons ?? []).length > 0) ?? [];
   if (ineligibleNodes.length === 0) return undefined;
   return (
     <details>
       <summary>
-        {ineligibleNodes.length} of {answer?.Nodes.length} nodes cannot run this service's next task
+        {ineligibleNodes.length} of {data?.Nodes.length} nodes cannot run this service's next task
       </summary>
       <ul>
         {ineligibleNodes.map(({ Hostname, Reasons }) => (

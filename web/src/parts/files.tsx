@@ -50,7 +50,7 @@ function Content({ container, path }: { readonly container: string; readonly pat
     </p>
   );
   if (found === undefined) return failure ?? <p className="empty">Loading…</p>;
-  const isDirectory = found.kind === "folder";
+  const isDirectory = found.kind === "directory";
   const download = (): void => {
     setSaving(true);
     setError(undefined);
@@ -77,9 +77,9 @@ function DirectoryListing({
   path,
   entries,
   isComplete: isWhole,
-}: PathContent & { readonly kind: "folder" }): ReactNode {
+}: PathContent & { readonly kind: "directory" }): ReactNode {
   if (entries.length === 0) return <p className="empty">This directory is empty.</p>;
-  const rank = ({ kind }: Entry): number => (kind === "folder" ? 0 : 1);
+  const rank = ({ kind }: Entry): number => (kind === "directory" ? 0 : 1);
   const sorted = entries.toSorted(
     (unmountSignal, right) => rank(unmountSignal) - rank(right) || unmountSignal.name.localeCompare(right.name),
   );
@@ -92,13 +92,13 @@ function DirectoryListing({
         </p>
       )}
       <ul aria-label="Files">
-        {sorted.map(({ name, kind, size, changedAt }) => (
+        {sorted.map(({ name, kind, size, modifiedAt }) => (
           <li key={name}>
             <PathLink path={`${path === "/" ? "" : path}/${name}`}>
-              {kind === "folder" ? <b>{name}/</b> : name}
+              {kind === "directory" ? <b>{name}/</b> : name}
             </PathLink>
-            <span>{kind === "file" ? formatBytes(size) : kind === "folder" ? "directory" : kind}</span>
-            <time>{new Date(changedAt).getTime() > 0 && dates.format(changedAt)}</time>
+            <span>{kind === "file" ? formatBytes(size) : kind}</span>
+            <time>{new Date(modifiedAt).getTime() > 0 && dates.format(modifiedAt)}</time>
           </li>
         ))}
       </ul>

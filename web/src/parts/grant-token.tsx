@@ -31,8 +31,8 @@ export function GrantToken({ onGranted }: { readonly onGranted: (granted: NewTok
       ...(stacks.length > 0 && { Stacks: stacks }),
       ...(days !== "" && { ExpiresIn: Number(days) * nanosPerDay }),
     };
-    const answer = await callApi<Warnings>("/skein/v1/access", { method: "POST", body });
-    onGranted({ name, token, warnings: answer.Warnings ?? [] });
+    const data = await callApi<Warnings>("/skein/v1/access", { method: "POST", body });
+    onGranted({ name, token, warnings: data.Warnings ?? [] });
     setName("");
   };
   const flags = [

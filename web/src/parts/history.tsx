@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import type { LiveService } from "../../../model/api/live.ts";
 import type { Revision } from "../../../model/api/responses.ts";
-import { Difference } from "../compose/lazy.ts";
+import { SpecDiff } from "../compose/lazy.ts";
 import { callApi } from "../data/api.ts";
 import { useFetch } from "../data/asked.ts";
 import { Action } from "./action.tsx";
@@ -12,9 +12,9 @@ import { shortenDigests } from "./text.ts";
 /** Lists the service's revisions, newest first, each with its diff and a rollback button. */
 export function History({ service }: { readonly service: LiveService }): ReactNode {
   const { id, name, revision } = service;
-  const { answer, error } = useFetch<readonly Revision[]>(`/skein/v1/services/${id}/history`, revision);
-  if (answer === undefined) return <LoadingOrError error={error} />;
-  const revisions = answer.toSorted((left, right) => right.Revision - left.Revision);
+  const { data, error } = useFetch<readonly Revision[]>(`/skein/v1/services/${id}/history`, revision);
+  if (data === undefined) return <LoadingOrError error={error} />;
+  const revisions = data.toSorted((left, right) => right.Revision - left.Revision);
   return (
     <LazyBoundary>
       <ol className="history">
@@ -37,7 +37,7 @@ export function History({ service }: { readonly service: LiveService }): ReactNo
                   />
                 )}
               </div>
-              {before !== undefined && <Difference before={before.Spec} after={Spec} />}
+              {before !== undefined && <SpecDiff before={before.Spec} after={Spec} />}
             </li>
           );
         })}

@@ -15,8 +15,8 @@ export function NodeCards(): ReactNode {
   const leader = cluster.managers.find(
     ({ Leader, NodeID }) => Leader && cluster.tables.node.get(NodeID)?.state !== "down",
   )?.NodeID;
-  const { answer = [], error } = usePolling<readonly NodeUsageSummary[]>("/skein/v1/usage/nodes");
-  const usageByNode = new Map(error === "" ? answer.map((usage) => [usage.id, usage]) : []);
+  const { data = [], error } = usePolling<readonly NodeUsageSummary[]>("/skein/v1/usage/nodes");
+  const usageByNode = new Map(error === "" ? data.map((usage) => [usage.id, usage]) : []);
   return (
     <ul className="cards">
       {getSortedNodes(cluster).map((node) => (

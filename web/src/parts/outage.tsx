@@ -1,6 +1,6 @@
 import { type ReactNode, useState } from "react";
 import type { LiveNode } from "../../../model/api/live.ts";
-import type { Outage as Answer, ServiceOutage } from "../../../model/api/responses.ts";
+import type { Outage as OutageResponse, ServiceOutage } from "../../../model/api/responses.ts";
 import { useFetch } from "../data/asked.ts";
 import { useCluster } from "../data/live.ts";
 import { CommandLine } from "./common.tsx";
@@ -28,12 +28,12 @@ export function OutageImpact({
   readonly isDrain?: boolean;
 }): ReactNode {
   const { tables } = useCluster();
-  const { answer, error } = useFetch<Answer>(`/skein/v1/nodes/${id}/outage?drain=${isDrain}`);
+  const { data, error } = useFetch<OutageResponse>(`/skein/v1/nodes/${id}/outage?drain=${isDrain}`);
   if (error !== "") return <p className="error">{error}</p>;
-  if (answer === undefined) return <p className="soft">Simulating…</p>;
-  if (isDrain && answer.Drain !== true)
+  if (data === undefined) return <p className="soft">Simulating…</p>;
+  if (isDrain && data.Drain !== true)
     return <p className="soft">The leader's version does not support simulating a drain.</p>;
-  const { Services, KeepsMajority } = answer;
+  const { Services, KeepsMajority } = data;
   const isGlobal = ({ ServiceID }: ServiceOutage): boolean =>
     tables.service.get(ServiceID)?.mode.startsWith("global") === true;
   const isStuck = (service: ServiceOutage): boolean => service.Reasons.length > 0 && !isGlobal(service);

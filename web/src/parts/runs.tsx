@@ -18,15 +18,15 @@ interface RunsProps {
 
 /** Fetches a job's runs, newest first. */
 function useRuns({ id, version }: RunsProps): FetchState<readonly JobRun[]> {
-  const { answer, error } = useFetch<readonly JobRun[]>(`/skein/v1/services/${id}/runs`, version);
-  return { answer: answer?.toSorted((left, right) => Date.parse(right.Due) - Date.parse(left.Due)), error };
+  const { data, error } = useFetch<readonly JobRun[]>(`/skein/v1/services/${id}/runs`, version);
+  return { data: data?.toSorted((left, right) => Date.parse(right.Due) - Date.parse(left.Due)), error };
 }
 
 /** Lists the recent runs of a scheduled job. */
 export function Runs(props: RunsProps): ReactNode {
-  const { answer, error } = useRuns(props);
-  if (answer === undefined) return <LoadingOrError error={error} />;
-  return <Table columns={columns} rows={answer} renderRow={renderRun} empty="This job has not run yet." />;
+  const { data, error } = useRuns(props);
+  if (data === undefined) return <LoadingOrError error={error} />;
+  return <Table columns={columns} rows={data} renderRow={renderRun} empty="This job has not run yet." />;
 }
 
 function renderRun({ Due, Outcome, StartedAt, EndedAt, Err }: JobRun): ReactNode {
@@ -46,10 +46,10 @@ function renderRun({ Due, Outcome, StartedAt, EndedAt, Err }: JobRun): ReactNode
 
 /** Summarizes the recent runs in one line. */
 export function RecentRuns(props: RunsProps): ReactNode {
-  const { answer, error } = useRuns(props);
-  const runs = answer?.slice(0, 10).reverse() ?? [];
+  const { data, error } = useRuns(props);
+  const runs = data?.slice(0, 10).reverse() ?? [];
   const last = runs.at(-1);
-  if (last === undefined) return <span className="soft">{answer === undefined ? error : "none yet"}</span>;
+  if (last === undefined) return <span className="soft">{data === undefined ? error : "none yet"}</span>;
   return (
     <span className="count">
       <span className="pips" aria-hidden="true">

@@ -35,10 +35,10 @@ export function TaskEvents({ task }: { readonly task: Task }): ReactNode {
 }
 
 function ContainerTimeline({ task, id }: { readonly task: Task; readonly id: string }): ReactNode {
-  const { answer, error } = usePolling<Container>(`/containers/${id}/json`, task.Status.State);
+  const { data, error } = usePolling<Container>(`/containers/${id}/json`, task.Status.State);
   return (
     <>
-      <Timeline events={[...getTaskEvents(task), ...(answer === undefined ? [] : getContainerEvents(answer))]} />
+      <Timeline events={[...getTaskEvents(task), ...(data === undefined ? [] : getContainerEvents(data))]} />
       {error !== "" && <p className="soft">Failed to load container events: {error}</p>}
     </>
   );

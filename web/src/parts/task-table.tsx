@@ -17,11 +17,11 @@ interface TaskTableProps {
 
 /** Lists tasks with their latest state, including finished tasks. */
 export function TaskTable({ filters, version, hidesNode = false }: TaskTableProps): ReactNode {
-  const { answer, error } = useFetch<readonly Task[]>(withFilters("/tasks", filters), version);
+  const { data, error } = useFetch<readonly Task[]>(withFilters("/tasks", filters), version);
   if (error !== "") return <p className="error">{error}</p>;
-  if (answer === undefined) return <p className="empty">Loading…</p>;
-  if (answer.length === 0) return <p className="empty">No tasks.</p>;
-  const rows = answer.toSorted(
+  if (data === undefined) return <p className="empty">Loading…</p>;
+  if (data.length === 0) return <p className="empty">No tasks.</p>;
+  const rows = data.toSorted(
     (left, right) =>
       Number(isActive(right)) - Number(isActive(left)) ||
       (left.Slot ?? 0) - (right.Slot ?? 0) ||

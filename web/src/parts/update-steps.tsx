@@ -18,19 +18,19 @@ interface Step {
   /** The slot's new task, or its old task until the new task exists. */
   readonly task: LiveTask;
   readonly tone: Tone;
-  readonly words: string;
+  readonly label: string;
 }
 
 /** Shows the progress of an update or rollback for each slot. */
 export function UpdateSteps({ row: { service, tasks } }: { readonly row: ServiceRow }): ReactNode {
   const { id, name, update, revision } = service;
   // Tasks become outdated only when the spec changes, so the live state is enough between revisions.
-  const { answer } = useFetch<readonly Task[]>(
+  const { data } = useFetch<readonly Task[]>(
     withFilters("/tasks", { service: id, "_up-to-date": "false" }),
     `${revision} ${update?.state}`,
   );
-  if (answer === undefined || update === undefined) return undefined;
-  const outdated = new Set(answer.map(({ ID }) => ID));
+  if (data === undefined || update === undefined) return undefined;
+  const outdated = new Set(data.map(({ ID }) => ID));
   const slots = Map.groupBy(
     tasks.filter(({ desired }) => desired !== "remove"),
     ({ slot, node }) => slot || node,
@@ -54,7 +54,7 @@ export function UpdateSteps({ row: { service, tasks } }: { readonly row: Service
       </div>
       <progress aria-label="Tasks replaced" value={done} max={steps.length} />
       <ol className="steps">
-        {shown.slice(0, stepsShownMax).map(({ task, tone, words }) => (
+        {shown.slice(0, stepsShownMax).map(({ task, tone, label }) => (
           <li key={task.slot || task.node}>
             <span>
               <Link href={`/tasks/${task.id}`}>Task {task.slot || ""}</Link>
@@ -65,7 +65,7 @@ export function UpdateSteps({ row: { service, tasks } }: { readonly row: Service
                 </>
               )}
             </span>
-            <Badge tone={tone}>{words}</Badge>
+            <Badge tone={tone}>{label}</Badge>
             {tone === "bad" && <span className="said soft">{task.error}</span>}
           </li>
         ))}
@@ -77,12 +77,12 @@ export function UpdateSteps({ row: { service, tasks } }: { readonly row: Service
 function getSlotStep(tasks: readonly LiveTask[], outdated: ReadonlySet<string>): Step | undefined {
   const old = tasks.find(({ id, isAway }) => outdated.has(id) && !isAway);
   const task = tasks.find(({ id, desired }) => !outdated.has(id) && desired !== "shutdown");
-  if (task === undefined) return old && { task: old, tone: "off", words: "waiting" };
-  if (!isRunning(task) && task.error !== undefined) return { task, tone: "bad", words: "new task failed to start" };
-  if (old?.desired === "shutdown" && isRunning(old)) return { task, tone: "busy", words: "stopping old task" };
+  if (task === undefined) return old && { task: old, tone: "off", label: "waiting" };
+  if (!isRunning(task) && task.error !== undefined) return { task, tone: "bad", label: "new task failed to start" };
+  if (old?.desired === "shutdown" && isRunning(old)) return { task, tone: "busy", label: "stopping old task" };
   return isRunning(task)
-    ? { task, tone: "good", words: "replaced" }
-    : { task, tone: "busy", words: `new task is ${task.state}` };
+    ? { task, tone: "good", label: "replaced" }
+    : { task, tone: "busy", label: `new task is ${task.state}` };
 }
 
 export function RollBack({ service: { id, name } }: { readonly service: Pick<LiveService, "id" | "name"> }): ReactNode {

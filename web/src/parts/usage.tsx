@@ -34,19 +34,19 @@ const nodeCharts: readonly ChartKind[] = [
 const stepLabels: Readonly<Record<Span, string>> = { hour: "minute", day: "15 minutes" };
 
 interface UsageProps {
-  readonly of: "services" | "nodes" | "tasks";
+  readonly subject: "services" | "nodes" | "tasks";
   readonly id: string;
 }
 
 /** Shows resource usage charts for a service, node or task over the last hour or day. */
-export function Usage({ of, id }: UsageProps): ReactNode {
+export function Usage({ subject, id }: UsageProps): ReactNode {
   const [path] = useLocation();
   const span = new URLSearchParams(useSearch()).get("span") === "day" ? "day" : "hour";
-  const { answer, error } = usePolling<UsageChart>(`/skein/v1/${of}/${id}/usage?span=${span}`);
-  const isEmpty = answer?.steps.every((step) => step === null);
+  const { data, error } = usePolling<UsageChart>(`/skein/v1/${subject}/${id}/usage?span=${span}`);
+  const isEmpty = data?.steps.every((step) => step === null);
   const loading = <p className="empty">Loading…</p>;
   return (
-    <div className={`usage of-${of}`}>
+    <div className={`usage of-${subject}`}>
       <nav aria-label="Time range">
         {Object.keys(stepLabels).map((item) => (
           <Link key={item} replace href={`${path}?span=${item}`} aria-current={item === span || undefined}>
@@ -55,21 +55,21 @@ export function Usage({ of, id }: UsageProps): ReactNode {
         ))}
         <span className="soft">
           Average per {stepLabels[span]}
-          {of === "services" && ", summed across all tasks"}
+          {subject === "services" && ", summed across all tasks"}
         </span>
       </nav>
       {error !== "" && <p className="error">{error}</p>}
-      {answer === undefined && error === "" && loading}
+      {data === undefined && error === "" && loading}
       {isEmpty && (
         <p className="empty">
           No usage data for the last {span}. While tasks are running, a data point is added every {stepLabels[span]}.
         </p>
       )}
-      {answer !== undefined && !isEmpty && (
+      {data !== undefined && !isEmpty && (
         <Suspense fallback={loading}>
           <div className="charts">
-            {(of === "nodes" ? nodeCharts : taskCharts).map((kind) => (
-              <Chart key={kind.title} kind={kind} chart={answer} />
+            {(subject === "nodes" ? nodeCharts : taskCharts).map((kind) => (
+              <Chart key={kind.title} kind={kind} chart={data} />
             ))}
           </div>
         </Suspense>
