@@ -121,7 +121,7 @@ export function textOf(items: ReadonlyMap<string, unknown>): string {
   return JSON.stringify([...items].sort(([left], [right]) => (left < right ? -1 : 1)));
 }
 
-/** The items as worker/io/state/store.ts restores them: without secrets. */
+/** Returns the items as a worker restores them from disk, which excludes secrets. */
 function fromDisk(items: Assignments): Assignments {
   const kept = [...items].filter(([, item]) => item.kind !== "secret");
   return new Map(JSON.parse(JSON.stringify(kept)) as typeof kept); // The cast is safe because the items survive the JSON round trip unchanged.

@@ -20,10 +20,10 @@ test.each<[string, Pick<TaskStatus, "error" | "blocked">, boolean]>([
     { error: portInUse, blocked: { ...noNode, filters: [], error: portInUse } },
     false,
   ],
-  ["a former version's row", { error: portInUse }, true],
-  ["a former version's row with another reason", { error: "no suitable node" }, false],
+  ["an older version's row", { error: portInUse }, true],
+  ["an older version's row with another reason", { error: "no suitable node" }, false],
   [
-    "a row to which a former version wrote another reason",
+    "a row to which an older version wrote another reason",
     { error: "no suitable node", blocked: { ...noNode, error: portInUse } },
     false,
   ],
@@ -41,8 +41,8 @@ const full = { kind: "networkFull", networkId: network.id } as const;
 test.each<[string, Pick<TaskStatus, "error" | "blocked">, boolean]>([
   ["in words of another version", { error: "full", blocked: { ...full, error: "full" } }, true],
   ["of another network", { error: "full", blocked: { ...full, networkId: asId("n2"), error: "full" } }, false],
-  ["in a former version's row", { error: "no free address on network net" }, true],
-  ["of another network in a former version's row", { error: "no free address on network net2" }, false],
+  ["in an older version's row", { error: "no address left on network net" }, true],
+  ["of another network in an older version's row", { error: "no address left on network net2" }, false],
 ])("detects a full network: %s", (_, status, want) => {
   expect(lacksAddressOn(network, waiting(status))).toBe(want);
 });

@@ -19,7 +19,7 @@ import {
 } from "../world.ts";
 import { formerSkeind } from "./former-version.ts";
 
-/* A running cluster of the former version is upgraded as docs/guides/upgrades.md says, and taken back. */
+/* Upgrades a running cluster as described in docs/guides/upgrades.md, and then downgrades it. */
 
 const today = `${root}/bin/skeind`;
 let former: string;
