@@ -338,7 +338,7 @@ describe("DNS names", () => {
     ["rr", ["10.0.2.30"]],
     ["example.org", undefined],
     ["web.back", undefined],
-  ])("%s", (name, addresses) => {
+  ])("resolves %s", (name, addresses) => {
     expect(ask(name)).toEqual(addresses);
   });
 
@@ -472,6 +472,6 @@ function toAssignments(list: readonly AssignmentItem[]): Assignments {
 
 function buildDesired(set: Assignments, mtu = 1_500): DesiredDataPlane {
   const found = computeDesiredState(set, mtu);
-  if (found === undefined) throw new Error("the fixture knows its own node");
+  if (found === undefined) throw new Error("the fixture has no self item");
   return found;
 }

@@ -51,13 +51,23 @@ test.each<[string | undefined, number, number]>([
 
 describe("update order (stop-first or start-first)", () => {
   test.each<[string, Part, boolean, boolean]>([
-    ["as Docker", {}, false, false],
+    ["uses stop-first by default, like Docker", {}, false, false],
     ["start-first", { UpdateConfig: { Order: "start-first" } }, true, true],
-    ["fewer than all", { label: "4" }, false, false],
-    ["all of them", { label: "5" }, true, true],
+    ["uses stop-first when min-available is below the replica count", { label: "4" }, false, false],
+    ["uses start-first when min-available requires all replicas", { label: "5" }, true, true],
     ["fenced", { UpdateConfig: { Order: "start-first" }, onLost: "fence" }, false, false],
-    ["with volume data", { UpdateConfig: { Order: "start-first" }, TaskTemplate: stateful }, true, false],
-    ["all of them, with volume data", { label: "100%", TaskTemplate: stateful }, false, false],
+    [
+      "uses start-first for updates but not for moves when tasks have volume data",
+      { UpdateConfig: { Order: "start-first" }, TaskTemplate: stateful },
+      true,
+      false,
+    ],
+    [
+      "uses stop-first when tasks have volume data, even if all replicas are required",
+      { label: "100%", TaskTemplate: stateful },
+      false,
+      false,
+    ],
     ["global", { UpdateConfig: { Order: "start-first" }, Mode: { Global: {} } }, true, false],
   ])("%s", (_, part, updates, moves) => {
     const spec = makeSpec(part);
@@ -79,12 +89,12 @@ describe("rejects settings that can never be satisfied", () => {
       "label skein.min-available: only supported for replicated services",
     ],
     [
-      "never two of a slot",
+      "all replicas combined with fencing",
       { label: "100%", onLost: "fence" },
       "label skein.min-available: 100% keeps all replicas running, but label skein.on-lost=fence never runs two",
     ],
     [
-      "volume data, and nothing else started before",
+      "all replicas combined with volume data and stop-first",
       { label: "5", TaskTemplate: stateful },
       "label skein.min-available: 5 keeps all replicas running, but slots with volume data",
     ],
@@ -93,10 +103,10 @@ describe("rejects settings that can never be satisfied", () => {
   });
 
   test.each<[string, Part]>([
-    ["no label", { onLost: "fence" }],
-    ["fewer than all, fenced", { label: "80%", onLost: "fence" }],
-    ["nothing to keep", { label: "1", onLost: "fence", Mode: { Replicated: { Replicas: 0 } } }],
-    ["volume data, side by side", { label: "5", TaskTemplate: stateful, UpdateConfig: { Order: "start-first" } }],
+    ["a service without the label", { onLost: "fence" }],
+    ["fencing with fewer than all replicas", { label: "80%", onLost: "fence" }],
+    ["a service with zero replicas", { label: "1", onLost: "fence", Mode: { Replicated: { Replicas: 0 } } }],
+    ["volume data with start-first", { label: "5", TaskTemplate: stateful, UpdateConfig: { Order: "start-first" } }],
   ])("accepts %s", (_, part) => {
     expect(() => validateMinAvailable(makeSpec(part))).not.toThrow();
   });

@@ -9,99 +9,103 @@ interface InvalidCase {
 
 const invalidCases: readonly InvalidCase[] = [
   {
-    what: "a back-off limit that is no duration",
+    what: "a maximum restart delay that is not a duration",
     labels: { "skein.restart.max-delay": "soon" },
     text: 'label skein.restart.max-delay: "soon" is not a duration such as 30s or 5m',
   },
   {
-    what: "a duration of many digits",
+    what: "an overlong duration",
     labels: { "skein.lost-after": `${"9".repeat(2_000)}h` },
     text: "label skein.lost-after is too long: 2001 characters (maximum: 64)",
   },
   {
-    what: "more addresses than there are nodes",
+    what: "an overlong address list",
     labels: { "skein.publish-on": "10.0.0.1,".repeat(10_000) },
     text: "label skein.publish-on is too long: 90000 characters (maximum: 20000)",
   },
   {
-    what: "a negative stable time",
+    what: "a negative stable-after duration",
     labels: { "skein.restart.stable-after": "-5s" },
     text: 'label skein.restart.stable-after: "-5s" is not a duration such as 30s or 5m',
   },
   {
-    what: "a time beyond all times",
+    what: "a duration that overflows",
     labels: { "skein.lost-after": "99999999999999h" },
     text: 'label skein.lost-after: "99999999999999h" is not a duration such as 30s or 5m',
   },
   {
-    what: "a back-off that is neither on nor off",
+    what: "an invalid backoff value",
     labels: { "skein.restart.backoff": "maybe" },
     text: 'label skein.restart.backoff: "maybe" is not one of on, off, true, false',
   },
   {
-    what: "a restart label that nobody knows",
+    what: "an unknown restart label",
     labels: { "skein.restart.max": "5m" },
-    text: "label skein.restart.max is not known",
+    text: "label skein.restart.max is unknown",
   },
   {
-    what: "a label of ours that nobody knows",
+    what: "a misspelled skein label",
     labels: { "skein.min-availabel": "2" },
     text: "label skein.min-availabel is unknown; valid labels are skein.affinity, skein.autoscale, skein.autoscale.cpu,",
   },
   {
-    what: "a pull rule that nobody knows",
+    what: "an unknown pull policy",
     labels: { "skein.pull": "never" },
     text: 'label skein.pull: "never" is not one of always, missing',
   },
   {
-    what: "an on-lost rule that nobody knows",
+    what: "an unknown on-lost policy",
     labels: { "skein.on-lost": "panic" },
     text: 'label skein.on-lost: "panic" is not one of replace, keep, fence',
   },
   {
-    what: "a grace period that is no duration",
+    what: "a lost-after value without a unit",
     labels: { "skein.lost-after": "20" },
     text: 'label skein.lost-after: "20" is not a duration such as 30s or 5m',
   },
   {
-    what: "a grace period where nothing is replaced",
+    what: "lost-after combined with on-lost=keep",
     labels: { "skein.on-lost": "keep", "skein.lost-after": "1m" },
     text: "label skein.lost-after cannot be combined with skein.on-lost=keep",
   },
   {
-    what: "a node's address that is none",
+    what: "an interface name in publish-on",
     labels: { "skein.publish-on": "127.0.0.1,eth1" },
     text: 'label skein.publish-on: "127.0.0.1,eth1" is not a list of node addresses or subnets such as',
   },
   {
-    what: "a rule in place of an address",
+    what: "nftables syntax in publish-on",
     labels: { "skein.publish-on": "10.0.0.1 accept" },
-    text: "is not addresses",
+    text: "is not a list of node addresses",
   },
-  { what: "a subnet of 33 bits", labels: { "skein.publish-on": "10.0.0.0/33" }, text: "is not addresses" },
   {
-    what: "a stop label that says neither",
+    what: "a /33 subnet in publish-on",
+    labels: { "skein.publish-on": "10.0.0.0/33" },
+    text: "is not a list of node addresses",
+  },
+  {
+    what: "a non-boolean stopped label",
     labels: { "skein.stopped": "yes" },
     text: 'label skein.stopped: "yes" is not one of true, false',
   },
   {
-    what: "a rebalance label that says neither",
+    what: "an invalid rebalance value",
     labels: { "skein.rebalance": "always" },
     text: 'label skein.rebalance: "always" is not one of auto, off',
   },
   {
-    what: "a number of tasks that is none",
+    what: "a non-numeric min-available value",
     labels: { "skein.min-available": "half" },
     text: 'label skein.min-available: "half" is not a number of tasks such as 2, or a percentage such as 50%',
   },
   {
-    what: "moves start-first of a fenced service",
+    what: "automatic rebalancing of a fenced service",
     labels: { "skein.rebalance": "auto", "skein.on-lost": "fence" },
     text: "label skein.rebalance: auto briefly runs two tasks of a slot, so it conflicts with skein.on-lost=fence",
   },
 ];
 
-test.each(invalidCases)("$what", ({ labels, text }) => {
+test.each(invalidCases)("rejects $what", ({ labels, text }) => {
   expect(() => validateServiceLabels(labels)).toThrow(text);
 });
 

@@ -10,7 +10,7 @@ export interface Network extends ExtraSubnets {
   readonly spec: NetworkSpec;
   /** "local" networks are created on each node with a built-in engine driver, such as macvlan. */
   readonly kind: "overlay" | "ingress" | "predefined" | "local";
-  /** VXLAN network identifier; 0 for predefined and local networks. Negated if the network is encrypted: see `vniOf`. */
+  /** VXLAN network identifier; 0 for predefined and local networks. Negated if the network is encrypted: see `getVni`. */
   readonly vni: number;
   /** A CIDR such as "10.0.1.0/24", or "" if each engine allocates its own addresses. */
   readonly subnet: string;

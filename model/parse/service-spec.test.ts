@@ -32,54 +32,78 @@ const file = (Name: string): Loose => ({ Name, UID: "0", GID: "0", Mode: 292 });
 
 const invalidSpecs: readonly (readonly [what: string, spec: Loose, text: string])[] = [
   ["no name", service({ Name: "" }), "meta: name must be provided"],
-  ["a name that is no DNS label", service({ Name: "my.stack" }), "name must be valid as a DNS name component"],
-  ["a name that ends badly", service({ Name: "web-" }), "name must be valid as a DNS name component"],
+  ["a name that is not a DNS label", service({ Name: "my.stack" }), "name must be valid as a DNS name component"],
+  ["a name that ends with a hyphen", service({ Name: "web-" }), "name must be valid as a DNS name component"],
   ["a long name", service({ Name: "a".repeat(64) }), "name must be 63 characters or fewer"],
   [
-    "a fence around a start-first update",
+    "fencing combined with start-first updates",
     service({ Labels: { "skein.on-lost": "fence" }, UpdateConfig: { Order: "start-first" } }),
     "label skein.on-lost: fence never runs two tasks of a slot",
   ],
   ["no image", service({ TaskTemplate: {} }), "ContainerSpec: image reference must be provided"],
-  ["a bad image", container({ Image: "Bad Image" }), 'ContainerSpec: "Bad Image" is not a valid repository/tag'],
   [
-    "a device that is none",
+    "an invalid image reference",
+    container({ Image: "Bad Image" }),
+    'ContainerSpec: "Bad Image" is not a valid repository/tag',
+  ],
+  [
+    "an invalid device path",
     container({ Labels: { "skein.devices": "/dev/null,ttyUSB0" } }),
     'container label skein.devices: "ttyUSB0" is not a valid device, such as /dev/ttyUSB0',
   ],
-  ["half a privilege", container({ Labels: { "skein.privileged": "yes" } }), '"yes" is not one of true, false'],
-  ["some cards", container({ Labels: { "skein.gpus": "some" } }), '"some" must be "all" or a number of GPUs'],
-  ["processes of another", container({ Labels: { "skein.pid": "container:a" } }), '"container:a" is not host'],
-  ["memory beyond all", container({ Labels: { "skein.shm-size": "99999p" } }), '"99999p" is not a size such as 256m'],
-  ["a socket of nobody", container({ Labels: { "skein.docker-socket": "ours" } }), '"ours" is not engine or view'],
-  ["no size", container({ Labels: { "skein.shm-size": "much" } }), '"much" is not a size such as 256m'],
   [
-    "a service's label on its containers",
+    "a non-boolean privileged label",
+    container({ Labels: { "skein.privileged": "yes" } }),
+    '"yes" is not one of true, false',
+  ],
+  ["an invalid GPU count", container({ Labels: { "skein.gpus": "some" } }), '"some" must be "all" or a number of GPUs'],
+  [
+    "another container's PID namespace",
+    container({ Labels: { "skein.pid": "container:a" } }),
+    '"container:a" is not host',
+  ],
+  [
+    "an overflowing shm size",
+    container({ Labels: { "skein.shm-size": "99999p" } }),
+    '"99999p" is not a size such as 256m',
+  ],
+  [
+    "an unknown docker-socket value",
+    container({ Labels: { "skein.docker-socket": "ours" } }),
+    '"ours" is not engine or view',
+  ],
+  ["a non-numeric shm size", container({ Labels: { "skein.shm-size": "much" } }), '"much" is not a size such as 256m'],
+  [
+    "a service label set on the container",
     container({ Labels: { "skein.on-lost": "keep" } }),
     "label skein.on-lost has no effect on containers; set it on the service (compose: deploy.labels)",
   ],
   [
-    "little CPU",
+    "a CPU limit below the minimum",
     task({ Resources: { Limits: { NanoCPUs: 100_000 } } }),
     "invalid cpu value 0.0001: Must be at least 0.01 (Resources.Limits.NanoCPUs)",
   ],
   ["negative CPU", task({ Resources: { Reservations: { NanoCPUs: -1 } } }), "Must be at least 0.001"],
   [
-    "little memory",
+    "a memory reservation below the minimum",
     task({ Resources: { Reservations: { MemoryBytes: 1024 } } }),
     "invalid memory value 1024: Must be at least 4MiB (Resources.Reservations.MemoryBytes)",
   ],
   ["a negative delay", task({ RestartPolicy: { Delay: -1 } }), "TaskSpec: restart-delay cannot be negative"],
   ["a negative window", task({ RestartPolicy: { Window: -1 } }), "TaskSpec: restart-window cannot be negative"],
-  ["update delay", service({ UpdateConfig: { Delay: -1 } }), "TaskSpec: update-delay cannot be negative"],
-  ["update monitor", service({ RollbackConfig: { Monitor: -1 } }), "TaskSpec: update-monitor cannot be negative"],
+  ["a negative update delay", service({ UpdateConfig: { Delay: -1 } }), "TaskSpec: update-delay cannot be negative"],
   [
-    "failure ratio",
+    "a negative update monitor period",
+    service({ RollbackConfig: { Monitor: -1 } }),
+    "TaskSpec: update-monitor cannot be negative",
+  ],
+  [
+    "a failure ratio above 1",
     service({ UpdateConfig: { MaxFailureRatio: 1.5 } }),
     "TaskSpec: update-maxfailureratio cannot be less than 0 or bigger than 1",
   ],
   [
-    "two mounts at one place",
+    "two mounts with the same target",
     container({
       Mounts: [
         { Type: "volume", Target: "/a" },
@@ -90,7 +114,7 @@ const invalidSpecs: readonly (readonly [what: string, spec: Loose, text: string]
   ],
   ["a mount without target", container({ Mounts: [{ Type: "volume" }] }), "mount target must be provided"],
   [
-    "a relative bind",
+    "a relative bind source",
     container({ Mounts: [{ Type: "bind", Source: "b", Target: "/a" }] }),
     "invalid bind mount source, must be an absolute path: b",
   ],
@@ -100,22 +124,22 @@ const invalidSpecs: readonly (readonly [what: string, spec: Loose, text: string]
     "invalid tmpfs source",
   ],
   [
-    "options of another mount",
+    "options for a different mount type",
     container({ Mounts: [{ Type: "tmpfs", Target: "/a", BindOptions: { Propagation: "shared" } }] }),
     "BindOptions cannot be used with type tmpfs",
   ],
   [
-    "a quick check",
+    "a health check interval below 1ms",
     container({ Healthcheck: { Interval: 1 } }),
     "ContainerSpec: Interval in HealthConfig cannot be less than 1ms",
   ],
   [
-    "a quick timeout",
+    "a health check timeout below 1ms",
     container({ Healthcheck: { Timeout: 1 } }),
     "ContainerSpec: Timeout in HealthConfig cannot be less than 1ms",
   ],
   [
-    "a quick start",
+    "a health check start period below 1ms",
     container({ Healthcheck: { StartPeriod: 1 } }),
     "StartPeriod in HealthConfig cannot be less than 1ms",
   ],
@@ -125,29 +149,37 @@ const invalidSpecs: readonly (readonly [what: string, spec: Loose, text: string]
     "ContainerSpec: Retries in HealthConfig cannot be negative",
   ],
   [
-    "a port twice",
+    "a duplicate published port",
     ports("vip", { TargetPort: 80, PublishedPort: 80 }, { TargetPort: 81, PublishedPort: 80, PublishMode: "host" }),
     "EndpointSpec: duplicate published ports provided",
   ],
   [
-    "ingress without VIP",
+    "an ingress port in dnsrr mode",
     ports("dnsrr", { TargetPort: 80, PublishedPort: 80 }),
     "EndpointSpec: port published with ingress mode can't be used with dnsrr mode",
   ],
   ["no target port", ports("vip", { PublishedPort: 80 }), "invalid target port 0"],
-  ["a port beyond", ports("vip", { TargetPort: 80, PublishedPort: 65_536 }), "invalid published port 65536"],
+  [
+    "an out-of-range published port",
+    ports("vip", { TargetPort: 80, PublishedPort: 65_536 }),
+    "invalid published port 65536",
+  ],
   ["two modes", service({ Mode: { Replicated: {}, Global: {} } }), "must specify only one service mode"],
   [
-    "negative jobs",
+    "negative job concurrency",
     service({ Mode: { ReplicatedJob: { MaxConcurrent: -1 } } }),
     "Maximum concurrent jobs must not be negative",
   ],
   [
-    "negative total",
+    "negative total completions",
     service({ Mode: { ReplicatedJob: { TotalCompletions: -1 } } }),
     "Total completed jobs must not be negative",
   ],
-  ["a job with updates", service({ Mode: { GlobalJob: {} }, UpdateConfig: {} }), "Jobs may not have an update config"],
+  [
+    "a job with an update config",
+    service({ Mode: { GlobalJob: {} }, UpdateConfig: {} }),
+    "Jobs may not have an update config",
+  ],
   ["a secret without id", container({ Secrets: [{ SecretName: "a", File: file("a") }] }), "malformed secret reference"],
   [
     "a secret without file",
@@ -155,7 +187,7 @@ const invalidSpecs: readonly (readonly [what: string, spec: Loose, text: string]
     "malformed file secret reference",
   ],
   [
-    "two secrets at one place",
+    "two secrets with the same target",
     container({
       Secrets: [
         { SecretID: "1", SecretName: "a", File: file("x") },
@@ -170,7 +202,7 @@ const invalidSpecs: readonly (readonly [what: string, spec: Loose, text: string]
     "malformed config reference",
   ],
   [
-    "two configs at one place",
+    "two configs with the same target",
     container({
       Configs: [
         { ConfigID: "1", ConfigName: "a", File: file("x") },
@@ -180,12 +212,12 @@ const invalidSpecs: readonly (readonly [what: string, spec: Loose, text: string]
     "config references 'a' and 'b' have a conflicting target: 'x'",
   ],
   [
-    "a list that is none",
+    "a string instead of a list",
     container({ Env: "A=1" }),
     "invalid JSON: TaskTemplate.ContainerSpec.Env must be a list of strings",
   ],
   [
-    "a list of others",
+    "a list element of the wrong type",
     container({ Env: ["A=1", 2] }),
     "invalid JSON: TaskTemplate.ContainerSpec.Env[1] must be a string",
   ],
@@ -195,42 +227,42 @@ const invalidSpecs: readonly (readonly [what: string, spec: Loose, text: string]
     "invalid JSON: Mode.Replicated.Replicas must be a whole number, 0 or more",
   ],
   [
-    "half a replica",
+    "a fractional replica count",
     service({ Mode: { replicated: { replicas: 0.5 } } }),
     "Mode.Replicated.Replicas must be a whole number",
   ],
   ["a huge number", task({ ForceUpdate: 1e19 }), "TaskTemplate.ForceUpdate must be a whole number below 2^63"],
-  ["a score that no kernel takes", container({ OomScoreAdj: 1001 }), "invalid OomScoreAdj 1001: must be between -1000"],
+  ["an out-of-range OOM score", container({ OomScoreAdj: 1001 }), "invalid OomScoreAdj 1001: must be between -1000"],
   [
-    "an unknown word",
+    "an unknown enum value",
     task({ RestartPolicy: { Condition: "maybe" } }),
     'invalid TaskTemplate.RestartPolicy.Condition: "maybe"',
   ],
   ["a body that is a list", [] as unknown as Loose, "invalid JSON: the body must be an object"],
   [
-    "a variable that no program could be given",
+    "an oversized environment variable",
     container({ Env: ["A=1", `B=${"x".repeat(2 ** 20)}`] }),
     "invalid JSON: TaskTemplate.ContainerSpec.Env[1] must be a string of at most 1048576 characters",
   ],
   [
-    "an image's name that is a text",
+    "an overlong image reference",
     container({ Image: "a/".repeat(1_000) }),
     "invalid JSON: TaskTemplate.ContainerSpec.Image must be a string of at most 1000 characters",
   ],
   [
-    "more variables than anybody has",
+    "too many environment variables",
     container({ Env: Array(10_001).fill("A=1") }),
     "invalid JSON: TaskTemplate.ContainerSpec.Env must be a list of at most 10000 strings",
   ],
   [
-    "more constraints than there are nodes",
+    "too many constraints",
     task({ Placement: { Constraints: Array(1_001).fill("node.id!=a") } }),
     "invalid JSON: TaskTemplate.Placement.Constraints must be a list of at most 1000 strings",
   ],
   [
-    "more labels than anybody has",
+    "too many labels",
     service({ Labels: Object.fromEntries(Array.from({ length: 10_001 }, (_, at) => [`label${at}`, ""])) }),
-    "invalid JSON: Labels must be an object of at most 10000 members",
+    "invalid JSON: Labels must be an object of at most 10000 fields",
   ],
 ];
 

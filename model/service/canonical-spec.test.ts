@@ -23,7 +23,7 @@ const [http, https] = [80, 443].map((TargetPort) => ({ TargetPort, PublishedPort
 const amd64 = { Placement: { Platforms: [{ OS: "linux", Architecture: "amd64" }] } };
 
 const equivalentCases: readonly (readonly [what: string, before: ServiceSpec, after: ServiceSpec])[] = [
-  ["order of variables", container({ Env: ["A=1", "B=2"] }), container({ Env: ["B=2", "A=1"] })],
+  ["order of environment variables", container({ Env: ["A=1", "B=2"] }), container({ Env: ["B=2", "A=1"] })],
   ["order of labels", spec({ Labels: { a: "1", b: "2" } }), spec({ Labels: { b: "2", a: "1" } })],
   ["order of mounts", container({ Mounts: mounts }), container({ Mounts: mounts.toReversed() })],
   ["order of secrets", container({ Secrets: files }), container({ Secrets: files.toReversed() })],
@@ -33,7 +33,11 @@ const equivalentCases: readonly (readonly [what: string, before: ServiceSpec, af
     task({ Networks: [{ Target: "n1", Aliases: ["a", "b"] }, { Target: "n2" }] }),
     task({ Networks: [{ Target: "n2" }, { Target: "n1", Aliases: ["b", "a"] }] }),
   ],
-  ["networks in their old place", spec({ Networks: [{ Target: "n1" }] }), task({ Networks: [{ Target: "n1" }] })],
+  [
+    "networks in the deprecated location",
+    spec({ Networks: [{ Target: "n1" }] }),
+    task({ Networks: [{ Target: "n1" }] }),
+  ],
   [
     "order of constraints",
     task({ Placement: { Constraints: ["node.role==worker", "node.labels.a==1"] } }),
@@ -41,7 +45,7 @@ const equivalentCases: readonly (readonly [what: string, before: ServiceSpec, af
   ],
   ["an empty placement", task({}), task({ Placement: {}, Resources: { Limits: {}, Reservations: {} } })],
   [
-    "the restart policy's defaults",
+    "explicit restart policy defaults",
     task({}),
     task({ RestartPolicy: { Condition: "any", Delay: 5e9, MaxAttempts: 0 } }),
   ],
@@ -50,36 +54,40 @@ const equivalentCases: readonly (readonly [what: string, before: ServiceSpec, af
     spec({ Mode: { GlobalJob: {} } }),
     { ...task({ RestartPolicy: { Condition: "on-failure" } }), Mode: { GlobalJob: {} } },
   ],
-  ["the grace period's default", container({}), container({ StopGracePeriod: 10e9 })],
+  ["an explicit default grace period", container({}), container({ StopGracePeriod: 10e9 })],
   [
-    "the update's defaults",
+    "explicit update config defaults",
     spec({}),
     spec({ UpdateConfig: { Parallelism: 1, FailureAction: "pause", Monitor: 5e9, Order: "stop-first" } }),
   ],
-  ["one replica", spec({}), spec({ Mode: { Replicated: { Replicas: 1 } } })],
-  ["a port that is left open", ports({ TargetPort: 80 }), ports({ TargetPort: 80, PublishedPort: 0, Protocol: "tcp" })],
-  ["an image's whole name", image("nginx"), image("docker.io/library/nginx:latest")],
-  ["a pinned image, asked for without its digest", image(`nginx:1@${digest}`, amd64), image("nginx:1")],
+  ["an explicit replica count of 1", spec({}), spec({ Mode: { Replicated: { Replicas: 1 } } })],
+  [
+    "an unset or zero published port",
+    ports({ TargetPort: 80 }),
+    ports({ TargetPort: 80, PublishedPort: 0, Protocol: "tcp" }),
+  ],
+  ["a fully qualified image name", image("nginx"), image("docker.io/library/nginx:latest")],
+  ["a pinned image requested without its digest", image(`nginx:1@${digest}`, amd64), image("nginx:1")],
 ];
 
 const differentCases: readonly (readonly [what: string, before: ServiceSpec, after: ServiceSpec])[] = [
-  ["a folder called library", image("a/b:1"), image("library/a/b:1")],
-  ["which of two values counts", container({ Env: ["A=1", "A=2"] }), container({ Env: ["A=2", "A=1"] })],
-  ["order of words", container({ Args: ["a", "b"] }), container({ Args: ["b", "a"] })],
+  ["a path component named library", image("a/b:1"), image("library/a/b:1")],
+  ["order of duplicate environment variables", container({ Env: ["A=1", "A=2"] }), container({ Env: ["A=2", "A=1"] })],
+  ["order of arguments", container({ Args: ["a", "b"] }), container({ Args: ["b", "a"] })],
   [
     "order of name servers",
     container({ DNSConfig: { Nameservers: ["1.1.1.1", "9.9.9.9"] } }),
     container({ DNSConfig: { Nameservers: ["9.9.9.9", "1.1.1.1"] } }),
   ],
-  ["another delay", task({}), task({ RestartPolicy: { Delay: 6e9 } })],
-  ["no grace at all", container({}), container({ StopGracePeriod: 0 })],
-  ["an init process declined", container({}), container({ Init: false })],
+  ["a different restart delay", task({}), task({ RestartPolicy: { Delay: 6e9 } })],
+  ["a zero grace period", container({}), container({ StopGracePeriod: 0 })],
+  ["Init explicitly set to false", container({}), container({ Init: false })],
   ["a forced update", task({ ForceUpdate: 1 }), task({ ForceUpdate: 2 })],
-  ["another digest", image(`nginx:1@${digest}`), image(`nginx:1@${digest.replace("ab", "cd")}`)],
-  ["a digest where there was none", image("nginx:1"), image(`nginx:1@${digest}`)],
-  ["another tag", image(`nginx:1@${digest}`), image("nginx:2")],
-  ["another registry", image("nginx:1"), image("registry.example/nginx:1")],
-  ["a port published elsewhere", ports(http ?? {}), ports({ ...http, PublishedPort: 8080 })],
+  ["a different digest", image(`nginx:1@${digest}`), image(`nginx:1@${digest.replace("ab", "cd")}`)],
+  ["a newly pinned digest", image("nginx:1"), image(`nginx:1@${digest}`)],
+  ["a different tag", image(`nginx:1@${digest}`), image("nginx:2")],
+  ["a different registry", image("nginx:1"), image("registry.example/nginx:1")],
+  ["a different published port", ports(http ?? {}), ports({ ...http, PublishedPort: 8080 })],
 ];
 
 describe("equivalent specs", () => {
@@ -99,7 +107,7 @@ describe("different specs", () => {
     ["replicas", spec({ Mode: { Replicated: { Replicas: 2 } } })],
     ["mode", spec({ Mode: { Global: {} } })],
     ["update settings", spec({ UpdateConfig: { Parallelism: 2 } })],
-  ])("%s, without replacing tasks", (_, after) => {
+  ])("detects a change to %s that does not replace tasks", (_, after) => {
     expect([isSameSpec(spec({}), after), hasSameTasks(spec({}), after)]).toEqual([false, true]);
   });
 });

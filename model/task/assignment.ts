@@ -96,7 +96,7 @@ export interface NetworkItem extends ExtraSubnets {
   readonly kind: "network";
   readonly id: NetworkId;
   readonly name: string;
-  /** Negated if the network is encrypted: see `vniOf`. */
+  /** Negated if the network is encrypted: see `getVni`. */
   readonly vni: number;
   readonly subnet: string;
   readonly gateway: string;

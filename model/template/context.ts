@@ -14,7 +14,7 @@ export interface TemplateNode {
 /** The task fields available to templates. */
 export type TemplateTask = Pick<TaskItem, "id" | "serviceId" | "serviceName" | "serviceLabels" | "slot">;
 
-/** The value of `.` in every template: Service, Node, Task. */
+/** Builds the value of `.` in every template, with the fields Service, Node and Task. */
 export function templateContext(task: TemplateTask, node: TemplateNode): Struct {
   const labels = Object.entries(task.serviceLabels).sort(([left], [right]) => (left < right ? -1 : 1));
   return {

@@ -8,12 +8,11 @@ import { tooLong } from "./too-long.ts";
 import { textOf, type Value } from "./value.ts";
 
 /**
- * What one template, or several together, may still use. Without limits, a few words could take more time or memory
- * than there is.
+ * The remaining budget for one or more templates. Without limits, a short template could exhaust CPU time or memory.
  */
 export interface Budget extends WordBudget {
   steps: number;
-  /** The number of characters of the result. */
+  /** The remaining output length in characters. */
   length: number;
 }
 

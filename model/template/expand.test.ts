@@ -48,11 +48,11 @@ test.each([
   ['[{{and (index .Service.Labels "absent") 1}}]', "[]"],
   ["{{.Node}}", "{node1 alpha {x86_64 linux}}"],
   ['{{"}}"}}', "}}"],
-])("%s becomes %s", (text, expanded) => {
+])("expands %s to %s", (text, expanded) => {
   expect(expandText("Env A", text, templateContext(task, node))).toBe(expanded);
 });
 
-test("a global service's slot is its node", () => {
+test("uses the node id as the slot of a global service's task", () => {
   expect(expandText("", "{{.Task.Slot}} {{.Task.Name}}", templateContext(sampleTask("t2", { slot: 0 }), node))).toBe(
     "node1 web.node1.t2",
   );
@@ -88,7 +88,7 @@ test.each([
   ["{{(.Task.ID}}", "unclosed left parenthesis"],
   ['{{template "x"}}', "{{template}} is not supported"],
   ["{{.Task.ID ! }}", 'unexpected "!" in an action'],
-])("%s is refused", (text, reason) => {
+])("rejects %s", (text, reason) => {
   expect(() => expandText("Env A", text, templateContext(task, node))).toThrow(
     `expanding Env A failed: template: ${reason}`,
   );
@@ -97,13 +97,13 @@ test.each([
 test.each([
   ["parentheses", `{{${"(".repeat(1_000)}}}`],
   ["branches", "{{if true}}".repeat(1_000)],
-])("too many %s within each other are refused", (_, text) => {
+])("rejects too deeply nested %s", (_, text) => {
   expect(() => expandText("Env A", text, {})).toThrow(
     "expanding Env A failed: template: blocks or parentheses are nested more than 500 levels deep",
   );
 });
 
-test("the templates of a task share what they may do", () => {
+test("shares one evaluation budget across a task's templates", () => {
   const nested = `${"{{range $.Service.Labels}}".repeat(14)}${"{{end}}".repeat(14)}`;
   const expand = (count: number) => () =>
     expandTemplates(
@@ -114,7 +114,7 @@ test("the templates of a task share what they may do", () => {
   expect(expand(10)).toThrow("expanding Env A failed: template: evaluation takes more than 100000 steps");
 });
 
-test("whatever a template says, it is expanded or refused", () => {
+test("expands or rejects arbitrary templates without crashing", () => {
   const marks = "{{~}}~{{- ~ -}}~if ~else ~range ~end~{{end}}~.Service.Labels~$x~ := ~(~)~|~/*~*/~`~é~\n";
   const operands = 'printf ~join ~len ~index ~and ~"a"~"%5d%%%.3s"~1~-2.5';
   const texts = fc.array(fc.constantFrom(...marks.split("~"), ...operands.split("~")), { maxLength: 15 });
@@ -130,12 +130,12 @@ test("whatever a template says, it is expanded or refused", () => {
   );
 });
 
-test("the name of a variable is no template", () => {
+test("does not expand environment variable names", () => {
   const { ContainerSpec } = expandTemplates(taskWith("t1", { Env: ["{{x}}=1", "{{y", "A={{.Task.Slot}}"] }), node);
   expect(ContainerSpec.Env).toEqual(["{{x}}=1", "{{y", "A=1"]);
 });
 
-test("a share of generic resources is told in the environment, as Swarm names it", () => {
+test("exposes generic resources as environment variables with Swarm's names", () => {
   const genericResources = [
     { NamedResourceSpec: { Kind: "gpu", Value: "u1" } },
     { NamedResourceSpec: { Kind: "gpu", Value: "u2" } },
@@ -145,7 +145,7 @@ test("a share of generic resources is told in the environment, as Swarm names it
   expect(ContainerSpec.Env).toEqual(["DOCKER_RESOURCE_GPU=u1,u2", "DOCKER_RESOURCE_DISK=3"]);
 });
 
-test("environment, host name and mounts are filled in, nothing else is", () => {
+test("expands only the environment, hostname and mounts", () => {
   const spec = {
     ...task.spec,
     ContainerSpec: {

@@ -8,14 +8,14 @@ import { type Budget, evaluateTemplate, wholeBudget } from "./evaluate.ts";
 import type { Functions } from "./functions.ts";
 import type { Value } from "./value.ts";
 
-/** A task with everything that its templates can use. */
+/** The task fields needed for template expansion. */
 export type ExpandableTask = TemplateTask & Pick<TaskItem, "spec" | "genericResources">;
-/** Expands one text. `what` names its field in errors. */
+/** Expands one string. The first argument names the field in errors. */
 type Fill = (what: string, text: string) => string;
 
 /**
- * The task's spec with its templates expanded, where Docker Swarm allows them: Env, Hostname and mounts. Throws INVALID
- * on a bad one.
+ * Expands the templates in the fields where Docker Swarm allows them: Env, Hostname and mounts. Throws INVALID for an
+ * invalid template.
  */
 export function expandTemplates(task: ExpandableTask, node: TemplateNode): TaskSpec {
   const container = task.spec.ContainerSpec;
@@ -30,7 +30,7 @@ export function expandTemplates(task: ExpandableTask, node: TemplateNode): TaskS
   return { ...task.spec, ContainerSpec: { ...container, ...filled } };
 }
 
-/** One text with its {{actions}} replaced. Throws INVALID. */
+/** Expands the {{actions}} in a string. Throws INVALID. */
 export function expandText(
   what: string,
   text: string,
@@ -49,7 +49,7 @@ export function expandText(
 }
 
 /**
- * The expanded environment. As in Docker Swarm, it includes the task's share of the node's generic resources:
+ * Expands the environment. As in Docker Swarm, it includes the task's generic resources, such as
  * DOCKER_RESOURCE_GPU=UUID1,UUID2.
  */
 function envOf({ spec, genericResources = [] }: ExpandableTask, fill: Fill): Pick<ContainerSpec, "Env"> {
@@ -67,7 +67,7 @@ function envOf({ spec, genericResources = [] }: ExpandableTask, fill: Fill): Pic
     : { Env: [...(asked ?? []).map((entry) => filledEntry(entry, fill)), ...resources] };
 }
 
-/** Only what comes after the "=" is a template. */
+/** Only the value after "=" is a template. */
 function filledEntry(entry: string, fill: Fill): string {
   const equals = entry.indexOf("=");
   if (equals < 0) return entry;

@@ -7,7 +7,7 @@ import { textOf, type Value } from "./value.ts";
 type TemplateFunction = (...operands: readonly Value[]) => Value;
 export type Functions = Readonly<Record<string, TemplateFunction>>;
 
-/** The functions of every template: Go's own without the escapers, and swarmkit's `join`. */
+/** The functions available in every template: Go's built-ins except the escaping functions, and swarmkit's `join`. */
 export const builtins: Functions = {
   index: (subject, ...keys) => keys.reduce(indexed, subject),
   len: (subject) => lengthOf(subject),
@@ -19,7 +19,7 @@ export const builtins: Functions = {
     return joined(stringOf("join", separator), texts);
   },
   not: (operand) => !isTrue(operand),
-  // If no operand is false, the position is -1, which is the last operand.
+  // If no operand is false, the index is -1, which selects the last operand.
   and: (...operands) => operands.at(operands.findIndex((operand) => !isTrue(operand))),
   or: (...operands) => operands.find(isTrue) ?? operands.at(-1),
   eq: (first, ...others) => others.some((other) => compare(first, other) === 0),
@@ -30,14 +30,14 @@ export const builtins: Functions = {
   ge: (left, right) => compare(left, right) >= 0,
 };
 
-/** Refuses a text that would be too long before it is created. */
+/** Checks the length first, so that an oversized string is never allocated. */
 function joined(separator: string, texts: readonly string[]): string {
   const length = texts.reduce((sum, text) => sum + text.length + separator.length, 0);
   if (length - separator.length > limits.expandedLengthMax) throw tooLong();
   return texts.join(separator);
 }
 
-/** Whether Go's templates take the value for true: it is neither zero nor empty. */
+/** Go template truthiness: a value is true unless it is zero or empty. */
 export function isTrue(value: Value): boolean {
   return value instanceof Map ? value.size > 0 : Boolean(value);
 }
@@ -49,7 +49,7 @@ export function stringOf(name: string, value: Value): string {
 }
 
 function indexed(subject: Value, key: Value): Value {
-  if (!(subject instanceof Map)) throw new TemplateProblem("index of something that has no members");
+  if (!(subject instanceof Map)) throw new TemplateProblem("index can only be used on a map");
   return subject.get(stringOf("index", key)) ?? "";
 }
 

@@ -3,10 +3,7 @@ import { TemplateProblem } from "../../base/template/problem.ts";
 import { tooLong } from "./too-long.ts";
 import { textOf, type Value } from "./value.ts";
 
-/**
- * Go's fmt.Sprintf for the values in templates: strings, whole numbers, booleans. Throws TemplateProblem for anything
- * else.
- */
+/** Implements Go's fmt.Sprintf for strings, integers and booleans. Throws TemplateProblem for other types. */
 export function formatted(format: string, operands: readonly Value[]): string {
   let [used, length] = [0, 0];
   const text = format.replace(
@@ -27,7 +24,7 @@ export function formatted(format: string, operands: readonly Value[]): string {
   return text;
 }
 
-/** A width or precision, limited because a few digits could ask for more than there is memory. */
+/** Parses a width or precision. It is capped, because a large value could exhaust memory. */
 function sizeOf(digits: string): number {
   return Math.min(Number(digits), limits.printfSizeMax);
 }
@@ -85,7 +82,7 @@ function texted({ verb, precision }: How, operand: Value): string | undefined {
   }
 }
 
-/** The first `count` characters. Each of them has one or two UTF-16 units. */
+/** Returns the first `count` code points, each of which is one or two UTF-16 units. */
 function shortened(text: string, count = text.length): string {
   return count >= text.length ? text : [...text.slice(0, 2 * count)].slice(0, count).join("");
 }
@@ -98,7 +95,7 @@ function hexOf(text: string): string {
 
 const hexBytes = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
 
-/** Quotes a text as Go does: like JSON, except for control characters. */
+/** Quotes a string as Go does: like JSON, except for control characters. */
 function quoted(text: string): string {
   return JSON.stringify(text)
     .replaceAll("\u007f", "\\x7f")

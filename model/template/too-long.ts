@@ -1,7 +1,7 @@
 import { limits } from "../../base/limit.ts";
 import { TemplateProblem } from "../../base/template/problem.ts";
 
-/** The error for a result of a template, or of one of its functions, that is longer than any use needs. */
+/** Returns the error for template or function output that exceeds the length limit. */
 export function tooLong(): TemplateProblem {
   return new TemplateProblem(`the result has more than ${limits.expandedLengthMax} characters`);
 }

@@ -1,12 +1,10 @@
-/**
- * A value in a template. A struct is a plain object. Reading a member that a struct or map does not have is an error.
- */
+/** A template value. A struct is a plain object. Reading a missing struct field or map key is an error. */
 export type Value = string | number | boolean | undefined | ReadonlyMap<string, Value> | Struct;
 export interface Struct {
   readonly [name: string]: Value;
 }
 
-/** The value as Go prints it. */
+/** Formats the value as Go prints it. */
 export function textOf(value: Value): string {
   if (value === undefined) return "<no value>";
   if (value instanceof Map) return `map[${[...value].map(([key, member]) => `${key}:${textOf(member)}`).join(" ")}]`;

@@ -85,12 +85,12 @@ describe("DNS responses", () => {
 
 describe("external names", () => {
   test.each([
-    ["a task is asked for outside", "10.200.1.10", undefined],
-    ["the node itself, too", "10.200.1.1", undefined],
-    ["for a task with nameservers of its own its engine asks those", "10.200.1.12", "refused"],
-    ["out of internal networks nothing is asked", "10.200.1.11", "unknownName"],
-    ["for others neither", "10.200.1.99", "refused"],
-    ["nor for the network that the machine is on", "192.0.2.1", "refused"],
+    ["forwards a task's query", "10.200.1.10", undefined],
+    ["forwards the node's own query", "10.200.1.1", undefined],
+    ["refuses a task with custom nameservers, so that the engine queries them", "10.200.1.12", "refused"],
+    ["returns NXDOMAIN on an internal network", "10.200.1.11", "unknownName"],
+    ["refuses an unknown mesh address", "10.200.1.99", "refused"],
+    ["refuses a client on the host's network", "192.0.2.1", "refused"],
   ])("%s", (_, client, code) => {
     expect(resolveClusterName(zone, client, { name: "example.org", type: 1 })).toBeUndefined();
     expect(getForwardingDenial(zone, client, () => false)?.code).toBe(code);

@@ -64,8 +64,8 @@ test("handles arbitrary input with a matching response, a FORMERR with the same 
 
 test.each([
   ["a dot within a label", [7, ..."web.app".split("").map(getResponseCode), 0]],
-  ["bytes that are no text", [3, 0xff, 0xc3, 0x28, 0]],
-  ["a zero within a label", [3, 0x77, 0, 0x62, 0]],
+  ["invalid UTF-8", [3, 0xff, 0xc3, 0x28, 0]],
+  ["a NUL byte within a label", [3, 0x77, 0, 0x62, 0]],
 ])("treats a name with %s as unknown and echoes it exactly", (_, labels) => {
   const question = expectPresent(Uint8Array.from([...header, ...labels, 0, 1, 0, 1]));
   expect(["web.app", "web", "w"]).not.toContain(question.name);
@@ -74,13 +74,13 @@ test.each([
 });
 
 test.each([
-  ["a pointer for a name", [0xc0, 12, 0, 1, 0, 1]],
+  ["a compression pointer as the name", [0xc0, 12, 0, 1, 0, 1]],
   ["a pointer to zeros", [0xc0, 0, 0, 1, 0, 1]],
   ["a label that is too long", [64, ...Array<number>(64).fill(97), 0, 0, 1, 0, 1]],
   ["a name that is too long", [...Array.from({ length: 128 }, () => [1, 97]).flat(), 0, 0, 1, 0, 1]],
-  ["no type", [1, 97, 0, 0]],
-  ["no end", [3, 97]],
-  ["far too much behind it", [1, 97, 0, 0, 1, 0, 1, ...Array<number>(20_000).fill(0)]],
+  ["a missing type", [1, 97, 0, 0]],
+  ["a truncated name", [3, 97]],
+  ["an oversized message", [1, 97, 0, 0, 1, 0, 1, ...Array<number>(20_000).fill(0)]],
 ])("responds with FORMERR to %s", (_, rest) => {
   const message = Uint8Array.from([...header, ...rest]);
   expect(parseQuery(message)).toBeUndefined();
@@ -108,14 +108,14 @@ describe("upstream response matching", () => {
     encode({ type: "response", id: 7, questions: [{ name: "web.EXAMPLE", type: "TXT" }], ...change });
 
   test.each([
-    ["the same question, in whatever case", {}, true],
-    ["a refusal that does not repeat it", { flags: 5, questions: [] }, true],
-    ["an answer that does not repeat it", { questions: [] }, false],
-    ["another id", { id: 8 }, false],
-    ["another name", { questions: [{ name: "wab.example", type: "TXT" }] }, false],
-    ["another type", { questions: [{ name: "web.example", type: "A" }] }, false],
+    ["the same question in a different case", {}, true],
+    ["a REFUSED response without the question", { flags: 5, questions: [] }, true],
+    ["a successful response without the question", { questions: [] }, false],
+    ["a different id", { id: 8 }, false],
+    ["a different name", { questions: [{ name: "wab.example", type: "TXT" }] }, false],
+    ["a different type", { questions: [{ name: "web.example", type: "A" }] }, false],
     ["a question", { type: "query" }, false],
-  ] as const)("%s: %s", (_, change, isOne) => {
+  ] as const)("checks %s with %j", (_, change, isOne) => {
     expect(isResponseTo(question, answer(change as Partial<Packet>))).toBe(isOne);
   });
 

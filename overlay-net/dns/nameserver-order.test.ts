@@ -38,46 +38,46 @@ function simulateQuery(servers: Servers, memory = new NameserverHealth(), start 
 describe("nameserver selection", () => {
   test.each<[string, Servers, ReturnType<typeof simulateQuery>]>([
     [
-      "asks nobody else if the first answers",
+      "queries no other server if the first answers",
       { a: [20, "answer"], b: [1, "answer"] },
       { asked: { a: 0 }, best: "answer", tookMs: 20 },
     ],
     [
-      "asks the next at once after a failure",
+      "queries the next server immediately after a failure",
       { a: [5, "failure"], b: [5, "answer"] },
       { asked: { a: 0, b: 5 }, best: "answer", tookMs: 10 },
     ],
     [
-      "asks the next beside a silent one",
+      "queries the next server in parallel when the first is unresponsive",
       { a: undefined, b: [5, "answer"] },
       { asked: { a: 0, b: 1_000 }, best: "answer", tookMs: 1_005 },
     ],
     [
-      "waits for the only one that answers, after 3 s",
+      "waits 3 s for the only server that answers",
       { a: [3_000, "answer"], b: undefined },
       { asked: { a: 0, b: 1_000 }, best: "answer", tookMs: 3_000 },
     ],
     [
-      "looks further after a denial",
+      "tries the next server after NXDOMAIN",
       { a: [5, "denial"], b: [9, "answer"] },
       { asked: { a: 0, b: 5 }, best: "answer", tookMs: 14 },
     ],
     [
-      "takes a slow first one's word against a denial",
+      "prefers a slow answer from the first server over a later NXDOMAIN",
       { a: [3_000, "answer"], b: [5, "denial"] },
       { asked: { a: 0, b: 1_000 }, best: "answer", tookMs: 3_000 },
     ],
     [
-      "waits a second for objections to a denial",
+      "waits one second for later servers after NXDOMAIN",
       { a: [5, "denial"], b: undefined },
       { asked: { a: 0, b: 5 }, best: "denial", tookMs: 1_005 },
     ],
     [
-      "ends with the client's patience",
+      "stops at the total timeout",
       { a: undefined, b: undefined },
       { asked: { a: 0, b: 1_000 }, best: undefined, tookMs: timeoutMs },
     ],
-    ["ends at once if there is no nameserver", {}, { asked: {}, best: undefined, tookMs: 0 }],
+    ["finishes immediately if there is no nameserver", {}, { asked: {}, best: undefined, tookMs: 0 }],
   ])("%s", (_, servers, course) => {
     expect(simulateQuery(servers)).toEqual(course);
   });

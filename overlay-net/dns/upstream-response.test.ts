@@ -12,14 +12,14 @@ const reply = (change: Partial<Packet>): Buffer =>
 test.each([
   ["records", { answers: [a(1)] }, "answer", "answer"],
   ["no record of this type", { flags: 0x80 }, "answer", "answer"],
-  ["no record, with authority", { flags: 0x400 }, "answer", "answer"],
-  ["a reference to other nameservers", {}, "failure", "failure"],
-  ["the first half of the records", { flags: 0x280, answers: [a(1)] }, "answer", "failure"],
+  ["an empty authoritative response", { flags: 0x400 }, "answer", "answer"],
+  ["a referral to other nameservers", {}, "failure", "failure"],
+  ["a truncated response", { flags: 0x280, answers: [a(1)] }, "answer", "failure"],
   ["format error", { flags: 0x81 }, "failure", "failure"],
   ["server failure", { flags: 0x82 }, "failure", "failure"],
   ["no such name", { flags: 0x83 }, "denial", "denial"],
   ["refused", { flags: 0x85 }, "failure", "failure"],
-] as const)("%s", (_, change, byUdp, byTcp) => {
+] as const)("classifies %s", (_, change, byUdp, byTcp) => {
   const message = reply(change as Partial<Packet>);
   expect([classifyResponse(message, "udp"), classifyResponse(message, "tcp")]).toEqual([byUdp, byTcp]);
 });

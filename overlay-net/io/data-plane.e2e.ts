@@ -225,7 +225,7 @@ test("updates every load balancer when a task becomes ready or unready", async (
   }
   await cluster.apply(base);
   // Added backends are applied after a short delay, so that tasks starting together are batched.
-  await until({ what: "both tasks to be called again", timeoutMs: 10_000 }, async () => {
+  await until({ what: "both tasks to receive requests again", timeoutMs: 10_000 }, async () => {
     const servers = splitLines(await cluster.inTask("rr1", requestCommand("web", 80, 30))).map(getServer);
     return tally(servers).join() === "web1,web2";
   });
@@ -293,7 +293,7 @@ test("fails no requests when the agents restart under load, even if one loses it
   expect(tally(splitLines(await cluster.inTask("rr1", requestCommand("web", 80, 10))).map(getServer))).toEqual([
     "web1",
   ]);
-  await until({ what: "containers whose records were lost to follow as well", timeoutMs: 20_000 }, async () => {
+  await until({ what: "containers with lost records to be updated too", timeoutMs: 20_000 }, async () => {
     const servers = splitLines(await cluster.inTask("rr2", requestCommand("web", 80, 10))).map(getServer);
     return tally(servers).join() === "web1";
   });

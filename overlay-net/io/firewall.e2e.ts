@@ -99,7 +99,9 @@ test("keeps default bridge containers working while Docker's rules are flushed",
     cluster.onHost("client", `curl -s -m 2 -o /dev/null http://${address.w1}:8082/; echo $?`);
   expect(await asked()).toBe("0");
   await cluster.onHost("w1", "iptables -F");
-  await until({ what: "a way out", timeoutMs: 10_000 }, async () => (await ping()).includes("1 packets received"));
+  await until({ what: "outbound connectivity", timeoutMs: 10_000 }, async () =>
+    (await ping()).includes("1 packets received"),
+  );
   expect(await asked()).toBe("0");
   await cluster.docker("w1", "rm", "-f", "plain");
 });

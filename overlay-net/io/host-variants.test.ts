@@ -14,7 +14,10 @@ const dnsServer = `
 
 describe.runIf(isRoot).each([
   { nftables: "the host's nftables", env: async () => ({}) },
-  { nftables: "nftables 0.9.8, which has no feature of kernels after 5.10", env: () => prepareOlderNftables() },
+  {
+    nftables: "nftables 0.9.8, which uses no kernel features newer than Linux 5.10",
+    env: () => prepareOlderNftables(),
+  },
 ])("with $nftables", { timeout: 120_000 }, ({ env }) => {
   let cluster: NamespaceCluster;
   beforeAll(async () => {

@@ -20,7 +20,7 @@ export function routesIpv6({ networks, ports }: Pick<DesiredDataPlane, "networks
   return ports.some(({ ipv6 }) => ipv6 === "direct") || [...networks.values()].some(({ ipv6 }) => ipv6?.isRouted);
 }
 
-/** Like `mtuForIpv6`, for the mesh. */
+/** Like `raiseMtuForIpv6`, for the mesh. */
 export function raiseMeshMtuForIpv6(desired: Pick<DesiredDataPlane, "networks" | "ports">, mtu: number): number {
   return routesIpv6(desired) ? Math.max(mtu, ipv6MtuMin) : mtu;
 }

@@ -7,7 +7,7 @@ const probeTimeoutMs = 500;
 const hourMs = 3_600_000;
 
 /**
- * Probes until `end`, like the prober. Returns each change to the set of unresponsive nodes, formatted like "4000:
+ * Probes for the given time span, like the prober. Returns each change to the set of unresponsive nodes, formatted like "4000:
  * 2,3".
  */
 function run(

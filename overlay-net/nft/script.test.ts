@@ -36,13 +36,13 @@ test.each(more)("rejects a valid value followed by %j", (end) => {
   expect(() => token.address(`10.0.1.3${end}`)).toThrow("is not an IPv4 address");
   expect(() => token.address6(`fd00::3${end}`)).toThrow("is not an IPv6 address");
   expect(() => token.subnet6(`fd00::/64${end}`)).toThrow("is not an IPv6 address or subnet");
-  expect(() => token.machine(`10.0.1.3${end}`)).toThrow("is not an address");
-  expect(() => token.machine(`fd00::3${end}`)).toThrow("is not an address");
+  expect(() => token.machine(`10.0.1.3${end}`)).toThrow("is not a valid host address");
+  expect(() => token.machine(`fd00::3${end}`)).toThrow("is not a valid host address");
   expect(() => token.subnet(`10.0.1.0/24${end}`)).toThrow("is not an IPv4 address or subnet");
   expect(() => token.mac(`02:42:0a:00:01:03${end}`)).toThrow("is not a MAC address");
   expect(() => token.link(`mesh0${end}`)).toThrow("is not an interface name");
   expect(() => token.id(`1a${end}`)).toThrow("is not an id");
-  expect(() => token.protocol(`tcp${end}`)).toThrow("is not a protocol");
+  expect(() => token.protocol(`tcp${end}`)).toThrow("is not a protocol with ports");
 });
 
 test.each(more.slice(0, -1))("rejects a path followed by %j", (end) => {

@@ -3,7 +3,7 @@ import { isIpv4, isIpv4Block, isIpv6, isIpv6Block, isMachineAddress } from "../.
 
 /**
  * Script text for nft, `ip -batch` and `bridge -batch`. It contains only source literals and values validated by
- * `word`, so that input from a node, a user or old state cannot inject tokens or lines.
+ * `token`, so that input from a node, a user or old state cannot inject tokens or lines.
  */
 export type Script = string & { readonly __kind: "script" };
 
@@ -31,7 +31,8 @@ export const token = {
   id: (text: string): Script => requireValid(text, /^[\w-]+$/.test(text), "an id"),
   path: (text: string): Script =>
     requireValid(text, /^\/[\p{L}\p{M}\p{N}_./+:@=,~%-]+$/u.test(text), "a path without whitespace"),
-  protocol: (text: string): Script => requireValid(text, /^(?:tcp|udp|sctp)$/.test(text), "tcp, udp or sctp"),
+  protocol: (text: string): Script =>
+    requireValid(text, /^(?:tcp|udp|sctp)$/.test(text), "a protocol with ports (tcp, udp or sctp)"),
   port: (value: number): Script => requireValid(`${value}`, isWithin(value, 1, 65_535), "a port"),
   vni: (value: number): Script => requireValid(`${value}`, isWithin(value, 1, 2 ** 24 - 1), "a VXLAN identifier"),
   mtu: (value: number): Script => requireValid(`${value}`, isMtu(value), "an MTU from 68 to 65535"),

@@ -16,13 +16,13 @@ const self: SelfItem = {
 const syslog = portOf(514, ["10.200.1.5", "10.200.2.5"]);
 
 test.each([
-  ["to a ready task", 514, "10.200.2.5:5140", false],
-  ["to a task that is gone", 514, "10.200.3.5:5140", true],
-  ["to a port that the service had before", 514, "10.200.2.5:514", true],
-  ["of a port that nobody publishes any more", 515, "10.200.2.5:5140", true],
-  ["that found nobody, while there is somebody now", 514, "192.0.2.1:514", true],
-  ["to a process of this machine", 123, "192.0.2.1:123", false],
-  ["to a container of Docker's own, on another port", 53, "172.17.0.2:53", false],
+  ["to a ready task is not stale", 514, "10.200.2.5:5140", false],
+  ["to a removed task is stale", 514, "10.200.3.5:5140", true],
+  ["to the service's previous target port is stale", 514, "10.200.2.5:514", true],
+  ["to a port that is no longer published is stale", 515, "10.200.2.5:5140", true],
+  ["that started before any backend was ready is stale", 514, "192.0.2.1:514", true],
+  ["to a host process is not stale", 123, "192.0.2.1:123", false],
+  ["to a port published by Docker itself is not stale", 53, "172.17.0.2:53", false],
 ])("on the host, a flow %s", (_, port, backend, expected) => {
   const [address = "", backendPort] = backend.split(":");
   const isStale = isStaleOnHost({ self, peers: [], ports: [syslog] }, new Set(["127.0.0.1", "192.0.2.1"]));
@@ -50,10 +50,10 @@ test("reports possible stale flows in a container only when a backend is removed
 
 test.each([
   ["one more task", [["10.0.1.100", 1]], [["10.0.1.100", 2]], true],
-  ["nothing new", [["10.0.1.100", 1]], [["10.0.1.100", 1]], true],
+  ["no change", [["10.0.1.100", 1]], [["10.0.1.100", 1]], true],
   ["the first task", [["10.0.1.100", 0]], [["10.0.1.100", 1]], false],
-  ["one task less", [["10.0.1.100", 2]], [["10.0.1.100", 1]], false],
-  ["another service", [["10.0.1.100", 1]], [["10.0.1.101", 1]], false],
+  ["one task fewer", [["10.0.1.100", 2]], [["10.0.1.100", 1]], false],
+  ["a different service", [["10.0.1.100", 1]], [["10.0.1.101", 1]], false],
   [
     "one more service",
     [["10.0.1.100", 1]],

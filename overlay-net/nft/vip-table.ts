@@ -47,7 +47,7 @@ function buildEntry(service: VirtualService, previous: VipEntry | undefined): Vi
   return { backends, isSticky, slots: kept.flatMap((address) => address ?? rest.pop() ?? []) };
 }
 
-/** Builds the nft script that writes the whole table. See vipRules for `isNew`. */
+/** Builds the nft script that writes the whole table. See buildVipRules for `isNew`. */
 export function writeVipTable(table: VipTable, isNew: boolean): Script {
   const lines = getFamilies(table).flatMap((family) => {
     const { ip, type } = familyKeywords[family];

@@ -29,10 +29,10 @@ test("uses a node's own address as its endpoint unless it is behind a different 
 
 test("keeps a learned endpoint, even across a key change, until the node's address changes", () => {
   const before = buildConfig(node(2));
-  expect(diffConfig(learned, before)).toEqual({ text: "", gone: [] });
+  expect(diffConfig(learned, before)).toEqual({ text: "", removedKeys: [] });
   expect(diffConfig(learned, buildConfig(node(2, { publicKey: "next" })), before)).toEqual({
     text: expect.stringMatching(/next.*Endpoint = 203.0.113.9:61000.*Keepalive = 25/s),
-    gone: ["key2"],
+    removedKeys: ["key2"],
   });
   expect(diffConfig(learned, buildConfig(node(2, {}, "192.0.2.99")), before).text).toContain("192.0.2.99:4790");
 });

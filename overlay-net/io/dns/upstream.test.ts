@@ -28,18 +28,24 @@ const mismatchedResponses = [
 
 describe.runIf(isRoot)("in an isolated network namespace", () => {
   test.each([
-    ["a nameserver to which there is no way does not answer", "true", "nameserver 127.0.0.1", [], "nobody"],
-    ["an IPv6 nameserver", "ip link set lo up", "nameserver ::1", ["::1"], "::1"],
+    ["gets no response from an unreachable nameserver", "true", "nameserver 127.0.0.1", [], "nobody"],
+    ["queries an IPv6 nameserver", "ip link set lo up", "nameserver ::1", ["::1"], "::1"],
     [
-      "one with a zone",
+      "queries an IPv6 nameserver with a zone",
       "ip link set lo up && ip address add fe80::1/64 dev lo nodad",
       "nameserver fe80::1%lo",
       ["fe80::1%lo"],
       "fe80::1%lo",
     ],
-    ["those of systemd-resolved come before its stub", "ip link set lo up", "nameserver 127.0.0.53", both, "127.0.0.9"],
     [
-      "the stub itself, if they do not answer",
+      "queries systemd-resolved's upstream servers before its stub",
+      "ip link set lo up",
+      "nameserver 127.0.0.53",
+      both,
+      "127.0.0.9",
+    ],
+    [
+      "falls back to the stub when the upstream servers do not respond",
       "ip link set lo up",
       "nameserver 127.0.0.53",
       both.slice(0, 1),
@@ -64,8 +70,8 @@ describe.runIf(isRoot)("with multiple nameservers", () => {
   test.each([
     ["refuses", 5],
     ["fails", 2],
-    ["does not know the name", 3],
-    ["cannot read the query", 1],
+    ["returns NXDOMAIN", 3],
+    ["returns FORMERR", 1],
   ])("tries the next nameserver when the first %s", async (_, code) => {
     const [first, second] = [
       await nameserver("127.0.0.76", () => errorResponse(code)),
@@ -156,8 +162,8 @@ test.runIf(isRoot).each(["udp", "tcp"] as const)(
     const given = new AbortController();
     const asked = ask("127.0.0.74", how, { signal: given.signal });
     await (how === "udp" ? once(silent, "message") : once(server, "connection"));
-    given.abort(new Error("given up"));
-    await expect(asked).rejects.toThrow("given up");
+    given.abort(new Error("aborted by the test"));
+    await expect(asked).rejects.toThrow("aborted by the test");
     silent.close();
     server.close();
     await Promise.all([once(silent, "close"), once(server, "close")]); // The server does not close while a connection is open.

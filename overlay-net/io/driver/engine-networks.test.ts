@@ -14,7 +14,7 @@ let networks: readonly { readonly Id: string; readonly Driver: string; readonly 
 
 type Filters = Readonly<Record<string, readonly string[]>>;
 
-/** Like Docker Engine, it refuses all versions of its API but those from `oldest` to `newest`. */
+/** A mock engine that, like Docker Engine, accepts only API versions from `oldest` to `newest`. */
 const engine = createServer(({ method, url = "" }, response) => {
   if (newest !== undefined) response.setHeader("Api-Version", `1.${newest}`);
   if (url === "/_ping") return void response.end("OK");
@@ -48,7 +48,7 @@ afterAll(() => {
 test.each([
   [24, 41],
   [44, 52],
-])("networks are removed from an engine that speaks API 1.%i to 1.%i", async (min, max) => {
+])("removes networks from an engine that supports API 1.%i to 1.%i", async (min, max) => {
   [oldest, newest] = [min, max];
   await removeEngineNetworks(socket);
   expect(asked).toEqual([
@@ -60,7 +60,7 @@ test.each([
   ]);
 });
 
-test("so are the swarm's networks with the engine's own drivers, but not the user's", async () => {
+test("removes swarm networks with built-in drivers, but not the user's networks", async () => {
   networks = [
     { Id: "lan", Driver: "macvlan", labels: ["skein.managed", "skein.network"] },
     { Id: "near", Driver: "bridge", labels: ["skein.managed", "skein.network"] },
@@ -70,7 +70,7 @@ test("so are the swarm's networks with the engine's own drivers, but not the use
   expect(networks.map(({ Id }) => Id)).toEqual(["mine"]);
 });
 
-test("an engine that does not tell its version is not ready", async () => {
+test("fails when the engine does not report its API version", async () => {
   newest = undefined;
   await expect(removeEngineNetworks(socket)).rejects.toThrow("is not ready");
   expect(asked).toEqual([]);

@@ -82,9 +82,9 @@ test("rejects a container on an unknown network and suggests a fix", async () =>
 });
 
 test.each([
-  ["its way outside", {}, { Gateway: "10.0.1.1" }],
+  ["with the default route", {}, { Gateway: "10.0.1.1" }],
   [
-    "another network leads outside",
+    "with the default route on another network",
     { "skein.default-route": "false" },
     {
       DisableGatewayService: true,

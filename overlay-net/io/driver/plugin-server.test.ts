@@ -123,7 +123,7 @@ test.each([
     [`POST ${joinCall} HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nc\r\n{"id":"one"}\r\n0\r\n\r\n`],
   ],
   [
-    "with other letters than ASCII's",
+    "with non-ASCII characters",
     [`POST ${joinCall} HTTP/1.1\r\nHost: x\r\nContent-Length: 13\r\n\r\n{"id":"\u00f6ne"}`],
   ],
 ])("responds to a request that arrives %s", async (_, pieces) => {

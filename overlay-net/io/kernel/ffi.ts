@@ -355,7 +355,7 @@ export function runNft(context: NftContext, commands: string): Promise<string> {
   });
 }
 
-/** Frees the context in a worker thread, for the same reason as closeLater. */
+/** Frees the context in a worker thread, for the same reason as closeAsync. */
 export async function freeNft(context: NftContext): Promise<void> {
   const { create, free, hasSharedState } = nftables();
   await new Promise((resolve) => free.async(context, resolve));

@@ -111,7 +111,7 @@ export class NetworkStack {
     });
   }
 
-  /** Returns the input for `observedTable`. */
+  /** Returns the input for `observePeerTable`. */
   async peers(): Promise<ObservedPeers> {
     return { links: await this.links(), neighbours: await this.neighbours(), forwarding: await this.forwarding() };
   }

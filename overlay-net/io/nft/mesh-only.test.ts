@@ -63,7 +63,7 @@ describe.runIf(process.getuid?.() === 0)("when the mesh routes are missing", () 
   test.each([
     ["a request over IPv4", "10.99.0.1/5300"],
     ["a request over IPv6", "fd99::1/5300"],
-    ["what the relay sends to a task", `${task}/53`],
+    ["relay traffic to a task", `${task}/53`],
   ])("%s leaves in plaintext only if the mesh is unencrypted", async (_, to) => {
     expect([await leavesViaUplink("networks", to), await leavesViaUplink("mesh", to)]).toEqual([true, false]);
   });

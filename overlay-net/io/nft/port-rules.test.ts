@@ -49,15 +49,15 @@ describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
   });
 
   test.each([
-    ["a first task", [port(80, []), port(81, [4])], [port(80, [2]), port(81, [4])]],
-    ["fewer ports", [port(80, [2]), port(81, [3, 4], only)], [port(80, [2])]],
-    ["no task", [port(80, [2, 3])], [port(80, [])]],
-    ["more tasks", [port(80, [2])], [port(80, [2, 3, 4])]],
-    ["fewer tasks", [port(80, [2, 3, 4])], [port(80, [3, 4])]],
-    ["sticky clients", [port(80, [2, 3])], [port(80, [2, 3], { isSticky: true })]],
-    ["the other protocol", [port(80, [2])], [port(80, [2]), port(80, [3, 4], { protocol: "udp" })]],
-    ["a first task on some addresses", [], [port(80, [2], only)]],
-    ["other tasks on other addresses", [port(80, [2], only)], [port(80, [3, 4], { on: ["10.98.0.1/32"] })]],
+    ["add a first task", [port(80, []), port(81, [4])], [port(80, [2]), port(81, [4])]],
+    ["remove a port", [port(80, [2]), port(81, [3, 4], only)], [port(80, [2])]],
+    ["remove all tasks", [port(80, [2, 3])], [port(80, [])]],
+    ["add tasks", [port(80, [2])], [port(80, [2, 3, 4])]],
+    ["remove a task", [port(80, [2, 3, 4])], [port(80, [3, 4])]],
+    ["enable sticky sessions", [port(80, [2, 3])], [port(80, [2, 3], { isSticky: true })]],
+    ["add a second protocol", [port(80, [2])], [port(80, [2]), port(80, [3, 4], { protocol: "udp" })]],
+    ["add an address-restricted port", [], [port(80, [2], only)]],
+    ["change tasks and addresses", [port(80, [2], only)], [port(80, [3, 4], { on: ["10.98.0.1/32"] })]],
   ])("an incremental change to %s matches a full table replacement", async (_, before, next) => {
     await stack.nft(buildDesired(next));
     const wanted = listRuleset();

@@ -25,7 +25,7 @@ export class VipScripts {
     this.#isIncremental = isIncremental;
   }
 
-  /** Returns the script that writes the whole table. See vipRules for `isNew`. */
+  /** Returns the script that writes the whole table. See buildVipRules for `isNew`. */
   write(services: Services, isNew: boolean): Script {
     return getOrCreate(this.#fullScripts[isNew ? "fresh" : "replacing"], services, () =>
       this.#isIncremental ? writeVipTable(this.#getTable(services), isNew) : buildVipRules(services, isNew),

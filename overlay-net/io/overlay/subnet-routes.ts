@@ -28,7 +28,7 @@ export class SubnetRoutes {
     this.#options = options;
   }
 
-  /** Adds the missing routes in all containers, or only in the namespace `only`. Never rejects: without routes, containers use ARP. */
+  /** Adds the missing routes in all containers, or only in the namespace `onlySandbox`. Never rejects: without routes, containers use ARP. */
   async apply(desired: Pick<DesiredDataPlane, "networks">, onlySandbox?: string): Promise<void> {
     const { store } = this.#options;
     for (const [id, { sandbox }] of this.#attempts)
