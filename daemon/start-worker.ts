@@ -70,7 +70,7 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
       onAssignments: (assignments) => {
         const self = assignments.get("self");
         if (self?.kind !== "self") return;
-        context.onWantedRole(self.wantedRole);
+        context.onDesiredRole(self.wantedRole);
         if (self.trust !== undefined) context.onRoots(self.trust);
       },
       onCertificateRejected: context.onCertificateRejected,
@@ -82,7 +82,7 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
       attachmentOf: (container, signal) => worker.attachmentOf(container, signal),
       reportContainer: (container) => worker.reportContainer(container),
       hostPorts: () => worker.hostPorts(),
-      reconsider: (leader) => worker.switchLeader(leader),
+      switchLeader: (leader) => worker.switchLeader(leader),
       stop: () => worker.stop(),
       leave: () => worker.leave(),
     };

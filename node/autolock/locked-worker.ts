@@ -33,7 +33,7 @@ export async function startLockedWorker(
     managers: () => identity.managers,
     leader: undefined,
     credentials: () => channel,
-    onWantedRole: ignore,
+    onDesiredRole: ignore,
     onRoots: ignore,
     onCertificateRejected: ignore,
   });

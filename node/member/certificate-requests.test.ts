@@ -105,7 +105,7 @@ async function startMember(identity: Identity): Promise<WorkerContext> {
         attachmentOf: noTask,
         reportContainer: noTask,
         hostPorts: () => new Map(),
-        reconsider: () => undefined,
+        switchLeader: () => undefined,
         stop: nothing,
         leave: nothing,
       };
@@ -127,7 +127,7 @@ test("serializes the requests for a role change and a CA rotation, and authentic
     shown.push(shows);
     if (shown.length === 2) both.resolve();
     if (shown.length > 1) return;
-    told.onWantedRole("manager");
+    told.onDesiredRole("manager");
     // Issuing two certificates to another node leaves enough time for a second request to be sent.
     for (let times = 0; times < 2; times += 1) await renew(other, [address], AbortSignal.timeout(5_000));
     expect(shown).toHaveLength(1);
@@ -148,7 +148,7 @@ test("stores no certificate when the node stops with one request in flight and a
   const expired = await identityOf("w1", "worker", realClock.now() - 200 * dayMs);
   const told = await startMember(expired);
   const { isOver } = await asked.promise;
-  told.onWantedRole("manager"); // This request is queued.
+  told.onDesiredRole("manager"); // This request is queued.
   await member.stop();
   await isOver;
   expect(member.identity).toEqual(expired);

@@ -74,8 +74,8 @@ test("keeps a role update that arrives while a certificate for the previous role
     clock: realClock,
     random: realRandom,
     log: createLogger({ level: "error", now: realClock.now, print: () => undefined }),
-    startWorker: ({ onWantedRole }) => {
-      say = onWantedRole;
+    startWorker: ({ onDesiredRole }) => {
+      say = onDesiredRole;
       const nothing = () => Promise.resolve();
       const noTask = () => Promise.reject(new Error("it has no containers"));
       return Promise.resolve({
@@ -84,7 +84,7 @@ test("keeps a role update that arrives while a certificate for the previous role
         attachmentOf: noTask,
         reportContainer: noTask,
         hostPorts: () => new Map(),
-        reconsider: () => undefined,
+        switchLeader: () => undefined,
         stop: nothing,
         leave: nothing,
       });

@@ -43,7 +43,7 @@ import {
   writeIdentity,
 } from "../state/identity.ts";
 import { moveWorkerDirectory, type WorkerStorage } from "../state/worker-directory.ts";
-import type { StartWorker, WorkerPart } from "./worker-handle.ts";
+import type { StartWorker, WorkerHandle } from "./worker-handle.ts";
 
 export interface MemberOptions {
   readonly stateDir: string;
@@ -81,7 +81,7 @@ export class Member {
   #manager: Manager | undefined;
   /** Aborted when the manager part stops. */
   #managerEnded = new AbortController();
-  #worker: WorkerPart | undefined;
+  #worker: WorkerHandle | undefined;
   #workerPlace: WorkerStorage | undefined;
   readonly #autolock: Autolock;
   #wanted: Role;
@@ -199,7 +199,7 @@ export class Member {
   /** Tells the worker part of a new leader. Raft knows it long before the worker part would notice that the old one is gone. */
   #tellWorker(manager: Manager): void {
     manager.raft.on("status", ({ leaderAddress }) => {
-      if (leaderAddress !== undefined && manager === this.#manager) this.#worker?.reconsider(leaderAddress);
+      if (leaderAddress !== undefined && manager === this.#manager) this.#worker?.switchLeader(leaderAddress);
     });
   }
 
@@ -287,7 +287,7 @@ export class Member {
     this.#ended.signal.throwIfAborted();
     this.#identity = { ...this.#identity, managers: [...new Set([address, ...this.#identity.managers])] };
     await this.save();
-    this.#worker?.reconsider(address);
+    this.#worker?.switchLeader(address);
     this.#joinAttempt.abort(new Error("the leader's address has changed"));
   }
 
@@ -406,7 +406,7 @@ export class Member {
       managers: () => this.managerAddresses(),
       leader: this.#manager?.raft.status().leaderAddress ?? this.#leader,
       credentials: () => this.trust.channel(),
-      onWantedRole: (role) => this.#wantRole(role),
+      onDesiredRole: (role) => this.#wantRole(role),
       onRoots: (trust) => this.#renewal.setTrustedRoots(trust),
       onCertificateRejected: () => this.#renewal.onCertificateRejected(),
     });

@@ -15,7 +15,7 @@ interface WorkerContext {
   /** Called for every connection, because certificates are renewed while the process runs. */
   readonly credentials: () => grpc.ChannelCredentials;
   /** Called with the node's desired role, as assigned by the leader. */
-  readonly onWantedRole: (role: Role) => void;
+  readonly onDesiredRole: (role: Role) => void;
   /** Called with the root certificates that the leader wants this node to trust. */
   readonly onRoots: (trust: TrustItem) => void;
   /** Called when a manager rejects this node's certificate. */
@@ -23,18 +23,18 @@ interface WorkerContext {
 }
 
 /** A handle to the running worker. */
-export interface WorkerPart extends Pick<Worker, "attachedTask" | "attachmentOf" | "reportContainer" | "hostPorts"> {
+export interface WorkerHandle extends Pick<Worker, "attachedTask" | "attachmentOf" | "reportContainer" | "hostPorts"> {
   /** The manager addresses last received from a leader. */
   managers(): readonly string[];
   /** Moves the worker's session to the leader that this node's Raft has announced. */
-  reconsider(leader: string): void;
+  switchLeader(leader: string): void;
   /** Stops without affecting containers or their traffic. */
   stop(): Promise<void>;
   /** Stops and removes all of the swarm's containers on this node. Throws if some cannot be removed. */
   leave(): Promise<void>;
 }
 
-export type StartWorker = (context: WorkerContext) => Promise<WorkerPart>;
+export type StartWorker = (context: WorkerContext) => Promise<WorkerHandle>;
 
 /** Replaces the worker on a locked manager. Keeps the containers' networking and DNS in their last known state. */
 export interface KeptContainers {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { realClock, realRandom } from "../../base/io/real.ts";
 import { createLogger } from "../log.ts";
-import type { StartWorker, WorkerPart } from "../member/worker-handle.ts";
+import type { StartWorker, WorkerHandle } from "../member/worker-handle.ts";
 import { readIdentity, writeIdentity } from "../state/identity.ts";
 import { workerIdentity } from "../test/worker-identity.ts";
 import { SwarmNode } from "./local-node.ts";
@@ -19,7 +19,7 @@ afterEach(() => rmSync(stateDir, { recursive: true, force: true }));
 
 test("delays a leave until startup has finished, so that no component keeps running", async () => {
   await writeWorkerIdentity();
-  const worker = Promise.withResolvers<WorkerPart>();
+  const worker = Promise.withResolvers<WorkerHandle>();
   const node = createNode(() => worker.promise);
   const resumed = node.resume();
   const left = node.leave(true, new AbortController().signal);
@@ -77,13 +77,13 @@ async function writeWorkerIdentity(): Promise<void> {
   await writeIdentity(stateDir, await workerIdentity());
 }
 
-function fakeWorker(): { readonly part: WorkerPart; readonly calls: readonly string[] } {
+function fakeWorker(): { readonly part: WorkerHandle; readonly calls: readonly string[] } {
   const calls: string[] = [];
   const noted = (call: string) => async (): Promise<void> => void calls.push(call);
   const noTask = () => Promise.reject(new Error("it has no tasks"));
   const part = {
     managers: () => [],
-    reconsider: () => undefined,
+    switchLeader: () => undefined,
     attachedTask: noTask,
     attachmentOf: noTask,
     reportContainer: noTask,

@@ -157,11 +157,11 @@ const removal = { recursive: true, force: true } as const;
 function recordLeaders(start: StartWorker, announcedLeaders: string[]): StartWorker {
   return async (context) => {
     const part = await start(context);
-    const reconsider = (leader: string): void => {
+    const switchLeader = (leader: string): void => {
       announcedLeaders.push(leader);
-      part.reconsider(leader);
+      part.switchLeader(leader);
     };
-    return { ...part, reconsider };
+    return { ...part, switchLeader };
   };
 }
 

@@ -212,7 +212,7 @@ async function openDashboard(): Promise<void> {
 }
 
 /** The dashboard UI is a separate TypeScript project with browser types. */
-const importFromDashboard = (name: string) => import(join(import.meta.dirname, "../web/src/data", name));
+const importFromDashboard = (name: string) => import(join(import.meta.dirname, "../../../web/src/data", name));
 
 test("the dashboard reads a live stream whose rows exceed one line", async () => {
   await leader.request("POST", "/services/create", {
