@@ -8,8 +8,9 @@ import { formatUnlockKey, unlockKeyBytes } from "../../manager/ca/unlock-key.ts"
 import type { SeedCommand } from "../../model/cluster/command.ts";
 import { signOwnCertificate } from "../certificates/self-signing.ts";
 import type { Addresses } from "../host/address.ts";
-import { Member, newRaftIdentity } from "../member/member.ts";
+import { Member } from "../member/member.ts";
 import type { Identity } from "../state/identity.ts";
+import { newRaftIdentity } from "../state/raft-identity.ts";
 import { addressFieldsOf, type NodeOptions, newId, startMember } from "./start-member.ts";
 
 const seedMs = 15_000;

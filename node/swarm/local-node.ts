@@ -30,10 +30,11 @@ import { openIdentity, waitForManagersToLock } from "../autolock/unlock.ts";
 import { enroll } from "../certificates/enroll.ts";
 import { type Addresses, type AddressRequest, chooseAddresses, withDefaultPort } from "../host/address.ts";
 import { explainTakenPort } from "../host/port-conflict.ts";
-import { Member, newRaftIdentity } from "../member/member.ts";
+import { Member } from "../member/member.ts";
 import type { KeepContainers, KeptContainers } from "../member/worker-handle.ts";
 import { type Identity, isLocked, type LockedIdentity, readIdentity, removeState } from "../state/identity.ts";
 import { memoryDirectory } from "../state/memory-directory.ts";
+import { newRaftIdentity } from "../state/raft-identity.ts";
 import { chooseRemote } from "./choose-remote.ts";
 import { lockedLeaveError, managerLeaveError } from "./leave.ts";
 import { reconnect } from "./reconnect.ts";
@@ -129,10 +130,11 @@ export class SwarmNode implements NodeBackend {
     }
     if (membership.kind === "changing") return { local: "pending", ...inactive };
     if (membership.kind === "locked") return { local: "locked", ...inactive, ...lockedState(membership.identity) };
-    const { identity, manager, isExpired } = membership.member;
+    const { identity, manager, certificates } = membership.member;
+    const { isExpired } = certificates;
     return {
       local: isExpired ? "error" : membership.ready ? "active" : "pending",
-      ...(isExpired ? { error: membership.member.expiryMessage } : {}),
+      ...(isExpired ? { error: certificates.expiryMessage } : {}),
       role: identity.role,
       nodeId: identity.nodeId,
       nodeAddress: getHost(identity.advertiseAddress),
@@ -295,7 +297,8 @@ export class SwarmNode implements NodeBackend {
     if (membership.kind === "outside") throw new SkeinError("NOT_MANAGER", {});
     if (membership.kind === "changing") throw new SkeinError("MANAGER_STARTING", {});
     if (membership.kind === "locked") throw new SkeinError("LOCKED", {});
-    if (membership.member.isExpired) throw new SkeinError("UNAVAILABLE", { reason: membership.member.expiryMessage });
+    if (membership.member.certificates.isExpired)
+      throw new SkeinError("UNAVAILABLE", { reason: membership.member.certificates.expiryMessage });
     if (membership.member.identity.role === "worker") throw new SkeinError("WORKER_ONLY", {});
     if (membership.member.manager === undefined) throw new SkeinError("MANAGER_STARTING", {});
     return await membership.member.manager.access(signal);
@@ -305,25 +308,25 @@ export class SwarmNode implements NodeBackend {
     await abortable(this.#resumed.promise, signal);
     if (this.#membership.kind === "locked") throw new SkeinError("LOCKED", {});
     if (this.#membership.kind !== "member") throw new SkeinError("NOT_IN_SWARM", {});
-    return await this.#membership.member.attach(request, signal);
+    return await this.#membership.member.attachments.attach(request, signal);
   }
 
   async findAttachment(container: StandaloneContainer, signal: AbortSignal): Promise<AttachedTask | undefined> {
     await abortable(this.#resumed.promise, signal);
     if (this.#membership.kind !== "member") return undefined;
-    return await this.#membership.member.attachmentOf(container, signal);
+    return await this.#membership.member.attachments.attachmentOf(container, signal);
   }
 
   async reportContainer(container: StandaloneContainer): Promise<void> {
-    if (this.#membership.kind === "member") await this.#membership.member.reportContainer(container);
+    if (this.#membership.kind === "member") await this.#membership.member.attachments.reportContainer(container);
   }
 
   hostPorts(): ReadonlyMap<string, readonly PortConfig[]> {
-    return this.#membership.kind === "member" ? this.#membership.member.hostPorts() : new Map();
+    return this.#membership.kind === "member" ? this.#membership.member.attachments.hostPorts() : new Map();
   }
 
   async detach(id: ServiceId): Promise<void> {
-    if (this.#membership.kind === "member") await this.#membership.member.detach(id);
+    if (this.#membership.kind === "member") await this.#membership.member.attachments.detach(id);
   }
 
   connectToEngine(node: NodeId): Duplex {
@@ -335,7 +338,7 @@ export class SwarmNode implements NodeBackend {
 
   presumedLeader(): PresumedLeader | undefined {
     const membership = this.#membership;
-    return membership.kind === "member" && !membership.member.isExpired
+    return membership.kind === "member" && !membership.member.certificates.isExpired
       ? membership.member.manager?.presumedLeader()
       : undefined;
   }

@@ -9,8 +9,9 @@ import { getHost } from "../../model/network/host-port.ts";
 import { isWildcard } from "../api/hosts.ts";
 import { signOwnCertificate } from "../certificates/self-signing.ts";
 import { type Addresses, isLocalAddress } from "../host/address.ts";
-import { Member, newRaftIdentity } from "../member/member.ts";
+import { Member } from "../member/member.ts";
 import { type Identity, type RaftIdentity, writeIdentity } from "../state/identity.ts";
+import { newRaftIdentity } from "../state/raft-identity.ts";
 import { type applySettings, prepareSettings } from "./recovery-settings.ts";
 import { addressFieldsOf, type NodeOptions } from "./start-member.ts";
 

@@ -13,8 +13,9 @@ import { getHostname } from "../../model/node/description.ts";
 import { importSnapshot } from "../../raft/io/import-snapshot.ts";
 import { signOwnCertificate } from "../certificates/self-signing.ts";
 import type { Addresses } from "../host/address.ts";
-import { Member, newRaftIdentity } from "../member/member.ts";
+import { Member } from "../member/member.ts";
 import { type Identity, statePaths } from "../state/identity.ts";
+import { newRaftIdentity } from "../state/raft-identity.ts";
 import { describeFirstManager } from "./create.ts";
 import { addressFieldsOf, type NodeOptions, newId, startMember } from "./start-member.ts";
 

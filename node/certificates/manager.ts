@@ -1,0 +1,183 @@
+import type { Clock, Random } from "../../base/clock.ts";
+import { getErrorMessage } from "../../base/error.ts";
+import { wait } from "../../base/io/wait.ts";
+import { getValidity, hasSameKey } from "../../manager/ca/io/validity.ts";
+import { renewalRetryMs, type Validity } from "../../manager/ca/renewal.ts";
+import type { Store } from "../../manager/io/store.ts";
+import { Trust } from "../../manager/io/trust.ts";
+import type { Cluster } from "../../model/cluster/cluster.ts";
+import { getSigningRoot, getTrustedRoots } from "../../model/cluster/root-ca.ts";
+import type { Role } from "../../model/node/node.ts";
+import type { Logger } from "../log.ts";
+import type { RaftIdentity } from "../state/identity.ts";
+import type { IdentityStore } from "../state/identity-store.ts";
+import { detectClockSkew } from "./clock-skew.ts";
+import { type IssuedIdentity, renew } from "./enroll.ts";
+import { RenewalScheduler } from "./renewal.ts";
+
+export interface CertificateManagerOptions {
+  readonly identity: IdentityStore;
+  /** Returns the manager addresses to try, which include this node's if it is a manager. */
+  readonly managers: () => readonly string[];
+  /** Returns the other managers' addresses, or this node's address if there are none. */
+  readonly otherManagers: () => readonly string[];
+  /** Returns the cluster record of this node's manager. Undefined on workers. */
+  readonly cluster: () => Cluster | undefined;
+  /** Called when a renewal returns a certificate for a different role. That certificate is discarded. */
+  readonly onRoleChanged: (role: Role) => void;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+  /** Aborts when the member stops. */
+  readonly signal: AbortSignal;
+}
+
+/** Requests, stores and renews a member's node certificate. */
+export class CertificateManager {
+  /** The TLS credentials of the stored certificate. */
+  readonly trust: Trust;
+  readonly renewal: RenewalScheduler;
+  readonly #options: CertificateManagerOptions;
+  #validity: (Validity & { readonly certificate: string }) | undefined;
+  /** Resolves when the last queued certificate operation has finished. Never rejects. */
+  #queue: Promise<void> = Promise.resolve();
+
+  constructor(options: CertificateManagerOptions) {
+    this.#options = options;
+    const { identity, otherManagers, clock, random, log, signal } = options;
+    const { certificate, key, root } = identity.current;
+    this.trust = new Trust({ certificate, key, root });
+    this.renewal = new RenewalScheduler({
+      identity: () => identity.current,
+      renew: () => this.runExclusive(() => this.#renew()),
+      detectClockSkew: () => detectClockSkew(otherManagers(), signal),
+      clock,
+      random,
+      log,
+      signal,
+    });
+  }
+
+  /** Whether the certificate is outside its validity period, which a wrong clock on this host can also cause. */
+  get isExpired(): boolean {
+    const { notBefore, notAfter } = this.#currentValidity();
+    const now = this.#options.clock.now();
+    return notAfter < now || now < notBefore;
+  }
+
+  /** The error to show to users while `isExpired` is true. */
+  get expiryMessage(): string {
+    const { notBefore, notAfter } = this.#currentValidity();
+    const [from, to] = [notBefore, notAfter].map((time) => new Date(time).toISOString().slice(0, 10));
+    const { lastError } = this.renewal;
+    const problem = `The node's certificate is expired or not yet valid (valid from ${from} to ${to})`;
+    const message = `${problem}. This node is requesting a new certificate from the managers`;
+    return lastError === undefined ? message : `${message}; the last attempt failed: ${lastError}`;
+  }
+
+  /**
+   * Runs an operation that requests and stores a certificate, after all earlier operations have finished. The managers
+   * record only a node's last two keys. If an older response were stored last, they would not recognize the node's key
+   * after its certificate has expired or the root CA has been rotated.
+   */
+  async runExclusive(operation: () => Promise<void>): Promise<void> {
+    const done = this.#queue.then(operation);
+    this.#queue = done.catch(() => undefined);
+    await done;
+  }
+
+  /** Requests a certificate for the node's desired role from the other managers. Call it inside `runExclusive`. */
+  requestForRoleChange(): Promise<IssuedIdentity> {
+    return renew(this.trust, this.#options.otherManagers(), this.#options.signal);
+  }
+
+  /**
+   * Saves the certificate and starts using it. Call it inside `runExclusive`. A manager keeps its Raft identity unless
+   * `newRaft` is given, and a worker has none.
+   */
+  async install(issued: IssuedIdentity, newRaft?: RaftIdentity): Promise<void> {
+    const { identity, signal } = this.#options;
+    signal.throwIfAborted(); // After a stop, the identity file may belong to another member.
+    await identity.update(({ raft: currentRaft, ...rest }) => {
+      const raft = issued.role === "manager" ? (newRaft ?? currentRaft) : undefined;
+      const managers = issued.managers.length > 0 ? issued.managers : rest.managers;
+      return { ...rest, ...issued, ...(raft && { raft }), managers };
+    });
+    const { certificate, key, root } = issued;
+    this.trust.renew({ certificate, key, root });
+  }
+
+  /** Tracks CA rotations in a manager's own store, which works even while its worker has no session. */
+  followRoots(store: Pick<Store, "state" | "onCommit">): void {
+    let lastSeen: Cluster | undefined;
+    const check = (): void => {
+      const cluster = store.state.cluster();
+      if (cluster === lastSeen || cluster?.rootMoveMs === undefined) return;
+      lastSeen = cluster;
+      this.renewal.setTrustedRoots({ roots: getTrustedRoots(cluster), spreadMs: cluster.rootMoveMs });
+    };
+    store.onCommit(check);
+    check();
+  }
+
+  /** Renews the certificate immediately if its key was stored unencrypted before autolock was enabled. */
+  async replaceExposedKey(): Promise<void> {
+    const { identity, log, signal } = this.#options;
+    const isExposed = (): boolean => {
+      const { lock, certificate } = identity.current;
+      return lock?.exposedCertificate !== undefined && hasSameKey(lock.exposedCertificate, certificate);
+    };
+    for (let failures = 0; isExposed(); failures += 1) {
+      try {
+        await this.runExclusive(async () => {
+          if (isExposed()) await this.#renewWithSameRole();
+        });
+      } catch (error) {
+        signal.throwIfAborted();
+        log.warn("failed to replace the certificate; retrying", { error: getErrorMessage(error) });
+        await wait(renewalRetryMs(failures), signal);
+      }
+    }
+  }
+
+  /** Cached, because every client request checks the validity, and parsing a certificate is slow. */
+  #currentValidity(): Validity {
+    const { certificate } = this.#options.identity.current;
+    if (this.#validity?.certificate !== certificate) this.#validity = { certificate, ...getValidity(certificate) };
+    return this.#validity;
+  }
+
+  async #renew(): Promise<void> {
+    if (this.isExpired) await this.#signLocally();
+    await this.#renewWithSameRole();
+  }
+
+  /** Throws if the node's role has changed. The role change then requests its own certificate. */
+  async #renewWithSameRole(): Promise<void> {
+    const { identity, managers, onRoleChanged, signal } = this.#options;
+    const issued = await renew(this.trust, managers(), signal);
+    if (issued.role === identity.current.role) return await this.install(issued);
+    onRoleChanged(issued.role);
+    throw new Error(`the node's role is changing to ${issued.role}`);
+  }
+
+  /**
+   * Replaces a manager's expired certificate with a locally signed one. Otherwise, managers that were all down for a
+   * long time would never accept each other again.
+   */
+  async #signLocally(): Promise<void> {
+    const { identity, otherManagers, log, signal } = this.#options;
+    const cluster = this.#options.cluster();
+    const { nodeId, clusterId, role, key, certificate } = identity.current;
+    if (cluster === undefined || role !== "manager" || getSigningRoot(cluster).key === "") return;
+    // Signing with a wrong clock would hide the real problem.
+    const clockSkew = await detectClockSkew(otherManagers(), signal);
+    if (clockSkew !== undefined) throw new Error(clockSkew);
+    const { signOwnCertificate } = await import("./self-signing.ts");
+    const subject = { nodeId, clusterId, role };
+    const previous = { key, validity: getValidity(certificate) };
+    const signed = await signOwnCertificate(subject, cluster, this.#options, previous);
+    await this.install({ ...signed, ...subject, managers: [] });
+    log.warn("the manager's certificate was no longer valid; signed a replacement locally");
+  }
+}

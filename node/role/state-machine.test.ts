@@ -1,0 +1,96 @@
+import { describe, expect, test } from "vitest";
+import type { Role } from "../../model/node/node.ts";
+import {
+  applyRoleEvent,
+  type CurrentRole,
+  chooseTransition,
+  initialRoleState,
+  nextRoleAction,
+  type RoleEvent,
+  type RoleState,
+} from "./state-machine.ts";
+
+const worker: CurrentRole = { role: "worker", isManagerRunning: false };
+const manager: CurrentRole = { role: "manager", isManagerRunning: true };
+
+const assigned = (role: Role): RoleEvent => ({ kind: "assigned", role });
+const issued = (role: Role): RoleEvent => ({ kind: "certificateIssued", role });
+const requested: RoleEvent = { kind: "certificateRequested" };
+const joined: RoleEvent = { kind: "joinedRaft" };
+const removed: RoleEvent = { kind: "removedFromRaft" };
+const stopped: RoleEvent = { kind: "managerStopped" };
+
+function replay(role: Role, ...events: readonly RoleEvent[]): RoleState {
+  return events.reduce(applyRoleEvent, initialRoleState(role));
+}
+
+describe("at startup", () => {
+  test("does nothing on a worker", () => {
+    expect(nextRoleAction(replay("worker"), worker)).toBe("none");
+  });
+
+  test("joins Raft on a manager until the leader has confirmed its membership", () => {
+    expect(nextRoleAction(replay("manager"), manager)).toBe("joinRaft");
+    expect(nextRoleAction(replay("manager", joined), manager)).toBe("none");
+  });
+});
+
+describe("promotion", () => {
+  test("requests a certificate, starts the manager, and then joins Raft", () => {
+    expect(nextRoleAction(replay("worker", assigned("manager")), worker)).toBe("requestCertificate");
+    const state = replay("worker", assigned("manager"), requested, issued("manager"));
+    expect(chooseTransition(state, worker, "manager")).toBe("promote");
+    expect(nextRoleAction(applyRoleEvent(state, stopped), manager)).toBe("joinRaft");
+  });
+
+  test("is abandoned when the leader issues a worker certificate", () => {
+    const state = replay("worker", assigned("manager"), requested, issued("worker"));
+    expect(chooseTransition(state, worker, "worker")).toBe("none");
+    expect(nextRoleAction(state, worker)).toBe("none");
+  });
+
+  test("requests another certificate when the role is assigned again during the request", () => {
+    const state = replay("worker", assigned("manager"), requested, assigned("manager"), issued("worker"));
+    expect(nextRoleAction(state, worker)).toBe("requestCertificate");
+  });
+
+  test("is repeated when the certificate was stored but the manager failed to start", () => {
+    const halfway: CurrentRole = { role: "manager", isManagerRunning: false };
+    const state = replay("worker", assigned("manager"), requested, issued("manager"), stopped);
+    expect(nextRoleAction(state, halfway)).toBe("requestCertificate");
+    expect(chooseTransition(state, halfway, "manager")).toBe("promote");
+  });
+});
+
+describe("demotion", () => {
+  test("requests a certificate, and then stops the manager", () => {
+    expect(nextRoleAction(replay("manager", joined, assigned("worker")), manager)).toBe("requestCertificate");
+    const state = replay("manager", joined, assigned("worker"), requested, issued("worker"));
+    expect(chooseTransition(state, manager, "worker")).toBe("demote");
+    expect(nextRoleAction(applyRoleEvent(state, stopped), worker)).toBe("none");
+  });
+
+  test("keeps the manager running when the leader issues a manager certificate", () => {
+    const state = replay("manager", joined, assigned("worker"), requested, issued("manager"));
+    expect(chooseTransition(state, manager, "manager")).toBe("none");
+    expect(nextRoleAction(state, manager)).toBe("none");
+  });
+});
+
+describe("after a removal from Raft", () => {
+  test("requests a certificate even though the desired role is unchanged", () => {
+    expect(nextRoleAction(replay("manager", joined, removed), manager)).toBe("requestCertificate");
+  });
+
+  test("restarts the manager and joins again when the node is still a manager", () => {
+    const state = replay("manager", joined, removed, requested, issued("manager"));
+    expect(chooseTransition(state, manager, "manager")).toBe("promote");
+    expect(nextRoleAction(applyRoleEvent(state, stopped), manager)).toBe("joinRaft");
+  });
+
+  test("demotes the node when the leader issues a worker certificate", () => {
+    const state = replay("manager", joined, removed, requested, issued("worker"));
+    expect(chooseTransition(state, manager, "worker")).toBe("demote");
+    expect(nextRoleAction(applyRoleEvent(state, stopped), worker)).toBe("none");
+  });
+});
