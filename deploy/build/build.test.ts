@@ -31,9 +31,9 @@ beforeAll(async () => {
 afterAll(() => rmSync(directory, { recursive: true }));
 
 /** Runs with the Node.js of the PATH, without any installed packages. */
-async function runBuilt(program: string, ...words: readonly string[]): Promise<string> {
+async function runBuilt(program: string, ...args: readonly string[]): Promise<string> {
   const env = { PATH: `${dirname(process.execPath)}:/usr/bin:/bin` };
-  return (await run([join(built, "bin", program), ...words], { env })).stdout;
+  return (await run([join(built, "bin", program), ...args], { env })).stdout;
 }
 
 test("skein and skeind print the version from package.json", async () => {

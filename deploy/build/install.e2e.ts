@@ -50,23 +50,23 @@ test("skeind installed from a tarball creates a swarm, and skein installed from 
   const { skeinSocket, engineSocket, stateDirectory, address } = lab.host("w1");
   const places = ["--state-dir", `${stateDirectory}/skein`, "--socket", skeinSocket, "--engine-socket", engineSocket];
   const start = 'log=$1; shift; setsid "$@" </dev/null >>"$log" 2>&1 &';
-  const words = [`${skein.ofTarball}/node_modules/.bin/skeind`, ...places];
-  await lab.exec("w1", ["sh", "-c", start, "sh", `${stateDirectory}/skeind.log`, ...words]);
+  const args = [`${skein.ofTarball}/node_modules/.bin/skeind`, ...places];
+  await lab.exec("w1", ["sh", "-c", start, "sh", `${stateDirectory}/skeind.log`, ...args]);
   await until({ what: "skeind to listen", timeoutMs: 60_000 }, () => Promise.resolve(existsSync(skeinSocket)));
 
-  const answer = async (...more: readonly string[]): Promise<string> =>
+  const response = async (...more: readonly string[]): Promise<string> =>
     (await run([`${skein.ofGit}/node_modules/.bin/skein`, "--host", `unix://${skeinSocket}`, ...more], { env })).stdout;
-  await answer("swarm", "init", "--advertise-addr", address);
+  await response("swarm", "init", "--advertise-addr", address);
   const compose = `${directory}/compose.yaml`;
   writeFileSync(compose, "services: { web: { image: busybox, command: sleep 1000000, deploy: { replicas: 2 } } }");
-  await answer("stack", "deploy", "--resolve-image", "never", "-c", compose, "shop");
-  expect(await answer("service", "ls", "--format", "{{.Name}} {{.Replicas}}")).toBe("shop_web 2/2\n");
-  expect((await answer("version")).match(/^ Version: +\S+$/gm)).toEqual([
+  await response("stack", "deploy", "--resolve-image", "never", "-c", compose, "shop");
+  expect(await response("service", "ls", "--format", "{{.Name}} {{.Replicas}}")).toBe("shop_web 2/2\n");
+  expect((await response("version")).match(/^ Version: +\S+$/gm)).toEqual([
     ` Version:           ${version}`,
     ` Version:           ${version}`,
   ]);
-  expect(await answer("node", "ls", "--format", "{{.SkeinVersion}}")).toBe(`${version}\n`);
-  await answer("stack", "rm", "shop");
+  expect(await response("node", "ls", "--format", "{{.SkeinVersion}}")).toBe(`${version}\n`);
+  await response("stack", "rm", "shop");
 });
 
 test("raft-ts installs standalone from its tarball and from a branch that contains only its directory", async () => {
@@ -102,12 +102,12 @@ async function createGitRepository(name: string, source: string): Promise<string
   const files = listed.stdout.split("\n").filter((file) => file !== "" && existsSync(join(source, file)));
   for (const file of files) cpSync(join(source, file), join(copy, file));
   const git = ["git", "-C", copy, "-c", "user.name=test", "-c", "user.email=test@localhost"];
-  for (const words of [
+  for (const args of [
     ["init", "--quiet"],
     ["add", "--all"],
     ["commit", "--quiet", "--message", "all"],
   ]) {
-    await run([...git, ...words]);
+    await run([...git, ...args]);
   }
   return `git+file://${copy}`;
 }

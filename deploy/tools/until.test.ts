@@ -7,12 +7,12 @@ afterEach(() => void vi.useRealTimers());
 
 test("extends the timeout only while there is progress", async () => {
   let polls = 0;
-  const question = async () => {
+  const poll = async () => {
     polls += 1;
     return polls === 100;
   };
   const about = { what: "the hundredth answer", timeoutMs: 50, everyMs: 1 };
-  const answered = until({ ...about, progress: () => polls }, question);
+  const answered = until({ ...about, progress: () => polls }, poll);
   await vi.advanceTimersByTimeAsync(99);
   expect(await answered).toBe(true);
   const never = expect(until(about, async () => false)).rejects.toThrow(

@@ -114,7 +114,7 @@ export function createApi(options: ApiOptions): Api {
   const deniedRequests = new DeniedRequestRecorder(context.cluster, log);
   const server = createApiServer({
     serve,
-    refused: deniedRequests,
+    deniedRequests,
     engines: context.engines,
     log,
     routes: [...localRoutes, ...clusterRoutes],

@@ -216,7 +216,7 @@ export interface ReadBackend {
   /**
    * Whether the service's last update was a no-op. A follower throws NO_LEADER if only the leader has this information.
    */
-  wasAskedAgain(service: Service): boolean;
+  wasLastUpdateNoOp(service: Service): boolean;
 }
 
 /** The API's interface to the leader. */
@@ -228,7 +228,7 @@ export interface ManagerBackend extends ReadBackend {
    * Records a no-op update. The record is lost on a leader change, which is harmless because tools check right after
    * their update.
    */
-  noteAskedAgain(service: Service): void;
+  recordNoOpUpdate(service: Service): void;
   /** The moves that would spread a service's tasks evenly. */
   moves(id: ServiceId): readonly Move[];
   /** Reports for each node whether it could run the service's next task, and if not, why. */

@@ -72,7 +72,11 @@ function run(...argv: readonly string[]): Promise<CommandOutput> {
 }
 
 function runAt(host: string, ...argv: readonly string[]): Promise<CommandOutput> {
-  const env = { DOCKER_HOST: host, HOME: endpoint.folder, PATH: `${endpoint.folder}:${dirname(docker)}:/usr/bin:/bin` };
+  const env = {
+    DOCKER_HOST: host,
+    HOME: endpoint.directory,
+    PATH: `${endpoint.directory}:${dirname(docker)}:/usr/bin:/bin`,
+  };
   return new Promise((resolve) => {
     execFile(docker, argv, { env, timeout: 20_000 }, (error, out, err) => {
       resolve({ code: typeof error?.code === "number" ? error.code : Number(error !== null), out, err });
@@ -91,7 +95,7 @@ describe.runIf(isDockerInstalled)("the docker CLI", () => {
   test("works over SSH with the socket path in the URL, as documented", async () => {
     // A fake ssh, which runs the command on this machine.
     const program = '#!/bin/sh\nwhile [ "$1" != -- ]; do shift; done\nshift 2\nunset DOCKER_HOST\nexec sh -c "$*"\n';
-    await writeFile(`${endpoint.folder}/ssh`, program, { mode: 0o755 });
+    await writeFile(`${endpoint.directory}/ssh`, program, { mode: 0o755 });
     const { out, err } = await runAt(`ssh://ops@m1${endpoint.socketPath}`, "service", "ps", "-q", "shop_web");
     expect(err).toBe("");
     expect(out).toBe("taskonetaskonetaskonetask\ntasktwotasktwotasktwotask\n");
@@ -228,7 +232,7 @@ describe.runIf(isDockerInstalled)("the docker CLI", () => {
     ["--replicas=2", "skein.stopped=true", {}, /the service is stopped/],
   ])("service create %s with the label %s returns without waiting for tasks", async (mode, label, state, message) => {
     const { manager } = endpoint;
-    manager.answer = () => {
+    manager.nextResult = () => {
       const command = manager.commands.at(-1);
       if (command?.kind === "createService") {
         manager.put("service", sample.service("jobonejobonejobonejobonej", command.spec, state));
@@ -270,7 +274,7 @@ services:
 volumes: { data: {} }
 networks: { default: { driver_opts: { com.docker.network.driver.mtu: "1400" } } }
 `;
-    const file = `${endpoint.folder}/compose.yml`;
+    const file = `${endpoint.directory}/compose.yml`;
     await writeFile(file, compose);
     const { err } = await run("stack", "deploy", "--resolve-image", "never", "-c", file, "counter");
     expect(err).not.toContain("failed");

@@ -82,8 +82,8 @@ describe("RPC authorization", () => {
     const asLocked = isSessionRpc ? ({ locked: "worker", lockedAndRemoved: "removed" } as const) : undefined;
     const treatedAs = kind === "locked" || kind === "lockedAndRemoved" ? (asLocked?.[kind] ?? "nobody") : kind;
     const isDenied = deniedCallers[rule]?.includes(treatedAs) === true;
-    const refusals: readonly string[] = ["the access check refuses"];
-    expect(status.refusedAtTheDoor ? refusals : []).toEqual(isDenied ? refusals : []);
+    const denials: readonly string[] = ["the access check refuses"];
+    expect(status.refusedAtTheDoor ? denials : []).toEqual(isDenied ? denials : []);
   });
 });
 
@@ -117,29 +117,29 @@ test("accepts a manager certificate from a promotion that this manager has not a
 });
 
 test("rejects a caller with neither token nor certificate before parsing the rest of the request", async () => {
-  const question = { request: "-----BEGIN CERTIFICATE REQUEST-----".padEnd(20_000), token: "" };
+  const request = { request: "-----BEGIN CERTIFICATE REQUEST-----".padEnd(20_000), token: "" };
   const settings = { address, credentials: callerKinds.nobody(), signal: AbortSignal.timeout(10_000) };
-  await expect(callOnce(authority.issue, question, settings)).rejects.toThrow("a join token or a valid certificate");
-  await expect(callOnce(authority.issue, { ...question, token: "w" }, settings)).rejects.toThrow(
+  await expect(callOnce(authority.issue, request, settings)).rejects.toThrow("a join token or a valid certificate");
+  await expect(callOnce(authority.issue, { ...request, token: "w" }, settings)).rejects.toThrow(
     "certificate request: it has 20000 characters; at most 4096 are allowed",
   );
 });
 
 test("applies a smaller message size limit to callers without a certificate", async () => {
   const settings = { address, signal: AbortSignal.timeout(10_000) };
-  const question = { request: "x".repeat(limits.anonymousMessageBytesMax), token: "w" };
+  const request = { request: "x".repeat(limits.anonymousMessageBytesMax), token: "w" };
   const details = (credentials: grpc.ChannelCredentials) =>
-    callOnce(authority.issue, question, { ...settings, credentials });
+    callOnce(authority.issue, request, { ...settings, credentials });
   await expect(details(callerKinds.nobody())).rejects.toThrow("Received message larger than max");
   await expect(details(callerKinds.worker())).rejects.toThrow("certificate request: it has");
 });
 
 describe("connections", () => {
   test("are rejected below TLS 1.3", async () => {
-    const words = ["s_client", "-connect", address, "-alpn", "h2"];
+    const args = ["s_client", "-connect", address, "-alpn", "h2"];
     const shake = (version: string): Promise<string> =>
       new Promise((resolve) => {
-        const shaken = execFile("openssl", [...words, version], (_, out, errors) => resolve(out + errors));
+        const shaken = execFile("openssl", [...args, version], (_, out, errors) => resolve(out + errors));
         shaken.stdin?.end();
       });
     expect(await shake("-tls1_2")).toMatch(/alert protocol version/);
@@ -203,8 +203,8 @@ function callAndGetStatus(method: (typeof methods)[number], credentials: grpc.Ch
   call.on("error", () => undefined);
   call.on("status", ({ code, metadata }) => {
     const skeinCode = String(metadata.get("skein-code")[0] ?? "");
-    const refusals = ["UNAUTHENTICATED", "FORBIDDEN"];
-    const deniedByInterceptor = refusals.includes(skeinCode) && metadata.get("refused-by")[0] === "doorkeeper";
+    const denials = ["UNAUTHENTICATED", "FORBIDDEN"];
+    const deniedByInterceptor = denials.includes(skeinCode) && metadata.get("refused-by")[0] === "doorkeeper";
     resolve({ code, refusedAtTheDoor: deniedByInterceptor });
     channel.close();
     client.close();

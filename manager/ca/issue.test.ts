@@ -15,7 +15,7 @@ const tokens = {
 const removed = [{ id: asId<"node">("gone"), until: now + dayMs }];
 // The decision uses only these fields.
 const cluster = { joinTokens: tokens, removedNodes: removed } as unknown as Cluster;
-const row = (id: string, wanted: Role): Node => ({ id, spec: { Role: wanted } }) as unknown as Node;
+const row = (id: string, requested: Role): Node => ({ id, spec: { Role: requested } }) as unknown as Node;
 const caller = (id: string, role: Role) => ({ nodeId: asId<"node">(id), role, clusterId: asId<"cluster">("c") });
 const request = (part: Partial<IssueRequest>) => decideIssue({ cluster, token: "", ...part });
 

@@ -156,12 +156,12 @@ test("rejects publishing the cluster's own ports", () => {
       spec: { ...serviceSpec("web", []), EndpointSpec: { Ports: [port] } },
     });
   };
-  const refusal = (port: number): string => {
+  const rejection = (port: number): string => {
     return `400 rpc error: code = InvalidArgument desc = port '${port}' is reserved for cluster communication: publish a different port`;
   };
-  expect(create(2377, {})).toBe(refusal(2377));
-  expect(create(2377, { PublishMode: "host" })).toBe(refusal(2377));
-  expect(create(4789, { Protocol: "udp" })).toBe(refusal(4789));
+  expect(create(2377, {})).toBe(rejection(2377));
+  expect(create(2377, { PublishMode: "host" })).toBe(rejection(2377));
+  expect(create(4789, { Protocol: "udp" })).toBe(rejection(4789));
   expect(create(4789, {})).toMatchObject({ warnings: [] });
 });
 
@@ -175,10 +175,10 @@ test("rejects publishing a port that a host process listens on unless explicitly
     harness.must(joining(name, "worker"));
     listens(name, [22]);
   }
-  const create = (name: string, ...words: readonly string[]) => {
-    return outcome(harness, { kind: "createService", spec: serviceSpec(name, words) });
+  const create = (name: string, ...args: readonly string[]) => {
+    return outcome(harness, { kind: "createService", spec: serviceSpec(name, args) });
   };
-  const update = (name: string, ...words: readonly string[]) => {
+  const update = (name: string, ...args: readonly string[]) => {
     const { id, meta } = assertPresent(harness.state.serviceByName(name), name);
     const call = {
       kind: "updateService",
@@ -187,11 +187,11 @@ test("rejects publishing a port that a host process listens on unless explicitly
       registryAuthFrom: "spec",
       rollback: false,
     } as const;
-    return outcome(harness, { ...call, spec: serviceSpec(name, words) });
+    return outcome(harness, { ...call, spec: serviceSpec(name, args) });
   };
-  const refusal =
+  const rejection =
     "port '22' is in use by a host process on w1, w2, w3 and 1 more, which would stop receiving connections";
-  expect(create("git", "port=22:22")).toContain(refusal);
+  expect(create("git", "port=22:22")).toContain(rejection);
   expect(create("git", "port=22:22", "skein.take-ports=true")).toMatchObject({ warnings: [] });
   expect(create("web", "port=80:80")).toMatchObject({ warnings: [] });
   // A service keeps its published port even if another process starts listening on it.
@@ -243,8 +243,8 @@ test("honors a network's requested VNI, gateway, IP range and auxiliary addresse
   harness.must({ kind: "createService", spec: serviceSpec("web", ["replicas=9", "network=net"]) });
   const network = harness.state.networkByName("net");
   expect([network?.vni, network?.gateway]).toEqual([7000, "10.7.0.254"]);
-  const legs = [...harness.state.tasks()].flatMap((task) => task.attachments.map(({ address }) => address));
-  expect(legs.sort()).toEqual(["10", "11", "12", "13", "14", "15"].map((byte) => `10.7.0.${byte}/24`));
+  const attachments = [...harness.state.tasks()].flatMap((task) => task.attachments.map(({ address }) => address));
+  expect(attachments.sort()).toEqual(["10", "11", "12", "13", "14", "15"].map((byte) => `10.7.0.${byte}/24`));
 });
 
 test("swarm update changes the spec and tokens, but rejects a rename or a stale version", () => {
@@ -284,10 +284,10 @@ test.each([
   ["web:1", "docker.io/library/web:2", "two"],
   ["one.example/web:1", "two.example/web:1", "one"],
   ["localhost/web:1", "web:1", "one"],
-])("a rollback from %s to %s pulls with the newest credentials for its registry", (former, image, expected) => {
+])("a rollback from %s to %s pulls with the newest credentials for its registry", (previous, image, expected) => {
   const harness = new World();
   const imaged = (name: string) => serviceSpec("web", [`image=${name}`]);
-  harness.must({ kind: "createService", spec: imaged(former), registryAuth: "one" });
+  harness.must({ kind: "createService", spec: imaged(previous), registryAuth: "one" });
   const update = (rollback: boolean, registryAuth?: string): string | undefined => {
     const { id, meta } = assertPresent(harness.state.serviceByName("web"), "web");
     const command = { kind: "updateService", id, version: meta.version, spec: imaged(image) } as const;

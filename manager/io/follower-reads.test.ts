@@ -74,6 +74,6 @@ test("defers to the leader for the previous spec of a service that received an i
   await asked(1);
   questions[0]?.resolve({ index: 1, askedAgain: ["s1"] });
   const rows = await read;
-  expect(rows?.wasAskedAgain({ id: "s2" })).toBe(false);
-  expect(() => rows?.wasAskedAgain({ id: "s1" })).toThrow(expect.objectContaining({ code: "NO_LEADER" }));
+  expect(rows?.wasLastUpdateNoOp({ id: "s2" })).toBe(false);
+  expect(() => rows?.wasLastUpdateNoOp({ id: "s1" })).toThrow(expect.objectContaining({ code: "NO_LEADER" }));
 });

@@ -114,7 +114,7 @@ class FollowerRows implements ReadBackend {
   }
 
   /** The local state may be newer than the leader's response, so the leader must confirm a positive result. */
-  wasAskedAgain({ id }: Service): boolean {
+  wasLastUpdateNoOp({ id }: Service): boolean {
     if (this.#askedAgain.has(id)) throw new SkeinError("NO_LEADER", {});
     return false;
   }

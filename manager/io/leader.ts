@@ -224,11 +224,11 @@ export class Leader implements ManagerBackend {
     return isUpToDate(this.view(), task);
   }
 
-  wasAskedAgain(service: Service): boolean {
+  wasLastUpdateNoOp(service: Service): boolean {
     return this.#repeated.has(service);
   }
 
-  noteAskedAgain(service: Service): void {
+  recordNoOpUpdate(service: Service): void {
     this.#repeated.note(service);
   }
 

@@ -16,7 +16,7 @@ let port: number;
 beforeEach(async () => {
   endpoint = await RemoteEndpoint.start();
   port = await endpoint.listen({});
-  const pages = `${endpoint.base.folder}/pages`;
+  const pages = `${endpoint.base.directory}/pages`;
   mkdirSync(pages);
   writeFileSync(`${pages}/index.html`, "<title>Skein</title>");
   for (const server of endpoint.servers) addDashboard(server, pages);
@@ -78,7 +78,7 @@ test("`skein dashboard` shows a remote cluster to a user with a client certifica
   const shown = { ca: endpoint.root.certificate, cert: readFileSync(bob.cert), key: readFileSync(bob.key) };
   const api = { connect: () => connect({ host: "127.0.0.1", port, ...shown }), headers: {} };
   const local = await openDashboard({
-    uiDirectory: `${endpoint.base.folder}/pages`,
+    uiDirectory: `${endpoint.base.directory}/pages`,
     api,
     generateSecret: () => "secret",
   });

@@ -463,7 +463,7 @@ describe("with the real planner", () => {
   });
 
   test("gives a pasted file no access to server files or variables, and only its author's permissions", async () => {
-    const path = `${cluster.endpoint.folder}/private.env`;
+    const path = `${cluster.endpoint.directory}/private.env`;
     writeFileSync(path, "A=1");
     cluster.endpoint.caller = { name: "alice", role: "deploy", stacks: ["blog"] };
     await user.visit("/deploy");

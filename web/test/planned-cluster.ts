@@ -48,7 +48,7 @@ export class PlannedCluster {
   }
 
   async skein(...words: readonly string[]): Promise<string> {
-    const { socketPath, folder } = this.#cluster.endpoint;
+    const { socketPath, directory: folder } = this.#cluster.endpoint;
     const { exitCode, stdout, stderr } = await skein(words, {
       host: `unix://${socketPath}`,
       directory: folder,
@@ -60,7 +60,7 @@ export class PlannedCluster {
 
   /** Deploys the shop stack and starts its tasks. */
   async deployShop(): Promise<void> {
-    writeFileSync(`${this.#cluster.endpoint.folder}/compose.yml`, shopFile);
+    writeFileSync(`${this.#cluster.endpoint.directory}/compose.yml`, shopFile);
     await this.skein("stack", "deploy", "--detach");
     this.play("work");
   }

@@ -62,13 +62,13 @@ beforeAll(async () => {
   // Uses the labels from compose.yml, so that it is tested together with prometheus.yml.
   const { services } = parse(read("compose.yml")) as Compose; // `stack config` validates the file.
   relayPort = await freePort();
-  const words = (services["skeind"]?.command ?? []).map((word) =>
+  const args = (services["skeind"]?.command ?? []).map((word) =>
     word
       .replace("9324", `${relayPort},bind=127.0.0.1`)
       .replace("/relay.sh", "relay.sh")
       .replace("/var/run/docker.sock", base.socketPath),
   );
-  const relay = spawn("socat", words, { cwd: directory, stdio: "ignore" });
+  const relay = spawn("socat", args, { cwd: directory, stdio: "ignore" });
   cleanups.push(() => relay.kill());
   await once(relay, "spawn");
   const labelsOf = (name: string): Labels => services[name]?.deploy?.labels ?? {};
@@ -85,7 +85,7 @@ beforeAll(async () => {
     .replace("port: 9093", `port: ${port}`);
   base.caller = readOnlyCaller;
   const start = async (name: string, config: string): Promise<Prometheus> => {
-    const started = await Prometheus.start(`${base.folder}/${name}`, { config, rules: `${directory}rules.yml` });
+    const started = await Prometheus.start(`${base.directory}/${name}`, { config, rules: `${directory}rules.yml` });
     cleanups.push(() => started.stop());
     return started;
   };
@@ -100,8 +100,8 @@ afterAll(async () => {
 });
 
 test("the example stack is valid without changes", async () => {
-  const words = ["stack", "config", "--compose-file", `${directory}compose.yml`];
-  const { exitCode, stderr } = await skein(words, { host: "unix:///nowhere/skein.sock" });
+  const args = ["stack", "config", "--compose-file", `${directory}compose.yml`];
+  const { exitCode, stderr } = await skein(args, { host: "unix:///nowhere/skein.sock" });
   expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: "" });
 });
 
@@ -156,7 +156,7 @@ test("the service dashboard offers a service that has no running tasks", async (
  * Returns the configuration with the TLS settings from its header comment applied, and writes the files they refer to.
  */
 async function createTlsConfig(endpoint: RemoteEndpoint, text: string): Promise<string> {
-  const { folder: secrets } = endpoint.base;
+  const { directory: secrets } = endpoint.base;
   writeFileSync(`${secrets}/token`, "skein_1\n");
   writeFileSync(`${secrets}/ca.pem`, endpoint.root.certificate);
   endpoint.grant("prometheus", { kind: "token", digest: sha256("skein_1") }, { role: "view" });

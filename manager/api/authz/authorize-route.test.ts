@@ -22,7 +22,7 @@ test.each([
   ["UNKNOWN", 500],
 ] as const)("keeps the HTTP status when hiding another stack's service in an error: %s", async (code, status) => {
   endpoint.caller = authenticate("shop");
-  endpoint.manager.answer = () => {
+  endpoint.manager.nextResult = () => {
     throw new SkeinError(code, { reason: "port 80 is taken by 'bank_db' (bankdb), its task bank_db.1 runs" });
   };
   const reply = await endpoint.post("/secrets/create", { Name: "shop_key", Labels: getLabels("shop"), Data: "YQ==" });

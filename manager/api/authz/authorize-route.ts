@@ -78,7 +78,7 @@ function restrictReads(caller: Caller, rows: ReadBackend): ReadBackend {
     managerStates: () => rows.managerStates(),
     // These functions compare specs, so they need the unredacted rows.
     isUpToDate: (task) => rows.isUpToDate(all.task(task.id) ?? task),
-    wasAskedAgain: (service) => rows.wasAskedAgain(all.service(service.id) ?? service),
+    wasLastUpdateNoOp: (service) => rows.wasLastUpdateNoOp(all.service(service.id) ?? service),
   };
 }
 
@@ -98,7 +98,7 @@ function restrictManager(caller: Caller, manager: ManagerBackend): ManagerBacken
   return {
     ...authorizingManager,
     ...restrictReads(caller, manager),
-    noteAskedAgain: (service) => manager.noteAskedAgain(manager.view().service(service.id) ?? service),
+    recordNoOpUpdate: (service) => manager.recordNoOpUpdate(manager.view().service(service.id) ?? service),
     explain: (service) => {
       const hide = createNameRedactor(caller, manager.view());
       const results = manager.explain(manager.view().service(service.id) ?? service);

@@ -109,8 +109,8 @@ export class DeniedRequestRecorder {
   }
 
   /** Falls back to the daemon log, because workers and leaderless managers cannot write to the audit log. */
-  #logUnrecorded(requests: readonly DeniedRequest[], why: string): void {
+  #logUnrecorded(requests: readonly DeniedRequest[], cause: string): void {
     for (const request of requests)
-      this.#log.warn("failed to record a denied request in the audit log", { ...request, why });
+      this.#log.warn("failed to record a denied request in the audit log", { ...request, why: cause });
   }
 }

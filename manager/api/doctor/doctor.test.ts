@@ -40,7 +40,7 @@ function addNode(name: string, { aheadMs = 0, failure, isFormer = false, reply }
   });
 }
 
-const doctor = (...words: readonly string[]) => skein(["doctor", ...words], { host: `unix://${endpoint.socketPath}` });
+const doctor = (...args: readonly string[]) => skein(["doctor", ...args], { host: `unix://${endpoint.socketPath}` });
 
 test("groups senders with the same finding on one line and tests only the requested nodes", async () => {
   for (const name of ["a", "b"]) addNode(name);
@@ -102,6 +102,6 @@ test.each([
   [["--egress", "[fd00::x]:443"], "use HOST:PORT"],
   [["--egress", "localhost:70000"], "use HOST:PORT"],
   [["nobody"], "node nobody not found"],
-])("rejects %j", async (words, error) => {
-  expect(await doctor(...words)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(error) });
+])("rejects %j", async (args, error) => {
+  expect(await doctor(...args)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(error) });
 });

@@ -32,21 +32,20 @@ export function evaluateProbes(results: Results, view: View, report: Report): vo
     if (remedy !== undefined)
       report.add("encryption-port", [node], { cause: "cannot encrypt", remedy, isWarning: isMeshUnencrypted });
     for (const other of results.keys()) {
-      if (other !== node)
-        evaluatePair(results, [node, other], { isMeshPlain: isMeshUnencrypted, needsDataPort }, report);
+      if (other !== node) evaluatePair(results, [node, other], { isMeshUnencrypted, needsDataPort }, report);
     }
   }
 }
 
 interface DataPortRequirements {
-  readonly isMeshPlain: boolean;
+  readonly isMeshUnencrypted: boolean;
   readonly needsDataPort: boolean;
 }
 
 function evaluatePair(
   results: Results,
   pair: Pair,
-  { isMeshPlain: isMeshUnencrypted, needsDataPort }: DataPortRequirements,
+  { isMeshUnencrypted, needsDataPort }: DataPortRequirements,
   report: Report,
 ): void {
   const reversed: Pair = [pair[1], pair[0]];

@@ -82,7 +82,7 @@ export function createEngine(connect: () => Duplex): Engine {
     const rest = url.slice(match[0].length);
     if (clientMinor > newest) return `/v1.${newest}${translateForOlderEngine(rest, newest)}`;
     return clientMinor < oldest
-      ? `/v1.${oldest}${translateForNewerEngine(rest, { asked: clientMinor, spoken: oldest })}`
+      ? `/v1.${oldest}${translateForNewerEngine(rest, { clientMinor, engineMinor: oldest })}`
       : url;
   };
   return {

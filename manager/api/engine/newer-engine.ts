@@ -10,10 +10,10 @@ const anonymousPruneMinor = 42;
  */
 export function translateForNewerEngine(
   url: string,
-  { asked: requested, spoken }: { readonly asked: number; readonly spoken: number },
+  { clientMinor, engineMinor }: { readonly clientMinor: number; readonly engineMinor: number },
 ): string {
   const { path, query } = splitUrl(url);
-  if (path !== "/volumes/prune" || requested >= anonymousPruneMinor || spoken < anonymousPruneMinor) return url;
+  if (path !== "/volumes/prune" || clientMinor >= anonymousPruneMinor || engineMinor < anonymousPruneMinor) return url;
   const filters = Object.fromEntries(parseFilters(new URLSearchParams(query).get("filters") ?? ""));
   return `${path}?${new URLSearchParams({ filters: JSON.stringify({ ...filters, all: ["true"] }) })}`;
 }

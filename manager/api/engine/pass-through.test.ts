@@ -78,7 +78,7 @@ describe("plain requests", () => {
       endpoint.engine.onAborted = resolve;
     });
     const requested = new Promise<void>((resolve) => {
-      endpoint.engine.onAsked = resolve;
+      endpoint.engine.onSilentRequest = resolve;
     });
     const sent = httpRequest({ socketPath: endpoint.socketPath, path: "/v1.41/silent", agent: false });
     sent.on("error", () => undefined).end();

@@ -31,8 +31,8 @@ export function createPassThrough(
     pass(request, response) {
       const proxyRequest = { engines, request, caller: authenticate(request) };
       const needsFiltering = proxyRequest.caller.role !== "admin" && request.method === "GET";
-      const answer = needsFiltering ? serveFiltered : proxy;
-      const task = isHijack(request) ? hijack(proxyRequest, open) : answer(proxyRequest, response);
+      const respond = needsFiltering ? serveFiltered : proxy;
+      const task = isHijack(request) ? hijack(proxyRequest, open) : respond(proxyRequest, response);
       task.catch((error: unknown) => {
         if (response.headersSent || response.destroyed) response.destroy();
         else writeResponse(response, toErrorResponse(request, error), request.method ?? "GET");
@@ -86,8 +86,8 @@ async function serveFiltered(proxyRequest: ProxyRequest, response: ServerRespons
   const gone = new AbortController();
   response.once("close", () => gone.abort());
   const headers = getEndToEndHeaders(proxyRequest.request.headers);
-  const answer = await engine.relay({ method: "GET", url, headers, body: new Uint8Array(), signal: gone.signal });
-  writeResponse(response, answer, "GET");
+  const respond = await engine.relay({ method: "GET", url, headers, body: new Uint8Array(), signal: gone.signal });
+  writeResponse(response, respond, "GET");
 }
 
 async function resolveTarget({

@@ -73,7 +73,7 @@ export class EngineRouter {
     const path = `/skein/v1/containers/${key}`;
     const found = await tryCluster(this.#context, createInternalCall(path, signal));
     const [nodeId, id] = [getField(found.value, "NodeID") as NodeId, asString(getField(found.value, "ID"))];
-    if (found.refusal !== undefined) throw found.refusal;
+    if (found.unreachableError !== undefined) throw found.unreachableError;
     if (found.status !== 200) return local; // The managers cannot find the container either, so let the local engine return 404.
     const named = { engine: local.engine, url: `${version}/containers/${id}${rest}` };
     // The container may be local after all, if the client used a name that the engine does not recognize.

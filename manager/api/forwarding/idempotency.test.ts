@@ -13,7 +13,7 @@ beforeEach(async () => {
   endpoint.manager.put("node", sample.node("nodeone", "one"));
   endpoint.manager.put("secret", sample.secret("secone", "key"));
   endpoint.manager.put("config", sample.config("conone", "conf"));
-  endpoint.manager.answer = () => result;
+  endpoint.manager.nextResult = () => result;
 });
 afterEach(() => endpoint.stop());
 
@@ -110,8 +110,8 @@ test("ignores a request digest sent by the client", async () => {
 
 /** Makes the leader fail once with that error, and then work again. */
 function failLeaderOnce(code: "NO_LEADER" | "OUTCOME_UNKNOWN"): void {
-  endpoint.manager.answer = () => {
-    endpoint.manager.answer = () => result;
+  endpoint.manager.nextResult = () => {
+    endpoint.manager.nextResult = () => result;
     throw new SkeinError(code, {});
   };
 }

@@ -51,7 +51,7 @@ describe("a write on an unconfirmed leader", () => {
 
   test("is not retried when the commit rejects it", async () => {
     isLeader = false;
-    endpoint.manager.answer = () => {
+    endpoint.manager.nextResult = () => {
       throw new SkeinError("OUTCOME_UNKNOWN", {});
     };
     const reply = await endpoint.post("/secrets/create", secret);

@@ -8,7 +8,7 @@ export interface ClusterResult {
   /** The JSON body, or `{ message }`. */
   readonly value: unknown;
   /** Set if this node could not reach the managers at all. */
-  readonly refusal?: SkeinError;
+  readonly unreachableError?: SkeinError;
 }
 
 /**
@@ -21,15 +21,19 @@ const clusterTimeoutMs = 3_000;
  * than thrown.
  */
 export async function tryCluster(context: ClusterClient, call: Call): Promise<ClusterResult> {
-  const { status, body, refusal } = await tryClusterUnparsed(context, call);
-  return { status, value: JSON.parse(body.toString("utf8")), ...(refusal !== undefined && { refusal }) };
+  const { status, body, unreachableError } = await tryClusterUnparsed(context, call);
+  return {
+    status,
+    value: JSON.parse(body.toString("utf8")),
+    ...(unreachableError !== undefined && { unreachableError }),
+  };
 }
 
 /** Like `tryCluster`, for a response that can be too large to parse in one event loop iteration. */
 export async function tryClusterUnparsed(
   context: ClusterClient,
   call: Call,
-): Promise<BufferedResponse & Pick<ClusterResult, "refusal">> {
+): Promise<BufferedResponse & Pick<ClusterResult, "unreachableError">> {
   try {
     return await bufferResponse(
       withTimeout(clusterTimeoutMs, call.signal, (signal) => context.cluster({ ...call, signal })),
@@ -39,7 +43,7 @@ export async function tryClusterUnparsed(
     if (!(error instanceof SkeinError)) throw error;
     const response = await bufferResponse(Promise.resolve(json(error.http, { message: error.clientText })));
     // Any other error is the cluster's response to the call, just as if a remote leader had sent it.
-    return error.http === 503 ? { ...response, refusal: error } : response;
+    return error.http === 503 ? { ...response, unreachableError: error } : response;
   }
 }
 

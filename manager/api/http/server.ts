@@ -27,7 +27,7 @@ import { writeResponse } from "./write-response.ts";
 interface ApiServerOptions {
   readonly serve: (call: Call) => Promise<ApiResponse>;
   readonly engines: EngineRouter;
-  readonly refused: DeniedRequestRecorder;
+  readonly deniedRequests: DeniedRequestRecorder;
   readonly log: ApiLog;
   readonly routes: readonly RoutePattern[];
 }
@@ -60,12 +60,12 @@ export interface ApiServer {
  * their body is read.
  */
 export function createApiServer(options: ApiServerOptions): ApiServer {
-  const { routes, engines, refused, log } = options;
+  const { routes, engines, deniedRequests, log } = options;
   const callers = new WeakMap<IncomingMessage, Caller>();
   const getRequestCaller = (request: IncomingMessage): Caller =>
     assertPresent(callers.get(request), "the caller of a request");
   const handleError = (request: IncomingMessage, error: unknown): ApiResponse => {
-    refused.record(getRequestCaller(request), request, error);
+    deniedRequests.record(getRequestCaller(request), request, error);
     return toErrorResponse(error, log);
   };
   const passThrough = createPassThrough(engines, handleError, getRequestCaller);
@@ -94,12 +94,12 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   /** Authenticates and authorizes the request, and calls `proceed` on success. */
   const handleConnectionRequest = (
     request: IncomingMessage,
-    { callerOf: authenticate, strangers }: ListenerOptions,
+    { authenticate, unauthenticated }: ListenerOptions,
     writeError: ErrorWriter,
     proceed: () => void,
   ): void => {
     const onAuthenticated = (caller: Caller): void => {
-      strangers?.markAuthenticated(request.socket);
+      unauthenticated?.markAuthenticated(request.socket);
       if (request.socket.destroyed) return;
       try {
         authorize(request, caller);
@@ -118,14 +118,14 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const serve = (server: Server, listenerOptions: ListenerOptions): void => {
     servers.set(server, listenerOptions);
     server.on("clientError", (error, socket) => {
-      const plain = isPlaintextRequestError(error) ? listenerOptions.strangers?.getTcpSocket(socket) : undefined;
+      const plain = isPlaintextRequestError(error) ? listenerOptions.unauthenticated?.getTcpSocket(socket) : undefined;
       // Incoming bytes go to the TLS layer, so a close by the client would otherwise go unnoticed.
       plain?.once("finish", () => plain.destroy());
       if (plain === undefined) inner.emit("clientError", error, socket);
       else writeRawError(plain, tlsRequiredResponse);
     });
     server.on("request", (request, response) => {
-      const writeError: ErrorWriter = (answer) => writeResponse(response, answer, request.method ?? "GET");
+      const writeError: ErrorWriter = (apiResponse) => writeResponse(response, apiResponse, request.method ?? "GET");
       handleConnectionRequest(request, listenerOptions, writeError, () => {
         if (isSkeinRoute(request)) inner.emit("request", request, response);
         else passThrough.pass(request, response);
@@ -145,19 +145,19 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
       await app.ready();
       const server = createHttpServer(socket, (request) => !isSkeinRoute(request));
       const isTcp = typeof socket === "object" && "host" in socket;
-      serve(server, { callerOf: authenticate, ...(isTcp && { strangers: new UnauthenticatedConnections(server) }) });
+      serve(server, { authenticate, ...(isTcp && { unauthenticated: new UnauthenticatedConnections(server) }) });
       if (typeof socket === "string") await listenOnUnixSocket(server, socket);
       else await startListening(server, "fd" in socket ? socket : { host: socket.host, port: socket.port });
       return server;
     },
     async close() {
       passThrough.close();
-      refused.close();
+      deniedRequests.close();
       // Fastify does not close these servers, because it did not start them.
       const closed = [...servers.keys()].map((server) => new Promise((resolve) => server.close(resolve)));
-      for (const [server, { strangers }] of servers) {
+      for (const [server, { unauthenticated }] of servers) {
         server.closeAllConnections();
-        strangers?.close();
+        unauthenticated?.close();
       }
       await Promise.all(closed);
       await app.close();
@@ -169,9 +169,9 @@ type ErrorWriter = (response: ApiResponse) => void;
 
 /** The authentication settings of a listening socket. */
 interface ListenerOptions {
-  readonly callerOf: Authenticator;
+  readonly authenticate: Authenticator;
   /** Set only for TCP sockets. */
-  readonly strangers?: UnauthenticatedConnections;
+  readonly unauthenticated?: UnauthenticatedConnections;
 }
 
 /** Like `then`, but synchronous if the value is not a promise, so that local requests are not delayed. */
@@ -235,7 +235,7 @@ const remoteServerOptions = {
 
 function registerRoutes(
   app: FastifyInstance,
-  { routes, serve, refused, log }: ApiServerOptions,
+  { routes, serve, deniedRequests, log }: ApiServerOptions,
   authenticate: (request: IncomingMessage) => Caller,
 ): void {
   app.removeAllContentTypeParsers();
@@ -251,7 +251,7 @@ function registerRoutes(
     reply.raw.once("close", abort);
     const incoming = { request, caller: authenticate(request.raw), signal: gone.signal };
     const response = await dispatchRequest(incoming, serve).catch((error: unknown) => {
-      refused.record(incoming.caller, request, error);
+      deniedRequests.record(incoming.caller, request, error);
       return toErrorResponse(error, log, { isRepeatable: isIdempotent(request) });
     });
     // The response is complete, so there is nothing to abort when the client disconnects.

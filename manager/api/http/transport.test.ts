@@ -121,7 +121,7 @@ describe("request bodies", () => {
 });
 
 test("returns 500 with the message and logs an unexpected error", async () => {
-  endpoint.manager.answer = () => {
+  endpoint.manager.nextResult = () => {
     throw new Error("surprise");
   };
   expect(await endpoint.post("/secrets/create", { Name: "a", Data: "eA==" })).toMatchObject({
@@ -143,7 +143,7 @@ describe("the API socket", () => {
   };
 
   test("replaces a stale socket left by a dead process", async () => {
-    const stale = `${endpoint.folder}/stale.sock`;
+    const stale = `${endpoint.directory}/stale.sock`;
     const dead = createServer();
     await new Promise<void>((resolve) => dead.listen(`${stale}.first`, resolve));
     await rename(`${stale}.first`, stale); // Node removes only the original path on close, so this second path stays behind.
@@ -157,7 +157,7 @@ describe("the API socket", () => {
   });
 
   test("does not replace a regular file", async () => {
-    const path = `${endpoint.folder}/notes`;
+    const path = `${endpoint.directory}/notes`;
     await writeFile(path, "mine");
     await expect(apiOn(path)).rejects.toThrow("is not a socket");
     expect(await readFile(path, "utf8")).toBe("mine");

@@ -22,17 +22,19 @@ export function isCommonHeader(header: string): boolean {
 }
 
 /** Writes a response. A stream's headers are flushed immediately, and the connection is closed if the stream fails. */
-export function writeResponse(response: ServerResponse, answer: ApiResponse, method: string): void {
-  const routeHeaders = Object.fromEntries(Object.entries(answer.headers).filter(([name]) => !isCommonHeader(name)));
+export function writeResponse(response: ServerResponse, apiResponse: ApiResponse, method: string): void {
+  const routeHeaders = Object.fromEntries(
+    Object.entries(apiResponse.headers).filter(([name]) => !isCommonHeader(name)),
+  );
   const { "content-length": length, ...headers } = { ...commonHeaders, ...routeHeaders };
-  if (answer.body instanceof Uint8Array) {
-    const sized = answer.status === 204 ? {} : { "Content-Length": length ?? String(answer.body.length) };
-    response.writeHead(answer.status, { ...headers, ...sized });
-    response.end(method === "HEAD" ? undefined : answer.body);
+  if (apiResponse.body instanceof Uint8Array) {
+    const sized = apiResponse.status === 204 ? {} : { "Content-Length": length ?? String(apiResponse.body.length) };
+    response.writeHead(apiResponse.status, { ...headers, ...sized });
+    response.end(method === "HEAD" ? undefined : apiResponse.body);
     return;
   }
-  response.writeHead(answer.status, { ...headers, ...(length !== undefined && { "Content-Length": length }) });
+  response.writeHead(apiResponse.status, { ...headers, ...(length !== undefined && { "Content-Length": length }) });
   response.flushHeaders();
   // If either side fails, `pipeline` destroys the other side, so the callback has nothing to do.
-  pipeline(Readable.from(answer.body), response, () => undefined);
+  pipeline(Readable.from(apiResponse.body), response, () => undefined);
 }

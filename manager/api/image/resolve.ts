@@ -72,7 +72,7 @@ function findStoredCredentials(
   return [...new Set(credentials)].slice(0, storedAttemptsMax);
 }
 
-export function errorMessageOf({ status, body }: BufferedResponse): string {
+export function readErrorMessage({ status, body }: BufferedResponse): string {
   try {
     return asString(getField(JSON.parse(body.toString("utf8")), "message")) || `status ${status}`;
   } catch {
@@ -93,7 +93,7 @@ export async function resolveTag(
 ): Promise<Resolution> {
   try {
     const response = await inspectDistribution(context, call, image, serviceId);
-    if (response.status !== 200) return { failure: errorMessageOf(response) };
+    if (response.status !== 200) return { failure: readErrorMessage(response) };
     const found: unknown = JSON.parse(response.body.toString("utf8"));
     const digest = asString(getField(getField(found, "Descriptor"), "digest"));
     if (digest === "") return { failure: "the registry returned no digest" };

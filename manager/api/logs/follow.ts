@@ -28,29 +28,29 @@ export function localLogRoutes(clock: Clock): readonly LocalRoute[] {
     handle: async (context, call) => {
       if (!parseLenientBoolean(call.query, "follow")) return context.cluster(call);
       const connection = await connect(context, toRecordRequest(call));
-      const header = connection.answer.headers[recordsHeader];
-      if (header === undefined) return connection.answer;
+      const header = connection.response.headers[recordsHeader];
+      if (header === undefined) return connection.response;
       const info = JSON.parse(header) as RecordStreamInfo; // The cast is safe because another manager wrote the header.
       const format = getLogFormat(call, info.isTerminal);
-      const stream = new FollowedLog({ here: context, call, clock, collection, info, format });
+      const stream = new FollowedLog({ context, call, clock, collection, info, format });
       return { status: 200, headers: getLogHeaders(call, format), body: stream.read(connection) };
     },
   }));
 }
 
 interface Connection {
-  readonly answer: ApiResponse;
+  readonly response: ApiResponse;
   readonly close: () => void;
 }
 
 async function connect(context: LocalContext, call: Call): Promise<Connection> {
   const closed = new AbortController();
   const response = await context.cluster({ ...call, signal: AbortSignal.any([call.signal, closed.signal]) });
-  return { answer: response, close: () => closed.abort() };
+  return { response, close: () => closed.abort() };
 }
 
 /** The records of a connection in batches. Ends when the connection ends, fails or goes silent. */
-async function* readRecords({ answer: { body }, close }: Connection): AsyncGenerator<readonly LogRecord[]> {
+async function* readRecords({ response: { body }, close }: Connection): AsyncGenerator<readonly LogRecord[]> {
   if (body instanceof Uint8Array) return;
   let timer = setTimeout(close, heartbeatTimeoutMs);
   try {
@@ -69,7 +69,7 @@ async function* readRecords({ answer: { body }, close }: Connection): AsyncGener
 }
 
 interface FollowedLogOptions {
-  readonly here: LocalContext;
+  readonly context: LocalContext;
   readonly call: Call;
   readonly clock: Clock;
   readonly collection: Collection;
@@ -107,7 +107,7 @@ class FollowedLog {
 
   /** Retries until a leader responds. Returns the reason if the stream cannot be resumed. */
   async #reconnect(): Promise<Connection | string> {
-    const { here: context, call, collection, info } = this.#options;
+    const { context, call, collection, info } = this.#options;
     const path = `/${collection}/${info.id}/logs`;
     const resume = {
       startedAt: info.startedAt,
@@ -120,7 +120,7 @@ class FollowedLog {
       await wait(reconnectDelayMs, call.signal);
       try {
         const connection = await connect(context, request);
-        const { answer: response } = connection;
+        const { response } = connection;
         if (response.headers[recordsHeader] !== undefined) return connection;
         if (response.status === 200) {
           connection.close();

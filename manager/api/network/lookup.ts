@@ -114,7 +114,7 @@ export const predefinedNetworks: readonly string[] = ["bridge", "host", "none"];
  * Whether the network is definitely not in the swarm: either the leader returned 404, or this node is not a manager and
  * serves only its own engine. An unreachable swarm may still have the network.
  */
-function isKnownAbsent({ status, refusal }: ClusterResult): boolean {
+function isKnownAbsent({ status, unreachableError: refusal }: ClusterResult): boolean {
   return refusal === undefined ? status === 404 : refusal.code === "NOT_MANAGER" || refusal.code === "WORKER_ONLY";
 }
 
@@ -145,7 +145,7 @@ async function requestSwarmNetwork(context: LocalContext, call: Call, key: strin
   const url = `/v1.${call.minor}${path}${query.size > 0 ? `?${query}` : ""}`;
   const lookup = { ...call, method: "GET", path, url, body: new Uint8Array() };
   const attempt = await tryCluster(context, lookup);
-  if (attempt.refusal === undefined) return attempt;
+  if (attempt.unreachableError === undefined) return attempt;
   const known = (await listSwarmNetworksOnEngine(context.engine, call.signal)).map(toSwarmNetwork);
   const exact = known.find((network) => getRank(network, key) !== ranks.start);
   const [prefixMatch, ...rest] = known.filter((network) => asString(network["Id"]).startsWith(key));
@@ -154,7 +154,7 @@ async function requestSwarmNetwork(context: LocalContext, call: Call, key: strin
 }
 
 function toFoundNetwork(swarm: ClusterResult, key: string): FoundNetwork {
-  if (swarm.refusal !== undefined) throw swarm.refusal;
+  if (swarm.unreachableError !== undefined) throw swarm.unreachableError;
   if (swarm.status === 200) return { kind: "swarm", id: asString(getField(swarm.value, "Id")), value: swarm.value };
   if (swarm.status === 404) throw new SkeinError("NOT_FOUND", { kind: "network", name: key });
   const reason = asString(getField(swarm.value, "message"));

@@ -66,8 +66,8 @@ function findCause(
   tasks: readonly Task[],
   now: Instant,
 ): { readonly task: Task; readonly cause: string } | undefined {
-  const wanted = tasks.filter(isDesiredAlive);
-  const onLiveNodes = wanted.filter(({ away }) => away === undefined);
+  const desiredTasks = tasks.filter(isDesiredAlive);
+  const onLiveNodes = desiredTasks.filter(({ away }) => away === undefined);
   // A task that fails before its start time keeps its desired state until the next retry.
   const waiting = onLiveNodes.filter((task) =>
     isTerminal(task) ? task.desiredState === "ready" && hasFailed(task) : task.status.state !== "running",
@@ -84,7 +84,7 @@ function findCause(
     };
   }
   const filled = new Set(onLiveNodes.map(getSlotKey));
-  const lost = wanted.find((task) => !filled.has(getSlotKey(task)));
+  const lost = desiredTasks.find((task) => !filled.has(getSlotKey(task)));
   return lost && { task: lost, cause: "the service is waiting for a node that is down" };
 }
 

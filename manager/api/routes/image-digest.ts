@@ -10,7 +10,7 @@ import { type ApiResponse, bufferResponse, type Call, json } from "../call.ts";
 import { adjustSpec } from "../convert/adjust-spec.ts";
 import { readJson } from "../http/body.ts";
 import { FailedLookups } from "../image/failed-lookups.ts";
-import { errorMessageOf, inspectDistribution, resolveTag } from "../image/resolve.ts";
+import { inspectDistribution, readErrorMessage, resolveTag } from "../image/resolve.ts";
 import { asObject, asString } from "../json.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
 
@@ -27,7 +27,7 @@ export function digestRoutes(): readonly LocalRoute[] {
 async function getDistribution(context: LocalContext, call: Call, failures: FailedLookups): Promise<ApiResponse> {
   const image = call.path.replace(/^\/distribution\/|\/json$/g, "");
   const response = await inspectDistribution(context, call, image);
-  if (response.status !== 200) failures.record(call.caller, image, errorMessageOf(response));
+  if (response.status !== 200) failures.record(call.caller, image, readErrorMessage(response));
   return response;
 }
 

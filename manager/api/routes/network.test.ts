@@ -252,7 +252,7 @@ describe("network create", () => {
   });
 
   test("returns the swarm's error unchanged", async () => {
-    endpoint.manager.answer = () => {
+    endpoint.manager.nextResult = () => {
       throw new SkeinError("NETWORK_EXISTS", { name: "a" });
     };
     const reply = await endpoint.post("/networks/create", { Driver: "overlay", Name: "a" });
@@ -314,7 +314,7 @@ describe("network prune", () => {
 
   test("keeps a network that comes into use during the prune", async () => {
     endpoint.engine.replyTo = () => ({ status: 403, value: { message: "network own has active endpoints" } });
-    endpoint.manager.answer = () => {
+    endpoint.manager.nextResult = () => {
       throw new SkeinError("BAD_REQUEST", { reason: `network ${shopId} is in use by service x` });
     };
     expect(await prune()).toMatchObject({ status: 200, value: { NetworksDeleted: null } });

@@ -111,8 +111,8 @@ function findUsedNetworks(view: View): Set<string> {
   );
   const services = [...view.services()].filter(({ id, removedAt }) => removedAt === undefined && !stopped.has(id));
   const requested = services.flatMap(({ spec }) => [...(spec.TaskTemplate.Networks ?? []), ...(spec.Networks ?? [])]);
-  const held = tasks.filter(({ serviceId }) => !stopped.has(serviceId)).flatMap((task) => task.attachments);
-  return new Set([...requested.map(({ Target }) => Target), ...held.map(({ networkId }) => networkId)]);
+  const taskAttachments = tasks.filter(({ serviceId }) => !stopped.has(serviceId)).flatMap((task) => task.attachments);
+  return new Set([...requested.map(({ Target }) => Target), ...taskAttachments.map(({ networkId }) => networkId)]);
 }
 
 async function createNetwork(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
@@ -168,7 +168,8 @@ async function listAllNetworks(context: LocalContext, call: Call): Promise<ApiRe
   const locals = all.filter((network) => !isPrivateGateway(network) && !isSwarmNetwork(network));
   if (!wantsSwarm) return json(200, locals);
   const cluster = await tryClusterUnparsed(context, call);
-  if (cluster.refusal !== undefined) return json(200, [...locals, ...all.filter(isSwarmNetwork).map(toSwarmNetwork)]);
+  if (cluster.unreachableError !== undefined)
+    return json(200, [...locals, ...all.filter(isSwarmNetwork).map(toSwarmNetwork)]);
   return cluster.status === 200 ? prependToList(locals, cluster) : cluster;
 }
 

@@ -139,9 +139,9 @@ describe("services", () => {
   });
 
   test("returns the cluster's warnings and errors to the client", async () => {
-    endpoint.manager.answer = () => ({ id: "x", warnings: ["careful"] });
+    endpoint.manager.nextResult = () => ({ id: "x", warnings: ["careful"] });
     expect(await endpoint.post("/services/create", body)).toMatchObject({ value: { Warnings: ["careful"] } });
-    endpoint.manager.answer = () => {
+    endpoint.manager.nextResult = () => {
       throw new SkeinError("EXISTS", { kind: "service", name: "web" });
     };
     expect(await endpoint.post("/services/create", body)).toMatchObject({
@@ -151,7 +151,7 @@ describe("services", () => {
           "rpc error: code = AlreadyExists desc = name conflicts with an existing object: service web already exists",
       },
     });
-    endpoint.manager.answer = () => {
+    endpoint.manager.nextResult = () => {
       throw new SkeinError("OUT_OF_SEQUENCE", {});
     };
     expect(await endpoint.post("/services/web/update?version=6", body)).toMatchObject({

@@ -67,7 +67,7 @@ async function createService(manager: ManagerBackend, call: Call, random: Random
 async function getService(manager: ReadBackend, { params, query }: Call): Promise<ApiResponse> {
   const insertDefaults = parseStrictBoolean(query, "insertDefaults");
   const service = findService(manager.view(), params["id"] ?? "");
-  return json(200, convertService(service, { insertDefaults, wasAskedAgain: manager.wasAskedAgain(service) }));
+  return json(200, convertService(service, { insertDefaults, wasAskedAgain: manager.wasLastUpdateNoOp(service) }));
 }
 
 async function updateService(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
@@ -96,7 +96,8 @@ async function updateService(manager: ManagerBackend, call: Call): Promise<ApiRe
   const now = manager.view().service(id);
   const { warnings } = withLimitWarnings(manager, now?.spec ?? spec, updated);
   // A job that runs again gets a new version, although its spec is the same.
-  if (now !== undefined && (now.meta.version === meta.version || isSame(now.spec, before))) manager.noteAskedAgain(now);
+  if (now !== undefined && (now.meta.version === meta.version || isSame(now.spec, before)))
+    manager.recordNoOpUpdate(now);
   if (now?.meta.version !== meta.version) return json(200, convertWarnings(warnings));
   // Of the docker commands, only `service update` sends this parameter. A no-op deploy needs no warning.
   const isServiceUpdateCommand = !rollback && call.query.get("registryAuthFrom") === "spec";

@@ -49,12 +49,12 @@ describe("swarm routes", () => {
 
   test("returns the unlock key only after the manager's disk is encrypted with it", async () => {
     expect(await endpoint.get("/swarm/unlockkey")).toMatchObject({ status: 200, value: { UnlockKey: "" } });
-    expect(endpoint.node.told).toEqual([]);
+    expect(endpoint.node.revealedKeys).toEqual([]);
     const { spec, ...cluster } = sample.cluster();
     const locked = { ...spec, EncryptionConfig: { AutoLockManagers: true } };
     endpoint.manager.put("cluster", { ...cluster, spec: locked, unlockKeys: ["SWMKEY-1-new", "SWMKEY-1-old"] });
     expect(await endpoint.get("/swarm/unlockkey")).toMatchObject({ status: 200, value: { UnlockKey: "SWMKEY-1-new" } });
-    expect(endpoint.node.told).toEqual(["SWMKEY-1-new"]);
+    expect(endpoint.node.revealedKeys).toEqual(["SWMKEY-1-new"]);
     // The key is revealed for the first time, so the managers record that it is now in effect.
     expect(endpoint.manager.commands).toEqual([{ kind: "tellUnlockKey", unlockKey: "SWMKEY-1-new" }]);
   });

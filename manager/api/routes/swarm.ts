@@ -60,10 +60,10 @@ async function updateSwarm(manager: ManagerBackend, call: Call): Promise<ApiResp
   const rotateWorker = parseStrictBoolean(call.query, "rotateWorkerToken");
   const rotateManager = parseStrictBoolean(call.query, "rotateManagerToken");
   const rotatesUnlockKey = parseStrictBoolean(call.query, "rotateManagerUnlockKey");
-  const wanted = parseSwarmSpec(readJson(call));
-  validateSwarmSpec(wanted, getCluster(manager.view()).spec);
-  const { config, root } = await manager.prepareCa(wanted.CAConfig);
-  const spec = { ...wanted, CAConfig: config };
+  const requested = parseSwarmSpec(readJson(call));
+  validateSwarmSpec(requested, getCluster(manager.view()).spec);
+  const { config, root } = await manager.prepareCa(requested.CAConfig);
+  const spec = { ...requested, CAConfig: config };
   const newTokens = {
     ...(rotateWorker && { worker: manager.mintToken() }),
     ...(rotateManager && { manager: manager.mintToken() }),

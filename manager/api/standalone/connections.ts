@@ -65,8 +65,8 @@ export function diffConnections(
 ): { readonly disconnect: readonly string[]; readonly connect: readonly Endpoint[] } {
   const current = container.connections.filter(({ isSkeins }) => isSkeins);
   const desired = getDesiredEndpoints(container, networking, hasPorts);
-  const lacks = (legs: readonly Endpoint[], connection: Endpoint): boolean =>
-    !legs.some((leg) => toEndpointKey(leg) === toEndpointKey(connection));
+  const lacks = (endpoints: readonly Endpoint[], connection: Endpoint): boolean =>
+    !endpoints.some((candidate) => toEndpointKey(candidate) === toEndpointKey(connection));
   return {
     disconnect: current.filter((connection) => lacks(desired, connection)).map(({ network }) => network),
     connect: desired.filter((connection) => lacks(current, connection)),

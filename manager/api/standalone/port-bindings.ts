@@ -34,12 +34,12 @@ export function parseBindings(
   { PortBindings, PublishAllPorts }: Document,
   exposedPorts?: unknown,
 ): readonly PortBinding[] {
-  const given = asObject(PortBindings);
+  const portBindings = asObject(PortBindings);
   const exposed = PublishAllPorts === true ? Object.keys(asObject(exposedPorts)) : [];
-  const bindings = [...new Set([...Object.keys(given), ...exposed])].flatMap((key) => {
-    const hostPorts = asArray(given[key]);
-    const wanted = hostPorts.length === 0 && exposed.includes(key) ? [{}] : hostPorts;
-    return [...Map.groupBy(wanted, (binding) => asString(getField(binding, "HostPort")))].map(([hostPort, same]) =>
+  const bindings = [...new Set([...Object.keys(portBindings), ...exposed])].flatMap((key) => {
+    const hostPorts = asArray(portBindings[key]);
+    const requested = hostPorts.length === 0 && exposed.includes(key) ? [{}] : hostPorts;
+    return [...Map.groupBy(requested, (binding) => asString(getField(binding, "HostPort")))].map(([hostPort, same]) =>
       toBinding(
         key,
         hostPort,

@@ -22,7 +22,7 @@ export class FakeEndpoint {
   readonly manager = new FakeManager();
   readonly node = new FakeNode();
   readonly logged: string[] = [];
-  readonly folder: string;
+  readonly directory: string;
   readonly socketPath: string;
   readonly engineSocket: string;
   readonly api: Api;
@@ -39,7 +39,7 @@ export class FakeEndpoint {
   }
 
   private constructor(directory: string) {
-    this.folder = directory;
+    this.directory = directory;
     this.socketPath = join(directory, "skein.sock");
     this.engineSocket = join(directory, "engine.sock");
     const note = (message: string, details: unknown): void => {
@@ -58,7 +58,7 @@ export class FakeEndpoint {
   async stop(): Promise<void> {
     await this.api.close();
     await this.engine.close();
-    await rm(this.folder, { recursive: true, force: true });
+    await rm(this.directory, { recursive: true, force: true });
   }
 
   get(path: string, headers: Record<string, string> = {}): Promise<Reply> {

@@ -15,7 +15,7 @@ export class FakeEngine {
   /** Called when a client of `/slow` disconnects. */
   onAborted: () => void = () => undefined;
   /** Called on a request to `/silent`, which never responds. */
-  onAsked: () => void = () => undefined;
+  onSilentRequest: () => void = () => undefined;
   uploadedBytes = 0;
   readonly bodies: string[] = [];
   /** Returns the response for a path and body. If it returns undefined, the request is echoed. */
@@ -85,7 +85,7 @@ export class FakeEngine {
 
   #silent(response: ServerResponse): void {
     response.once("close", () => this.onAborted());
-    this.onAsked();
+    this.onSilentRequest();
   }
 
   #slow(response: ServerResponse): void {

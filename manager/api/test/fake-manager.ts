@@ -43,7 +43,7 @@ export class FakeManager implements ManagerBackend {
   logRecords: readonly LogRecord[] = [];
   events: readonly SwarmEvent[] = [];
   /** Returns the result of the next commands, or throws. */
-  answer: () => CommandResult = () => ({ id: "idofwhatwasmade0000000000", warnings: [] });
+  nextResult: () => CommandResult = () => ({ id: "idofwhatwasmade0000000000", warnings: [] });
   #onFollowerDisconnect: () => void = () => undefined;
   readonly #noOpSpecs = new WeakSet<ServiceSpec>();
   readonly #watchers = new Set<(change: CommittedChange) => void>();
@@ -110,18 +110,18 @@ export class FakeManager implements ManagerBackend {
   async submit({ by = "", ...command }: Command): Promise<CommandResult> {
     this.commands.push(command);
     this.authors.push(by);
-    return this.answer();
+    return this.nextResult();
   }
 
   isUpToDate(task: Task): boolean {
     return this.view().service(task.serviceId)?.specVersion === task.specVersion;
   }
 
-  wasAskedAgain({ spec }: Service): boolean {
+  wasLastUpdateNoOp({ spec }: Service): boolean {
     return this.#noOpSpecs.has(spec);
   }
 
-  noteAskedAgain({ spec }: Service): void {
+  recordNoOpUpdate({ spec }: Service): void {
     this.#noOpSpecs.add(spec);
   }
 

@@ -22,7 +22,7 @@ export class FakeNode implements NodeBackend {
   readonly leaves: boolean[] = [];
   readonly unlocks: string[] = [];
   /** The unlock keys that were revealed to clients. */
-  readonly told: string[] = [];
+  readonly revealedKeys: string[] = [];
   swarm: SwarmState = {
     local: "active",
     role: "manager",
@@ -39,7 +39,7 @@ export class FakeNode implements NodeBackend {
   presumed: PresumedLeader | undefined;
   readonly attached: AttachmentRequest[] = [];
   readonly detached: ServiceId[] = [];
-  place: (request: AttachmentRequest) => Attachment = () => {
+  onAttach: (request: AttachmentRequest) => Attachment = () => {
     throw new SkeinError("NOT_IN_SWARM", {});
   };
 
@@ -94,7 +94,7 @@ export class FakeNode implements NodeBackend {
   }
 
   async waitUntilLockedWith(unlockKey: string): Promise<void> {
-    this.told.push(unlockKey);
+    this.revealedKeys.push(unlockKey);
   }
 
   async access(): Promise<ClusterAccess> {
@@ -113,7 +113,7 @@ export class FakeNode implements NodeBackend {
 
   async attach(request: AttachmentRequest): Promise<Attachment> {
     this.attached.push(request);
-    return this.place(request);
+    return this.onAttach(request);
   }
 
   async detach(id: ServiceId): Promise<void> {

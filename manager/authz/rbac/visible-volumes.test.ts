@@ -4,17 +4,17 @@ import { World } from "../../plan/scenario/world.ts";
 import { VisibleView } from "./visible-view.ts";
 
 test("shows only the volumes of a user's stacks, by label or else by name", () => {
-  const world = new World();
+  const harness = new World();
   const volumes = [
     { name: "renamed", content: "data", stack: "shop" },
     { name: "shop_unlabelled", content: "data" },
     { name: "shop_foreign", content: "data", stack: "bank" },
     { name: "loose", content: "data" },
   ] as const;
-  world.must({ kind: "reportVolumes", nodeId: asId("m1"), inventory: { storeId: "store", volumes } });
-  const limited = new VisibleView({ role: "view", stacks: ["shop"] }, world.state);
+  harness.must({ kind: "reportVolumes", nodeId: asId("m1"), inventory: { storeId: "store", volumes } });
+  const limited = new VisibleView({ role: "view", stacks: ["shop"] }, harness.state);
   expect([...limited.volumes()].map(({ name }) => name)).toEqual(["renamed", "shop_unlabelled"]);
   expect([...limited.volumesNamed("shop_foreign")]).toEqual([]);
   expect(limited.volume("m1/loose")).toBeUndefined();
-  expect([...new VisibleView({ role: "view" }, world.state).volumes()]).toHaveLength(4);
+  expect([...new VisibleView({ role: "view" }, harness.state).volumes()]).toHaveLength(4);
 });

@@ -33,7 +33,7 @@ const file = (name: string, text: string): string => {
   writeFileSync(path, text);
   return path;
 };
-const openssl = (...words: string[]): string => execFileSync("openssl", words, { stdio: "pipe" }).toString();
+const openssl = (...args: string[]): string => execFileSync("openssl", args, { stdio: "pipe" }).toString();
 
 beforeAll(() => {
   directory = mkdtempSync(join(tmpdir(), "skein-ca-"));
@@ -67,7 +67,7 @@ describe("a node certificate", () => {
     const [rootPath, leafPath] = [file("root.pem", root.certificate), file("leaf.pem", leaf)];
     for (const purpose of ["sslserver", "sslclient"]) {
       for (const name of ["skein", node.nodeId, "swarm-manager"]) {
-        const words = [
+        const args = [
           "verify",
           "-x509_strict",
           "-purpose",
@@ -78,7 +78,7 @@ describe("a node certificate", () => {
           rootPath,
           leafPath,
         ];
-        expect(openssl(...words)).toContain("OK");
+        expect(openssl(...args)).toContain("OK");
       }
     }
   });

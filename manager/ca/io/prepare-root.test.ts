@@ -14,7 +14,7 @@ import { prepareCa } from "./prepare-root.ts";
 import { type ExternalCaServer, serveCa } from "./test/cfssl.ts";
 
 const now = realClock.now();
-const [current, wanted] = [createRoot(now, realRandom), createRoot(now, realRandom)];
+const [current, requested] = [createRoot(now, realRandom), createRoot(now, realRandom)];
 const options = { random: realRandom, clock: realClock, credentials: () => ({}) };
 const { CAConfig } = defaultSwarmSpec;
 
@@ -28,7 +28,7 @@ beforeAll(async () => {
   const { port } = resettingServer.address() as AddressInfo; // The server listens on a TCP port, not on a Unix socket.
   unresponsiveUrl = `http://127.0.0.1:${port}/sign`;
   directory = mkdtempSync(join(tmpdir(), "skein-root-"));
-  external = await serveCa(wanted);
+  external = await serveCa(requested);
 });
 afterAll(async () => {
   resettingServer.close();
@@ -41,8 +41,8 @@ const prepare = (config: Partial<CaConfig>, rootCa: RootCa = current, before = C
 
 function fromOpenssl(...more: string[]): string {
   const path = join(directory, "made.pem");
-  const words = ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "/dev/null", "-subj", "/CN=x"];
-  execFileSync("openssl", [...words, "-out", path, ...more], { stdio: "pipe" });
+  const args = ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "/dev/null", "-subj", "/CN=x"];
+  execFileSync("openssl", [...args, "-out", path, ...more], { stdio: "pipe" });
   return readFileSync(path, "utf8");
 }
 
@@ -53,22 +53,30 @@ const leaf = (): string => {
 };
 
 test.each<[string, () => Partial<CaConfig>, string]>([
-  ["no certificate", () => ({ SigningCACert: "x", SigningCAKey: wanted.key }), "cannot be read"],
+  ["no certificate", () => ({ SigningCACert: "x", SigningCAKey: requested.key }), "cannot be read"],
   [
     "two certificates",
-    () => ({ SigningCACert: wanted.certificate + current.certificate, SigningCAKey: wanted.key }),
+    () => ({ SigningCACert: requested.certificate + current.certificate, SigningCAKey: requested.key }),
     "must be a single certificate",
   ],
-  ["a server's certificate", () => ({ SigningCACert: leaf(), SigningCAKey: wanted.key }), "(CA:TRUE)"],
+  ["a server's certificate", () => ({ SigningCACert: leaf(), SigningCAKey: requested.key }), "(CA:TRUE)"],
   ["a certificate that expires soon", () => ({ SigningCACert: fromOpenssl("-days", "30") }), "expires too soon"],
   [
     "an intermediate certificate",
-    () => ({ SigningCACert: new Issuer(current).signRoot(wanted.certificate, realRandom) }),
+    () => ({ SigningCACert: new Issuer(current).signRoot(requested.certificate, realRandom) }),
     "is not self-signed",
   ],
-  ["another's key", () => ({ SigningCACert: wanted.certificate, SigningCAKey: current.key }), "does not match the key"],
-  ["an invalid key", () => ({ SigningCACert: wanted.certificate, SigningCAKey: "x" }), "has an unreadable key"],
-  ["no key at all", () => ({ SigningCACert: wanted.certificate }), "no signer is available for this root certificate"],
+  [
+    "another's key",
+    () => ({ SigningCACert: requested.certificate, SigningCAKey: current.key }),
+    "does not match the key",
+  ],
+  ["an invalid key", () => ({ SigningCACert: requested.certificate, SigningCAKey: "x" }), "has an unreadable key"],
+  [
+    "no key at all",
+    () => ({ SigningCACert: requested.certificate }),
+    "no signer is available for this root certificate",
+  ],
   [
     "an external CA that hangs up",
     () => ({ ExternalCAs: [{ Protocol: "cfssl", URL: unresponsiveUrl }] }),
@@ -85,11 +93,13 @@ test.each<[string, () => Partial<CaConfig>, string]>([
 
 test("stores the settings without private keys and with each external CA's root certificate", async () => {
   const ExternalCAs = [{ Protocol: "cfssl", URL: external.url }] as const;
-  const stays = await prepare({ ExternalCAs }, wanted);
-  expect(stays).toEqual({ config: { ...CAConfig, ExternalCAs: [{ ...ExternalCAs[0], CACert: wanted.certificate }] } });
-  const { config, root } = await prepare({ SigningCACert: wanted.certificate, SigningCAKey: wanted.key });
+  const stays = await prepare({ ExternalCAs }, requested);
+  expect(stays).toEqual({
+    config: { ...CAConfig, ExternalCAs: [{ ...ExternalCAs[0], CACert: requested.certificate }] },
+  });
+  const { config, root } = await prepare({ SigningCACert: requested.certificate, SigningCAKey: requested.key });
   expect(config).toEqual(CAConfig);
-  expect(root).toMatchObject({ kind: "next", root: wanted, from: current.certificate });
+  expect(root).toMatchObject({ kind: "next", root: requested, from: current.certificate });
 });
 
 test("updates only the key when given the current root certificate again", async () => {
@@ -100,8 +110,8 @@ test("updates only the key when given the current root certificate again", async
 
 test("rejects rotating directly from one external CA to another", async () => {
   const other = await serveCa(createRoot(now, realRandom));
-  const ExternalCAs = [{ Protocol: "cfssl", URL: external.url, CACert: wanted.certificate }] as const;
-  const requests = prepare({ SigningCACert: wanted.certificate, ExternalCAs }, { ...current, key: "" });
+  const ExternalCAs = [{ Protocol: "cfssl", URL: external.url, CACert: requested.certificate }] as const;
+  const requests = prepare({ SigningCACert: requested.certificate, ExternalCAs }, { ...current, key: "" });
   await expect(requests).rejects.toThrow("docker swarm ca --rotate");
   await other.close();
 });

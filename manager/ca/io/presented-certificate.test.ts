@@ -9,14 +9,14 @@ import { hashPublicKey, verifyPresentedCertificate } from "./presented-certifica
 /* Tests how a node proves its identity when TLS no longer accepts its certificate. */
 
 const now = 1_800_000_000_000;
-const [former, current, foreign, givenUp] = Array.from({ length: 4 }, () => createRoot(now, realRandom)) as [
+const [previous, current, foreign, givenUp] = Array.from({ length: 4 }, () => createRoot(now, realRandom)) as [
   Root,
   Root,
   Root,
   Root,
 ];
-const successor = new Issuer(former).signRoot(current.certificate, realRandom);
-const cluster = { rootCa: current, formerRoots: [{ certificate: former.certificate, successor }] };
+const successor = new Issuer(previous).signRoot(current.certificate, realRandom);
+const cluster = { rootCa: current, formerRoots: [{ certificate: previous.certificate, successor }] };
 const key = generateKey();
 const node = { nodeId: asId<"node">("n1"), clusterId: asId<"cluster">("c1"), role: "worker" } as const;
 
@@ -30,11 +30,11 @@ const record = (keys: readonly string[]) => ({ issuedAt: now - 200 * dayMs, keys
 
 test("identifies a node by an expired certificate from the current or a previous root CA", () => {
   expect(present(createExpiredCertificate(current)).identity).toEqual(node);
-  expect(present(createExpiredCertificate(former)).identity).toEqual(node);
+  expect(present(createExpiredCertificate(previous)).identity).toEqual(node);
 });
 
 test("identifies a node by a certificate from a root CA whose rotation was abandoned", () => {
-  const chain = new Issuer(former).signRoot(givenUp.certificate, realRandom);
+  const chain = new Issuer(previous).signRoot(givenUp.certificate, realRandom);
   expect(present(createExpiredCertificate(givenUp) + chain).identity).toEqual(node);
   expect(() => present(createExpiredCertificate(givenUp))).toThrow("it is not signed by any root CA of this swarm");
 });
@@ -86,7 +86,7 @@ test("accepts only the node's two most recent certificates", () => {
 test("accepts a newer certificate issued by an older leader unless a previous root CA signed it", () => {
   const later = now - 100 * dayMs;
   expect(() => present(createExpiredCertificate(current, later)).requireLatest(record(["other"]))).not.toThrow();
-  expect(() => present(createExpiredCertificate(former, later)).requireLatest(record(["other"]))).toThrow(
+  expect(() => present(createExpiredCertificate(previous, later)).requireLatest(record(["other"]))).toThrow(
     "a newer certificate has been issued",
   );
 });

@@ -27,9 +27,9 @@ export async function signServerCertificate(
   options: SignerOptions,
 ): Promise<SignedServerCertificate> {
   const key = generateKey();
-  const wanted = getNodeValidity(options.clock.now(), cluster.spec.CAConfig.NodeCertExpiry);
+  const requested = getNodeValidity(options.clock.now(), cluster.spec.CAConfig.NodeCertExpiry);
   const signer = createSigner(cluster, options);
-  const leaf = await signer.signServer({ ...subject, request: createRequest(key), validity: wanted });
+  const leaf = await signer.signServer({ ...subject, request: createRequest(key), validity: requested });
   const validity = getValidity(leaf); // An external CA may have chosen another validity.
   const due = getRenewalTime(validity, options.random.fraction());
   return { cert: `${leaf.trim()}\n${getApiChain(cluster)}`, key, renewAt: due, notAfter: validity.notAfter };

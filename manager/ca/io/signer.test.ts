@@ -46,8 +46,8 @@ function file(name: string, text: string): string {
 /** Returns openssl's verification result when the client trusts `root` and the server sends `chain`. */
 function verify(leaf: string, chain: string, root: RootCa, ...more: string[]): string {
   const sent = chain === "" ? [] : ["-untrusted", file("chain.pem", chain)];
-  const words = ["verify", "-x509_strict", "-CAfile", file("root.pem", root.certificate), ...sent, ...more];
-  return execFileSync("openssl", [...words, file("leaf.pem", leaf)], { stdio: "pipe" }).toString();
+  const args = ["verify", "-x509_strict", "-CAfile", file("root.pem", root.certificate), ...sent, ...more];
+  return execFileSync("openssl", [...args, file("leaf.pem", leaf)], { stdio: "pipe" }).toString();
 }
 
 const successor = (root: RootCa, next: RootCa): string => new Issuer(root).signRoot(next.certificate, realRandom);
@@ -84,8 +84,8 @@ test.each(["rsa:2048", "ec -pkeyopt ec_paramgen_curve:P-384", "ec -pkeyopt ec_pa
   "signs with a root CA that uses another key type: %s",
   (kind) => {
     const [keyPath, path] = [join(directory, "own.key"), join(directory, "own.pem")];
-    const words = `req -x509 -nodes -days 900 -subj /O=Example/CN=root -addext keyUsage=keyCertSign -keyout ${keyPath} -out ${path} -newkey ${kind}`;
-    execFileSync("openssl", words.split(" "), { stdio: "pipe" });
+    const args = `req -x509 -nodes -days 900 -subj /O=Example/CN=root -addext keyUsage=keyCertSign -keyout ${keyPath} -out ${path} -newkey ${kind}`;
+    execFileSync("openssl", args.split(" "), { stdio: "pipe" });
     const own = { certificate: readFileSync(path, "utf8"), key: readFileSync(keyPath, "utf8") };
     const leaf = new Issuer(own).signServer({ ...server, publicKey: getPublicKey(key) }, realRandom);
     expect(verify(leaf, "", own)).toContain("OK");
@@ -102,7 +102,7 @@ function externalSigner(): Signer {
 test("signs through an external CA when the managers do not have the key", async () => {
   const leaf = await externalSigner().sign({ ...node, request, validity });
   expect(verify(leaf, "", third, "-verify_hostname", "skein")).toContain("OK");
-  expect(external.asked.at(-1)).toMatchObject({
+  expect(external.requests.at(-1)).toMatchObject({
     certificate_request: request,
     hosts: ["skein", "n1", "swarm-worker"],
     subject: { CN: "n1", names: [{ O: "c1", OU: "swarm-worker" }] },
@@ -111,11 +111,11 @@ test("signs through an external CA when the managers do not have the key", async
 });
 
 test("reports an error when an external CA rejects the request or returns a wrong certificate", async () => {
-  external.refusal = "Policy violation request";
+  external.error = "Policy violation request";
   await expect(externalSigner().signServer(server)).rejects.toThrow(
     /failed to sign the certificate: Policy violation request/,
   );
-  external.refusal = undefined;
+  external.error = undefined;
   const ExternalCAs = [{ Protocol: "cfssl", URL: external.url, CACert: first.certificate }] as const;
   const spec = { ...defaultSwarmSpec, CAConfig: { ...defaultSwarmSpec.CAConfig, ExternalCAs } };
   const wrong = createSigner(getCluster({ spec }), options).signServer(server);

@@ -75,11 +75,11 @@ export function getSubject(certificate: string): Asn1 {
 export function getExtension(certificate: string, identifier: string): Asn1 | undefined {
   const [content] = readItems(decode(new X509Certificate(certificate).raw));
   const all = readItems(content).slice(7).at(-1);
-  const wanted = encode(oid(identifier));
+  const requested = encode(oid(identifier));
   const extensions = all === undefined ? [] : readItems(readItems(all)[0]);
   return extensions.find((extension) => {
     const [name] = readItems(extension);
-    return name !== undefined && encode(name).equals(wanted);
+    return name !== undefined && encode(name).equals(requested);
   });
 }
 

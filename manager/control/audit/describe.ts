@@ -106,7 +106,11 @@ function getNameFromCommand(command: AuditedCommand): string {
  * Summarizes each change briefly, such as "image web:1 → web:2" or "env TOKEN". Environment variables, settings and
  * labels are listed by name only, because their values may be secret.
  */
-export function changeWords(command: AuditedCommand, { before, after }: RowChange, view: View): readonly string[] {
+export function describeCommandChanges(
+  command: AuditedCommand,
+  { before, after }: RowChange,
+  view: View,
+): readonly string[] {
   // The casts are safe because both rows are from the command's table.
   switch (command.kind) {
     case "createService":

@@ -10,11 +10,11 @@ import { World } from "../../plan/scenario/world.ts";
 const author = { by: "alice", askedFrom: "10.0.0.7" };
 const create: Command = { kind: "createService", spec: serviceSpec("shop_web", ["image=web:1"]), ...author };
 
-function update(harness: World, words: readonly string[], more: Partial<Command> = author): Command {
+function update(harness: World, args: readonly string[], more: Partial<Command> = author): Command {
   const { id, spec, meta } = serviceIn(harness);
   const requested = {
     version: meta.version,
-    spec: serviceSpec("", words, spec),
+    spec: serviceSpec("", args, spec),
     registryAuthFrom: "spec",
     rollback: false,
   };

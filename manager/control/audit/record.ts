@@ -7,7 +7,14 @@ import type { Rows, TableName } from "../../../model/cluster/view.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done } from "../check.ts";
 import type { Context } from "../context.ts";
-import { type AuditedCommand, changeWords, describeCommand, getTable, isAudited, type RowChange } from "./describe.ts";
+import {
+  type AuditedCommand,
+  describeCommand,
+  describeCommandChanges,
+  getTable,
+  isAudited,
+  type RowChange,
+} from "./describe.ts";
 
 /**
  * Records a change in the audit log. It uses the change's own draft, so that a Raft entry contains both or neither.
@@ -47,10 +54,10 @@ export function recordRejection(
   command: Command & { kind: "noteRefusal" },
   { now }: Pick<Context, "now">,
 ): CommandResult {
-  const { refused, reason } = command;
-  if (command.by === undefined || !isAudited(refused)) return done;
+  const { refused: rejected, reason } = command;
+  if (command.by === undefined || !isAudited(rejected)) return done;
   const author = getAuthor(command);
-  const description = describeForAudit(draft, refused, { before: getTargetRow(draft, refused), after: undefined });
+  const description = describeForAudit(draft, rejected, { before: getTargetRow(draft, rejected), after: undefined });
   countRejection(draft, { ...author, ...description, reason, count: 1 }, now);
   return done;
 }
@@ -66,9 +73,9 @@ function countRejection(draft: Draft, rejection: DeniedRequest & Pick<AuditedCha
   const { reason, count, ...description } = rejection;
   const id = `${description.by}: ${description.asked}: ${truncate(reason)}`;
   const existing = draft.get("audit", id);
-  const refused = { reason: truncate(reason), count: (existing?.changes[0]?.refused?.count ?? 0) + count };
+  const rejected = { reason: truncate(reason), count: (existing?.changes[0]?.refused?.count ?? 0) + count };
   const meta = { ...newMeta(now), createdAt: existing?.meta.createdAt ?? now };
-  draft.put("audit", { id, meta, changes: [{ ...description, objects: [], refused }] });
+  draft.put("audit", { id, meta, changes: [{ ...description, objects: [], refused: rejected }] });
 }
 
 /** Returns the ID of the same-named grant that a new grant replaces, because that removal is a separate event. */
@@ -88,7 +95,7 @@ function describeForAudit(
 ): Pick<AuditedChange, "asked" | "details"> {
   return {
     asked: truncate(describeCommand(command, rowChange)),
-    details: truncate(changeWords(command, rowChange, draft).join(", ")),
+    details: truncate(describeCommandChanges(command, rowChange, draft).join(", ")),
   };
 }
 
@@ -126,10 +133,10 @@ function isRejection({ changes }: AuditBatch): boolean {
   return changes[0]?.refused !== undefined;
 }
 
-function trimRejections(draft: Draft, refused: readonly AuditBatch[]): void {
-  const sorted = refused.toSorted((left, right) => left.meta.updatedAt - right.meta.updatedAt);
+function trimRejections(draft: Draft, rejected: readonly AuditBatch[]): void {
+  const sorted = rejected.toSorted((left, right) => left.meta.updatedAt - right.meta.updatedAt);
   const users = [...Map.groupBy(sorted, ({ changes }) => changes[0]?.by).values()].map((rows) => ({ rows, gone: 0 }));
-  for (let surplus = refused.length - limits.auditedRefusalsMax; surplus > 0; surplus -= 1) {
+  for (let surplus = rejected.length - limits.auditedRefusalsMax; surplus > 0; surplus -= 1) {
     const left = (user: (typeof users)[number]): number => user.rows.length - user.gone;
     const busiest = users.reduce((most, user) => (left(user) > left(most) ? user : most));
     draft.drop("audit", busiest.rows[busiest.gone]?.id ?? "");

@@ -36,8 +36,8 @@ class Swarm extends World {
     return this;
   }
 
-  service(...words: string[]): this {
-    this.must({ kind: "createService", spec: serviceSpec("web", words) });
+  service(...args: string[]): this {
+    this.must({ kind: "createService", spec: serviceSpec("web", args) });
     return this;
   }
 
@@ -137,14 +137,14 @@ test.each(["ingress", "host"] as const)(
 );
 
 test("does not allow encrypted networks together with older managers", () => {
-  const refusal = /node [mw]2 cannot: .* upgrade the node/;
-  expect(() => swarm().node("m2").network("secret")).toThrow(refusal);
+  const rejection = /node [mw]2 cannot: .* upgrade the node/;
+  expect(() => swarm().node("m2").network("secret")).toThrow(rejection);
   const harness = swarm().node("w2");
   harness.network("secret");
-  expect(() => harness.node("m2")).toThrow(refusal);
+  expect(() => harness.node("m2")).toThrow(rejection);
   const { id, meta, spec } = assertPresent(harness.state.node(asId("w2")), "w2");
   const promotion = { kind: "updateNode", id, version: meta.version, spec: { ...spec, Role: "manager" } } as const;
-  expect(() => harness.must(promotion)).toThrow(refusal);
+  expect(() => harness.must(promotion)).toThrow(rejection);
 });
 
 test.each([incapableNode, undefined])(

@@ -104,8 +104,8 @@ function getPort({ spec, dataPathPort }: Cluster): number {
   const { [encryptionLabels.port]: value = `${dataPathPort + 1}` } = spec.Labels;
   const port = /^\d{1,5}$/.test(value) ? Number(value) : 0;
   if (port >= 1_024 && port <= 65_535 && port !== dataPathPort) return port;
-  const wanted = `a port from 1024 to 65535 other than the data path port ${dataPathPort}`;
-  throw invalid(`Labels.${encryptionLabels.port}: "${value}" is not ${wanted}`);
+  const expected = `a port from 1024 to 65535 other than the data path port ${dataPathPort}`;
+  throw invalid(`Labels.${encryptionLabels.port}: "${value}" is not ${expected}`);
 }
 
 function getGeneration({ Labels }: SwarmSpec): number {

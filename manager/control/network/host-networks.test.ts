@@ -37,8 +37,8 @@ test("rejects a node whose host network overlaps the routing mesh, and later mes
 
 test("rejects a node whose address is in a different IP family than the swarm", () => {
   const harness = new World();
-  const refusal = outcome(harness, { ...joining("w1", "worker", []), dataPathAddress: "fd00::7" });
-  expect(refusal).toContain(
+  const rejection = outcome(harness, { ...joining("w1", "worker", []), dataPathAddress: "fd00::7" });
+  expect(rejection).toContain(
     "cannot use fd00::7, because the nodes of this swarm communicate over IPv4: join with an IPv4 address as --advertise-addr",
   );
   expect(harness.state.node(asId("w1"))).toBeUndefined();

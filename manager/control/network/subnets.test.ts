@@ -117,11 +117,11 @@ test.each([
   ["network=net skein.publish-ipv6=relay", "relay"],
   ["network=inner", undefined],
   ["network=net,bridge", undefined],
-])("ports of a service with %s are published over IPv6: %s", (words, variant) => {
+])("ports of a service with %s are published over IPv6: %s", (args, variant) => {
   const harness = upgraded();
   create(harness, [], { EnableIPv6: true });
   create(harness, [], { Name: "inner", EnableIPv6: true, Internal: true });
-  submit(harness, { kind: "createService", spec: serviceSpec("web", ["port=80:80", ...words.split(" ")]) });
+  submit(harness, { kind: "createService", spec: serviceSpec("web", ["port=80:80", ...args.split(" ")]) });
   const items = [...harness.state.services()].flatMap((service) => ingressItems(harness.state, service));
   expect(items.map(({ ipv6 }) => ipv6)).toEqual([variant]);
 });

@@ -14,18 +14,18 @@ import { World } from "../../plan/scenario/world.ts";
 
 const labels = { "com.docker.stack.namespace": "shop" };
 
-function fileSpec(words: readonly string[] = [], more: Partial<ServiceSpec> = {}): ServiceSpec {
-  const spec = serviceSpec("shop_web", ["network=shop_default", ...words]);
+function fileSpec(args: readonly string[] = [], more: Partial<ServiceSpec> = {}): ServiceSpec {
+  const spec = serviceSpec("shop_web", ["network=shop_default", ...args]);
   return { ...spec, Labels: { ...spec.Labels, ...labels, "com.docker.stack.image": "web" }, ...more };
 }
 
 const network = { ...networkSpec("shop_default", []), Labels: labels };
 const payload = { Name: "shop_key", Labels: labels, Data: "eA==" };
-const creations = (words: readonly string[] = []): readonly Command[] => [
+const creations = (args: readonly string[] = []): readonly Command[] => [
   { kind: "createNetwork", spec: network },
   { kind: "createSecret", spec: payload },
   { kind: "createConfig", spec: payload },
-  { kind: "createService", spec: fileSpec(words) },
+  { kind: "createService", spec: fileSpec(args) },
 ];
 
 function getWarnings(results: readonly (SkeinError | CommandResult)[]): readonly unknown[] {
@@ -87,8 +87,8 @@ describe("creating an object that a concurrent deploy has already created", () =
       { kind: "createService", spec: fileSpec([], { Labels: labels }) },
       { kind: "createService", spec: fileSpec([], { Name: "shop_Web" }) },
     ];
-    const answers = getWarnings(harness.turn(refused).results);
-    expect(answers.filter((answer) => !/^409 .*already exists$/.test(String(answer)))).toEqual([]);
+    const results = getWarnings(harness.turn(refused).results);
+    expect(results.filter((result) => !/^409 .*already exists$/.test(String(result)))).toEqual([]);
   });
 
   test("leaves a network unchanged, as a later deploy would", () => {

@@ -107,7 +107,7 @@ export class RemoteEndpoint {
 
   /** Creates a client certificate, either self-signed or signed by `ca`. */
   client(name: string, ca?: ClientFiles): ClientFiles {
-    const directory = `${this.base.folder}/${name}`;
+    const directory = `${this.base.directory}/${name}`;
     mkdirSync(directory);
     const [cert, key] = [`${directory}/cert.pem`, `${directory}/key.pem`];
     const by = ca === undefined ? [] : ["-CA", ca.cert, "-CAkey", ca.key, "-addext", "basicConstraints=CA:FALSE"];

@@ -128,11 +128,11 @@ test("keeps a manager locked and its log readable when autolock is enabled durin
     const ExternalCAs = [{ Protocol: "cfssl", URL: server.url, CACert: root.certificate }];
     expect((await first.request("POST", "/swarm/init", { Spec: { CAConfig: { ExternalCAs } } })).status).toBe(200);
     await until("the node to be ready", () => areReady(first));
-    const { length } = server.asked;
+    const { length } = server.requests;
     const signs = Promise.withResolvers<void>();
     server.pause = signs.promise;
     const forced = first.request("POST", "/swarm/init", { ForceNewCluster: true });
-    await until("the question for its certificate", async () => server.asked.length > length);
+    await until("the question for its certificate", async () => server.requests.length > length);
     const { Version, Spec } = (await first.request("GET", "/swarm")).body;
     const locks = { ...Spec, EncryptionConfig: { AutoLockManagers: true } };
     expect((await first.request("POST", `/swarm/update?version=${Version.Index}`, locks)).status).toBe(200);

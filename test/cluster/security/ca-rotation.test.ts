@@ -112,12 +112,12 @@ test("rotates to an external CA and back to the built-in CA", async () => {
     expect((await rotate(via, { SigningCACert: root.certificate, ExternalCAs })).status).toBe(200);
     await expectAllTrust(root.certificate, testNodes);
     const { JoinTokens } = (await via.request("GET", "/swarm")).body;
-    server.refusal = "closed on sundays";
+    server.error = "closed on sundays";
     const late = await cluster.start("late");
     await expect(joinSwarm(late, via, JoinTokens.Worker)).rejects.toThrow("closed on sundays");
     const refused = await rotate(via);
     expect([refused.status, refused.body.message]).toEqual([400, expect.stringContaining("closed on sundays")]);
-    server.refusal = undefined;
+    server.error = undefined;
     await joinSwarm(late, via, JoinTokens.Worker);
     expect((await rotate(via)).status).toBe(200);
     await until("the end of docker's command", () => hasRotated(via));

@@ -64,15 +64,15 @@ export class Prometheus {
 
   /** Returns the number of series that match the query. */
   async count(query: string): Promise<number> {
-    const answer = await this.request(`query?query=${encodeURIComponent(query)}`);
-    return (answer as { readonly result: readonly unknown[] }).result.length; // The cast follows the response schema of an instant query.
+    const response = await this.request(`query?query=${encodeURIComponent(query)}`);
+    return (response as { readonly result: readonly unknown[] }).result.length; // The cast follows the response schema of an instant query.
   }
 
   /** Waits until at least `count` targets exist and all are up, then returns their labels sorted by job. */
   async targets(count: number): Promise<readonly Target["labels"][]> {
     const found = await until({ what: `${count} healthy targets`, timeoutMs: 20_000 }, async () => {
-      const answer = await this.request("targets?state=active");
-      const { activeTargets } = answer as { readonly activeTargets: readonly Target[] }; // The cast follows the Prometheus API schema.
+      const response = await this.request("targets?state=active");
+      const { activeTargets } = response as { readonly activeTargets: readonly Target[] }; // The cast follows the Prometheus API schema.
       return activeTargets.length >= count && activeTargets.every(({ health }) => health === "up") && activeTargets;
     });
     return found.map(({ labels }) => labels).sort((left, right) => `${left["job"]}`.localeCompare(`${right["job"]}`));

@@ -34,7 +34,7 @@ function engineNetwork(name: string) {
 
 beforeEach(async () => {
   endpoint = await FakeEndpoint.start();
-  endpoint.node.place = () => place;
+  endpoint.node.onAttach = () => place;
   endpoint.engine.networks.push({ Name: "mine", Id: "e".repeat(64) });
 });
 afterEach(() => endpoint.stop());
@@ -105,7 +105,7 @@ test.each(["lan", "idoflan"])(
   async (name) => {
     const network = { ...engineNetwork("lan"), driver: "macvlan", labels: { "skein.network": "idoflan000" } };
     const attachments = [{ network, address: "192.168.1.53" }, ...place.networking.attachments];
-    endpoint.node.place = () => ({ ...place, networking: { ...place.networking, attachments } });
+    endpoint.node.onAttach = () => ({ ...place, networking: { ...place.networking, attachments } });
     const sysctl = { "com.docker.network.endpoint.sysctls": "net.ipv4.conf.IFNAME.arp_notify=1" };
     // Tools that recreate a container send the settings of the previous container.
     const copied = { MacAddress: "02:42:0a:00:01:04", DriverOpts: { ...sysctl, "skein.mesh-address": "10.200.1.8" } };
@@ -201,7 +201,7 @@ test("passes containers that use only engine networks straight to the engine", a
 });
 
 test("lets the engine report an unknown network", async () => {
-  endpoint.node.place = () => {
+  endpoint.node.onAttach = () => {
     throw new SkeinError("NOT_FOUND", { kind: "network", name: "shop" });
   };
   expect(await run(onShop)).toMatchObject({ status: 201 });
@@ -218,7 +218,7 @@ test("does not query the managers for an ID prefix of an engine network", async 
 test("connects nothing and explains what to check when there is no leader", async () => {
   endpoint.engine.replyTo = (path) =>
     path.endsWith("/json") ? { status: 200, value: { Id: "c1", Name: "/box" } } : undefined;
-  endpoint.node.place = () => {
+  endpoint.node.onAttach = () => {
     throw new SkeinError("UNAVAILABLE", { reason: "Deadline exceeded" });
   };
   expect(await endpoint.post("/v1.41/networks/shop/connect", { Container: "box" })).toMatchObject({

@@ -47,8 +47,10 @@ async function createExec({ engines }: LocalContext, original: Call): Promise<Ap
 function withoutPrivileges(call: Call): Call {
   const body = asObject(readJson(call));
   // Engines match field names case-insensitively.
-  const wanted = Object.entries(body).some(([name, value]) => name.toLowerCase() === "privileged" && value === true);
-  if (!wanted) return withBody(call, body);
+  const requestedEndpoints = Object.entries(body).some(
+    ([name, value]) => name.toLowerCase() === "privileged" && value === true,
+  );
+  if (!requestedEndpoints) return withBody(call, body);
   const reason = `${call.caller.name} has the role ${call.caller.role}: Privileged requires the admin role`;
   throw new PermissionDeniedError(reason);
 }
@@ -58,14 +60,16 @@ async function createContainer(context: LocalContext, call: Call): Promise<ApiRe
   const original = asObject(readJson(call));
   if (call.minor > engineMinor) rejectUnsupportedFields(original, engineMinor);
   const body = withLegacyMacAddress(original, engineMinor);
-  const wanted = getRequestedEndpoints(body);
-  const targets = await findSwarmTargets(context, call, wanted);
-  const attachment = targets.size === 0 ? undefined : await attachToSwarm(context, call, { wanted, targets, body });
-  if (attachment !== undefined) return await createOnSwarm(context, call, { wanted, targets, body, place: attachment });
-  if (wanted.length < 2 || supportsMultipleNetworks(engineMinor)) {
+  const requestedEndpoints = getRequestedEndpoints(body);
+  const targets = await findSwarmTargets(context, call, requestedEndpoints);
+  const attachment =
+    targets.size === 0 ? undefined : await attachToSwarm(context, call, { requestedEndpoints, targets, body });
+  if (attachment !== undefined)
+    return await createOnSwarm(context, call, { requestedEndpoints, targets, body, attachment });
+  if (requestedEndpoints.length < 2 || supportsMultipleNetworks(engineMinor)) {
     return context.engine.relay(body === original ? call : withBody(call, body));
   }
-  return await createAndConnect(context, call, { body, legs: wanted });
+  return await createAndConnect(context, call, { body, endpoints: requestedEndpoints });
 }
 
 /** Maps each requested non-engine network to the ID or name to look up in the swarm. */
@@ -80,11 +84,11 @@ const shortIdLength = 5;
 export async function findSwarmTargets(
   context: LocalContext,
   call: Call,
-  wanted: readonly Endpoint[],
+  requestedEndpoints: readonly Endpoint[],
 ): Promise<SwarmTargets> {
   if (context.node.state().local !== "active") return new Map();
   // Engine networks are resolved without the managers, so that they work when there is no leader.
-  const named = wanted.filter(({ network }) => !predefinedNetworkNames.has(network));
+  const named = requestedEndpoints.filter(({ network }) => !predefinedNetworkNames.has(network));
   const found = await Promise.all(
     named.map(async ({ network }): Promise<readonly [string, string][]> => {
       const local = await context.engine.get(`/networks/${encodeURIComponent(network)}`, call.signal);
@@ -102,7 +106,7 @@ export async function findSwarmTargets(
 }
 
 interface CreateRequest {
-  readonly wanted: readonly Endpoint[];
+  readonly requestedEndpoints: readonly Endpoint[];
   readonly targets: SwarmTargets;
   readonly body: Document;
 }
@@ -114,13 +118,13 @@ interface CreateRequest {
 async function attachToSwarm(
   context: LocalContext,
   call: Call,
-  { wanted, targets, body }: CreateRequest,
+  { requestedEndpoints, targets, body }: CreateRequest,
 ): Promise<Attachment | undefined> {
   // If the container is also on an engine network, the engine publishes the ports.
   const Bindings =
-    targets.size === wanted.length ? parseBindings(asObject(body["HostConfig"]), body["ExposedPorts"]) : [];
+    targets.size === requestedEndpoints.length ? parseBindings(asObject(body["HostConfig"]), body["ExposedPorts"]) : [];
   const request: AttachmentRequest = {
-    Networks: wanted.flatMap((connection) => {
+    Networks: requestedEndpoints.flatMap((connection) => {
       const Target = targets.get(connection.network);
       return Target === undefined ? [] : [{ Target, ...toAttachmentRequest(connection, call.query.get("name")) }];
     }),
@@ -142,13 +146,13 @@ async function attachToSwarm(
 async function createOnSwarm(
   context: LocalContext,
   call: Call,
-  { wanted, targets, body, place: attachment }: CreateRequest & { readonly place: Attachment },
+  { requestedEndpoints, targets, body, attachment }: CreateRequest & { readonly attachment: Attachment },
 ): Promise<ApiResponse> {
   const host = asObject(body["HostConfig"]);
-  const ports = targets.size === wanted.length ? formatPortsLabel(host) : undefined;
+  const ports = targets.size === requestedEndpoints.length ? formatPortsLabel(host) : undefined;
   const needsGateway = attachment.networking.dns.length > 0 || ports !== undefined;
-  const legs = buildEndpoints(
-    wanted,
+  const endpoints = buildEndpoints(
+    requestedEndpoints,
     needsGateway ? attachment.networking : withoutGateway(attachment.networking),
     ({ network }) => targets.has(network),
   );
@@ -170,22 +174,22 @@ async function createOnSwarm(
   };
   let isCreated = false;
   try {
-    const response = await createAndConnect(context, call, { body: attached, legs });
+    const response = await createAndConnect(context, call, { body: attached, endpoints });
     isCreated = response.status === 201;
     if (!isCreated) return response;
     const id = asString(getField(JSON.parse(response.body.toString("utf8")), "Id"));
     await context.node.reportContainer({ id, taskId: attachment.taskId });
-    return withWarnings(response, getMacWarnings(wanted, legs));
+    return withWarnings(response, getMacWarnings(requestedEndpoints, endpoints));
   } finally {
     if (!isCreated) await context.node.detach(attachment.id);
   }
 }
 
 /** Only warns, because tools that recreate a container send the previous container's MAC addresses. */
-function getMacWarnings(wanted: readonly Endpoint[], given: readonly Endpoint[]): readonly string[] {
+function getMacWarnings(requestedEndpoints: readonly Endpoint[], endpoints: readonly Endpoint[]): readonly string[] {
   const macOf = ({ endpoint }: Endpoint): string => asString(endpoint["MacAddress"]);
-  return wanted
-    .filter((connection) => macOf(connection) !== "" && !given.some((other) => macOf(other) === macOf(connection)))
+  return requestedEndpoints
+    .filter((connection) => macOf(connection) !== "" && !endpoints.some((other) => macOf(other) === macOf(connection)))
     .map(
       ({ network }) =>
         `MacAddress has no effect on ${network}: on an overlay network it is derived from the IP address`,
@@ -202,7 +206,7 @@ function withWarnings(response: BufferedResponse, warnings: readonly string[]): 
 async function createAndConnect(
   context: LocalContext,
   call: Call,
-  { body, legs: [first, ...rest] }: { readonly body: Document; readonly legs: readonly Endpoint[] },
+  { body, endpoints: [first, ...rest] }: { readonly body: Document; readonly endpoints: readonly Endpoint[] },
 ): Promise<BufferedResponse> {
   const response = await bufferResponse(
     context.engine.relay(withBody(call, first === undefined ? body : withPrimaryEndpoint(body, first))),

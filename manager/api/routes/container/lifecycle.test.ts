@@ -9,7 +9,7 @@ let endpoint: FakeEndpoint;
 
 beforeEach(async () => {
   endpoint = await FakeEndpoint.start();
-  endpoint.node.place = () => ({
+  endpoint.node.onAttach = () => ({
     id: asId("service1"),
     taskId: asId("task1"),
     networking: { attachments: [{ network: sampleNetwork, address: "10.0.1.5" }], dns: [] },

@@ -30,18 +30,18 @@ export function lifecycleRoutes(): readonly LocalRoute[] {
 }
 
 /** Runs before the request is sent to the engine. Returns the engine's response if a step failed. */
-type Prepare = (context: LocalContext, call: Call, container: Container) => Promise<ApiResponse | undefined>;
+type Prepare = (request: LocalContext, call: Call, container: Container) => Promise<ApiResponse | undefined>;
 
 function route(method: "POST" | "DELETE", path: string, prepare?: Prepare): LocalRoute {
-  const handle = async (context: LocalContext, call: Call): Promise<ApiResponse> => {
-    const { engine, url, nodeId } = await context.engines.resolveTarget(call.url, call.caller, call.signal);
-    const isLocal = nodeId === undefined && context.node.state().local === "active";
-    const container = isLocal ? await inspectContainer(context, call, call.params["id"] ?? "") : undefined;
+  const handle = async (request: LocalContext, call: Call): Promise<ApiResponse> => {
+    const { engine, url, nodeId } = await request.engines.resolveTarget(call.url, call.caller, call.signal);
+    const isLocal = nodeId === undefined && request.node.state().local === "active";
+    const container = isLocal ? await inspectContainer(request, call, call.params["id"] ?? "") : undefined;
     if (container === undefined || !isStandalone(container)) return await engine.relay(call, url);
     try {
-      return (await prepare?.(context, call, container)) ?? (await bufferResponse(engine.relay(call, url)));
+      return (await prepare?.(request, call, container)) ?? (await bufferResponse(engine.relay(call, url)));
     } finally {
-      await context.node.reportContainer(toContainerKey(container));
+      await request.node.reportContainer(toContainerKey(container));
     }
   };
   return { method, path, handle };
@@ -104,10 +104,10 @@ interface Reattachment {
 }
 
 async function reattach(
-  context: { readonly here: LocalContext; readonly call: Call; readonly container: Container },
+  request: { readonly here: LocalContext; readonly call: Call; readonly container: Container },
   { held, bindings, requestAttachment }: Reattachment,
 ): Promise<ApiResponse | undefined> {
-  const { here, container } = context;
+  const { here, container } = request;
   // Requests networks by name, because the engine removes a swarm network when none of its containers is attached.
   const Networks = container.connections
     .filter(({ isSkeins, network }) => isSkeins && !network.startsWith("skein_gateway_"))
@@ -123,7 +123,7 @@ async function reattach(
     // Ports are reserved in a second request, because they need the task that the first request creates.
     const { networking } = await requestAttachment({ Id: id, Networks }, times.requestMs);
     // A client that disconnects must not leave the container without its networks.
-    const call = { ...context.call, signal: AbortSignal.timeout(4 * times.requestMs) };
+    const call = { ...request.call, signal: AbortSignal.timeout(4 * times.requestMs) };
     const change = { here, call, container, body: {}, held: undefined };
     // Disconnects first, because the old connections may refer to a removed network whose name has been reused.
     const removal = await reconcileConnections(change, { attachments: [], dns: [] });

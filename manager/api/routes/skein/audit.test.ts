@@ -20,8 +20,8 @@ const change = (id: string, seconds: number, more: Partial<AuditedChange>): Audi
 test("lists entries newest first, includes the reason for denied changes, and filters by time and name", async () => {
   endpoint.manager.put("audit", change("a", 1, { from: "10.0.0.7", details: "image a → b" }));
   endpoint.manager.put("audit", change("b", 3, { by: "bob", refused: { reason: "in use", count: 4 } }));
-  const turn = change("c", 2, {});
-  endpoint.manager.put("audit", { ...turn, changes: [...turn.changes, ...change("d", 2, {}).changes] });
+  const batch = change("c", 2, {});
+  endpoint.manager.put("audit", { ...batch, changes: [...batch.changes, ...change("d", 2, {}).changes] });
   const { status, value } = await endpoint.get("/skein/v1/audit");
   const time = (seconds: number): unknown => expect.stringMatching(new RegExp(`^2026-01-02T03:04:0${5 + seconds}.12`));
   const first = { By: "bob", Asked: "secret rm b", Error: "in use", Count: 4, First: time(0) };

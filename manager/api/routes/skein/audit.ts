@@ -14,9 +14,9 @@ export function auditRoutes(): readonly ClusterRoute[] {
 async function getAudit(manager: ReadBackend, { query }: Call): Promise<ApiResponse> {
   const since = parseTimestamp(query, "since") ?? 0;
   const by = query.get("by") ?? "";
-  const turns = [...manager.view().auditBatches()].filter(({ meta }) => meta.updatedAt >= since);
-  const newest = turns.sort((left, right) => right.meta.version - left.meta.version);
-  const changes = newest.flatMap((turn) => turn.changes.toReversed().map((change) => convertChange(turn, change)));
+  const batches = [...manager.view().auditBatches()].filter(({ meta }) => meta.updatedAt >= since);
+  const newest = batches.sort((left, right) => right.meta.version - left.meta.version);
+  const changes = newest.flatMap((batch) => batch.changes.toReversed().map((change) => convertChange(batch, change)));
   return jsonList(changes, (change) => (by === "" || change.By === by ? change : undefined));
 }
 

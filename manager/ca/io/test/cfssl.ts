@@ -21,9 +21,9 @@ interface SignRequest {
 
 export interface ExternalCaServer {
   readonly url: string;
-  readonly asked: readonly SignRequest[];
+  readonly requests: readonly SignRequest[];
   /** If set, the server returns this error instead of a certificate. */
-  refusal: string | undefined;
+  error: string | undefined;
   /** If set, the server waits for this promise before it responds. */
   pause: Promise<void> | undefined;
   close(): Promise<void>;
@@ -34,15 +34,15 @@ export async function serveCa(root: Root): Promise<ExternalCaServer> {
   const issuer = new Issuer(root);
   const requests: SignRequest[] = [];
   const server = createServer((request, response) => {
-    const answer = async (): Promise<unknown> => {
+    const handleRequest = async (): Promise<unknown> => {
       if (request.url?.endsWith("/info") === true) return { certificate: root.certificate };
       const signRequest = (await json(request)) as SignRequest; // The cast is safe because only managers send this request.
       requests.push(signRequest);
       await state.pause;
-      if (state.refusal !== undefined) throw new Error(state.refusal);
+      if (state.error !== undefined) throw new Error(state.error);
       return { certificate: signCertificate(issuer, signRequest) };
     };
-    answer().then(
+    handleRequest().then(
       (result) => response.end(JSON.stringify({ success: true, result, errors: [], messages: [] })),
       (error: Error) => {
         response.statusCode = 400;
@@ -57,8 +57,8 @@ export async function serveCa(root: Root): Promise<ExternalCaServer> {
   const { port } = server.address() as AddressInfo; // The server listens on a TCP port, not on a Unix socket.
   const state: ExternalCaServer = {
     url: `http://127.0.0.1:${port}/api/v1/cfssl/sign`,
-    asked: requests,
-    refusal: undefined,
+    requests,
+    error: undefined,
     pause: undefined,
     close: async () => {
       server.closeAllConnections();
