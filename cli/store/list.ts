@@ -13,7 +13,7 @@ export function defineListCommand(kind: "secret" | "config") {
     about: `List ${kind}s. Their contents are not shown.`,
     examples: [
       [`skein ${kind} ls`, `List all ${kind}s`],
-      [`skein ${kind} ls --filter label=app=shop -q`, "List the IDs of ${kind}s with a label"],
+      [`skein ${kind} ls --filter label=app=shop -q`, `List the IDs of ${kind}s with a label`],
     ],
     next: `skein ${kind} inspect NAME`,
     flags: {
