@@ -79,7 +79,7 @@ export class LivenessTracker {
 
   #settle(slice: number, change: Partial<ProbeState>): void {
     const node = this.#nodes.get(slice);
-    if (node !== undefined) Object.assign(node, change, { isAsked: false });
+    if (node !== undefined) Object.assign(node, change, { isInFlight: false });
   }
 }
 
