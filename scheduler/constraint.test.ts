@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { meets, parseConstraints } from "./constraint.ts";
+import { parseConstraints, satisfiesConstraints } from "./constraint.ts";
 import { sampleNode } from "./sample.ts";
 
 const node = sampleNode(
@@ -41,7 +41,7 @@ test.each([
   ["node.colour==red", false],
   ["node.colour!=red", false],
 ])("evaluates %s as %s", (text, expected) => {
-  expect(meets(parseConstraints([text]), node)).toBe(expected);
+  expect(satisfiesConstraints(parseConstraints([text]), node)).toBe(expected);
 });
 
 test.each([
@@ -53,12 +53,12 @@ test.each([
   ["node.ip==10.0.0.0/8", false],
 ])("evaluates %s as %s on an IPv6 node", (text, expected) => {
   const other = sampleNode("n2", { status: { state: "ready", message: "", address: "2001:db8::7" } });
-  expect(meets(parseConstraints([text]), other)).toBe(expected);
+  expect(satisfiesConstraints(parseConstraints([text]), other)).toBe(expected);
 });
 
 test("requires all constraints to match", () => {
-  expect(meets(parseConstraints(["node.id==n1", "node.hostname==alpha"]), node)).toBe(true);
-  expect(meets(parseConstraints(["node.id==n1", "node.hostname==beta"]), node)).toBe(false);
+  expect(satisfiesConstraints(parseConstraints(["node.id==n1", "node.hostname==alpha"]), node)).toBe(true);
+  expect(satisfiesConstraints(parseConstraints(["node.id==n1", "node.hostname==beta"]), node)).toBe(false);
 });
 
 test.each([

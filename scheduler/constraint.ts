@@ -15,7 +15,7 @@ export interface Constraint {
    * The resolved key: a function that reads the node attribute, "address" for `node.ip`, or undefined for an unknown
    * key.
    */
-  readonly read: Reader | "address" | undefined;
+  readonly read: AttributeReader | "address" | undefined;
   /** The parsed address range, if the key is `node.ip`. */
   readonly range: IpRange | undefined;
 }
@@ -24,16 +24,16 @@ export interface Constraint {
  * Parses a spec's constraints. Throws UNKNOWN with swarmkit's messages, which clients expect with status 500 and no
  * prefix.
  */
-export function parseConstraints(texts: readonly string[]): readonly Constraint[] {
-  return texts.map(parseConstraint);
+export function parseConstraints(expressions: readonly string[]): readonly Constraint[] {
+  return expressions.map(parseConstraint);
 }
 
 /** Returns a task spec's parsed constraints. Specs are immutable, so the result is cached. */
 export function constraintsOf({ Placement }: TaskSpec): readonly Constraint[] {
-  const texts = Placement?.Constraints;
-  if (texts === undefined || texts.length === 0) return none;
-  const known = parsed.get(texts) ?? parseConstraints(texts);
-  parsed.set(texts, known);
+  const expressions = Placement?.Constraints;
+  if (expressions === undefined || expressions.length === 0) return none;
+  const known = parsed.get(expressions) ?? parseConstraints(expressions);
+  parsed.set(expressions, known);
   return known;
 }
 
@@ -44,8 +44,8 @@ const parsed = new WeakMap<readonly string[], readonly Constraint[]>();
  * Whether a node satisfies all constraints. An unknown key never matches. A quarantined node always matches: it gets no
  * new tasks anyway, and must keep its current tasks.
  */
-export function meets(constraints: readonly Constraint[], node: Node): boolean {
-  return whyAside(node) !== undefined || constraints.every((constraint) => meetsOne(constraint, node));
+export function satisfiesConstraints(constraints: readonly Constraint[], node: Node): boolean {
+  return whyAside(node) !== undefined || constraints.every((constraint) => satisfiesConstraint(constraint, node));
 }
 
 const keyPattern = /^[a-z_][a-z0-9\-_.]+$/i;
@@ -53,33 +53,33 @@ const valuePattern = /^[a-z0-9:\-_\s.*()?+[\]\\^$|/]+$/i;
 
 function parseConstraint(text: string): Constraint {
   const operator = ["==", "!="].find((candidate) => text.includes(candidate));
-  if (operator === undefined) throw refused("constraint expected one operator from ==, !=");
+  if (operator === undefined) throw constraintError("constraint expected one operator from ==, !=");
   const at = text.indexOf(operator);
   const key = text.slice(0, at).trim();
   const value = text.slice(at + operator.length).trim();
-  if (!keyPattern.test(key)) throw refused(`key '${key}' is invalid`);
-  if (!valuePattern.test(value)) throw refused(`value '${value}' is invalid`);
-  const read = key.toLowerCase() === "node.ip" ? "address" : readerOf(key);
+  if (!keyPattern.test(key)) throw constraintError(`key '${key}' is invalid`);
+  if (!valuePattern.test(value)) throw constraintError(`value '${value}' is invalid`);
+  const read = key.toLowerCase() === "node.ip" ? "address" : getAttributeReader(key);
   const range = read === "address" ? parseIpRange(value) : undefined;
   return { key, equal: operator === "==", value, lowerValue: value.toLowerCase(), read, range };
 }
 
-function refused(reason: string): SkeinError {
+function constraintError(reason: string): SkeinError {
   return new SkeinError("UNKNOWN", { reason });
 }
 
-function meetsOne(constraint: Constraint, node: Node): boolean {
+function satisfiesConstraint(constraint: Constraint, node: Node): boolean {
   const { read, lowerValue, equal } = constraint;
-  if (read === "address") return meetsAddress(constraint, node.status.address);
+  if (read === "address") return satisfiesAddressConstraint(constraint, node.status.address);
   if (read === undefined) return false;
   return (read(node).toLowerCase() === lowerValue) === equal;
 }
 
 /** Reads a node attribute. Returns "" if the node does not have it. */
-type Reader = (node: Node) => string;
+type AttributeReader = (node: Node) => string;
 
 /** Returns undefined for an unknown key. */
-export function readerOf(key: string): Reader | undefined {
+export function getAttributeReader(key: string): AttributeReader | undefined {
   const lower = key.toLowerCase();
   const simple = readers.get(lower);
   if (simple !== undefined) return simple;
@@ -102,7 +102,7 @@ function labelOf(labels: Labels, label: string): string {
 
 const nodeLabel = "node.labels.";
 const engineLabel = "engine.labels.";
-const readers: ReadonlyMap<string, Reader> = new Map<string, Reader>([
+const readers: ReadonlyMap<string, AttributeReader> = new Map<string, AttributeReader>([
   ["node.id", (node) => node.id],
   ["node.hostname", (node) => node.description?.hostname ?? ""],
   ["node.role", (node) => node.role],
@@ -111,6 +111,6 @@ const readers: ReadonlyMap<string, Reader> = new Map<string, Reader>([
 ]);
 
 /** A value that is neither an IP address nor a CIDR block never matches. */
-function meetsAddress({ equal, range }: Constraint, address: string): boolean {
+function satisfiesAddressConstraint({ equal, range }: Constraint, address: string): boolean {
   return range !== undefined && isInRange(address, range) === equal;
 }

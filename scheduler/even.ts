@@ -19,24 +19,24 @@ export function groupOf(bins: readonly Bin[], rank: number): Bin {
  * Distributes `total` tasks evenly across groups, and across the bins in each group, within their capacity. Among all
  * even distributions, it returns the distribution that moves the fewest tasks.
  */
-export function evenly(bin: Bin, total: number): ReadonlyMap<Bin, number> {
+export function distributeEvenly(bin: Bin, total: number): ReadonlyMap<Bin, number> {
   const targets = new Map<Bin, number>();
-  settle(bin, Math.min(total, bin.cap), targets);
+  assignTargets(bin, Math.min(total, bin.cap), targets);
   return targets;
 }
 
-function settle(bin: Bin, total: number, targets: Map<Bin, number>): void {
+function assignTargets(bin: Bin, total: number, targets: Map<Bin, number>): void {
   if (bin.bins.length === 0) targets.set(bin, total);
-  for (const [part, amount] of parts(bin, total)) settle(part, amount, targets);
+  for (const [part, amount] of splitTotal(bin, total)) assignTargets(part, amount, targets);
 }
 
 /** Water-filling: fills all bins to the same level, up to their capacity, and then distributes the remainder. */
-function parts({ bins }: Bin, total: number): ReadonlyMap<Bin, number> {
+function splitTotal({ bins }: Bin, total: number): ReadonlyMap<Bin, number> {
   const level = levelOf(bins, total);
   const even = new Map(bins.map((bin) => [bin, Math.min(bin.cap, level)] as const));
   const left = total - [...even.values()].reduce((sum, amount) => sum + amount, 0);
   const open = bins.filter((bin) => bin.cap > level).map((bin) => ({ bin, gain: gainOf(bin, level) }));
-  open.sort((one, other) => other.gain - one.gain || one.bin.rank - other.bin.rank);
+  open.sort((first, second) => second.gain - first.gain || first.bin.rank - second.bin.rank);
   for (const { bin } of open.slice(0, left)) even.set(bin, level + 1);
   return even;
 }
@@ -60,5 +60,5 @@ function gainOf(bin: Bin, level: number): number {
 
 function keptOf(bin: Bin, total: number): number {
   if (bin.bins.length === 0) return Math.min(bin.count, total);
-  return [...parts(bin, total)].reduce((sum, [part, amount]) => sum + keptOf(part, amount), 0);
+  return [...splitTotal(bin, total)].reduce((sum, [part, amount]) => sum + keptOf(part, amount), 0);
 }

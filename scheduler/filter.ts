@@ -5,24 +5,29 @@ import { getExhaustedDirectories } from "../model/node/full-disk.ts";
 import type { Node } from "../model/node/node.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
 import type { FilterName } from "../model/task/task.ts";
-import { type Constraint, meets } from "./constraint.ts";
-import { freeOn, isPortTaken, type Released } from "./free.ts";
+import { type Constraint, satisfiesConstraints } from "./constraint.ts";
+import { getFreeResources, isPortTaken, type ReleasedResources } from "./free.ts";
 import type { Host } from "./host.ts";
 import type { Demand } from "./load.ts";
-import type { Neighbours } from "./neighbours.ts";
-import { shortages, unavailable, unmet, wrongPlatform } from "./reasons.ts";
+import type { AffinityRules } from "./neighbours.ts";
+import {
+  describePlatformMismatch,
+  describeShortages,
+  describeUnavailability,
+  describeUnmetConstraints,
+} from "./reasons.ts";
 import { whyAside } from "./stand-in.ts";
 
 /** The requirements that a group of identical tasks has for a node. */
-export interface Ask {
+export interface Requirements {
   readonly spec: TaskSpec;
   readonly demand: Demand;
   readonly constraints: readonly Constraint[];
   readonly networkNeeds?: readonly NetworkRequirement[];
   /** Affinity rules that refer to other services' tasks, if any. */
-  readonly neighbours?: Neighbours;
+  readonly neighbours?: AffinityRules;
   /** The resources that the task's predecessor releases on its node, if the task waits for a predecessor. */
-  readonly released?: Released;
+  readonly released?: ReleasedResources;
   /** Counts the service's live tasks on a node, including tasks that were just placed. */
   ofService(node: NodeId): number;
 }
@@ -37,27 +42,27 @@ export interface Filter {
    * Returns all of the filter's inputs other than the node row, as a JSON-serializable cache key. Groups with equal
    * keys are excluded from the same nodes. Absent if the result also depends on other tasks.
    */
-  asked?(ask: Ask): unknown;
+  asked?(requirements: Requirements): unknown;
   /** True if placing a task on a node can change the filter's result for that node. */
   readonly dependsOnLoad: boolean;
-  concerns(ask: Ask): boolean;
-  admits(ask: Ask, host: Host): boolean;
+  appliesTo(requirements: Requirements): boolean;
+  admits(requirements: Requirements, host: Host): boolean;
   explain(nodes: number): string;
   /** Returns detailed reasons for rejecting the host. Empty if and only if the filter admits the host. */
-  reasons(ask: Ask, host: Host): readonly string[];
+  reasons(requirements: Requirements, host: Host): readonly string[];
 }
 
 /**
  * Creates a filter that depends only on the node row. The filter receives only the value of `cacheKey`, so nothing else
  * can affect its result.
  */
-function byRow<Asked>(filter: {
+function createNodeFilter<Key>(filter: {
   readonly name: FilterName;
-  asked(ask: Ask): Asked;
-  concerns(asked: Asked): boolean;
-  admits(asked: Asked, node: Node): boolean;
+  asked(requirements: Requirements): Key;
+  appliesTo(asked: Key): boolean;
+  admits(asked: Key, node: Node): boolean;
   explain(nodes: number): string;
-  reasons(asked: Asked, node: Node): readonly string[];
+  reasons(asked: Key, node: Node): readonly string[];
 }): Filter {
   const { name, asked, explain } = filter;
   return {
@@ -65,65 +70,66 @@ function byRow<Asked>(filter: {
     asked,
     explain,
     dependsOnLoad: false,
-    concerns: (ask) => filter.concerns(asked(ask)),
-    admits: (ask, { node }) => filter.admits(asked(ask), node),
-    reasons: (ask, { node }) => filter.reasons(asked(ask), node),
+    appliesTo: (requirements) => filter.appliesTo(asked(requirements)),
+    admits: (requirements, { node }) => filter.admits(asked(requirements), node),
+    reasons: (requirements, { node }) => filter.reasons(asked(requirements), node),
   };
 }
 
-const ready = byRow({
+const ready = createNodeFilter({
   name: "availability",
   // The user who starts a standalone container has already chosen the node.
   asked: ({ spec }) => spec.Runtime === "attachment",
-  concerns: () => true,
-  admits: (isByHand, node) => node.status.state === "ready" && (node.spec.Availability === "active" || isByHand),
+  appliesTo: () => true,
+  admits: (isStandalone, node) =>
+    node.status.state === "ready" && (node.spec.Availability === "active" || isStandalone),
   explain: (nodes) => `${nodes === 1 ? "1 node" : `${nodes} nodes`} not available for new tasks`,
-  reasons: (_, node) => unavailable(node),
+  reasons: (_, node) => describeUnavailability(node),
 });
 
 const resources: Filter = {
   name: "resources",
   dependsOnLoad: true,
-  concerns: ({ demand }) => demand.nanoCpus > 0 || demand.memoryBytes > 0 || demand.generic.size > 0,
-  admits: (ask, host) => fits(ask, host),
+  appliesTo: ({ demand }) => demand.nanoCpus > 0 || demand.memoryBytes > 0 || demand.generic.size > 0,
+  admits: (requirements, host) => fits(requirements, host),
   explain: (nodes) => `insufficient resources on ${count(nodes)}`,
-  reasons: ({ demand, released }, host) => shortages(demand, freeOn(host, released)),
+  reasons: ({ demand, released }, host) => describeShortages(demand, getFreeResources(host, released)),
 };
 
-const plugins = byRow({
+const plugins = createNodeFilter({
   name: "plugins",
   asked: ({ spec }) => pluginsOf(spec),
-  concerns: (wanted) => wanted.length > 0,
-  admits: (wanted, node) => hasPlugins(node, wanted),
+  appliesTo: (required) => required.length > 0,
+  admits: (required, node) => hasPlugins(node, required),
   explain: (nodes) => `missing plugin on ${count(nodes)}`,
-  reasons: (wanted, node) =>
-    wanted
+  reasons: (required, node) =>
+    required
       .filter((plugin) => !hasPlugins(node, [plugin]))
       .map(({ type, name }) => `${type.toLowerCase()} plugin ${name} is not installed`),
 });
 
-const constraints = byRow({
+const constraints = createNodeFilter({
   name: "constraints",
-  asked: (ask) => ask.constraints,
-  concerns: (wanted) => wanted.length > 0,
-  admits: (wanted, node) => meets(wanted, node),
+  asked: (requirements) => requirements.constraints,
+  appliesTo: (required) => required.length > 0,
+  admits: (required, node) => satisfiesConstraints(required, node),
   explain: (nodes) => `scheduling constraints not satisfied on ${count(nodes)}`,
-  reasons: (wanted, node) => unmet(wanted, node),
+  reasons: (required, node) => describeUnmetConstraints(required, node),
 });
 
-const platform = byRow({
+const platform = createNodeFilter({
   name: "platform",
   asked: ({ spec }) => spec.Placement?.Platforms ?? anyPlatform,
-  concerns: (allowed) => allowed.length > 0,
+  appliesTo: (allowed) => allowed.length > 0,
   admits: (allowed, node) => isAllowed(allowed, node),
   explain: (nodes) => `unsupported platform on ${count(nodes)}`,
-  reasons: (allowed, node) => (isAllowed(allowed, node) ? [] : [wrongPlatform(allowed, node)]),
+  reasons: (allowed, node) => (isAllowed(allowed, node) ? [] : [describePlatformMismatch(allowed, node)]),
 });
 
 const hostPort: Filter = {
   name: "hostPort",
   dependsOnLoad: true,
-  concerns: ({ demand }) => demand.hostPorts.length > 0,
+  appliesTo: ({ demand }) => demand.hostPorts.length > 0,
   admits: ({ demand, released }, host) => !demand.hostPorts.some((port) => isPortTaken(port, host, released)),
   explain: (nodes) => `host-mode port already in use on ${count(nodes)}`,
   reasons: ({ demand, released }, host) =>
@@ -133,56 +139,62 @@ const hostPort: Filter = {
 const maxReplicas: Filter = {
   name: "maxReplicas",
   dependsOnLoad: true,
-  concerns: ({ spec }) => (spec.Placement?.MaxReplicas ?? 0) > 0,
-  admits: (ask, { node }) => ask.ofService(node.id) < (ask.spec.Placement?.MaxReplicas ?? 0),
+  appliesTo: ({ spec }) => (spec.Placement?.MaxReplicas ?? 0) > 0,
+  admits: (requirements, { node }) => requirements.ofService(node.id) < (requirements.spec.Placement?.MaxReplicas ?? 0),
   explain: () => "max replicas per node limit exceed",
-  reasons: (ask, host) =>
-    maxReplicas.admits(ask, host)
+  reasons: (requirements, host) =>
+    maxReplicas.admits(requirements, host)
       ? []
-      : [`already runs ${ask.ofService(host.node.id)} tasks (maximum per node: ${ask.spec.Placement?.MaxReplicas})`],
+      : [
+          `already runs ${requirements.ofService(host.node.id)} tasks (maximum per node: ${requirements.spec.Placement?.MaxReplicas})`,
+        ],
 };
 
 /** Not in swarmkit: every task needs an address in its node's mesh subnet. */
 const address: Filter = {
   name: "address",
   dependsOnLoad: true,
-  concerns: () => true,
+  appliesTo: () => true,
   admits: (_, { load }) => load.held < addressesPerNode,
   explain: (nodes) => `no task address left on ${count(nodes)}`,
   reasons: (_, { load }) => (load.held < addressesPerNode ? [] : [`all ${addressesPerNode} task addresses are in use`]),
 };
 export const addressesPerNode = 253;
 
-const networks = byRow({
+const networks = createNodeFilter({
   name: "networks",
   asked: ({ networkNeeds = [] }) => networkNeeds,
-  concerns: (needs) => needs.length > 0,
+  appliesTo: (needs) => needs.length > 0,
   admits: (needs, node) => findUnmetRequirements(needs, node).length === 0,
   explain: (nodes) => `network features not available on ${count(nodes)}`,
   reasons: findUnmetRequirements,
 });
 
-const together: Filter = {
+const affinityFilter: Filter = {
   name: "together",
   dependsOnLoad: false,
-  concerns: ({ neighbours }) => (neighbours?.together.length ?? 0) > 0,
+  appliesTo: ({ neighbours }) => (neighbours?.together.length ?? 0) > 0,
   admits: ({ neighbours }, { node }) => neighbours?.together.every((other) => other.placedOn(node.id) > 0) !== false,
   explain: (nodes) => `affinity rule not satisfied on ${count(nodes)}`,
-  reasons: (ask, host) =>
-    together.admits(ask, host) ? [] : ["affinity rule not satisfied: the required service has no task on this node"],
+  reasons: (requirements, host) =>
+    affinityFilter.admits(requirements, host)
+      ? []
+      : ["affinity rule not satisfied: the required service has no task on this node"],
 };
 
-const apart: Filter = {
+const antiAffinityFilter: Filter = {
   name: "apart",
   dependsOnLoad: true,
-  concerns: ({ neighbours }) => (neighbours?.apart.length ?? 0) > 0 || neighbours?.isApartFromItself === true,
-  admits: (ask, { node }) => isApart(ask, node.id),
+  appliesTo: ({ neighbours }) => (neighbours?.apart.length ?? 0) > 0 || neighbours?.isApartFromItself === true,
+  admits: (requirements, { node }) => isApart(requirements, node.id),
   explain: (nodes) => `anti-affinity rule not satisfied on ${count(nodes)}`,
-  reasons: (ask, host) =>
-    apart.admits(ask, host) ? [] : ["anti-affinity rule not satisfied: a conflicting task runs on this node"],
+  reasons: (requirements, host) =>
+    antiAffinityFilter.admits(requirements, host)
+      ? []
+      : ["anti-affinity rule not satisfied: a conflicting task runs on this node"],
 };
 
-function isApart({ neighbours, ofService }: Ask, node: NodeId): boolean {
+function isApart({ neighbours, ofService }: Requirements, node: NodeId): boolean {
   if (neighbours?.isApartFromItself === true && ofService(node) > 0) return false;
   return neighbours?.apart.some((other) => other.placedOn(node) > 0) !== true;
 }
@@ -191,10 +203,10 @@ function isApart({ neighbours, ofService }: Ask, node: NodeId): boolean {
  * Older versions do not support the label value `view`, and would mount the full Docker socket, which grants root
  * access.
  */
-const viewSocket = byRow({
+const viewSocket = createNodeFilter({
   name: "viewSocket",
   asked: ({ spec }) => usesReadOnlySocket(spec.ContainerSpec.Labels ?? {}),
-  concerns: (isWanted) => isWanted,
+  appliesTo: (isRequired) => isRequired,
   admits: (_, node) => hasViewSocket(node),
   explain: (nodes) => `read-only Docker socket not supported on ${count(nodes)}`,
   reasons: (_, node) =>
@@ -206,11 +218,11 @@ function hasViewSocket({ description }: Node): boolean {
   return description?.followsRoot === true;
 }
 
-const disk = byRow({
+const disk = createNodeFilter({
   name: "disk",
   // The user who starts a standalone container has chosen the node.
   asked: ({ spec }) => spec.Runtime !== "attachment",
-  concerns: (isScheduled) => isScheduled,
+  appliesTo: (isScheduled) => isScheduled,
   admits: (_, node) => getExhaustedDirectories(node).length === 0,
   explain: (nodes) => `disk full on ${count(nodes)}`,
   reasons: (_, node) =>
@@ -228,8 +240,8 @@ export const filters: readonly Filter[] = [
   maxReplicas,
   address,
   networks,
-  together,
-  apart,
+  affinityFilter,
+  antiAffinityFilter,
   viewSocket,
   disk,
 ];
@@ -238,21 +250,27 @@ export const filters: readonly Filter[] = [
  * Returns a cache key for the load-independent filters: equal keys give equal results. Returns undefined if any of
  * those filters depends on other tasks.
  */
-export function askedOfRow(ask: Ask): string | undefined {
-  const lasting = filters.filter((filter) => !filter.dependsOnLoad && filter.concerns(ask));
-  if (lasting.some(({ asked }) => asked === undefined)) return undefined;
-  return JSON.stringify(lasting.map((filter) => [filter.name, filter.asked?.(ask)]));
+export function getCacheKey(requirements: Requirements): string | undefined {
+  const staticFilters = filters.filter((filter) => !filter.dependsOnLoad && filter.appliesTo(requirements));
+  if (staticFilters.some(({ asked }) => asked === undefined)) return undefined;
+  return JSON.stringify(staticFilters.map((filter) => [filter.name, filter.asked?.(requirements)]));
 }
 
 /** Returns the first active filter that rejects the host. */
-export function vetoOf(active: readonly Filter[], ask: Ask, host: Host): Filter | undefined {
-  for (const filter of active) if (!filter.admits(ask, host)) return filter;
+export function findRejectingFilter(
+  active: readonly Filter[],
+  requirements: Requirements,
+  host: Host,
+): Filter | undefined {
+  for (const filter of active) if (!filter.admits(requirements, host)) return filter;
   return undefined;
 }
 
 /** Returns all reasons why the host cannot run a task of the group. */
-export function reasonsAgainst(ask: Ask, host: Host): readonly string[] {
-  return filters.filter((filter) => filter.concerns(ask)).flatMap((filter) => filter.reasons(ask, host));
+export function getRejectionReasons(requirements: Requirements, host: Host): readonly string[] {
+  return filters
+    .filter((filter) => filter.appliesTo(requirements))
+    .flatMap((filter) => filter.reasons(requirements, host));
 }
 
 /** Explains why no node can run a task. */
@@ -266,9 +284,9 @@ export interface Explanation {
  * Builds swarmkit's message for pending tasks. Filters are sorted by the number of nodes that they rejected, then by
  * filter order.
  */
-export function explain(vetoes: ReadonlyMap<Filter, number>): Explanation {
-  const worstFirst = [...vetoes].sort(
-    ([filter, nodes], [other, others]) => others - nodes || filters.indexOf(filter) - filters.indexOf(other),
+export function explain(rejections: ReadonlyMap<Filter, number>): Explanation {
+  const worstFirst = [...rejections].sort(
+    ([filter, nodes], [other, otherNodes]) => otherNodes - nodes || filters.indexOf(filter) - filters.indexOf(other),
   );
   const reasons = worstFirst.map(([filter, nodes]) => filter.explain(nodes)).join("; ");
   return {
@@ -281,7 +299,7 @@ export function explain(vetoes: ReadonlyMap<Filter, number>): Explanation {
 export const noAddressLeft = explain(new Map([[address, 1]]));
 
 /** Whether the spec allows the node's platform. An empty list allows any platform. */
-export function suitsPlatform(spec: TaskSpec, node: Node): boolean {
+export function matchesPlatform(spec: TaskSpec, node: Node): boolean {
   return isAllowed(spec.Placement?.Platforms ?? anyPlatform, node);
 }
 
@@ -292,7 +310,9 @@ function isAllowed(platforms: Platforms, node: Node): boolean {
   const { architecture = "", os = "" } = node.description ?? {};
   if (platforms.length === 0 || whyAside(node) !== undefined) return true;
   return platforms.some(
-    (allowed) => sameOrAny(allowed.OS, os) && sameOrAny(normalized(allowed.Architecture), normalized(architecture)),
+    (allowed) =>
+      sameOrAny(allowed.OS, os) &&
+      sameOrAny(normalizeArchitecture(allowed.Architecture), normalizeArchitecture(architecture)),
   );
 }
 
@@ -300,13 +320,13 @@ function sameOrAny(allowed: string | undefined, actual: string | undefined): boo
   return allowed === undefined || allowed === "" || allowed === actual;
 }
 
-function normalized(architecture: string | undefined): string | undefined {
+function normalizeArchitecture(architecture: string | undefined): string | undefined {
   if (architecture === "x86_64") return "amd64";
   return architecture === "aarch64" ? "arm64" : architecture;
 }
 
-function fits({ demand, released }: Ask, host: Host): boolean {
-  const free = freeOn(host, released);
+function fits({ demand, released }: Requirements, host: Host): boolean {
+  const free = getFreeResources(host, released);
   if (demand.nanoCpus > free.nanoCpus || demand.memoryBytes > free.memoryBytes) return false;
   if (demand.generic.size === 0) return true;
   return (
@@ -330,9 +350,9 @@ function pluginsOf(spec: TaskSpec): readonly Plugin[] {
 }
 
 /** If an engine lists no plugins of a type, its support is unknown, so the check passes. */
-function hasPlugins(node: Node, wanted: readonly Plugin[]): boolean {
+function hasPlugins(node: Node, required: readonly Plugin[]): boolean {
   const offered = node.description?.plugins ?? [];
-  return wanted.every(({ type, name }) => {
+  return required.every(({ type, name }) => {
     const names = offered.filter((plugin) => plugin.type === type).map((plugin) => plugin.name);
     return names.length === 0 || names.includes(name) || names.includes(`${name}:latest`);
   });

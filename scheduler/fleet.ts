@@ -14,7 +14,7 @@ export class Fleet {
   readonly #records = new Map<NodeId, NodeRecord>();
   readonly #ranking = new Ranking();
   /** Caches the eligible hosts for each requirements key. Cleared whenever a node row is written. */
-  readonly #suiting = new Map<string, readonly Host[]>();
+  readonly #eligibleCache = new Map<string, readonly Host[]>();
   #numbers = 0;
 
   get(id: NodeId): Host | undefined {
@@ -42,18 +42,18 @@ export class Fleet {
    * Returns the hosts that pass the predicate. The result is cached under `key`, which must capture every input of the
    * predicate.
    */
-  suiting(asked: string, suits: (host: Host) => boolean): readonly Host[] {
-    const known = this.#suiting.get(asked);
+  getEligibleHosts(key: string, isEligible: (host: Host) => boolean): readonly Host[] {
+    const known = this.#eligibleCache.get(key);
     if (known !== undefined) return known;
-    if (this.#suiting.size === suitingMax) this.#suiting.clear();
-    const hosts = [...this.#hosts.values()].filter(suits);
-    this.#suiting.set(asked, hosts);
+    if (this.#eligibleCache.size === eligibleCacheMax) this.#eligibleCache.clear();
+    const hosts = [...this.#hosts.values()].filter(isEligible);
+    this.#eligibleCache.set(key, hosts);
     return hosts;
   }
 
   /** Updates a node's row, or removes the host if the row is undefined. Returns whether the set of hosts changed. */
   setNode(id: NodeId, node: Node | undefined): boolean {
-    this.#suiting.clear();
+    this.#eligibleCache.clear();
     const host = this.#hosts.get(id);
     if (node !== undefined && host !== undefined) {
       host.node = node;
@@ -81,9 +81,9 @@ export class Fleet {
    * Counts a task and its successor as one task (see Load.pair). `colocated` is the successor if it is on the same
    * node.
    */
-  pair(id: NodeId, predecessor: Task, beside: Task | undefined, by: 1 | -1): Host | undefined {
+  pair(id: NodeId, predecessor: Task, colocated: Task | undefined, by: 1 | -1): Host | undefined {
     const record = this.#recordOf(id);
-    record.load.pair(predecessor, beside, by);
+    record.load.pair(predecessor, colocated, by);
     return this.#moved(id, record);
   }
 
@@ -127,7 +127,7 @@ export class Fleet {
 }
 
 /** The cache is small because each entry may list all hosts. */
-const suitingMax = 50;
+const eligibleCacheMax = 50;
 
 /** A node's load and, while the node is a member, its entry in the heap. */
 interface NodeRecord {
@@ -225,9 +225,9 @@ class Ranking {
     }
   }
 
-  #swap(one: HeapEntry, other: HeapEntry): void {
-    const { at } = one;
-    this.#putAt(one, other.at);
+  #swap(entry: HeapEntry, other: HeapEntry): void {
+    const { at } = entry;
+    this.#putAt(entry, other.at);
     this.#putAt(other, at);
   }
 

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
 import type { PortConfig, TaskSpec } from "../model/service/spec.ts";
-import { reasonsAgainst, vetoOf } from "./filter.ts";
-import { freeOn, isPortTaken } from "./free.ts";
+import { findRejectingFilter, getRejectionReasons } from "./filter.ts";
+import { getFreeResources, isPortTaken } from "./free.ts";
 import { Host } from "./host.ts";
 import { demandOf, excessOf } from "./load.ts";
-import { activeFilters, askOf } from "./place.ts";
-import { roomFor } from "./room.ts";
+import { activeFilters, buildRequirements } from "./place.ts";
+import { getRemainingCapacity } from "./room.ts";
 import { sampleNode, sampleSpec, sampleTask } from "./sample.ts";
 import { ServiceLoad } from "./service-load.ts";
 
@@ -34,7 +34,7 @@ test("makes a predecessor's resources available to its successor, only on the sa
   const demand = demandOf(old.spec, old.ports);
   const told = (host: Host, node?: string) => {
     const released = node === undefined ? undefined : { node: asId<"node">(node), demand, names: [] };
-    const free = freeOn(host, released);
+    const free = getFreeResources(host, released);
     return [free.nanoCpus, free.memoryBytes, free.generic("gpu"), isPortTaken("tcp/8080", host, released)];
   };
   expect(told(hostWith(old))).toEqual([1e9, 2e9, 1, true]);
@@ -48,8 +48,11 @@ test("admits a successor to a full node only if its predecessor runs there", () 
   const serviceLoad = new ServiceLoad([old]);
   const group = { spec, specVersion: 2, ports: [port] };
   const vetoes = (predecessor?: typeof old) => {
-    const ask = askOf(predecessor === undefined ? group : { ...group, predecessor }, serviceLoad);
-    return [vetoOf(activeFilters(ask), ask, hostWith(old)) === undefined, reasonsAgainst(ask, hostWith(old))];
+    const requirements = buildRequirements(predecessor === undefined ? group : { ...group, predecessor }, serviceLoad);
+    return [
+      findRejectingFilter(activeFilters(requirements), requirements, hostWith(old)) === undefined,
+      getRejectionReasons(requirements, hostWith(old)),
+    ];
   };
   expect(vetoes(old)).toEqual([true, []]);
   const reasons = [
@@ -88,10 +91,15 @@ test("assigns a named resource once per node, and passes it from a task to its s
   host.load.add(holder);
   const against = (wanted: TaskSpec, predecessor?: typeof holder) => {
     const group = { spec: wanted, specVersion: 2, ports: [] };
-    const ask = askOf(predecessor === undefined ? group : { ...group, predecessor }, new ServiceLoad([holder]));
-    const reasons = reasonsAgainst(ask, host);
-    expect(vetoOf(activeFilters(ask), ask, host) === undefined).toBe(reasons.length === 0);
-    if (predecessor === undefined) expect(roomFor(ask, host)).toBe(Number(reasons.length === 0));
+    const requirements = buildRequirements(
+      predecessor === undefined ? group : { ...group, predecessor },
+      new ServiceLoad([holder]),
+    );
+    const reasons = getRejectionReasons(requirements, host);
+    expect(findRejectingFilter(activeFilters(requirements), requirements, host) === undefined).toBe(
+      reasons.length === 0,
+    );
+    if (predecessor === undefined) expect(getRemainingCapacity(requirements, host)).toBe(Number(reasons.length === 0));
     return reasons;
   };
   expect(against(asking("u2"))).toEqual([]);

@@ -4,7 +4,7 @@ import type { Host } from "./host.ts";
 import type { Demand } from "./load.ts";
 
 /** The resources that a predecessor releases on its node before the new task starts. */
-export interface Released {
+export interface ReleasedResources {
   readonly node: NodeId;
   readonly demand: Demand;
   /** The named resources that the predecessor holds. */
@@ -12,7 +12,7 @@ export interface Released {
 }
 
 /** A host's free resources. Values are negative if the host is overcommitted. */
-export interface Free {
+export interface FreeResources {
   readonly nanoCpus: number;
   readonly memoryBytes: number;
   generic(kind: string): number;
@@ -21,26 +21,26 @@ export interface Free {
 }
 
 /** Returns the resources available to a task, including those that its predecessor releases. */
-export function freeOn({ node, load }: Host, released?: Released): Free {
+export function getFreeResources({ node, load }: Host, released?: ReleasedResources): FreeResources {
   const { nanoCpus = 0, memoryBytes = 0, genericResources = [] } = node.description ?? {};
-  const isBack = released?.node === node.id;
-  const back = isBack ? released.demand : undefined;
+  const isReleasedHere = released?.node === node.id;
+  const releasedDemand = isReleasedHere ? released.demand : undefined;
   return {
-    nanoCpus: nanoCpus - load.nanoCpus + (back?.nanoCpus ?? 0),
-    memoryBytes: memoryBytes - load.memoryBytes + (back?.memoryBytes ?? 0),
+    nanoCpus: nanoCpus - load.nanoCpus + (releasedDemand?.nanoCpus ?? 0),
+    memoryBytes: memoryBytes - load.memoryBytes + (releasedDemand?.memoryBytes ?? 0),
     generic: (kind) => {
       const offered = countGeneric(genericResources).get(kind) ?? 0;
-      return offered - (load.generic.get(kind) ?? 0) + (back?.generic.get(kind) ?? 0);
+      return offered - (load.generic.get(kind) ?? 0) + (releasedDemand?.generic.get(kind) ?? 0);
     },
     named: (name) => {
       if (!namesOf(genericResources).includes(name)) return "absent";
-      return (load.names.get(name) ?? 0) > Number(isBack && released.names.includes(name)) ? "taken" : "free";
+      return (load.names.get(name) ?? 0) > Number(isReleasedHere && released.names.includes(name)) ? "taken" : "free";
     },
   };
 }
 
 /** Whether a host-mode port is held by a task other than the predecessor. */
-export function isPortTaken(port: string, { node, load }: Host, released?: Released): boolean {
+export function isPortTaken(port: string, { node, load }: Host, released?: ReleasedResources): boolean {
   const own = released?.node === node.id && released.demand.hostPorts.includes(port) ? 1 : 0;
   return (load.ports.get(port) ?? 0) > own;
 }

@@ -28,11 +28,11 @@ export function claimGeneric(
   isTaken: (name: string) => boolean,
 ): readonly GenericResource[] {
   return [...generic].flatMap(([kind, count]): readonly GenericResource[] => {
-    const named = offered.filter(({ NamedResourceSpec: one }) => one?.Kind === kind);
+    const named = offered.filter(({ NamedResourceSpec: resource }) => resource?.Kind === kind);
     if (named.length === 0) return [{ DiscreteResourceSpec: { Kind: kind, Value: count } }];
-    const isAsked = (one: GenericResource): boolean => names.includes(nameOf(one) ?? "");
-    const free = named.filter((one) => !isTaken(nameOf(one) ?? ""));
-    return [...free.filter(isAsked), ...free.filter((one) => !isAsked(one))].slice(0, count);
+    const isRequested = (resource: GenericResource): boolean => names.includes(nameOf(resource) ?? "");
+    const free = named.filter((resource) => !isTaken(nameOf(resource) ?? ""));
+    return [...free.filter(isRequested), ...free.filter((resource) => !isRequested(resource))].slice(0, count);
   });
 }
 

@@ -38,10 +38,10 @@ export class Load {
    * Adjusts the load for a successor that starts only after its predecessor stops. Only the successor counts for
    * ranking. If both are on this node, they reserve only the larger of their two demands.
    */
-  pair(predecessor: Task, beside: Task | undefined, by: 1 | -1): void {
+  pair(predecessor: Task, colocated: Task | undefined, by: 1 | -1): void {
     if (isLive(predecessor)) this.wanted -= by;
-    if (beside === undefined || !takesPart(predecessor)) return;
-    const demand = demandOf(beside.spec, []);
+    if (colocated === undefined || !holdsResources(predecessor)) return;
+    const demand = demandOf(colocated.spec, []);
     this.#reserve(demand, -by);
     this.#reserve(excessOf(demand, demandOf(predecessor.spec, [])), by);
   }
@@ -50,7 +50,7 @@ export class Load {
     if (isLive(task)) this.wanted += by;
     if (isTerminal(task)) return;
     this.held += by;
-    if (!takesPart(task)) return;
+    if (!holdsResources(task)) return;
     const demand = demandOf(task.spec, task.ports);
     this.#reserve(demand, by);
     for (const name of namesOf(task.genericResources)) addToCount(this.names, name, by);
@@ -67,7 +67,7 @@ export class Load {
 /**
  * Whether a task holds resources and ports. A task that was stopped before it started holds only its address, briefly.
  */
-export function takesPart(task: Task): boolean {
+export function holdsResources(task: Task): boolean {
   return !isTerminal(task) && task.neverStarted !== true;
 }
 

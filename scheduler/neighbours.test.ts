@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
 import { Host } from "./host.ts";
-import { reservedShare, unmet } from "./neighbours.ts";
+import { countUnmetPreferences, reservedShare } from "./neighbours.ts";
 import { sampleNode, sampleSpec, sampleTask } from "./sample.ts";
 
 test("uses the larger of the CPU and memory fractions as the reserved share", () => {
@@ -30,6 +30,8 @@ test("counts the preferences that a node does not satisfy", () => {
     { neighbour: { placedOn: () => 0 }, isTogether: true },
   ];
   const neighbours = { together: [], apart: [], isApartFromItself: false, byReserved: false, prefers };
-  expect([asId<"node">("w1"), asId<"node">("w2")].map((node) => unmet(neighbours, node))).toEqual([2, 2]);
-  expect(unmet({ ...neighbours, prefers: prefers.slice(0, 1) }, asId("w1"))).toBe(0);
+  expect([asId<"node">("w1"), asId<"node">("w2")].map((node) => countUnmetPreferences(neighbours, node))).toEqual([
+    2, 2,
+  ]);
+  expect(countUnmetPreferences({ ...neighbours, prefers: prefers.slice(0, 1) }, asId("w1"))).toBe(0);
 });

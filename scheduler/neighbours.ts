@@ -2,23 +2,23 @@ import type { NodeId } from "../base/id.ts";
 import type { Host } from "./host.ts";
 
 /** Counts another service's live, assigned tasks per node. */
-export interface Neighbour {
+export interface TaskCounter {
   placedOn(node: NodeId): number;
 }
 
 /** A group's affinity rules, with the services resolved. */
-export interface Neighbours {
-  readonly together: readonly Neighbour[];
+export interface AffinityRules {
+  readonly together: readonly TaskCounter[];
   /** Includes services that have an anti-affinity rule against this service. */
-  readonly apart: readonly Neighbour[];
+  readonly apart: readonly TaskCounter[];
   /** True if two tasks of this service must not share a node. */
   readonly isApartFromItself: boolean;
-  readonly prefers: readonly { readonly neighbour: Neighbour; readonly isTogether: boolean }[];
+  readonly prefers: readonly { readonly neighbour: TaskCounter; readonly isTogether: boolean }[];
   readonly byReserved: boolean;
 }
 
 /** Counts the preferences that a node does not satisfy. */
-export function unmet({ prefers }: Neighbours, node: NodeId): number {
+export function countUnmetPreferences({ prefers }: AffinityRules, node: NodeId): number {
   return prefers.filter(({ neighbour, isTogether }) => neighbour.placedOn(node) > 0 !== isTogether).length;
 }
 

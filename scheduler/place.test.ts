@@ -4,8 +4,8 @@ import type { Node } from "../model/node/node.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
 import type { Task } from "../model/task/task.ts";
 import { Fleet } from "./fleet.ts";
-import { askOf, place as placing } from "./place.ts";
-import { Refusal } from "./refusal.ts";
+import { buildRequirements, place as placing } from "./place.ts";
+import { PlacementFailure } from "./refusal.ts";
 import { sampleNode, sampleSpec, sampleTask } from "./sample.ts";
 import { ServiceLoad } from "./service-load.ts";
 
@@ -48,7 +48,12 @@ function place({ spec, waiting, siblings }: Group, all: readonly Host[]) {
     placed.push(there);
   }
   const unplaced = waiting.slice(placed.length);
-  return { placed, unplaced, why: unplaced.length === 0 ? "" : new Refusal(askOf(like, serviceLoad), fleet).why.text };
+  return {
+    placed,
+    unplaced,
+    why:
+      unplaced.length === 0 ? "" : new PlacementFailure(buildRequirements(like, serviceLoad), fleet).explanation.text,
+  };
 }
 
 function counts(group: Group, hosts: readonly Host[]): Record<string, number> {
@@ -109,11 +114,16 @@ test("counts both named and discrete generic resources", () => {
     { NamedResourceSpec: { Kind: "gpu", Value: "u1" } },
     { NamedResourceSpec: { Kind: "gpu", Value: "u2" } },
   ];
-  const ask = (Kind: string, Value: number) =>
+  const requirements = (Kind: string, Value: number) =>
     sampleSpec({ Resources: { Reservations: { GenericResources: [{ DiscreteResourceSpec: { Kind, Value } }] } } });
   const fits = (spec: TaskSpec) =>
     place(groupOf(9, spec), [hostOf(sampleNode("a", {}, { genericResources: offer }), [])]).placed.length;
-  expect([fits(ask("disk", 1)), fits(ask("disk", 2)), fits(ask("gpu", 1)), fits(ask("tpu", 1))]).toEqual([3, 1, 2, 0]);
+  expect([
+    fits(requirements("disk", 1)),
+    fits(requirements("disk", 2)),
+    fits(requirements("gpu", 1)),
+    fits(requirements("tpu", 1)),
+  ]).toEqual([3, 1, 2, 0]);
 });
 
 test("lists the filter that rejected the most nodes first, and counts each node once", () => {

@@ -4,13 +4,21 @@ import type { NetworkRequirement } from "../model/network/requirements.ts";
 import type { PortConfig, TaskSpec } from "../model/service/spec.ts";
 import { isLive, type Task } from "../model/task/task.ts";
 import { constraintsOf } from "./constraint.ts";
-import { type Ask, askedOfRow, type Explanation, explain, type Filter, filters, vetoOf } from "./filter.ts";
+import {
+  type Explanation,
+  explain,
+  type Filter,
+  filters,
+  findRejectingFilter,
+  getCacheKey,
+  type Requirements,
+} from "./filter.ts";
 import type { Fleet } from "./fleet.ts";
-import type { Released } from "./free.ts";
+import type { ReleasedResources } from "./free.ts";
 import { namesOf } from "./generic.ts";
 import type { Host } from "./host.ts";
 import { demandOf } from "./load.ts";
-import { type Neighbours, unmet } from "./neighbours.ts";
+import { type AffinityRules, countUnmetPreferences } from "./neighbours.ts";
 import type { ServiceLoad } from "./service-load.ts";
 import { type Candidate, labelsOf, type Spread, spreadOver } from "./spread.ts";
 
@@ -20,7 +28,7 @@ export interface Group {
   readonly specVersion: number;
   readonly ports: readonly PortConfig[];
   readonly networkNeeds?: readonly NetworkRequirement[];
-  readonly neighbours?: Neighbours;
+  readonly neighbours?: AffinityRules;
   /** The task that must stop before the group's only task starts. Its resources count as free on its node. */
   readonly predecessor?: Task;
 }
@@ -28,7 +36,7 @@ export interface Group {
 /**
  * Selects hosts for a group's tasks, one at a time. The caller writes the rows and updates the loads after each task.
  */
-export interface Placing {
+export interface HostSelector {
   /** Returns the best host for the next task, or undefined if no host is eligible. */
   best(): Host | undefined;
   /** Call after assigning a task to the best host and updating the host and service loads. */
@@ -39,57 +47,60 @@ export interface Placing {
  * Selects hosts for a group's tasks. Hosts are ranked by recent failures, then by this service's task count, then by
  * total task count.
  */
-export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now: Instant): Placing {
-  const ask = askOf(group, serviceLoad);
+export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now: Instant): HostSelector {
+  const requirements = buildRequirements(group, serviceLoad);
   const { neighbours } = group;
-  const active = activeFilters(ask);
+  const active = activeFilters(requirements);
   const labels = labelsOf(group.spec.Placement?.Preferences ?? []);
   const failures = serviceLoad.recentFailures(group.specVersion, now);
   const candidateOf = (host: Host): Candidate => {
     const { id } = host.node;
     const own = { host, failures: failures.get(id) ?? 0, ofService: serviceLoad.stayingOn(id) };
-    return neighbours === undefined ? own : { ...own, unmet: unmet(neighbours, id), byReserved: neighbours.byReserved };
+    return neighbours === undefined
+      ? own
+      : { ...own, unmet: countUnmetPreferences(neighbours, id), byReserved: neighbours.byReserved };
   };
   // Filters on the node row run first, because they are cheaper than filters on the load.
-  const lasting = active.filter(({ dependsOnLoad }) => !dependsOnLoad);
-  const moving = active.filter(({ dependsOnLoad }) => dependsOnLoad);
-  const suits = (host: Host): boolean => vetoOf(lasting, ask, host) === undefined;
-  const isFull = (host: Host): boolean => vetoOf(moving, ask, host) !== undefined;
-  const fits = (host: Host): boolean => suits(host) && !isFull(host);
+  const staticFilters = active.filter(({ dependsOnLoad }) => !dependsOnLoad);
+  const loadFilters = active.filter(({ dependsOnLoad }) => dependsOnLoad);
+  const isEligible = (host: Host): boolean => findRejectingFilter(staticFilters, requirements, host) === undefined;
+  const isFull = (host: Host): boolean => findRejectingFilter(loadFilters, requirements, host) !== undefined;
+  const fits = (host: Host): boolean => isEligible(host) && !isFull(host);
   const isRanked = neighbours !== undefined && (neighbours.byReserved || neighbours.prefers.length > 0);
   if (labels.length > 0 || isRanked) {
-    const asked = askedOfRow(ask);
-    const suiting = asked === undefined ? [...fleet.all()].filter(suits) : fleet.suiting(asked, suits);
-    const candidates = suiting.filter((host) => !isFull(host)).map(candidateOf);
-    return new Settled(spreadOver(labels, candidates), isFull);
+    const cacheKey = getCacheKey(requirements);
+    const eligibleHosts =
+      cacheKey === undefined ? [...fleet.all()].filter(isEligible) : fleet.getEligibleHosts(cacheKey, isEligible);
+    const candidates = eligibleHosts.filter((host) => !isFull(host)).map(candidateOf);
+    return new RankedSelector(spreadOver(labels, candidates), isFull);
   }
   const isFresh = ({ node: { id } }: Host): boolean => serviceLoad.stayingOn(id) === 0 && !failures.has(id);
   // Skip the search for unused hosts if the service already has a task on every host.
   const fresh = serviceLoad.nodesCount < fleet.size ? fleet.fewestFirst() : [].values();
-  return new FreshFirst(
+  return new UnusedFirstSelector(
     fresh,
     (host) => isFresh(host) && fits(host),
     () => {
       const used = new Set([...serviceLoad.nodes(), ...failures.keys()]);
       const hosts = [...used].flatMap((id) => fleet.get(id) ?? []).filter(fits);
-      return new Settled(spreadOver([], hosts.map(candidateOf)), isFull);
+      return new RankedSelector(spreadOver([], hosts.map(candidateOf)), isFull);
     },
   );
 }
 
 /** Returns why a preassigned task cannot run on its node, or undefined if it can. */
 export function confirm(group: Group, host: Host, ofService: (node: NodeId) => number): Explanation | undefined {
-  const ask = { ...askOf(group, noStanding), ofService };
-  const veto = vetoOf(activeFilters(ask), ask, host);
-  return veto === undefined ? undefined : explain(new Map([[veto, 1]]));
+  const requirements = { ...buildRequirements(group, emptyServiceLoad), ofService };
+  const rejectingFilter = findRejectingFilter(activeFilters(requirements), requirements, host);
+  return rejectingFilter === undefined ? undefined : explain(new Map([[rejectingFilter, 1]]));
 }
 
-function releasedBy({ spec, ports, genericResources }: Task, node: NodeId): Released {
+function releasedBy({ spec, ports, genericResources }: Task, node: NodeId): ReleasedResources {
   return { node, demand: demandOf(spec, ports), names: namesOf(genericResources) };
 }
 
 /** Builds a group's node requirements. */
-export function askOf(group: Group, serviceLoad: Pick<ServiceLoad, "liveOn">): Ask {
+export function buildRequirements(group: Group, serviceLoad: Pick<ServiceLoad, "liveOn">): Requirements {
   const { spec, ports, neighbours, predecessor } = group;
   const node = predecessor?.nodeId;
   return {
@@ -104,14 +115,14 @@ export function askOf(group: Group, serviceLoad: Pick<ServiceLoad, "liveOn">): A
 }
 
 /** Returns the filters that can reject a host for this group. All other filters are skipped. */
-export function activeFilters(ask: Ask): readonly Filter[] {
-  return filters.filter((filter) => filter.concerns(ask));
+export function activeFilters(requirements: Requirements): readonly Filter[] {
+  return filters.filter((filter) => filter.appliesTo(requirements));
 }
 
-const noStanding = { liveOn: () => 0 };
+const emptyServiceLoad = { liveOn: () => 0 };
 
 /** Ranks all eligible hosts before the first task is placed. */
-class Settled implements Placing {
+class RankedSelector implements HostSelector {
   readonly #spread: Spread;
   readonly #isFull: (host: Host) => boolean;
 
@@ -136,30 +147,30 @@ class Settled implements Placing {
  * Uses hosts without a task of the service first, in order of load, so that placing a few tasks filters only a few
  * hosts. The remaining hosts are ranked only when those run out.
  */
-class FreshFirst implements Placing {
+class UnusedFirstSelector implements HostSelector {
   readonly #hosts: Iterator<Host>;
   readonly #isFresh: (host: Host) => boolean;
-  readonly #rank: () => Placing;
+  readonly #rank: () => HostSelector;
   #next: Host | undefined;
-  #others: Placing | undefined;
+  #fallback: HostSelector | undefined;
 
-  constructor(hosts: Iterator<Host>, isFresh: (host: Host) => boolean, rank: () => Placing) {
+  constructor(hosts: Iterator<Host>, isFresh: (host: Host) => boolean, rank: () => HostSelector) {
     this.#hosts = hosts;
     this.#isFresh = isFresh;
     this.#rank = rank;
   }
 
   best(): Host | undefined {
-    if (this.#others !== undefined) return this.#others.best();
+    if (this.#fallback !== undefined) return this.#fallback.best();
     this.#next ??= this.#fresh();
     if (this.#next !== undefined) return this.#next;
-    this.#others = this.#rank();
-    return this.#others.best();
+    this.#fallback = this.#rank();
+    return this.#fallback.best();
   }
 
   taken(): void {
     this.#next = undefined;
-    this.#others?.taken();
+    this.#fallback?.taken();
   }
 
   #fresh(): Host | undefined {

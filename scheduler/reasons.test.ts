@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import type { PortConfig, TaskSpec } from "../model/service/spec.ts";
-import { filters, reasonsAgainst } from "./filter.ts";
+import { filters, getRejectionReasons } from "./filter.ts";
 import { Host } from "./host.ts";
-import { askOf } from "./place.ts";
+import { buildRequirements } from "./place.ts";
 import { sampleNode, sampleSpec, sampleTask } from "./sample.ts";
 
 const httpPort: PortConfig = { Protocol: "tcp", TargetPort: 80, PublishedPort: 8080, PublishMode: "host" };
@@ -53,13 +53,13 @@ function hosts(): readonly Host[] {
   return [full, new Host(sampleNode("free")), new Host(sampleNode("bare", {}, { nanoCpus: 0 }))];
 }
 
-function askFor(spec: TaskSpec, live = 1) {
-  return askOf({ spec, specVersion: 1, ports: spec === greedy ? [httpPort] : [] }, { liveOn: () => live });
+function requirementsFor(spec: TaskSpec, live = 1) {
+  return buildRequirements({ spec, specVersion: 1, ports: spec === greedy ? [httpPort] : [] }, { liveOn: () => live });
 }
 
 test("lists every reason for rejecting a node, with the amounts", () => {
   const [full = new Host(drained)] = hosts();
-  expect(reasonsAgainst(askFor(greedy), full)).toEqual([
+  expect(getRejectionReasons(requirementsFor(greedy), full)).toEqual([
     "the node is down (heartbeat failure)",
     "the node's availability is drain",
     "needs 2 CPUs, 0.5 free",
@@ -78,21 +78,21 @@ test("lists every reason for rejecting a node, with the amounts", () => {
 });
 
 test("returns no reasons for an eligible node", () => {
-  expect(reasonsAgainst(askFor(sampleSpec()), new Host(sampleNode("free")))).toEqual([]);
+  expect(getRejectionReasons(requirementsFor(sampleSpec()), new Host(sampleNode("free")))).toEqual([]);
 });
 
 test("never rounds the requested and free amounts to the same value", () => {
   const spec = sampleSpec({ Resources: { Reservations: { MemoryBytes: 2 ** 30 + 1 } } });
   const host = new Host(sampleNode("tight", {}, { memoryBytes: 2 ** 30 }));
-  expect(reasonsAgainst(askFor(spec), host)).toEqual(["needs 1024.001 MiB of memory, 1024 free"]);
+  expect(getRejectionReasons(requirementsFor(spec), host)).toEqual(["needs 1024.001 MiB of memory, 1024 free"]);
 });
 
 describe.each(filters.map((filter, index) => [index, filter] as const))("filter %i", (_, filter) => {
   test.each([greedy, sampleSpec()])("returns reasons if and only if it rejects the node", (spec) => {
     for (const live of [0, 1]) {
-      const ask = askFor(spec, live);
-      for (const host of hosts().filter(() => filter.concerns(ask))) {
-        expect(filter.reasons(ask, host).length === 0).toBe(filter.admits(ask, host));
+      const requirements = requirementsFor(spec, live);
+      for (const host of hosts().filter(() => filter.appliesTo(requirements))) {
+        expect(filter.reasons(requirements, host).length === 0).toBe(filter.admits(requirements, host));
       }
     }
   });
@@ -101,8 +101,8 @@ describe.each(filters.map((filter, index) => [index, filter] as const))("filter 
 test("keeps a task with the read-only socket off versions that would mount the full socket", () => {
   const Mounts = [{ Type: "bind", Source: "/var/run/docker.sock", Target: "/s", ReadOnly: true }] as const;
   const against = (Labels: Readonly<Record<string, string>>, description = {}) =>
-    reasonsAgainst(
-      askFor(sampleSpec({ ContainerSpec: { Image: "proxy", Labels, Mounts } })),
+    getRejectionReasons(
+      requirementsFor(sampleSpec({ ContainerSpec: { Image: "proxy", Labels, Mounts } })),
       new Host(sampleNode("n", {}, description)),
     );
   const view = { "skein.docker-socket": "view" };

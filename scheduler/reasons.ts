@@ -1,15 +1,15 @@
 import type { Node } from "../model/node/node.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
-import { type Constraint, meets } from "./constraint.ts";
-import type { Free } from "./free.ts";
+import { type Constraint, satisfiesConstraints } from "./constraint.ts";
+import type { FreeResources } from "./free.ts";
 import type { Demand } from "./load.ts";
 import { whyAside } from "./stand-in.ts";
 
 /** Returns the reasons why a node is unavailable for new tasks. */
-export function unavailable(node: Node): readonly string[] {
+export function describeUnavailability(node: Node): readonly string[] {
   const { status, spec } = node;
-  const aside = whyAside(node);
-  if (aside !== undefined) return [aside];
+  const reason = whyAside(node);
+  if (reason !== undefined) return [reason];
   const message = status.message === "" ? "" : ` (${status.message})`;
   return [
     ...(status.state === "ready" ? [] : [`the node is ${status.state}${message}`]),
@@ -18,7 +18,7 @@ export function unavailable(node: Node): readonly string[] {
 }
 
 /** Describes each resource for which the request exceeds the free amount. */
-export function shortages(demand: Demand, left: Free): readonly string[] {
+export function describeShortages(demand: Demand, left: FreeResources): readonly string[] {
   const cpus = { asked: demand.nanoCpus, free: left.nanoCpus };
   const memory = { asked: demand.memoryBytes, free: left.memoryBytes };
   const missing = demand.names.filter((name) => left.named(name) !== "free");
@@ -28,40 +28,44 @@ export function shortages(demand: Demand, left: Free): readonly string[] {
   const generic = [...demand.generic].map(([kind, asked]) => {
     const free = left.generic(kind);
     // Naming the missing resource is more useful than giving a count.
-    const isSaid = missing.some((name) => name.startsWith(`${kind}=`));
-    return asked <= free || isSaid ? "" : `needs ${asked} ${kind}, ${Math.max(0, free)} free`;
+    const isReportedByName = missing.some((name) => name.startsWith(`${kind}=`));
+    return asked <= free || isReportedByName ? "" : `needs ${asked} ${kind}, ${Math.max(0, free)} free`;
   });
   return [
-    cpus.asked <= cpus.free ? "" : `needs ${lacking(cpus, 1e9, " CPUs")}`,
-    memory.asked <= memory.free ? "" : `needs ${lacking(memory, 2 ** 20, " MiB of memory")}`,
+    cpus.asked <= cpus.free ? "" : `needs ${formatShortage(cpus, 1e9, " CPUs")}`,
+    memory.asked <= memory.free ? "" : `needs ${formatShortage(memory, 2 ** 20, " MiB of memory")}`,
     ...generic,
     ...named,
   ].filter((reason) => reason !== "");
 }
 
 /** Describes each unsatisfied constraint, with the node's actual value. */
-export function unmet(constraints: readonly Constraint[], node: Node): readonly string[] {
+export function describeUnmetConstraints(constraints: readonly Constraint[], node: Node): readonly string[] {
   return constraints
-    .filter((constraint) => !meets([constraint], node))
+    .filter((constraint) => !satisfiesConstraints([constraint], node))
     .map((constraint) => {
-      const wanted = `${constraint.key}${constraint.equal ? "==" : "!="}${constraint.value}`;
-      const has = constraint.read === "address" ? node.status.address : constraint.read?.(node);
-      if (has === undefined) return `constraint ${wanted} is not satisfied: unknown key`;
-      return `constraint ${wanted} is not satisfied: the node has ${has === "" ? "no value" : `"${has}"`}`;
+      const expression = `${constraint.key}${constraint.equal ? "==" : "!="}${constraint.value}`;
+      const actual = constraint.read === "address" ? node.status.address : constraint.read?.(node);
+      if (actual === undefined) return `constraint ${expression} is not satisfied: unknown key`;
+      return `constraint ${expression} is not satisfied: the node has ${actual === "" ? "no value" : `"${actual}"`}`;
     });
 }
 
 type Platforms = NonNullable<NonNullable<TaskSpec["Placement"]>["Platforms"]>;
 
 /** Describes the node's platform and the supported platforms. */
-export function wrongPlatform(platforms: Platforms, { description }: Node): string {
+export function describePlatformMismatch(platforms: Platforms, { description }: Node): string {
   const name = (os: string | undefined, architecture: string | undefined) => `${os || "any"}/${architecture || "any"}`;
   const allowed = platforms.map(({ OS, Architecture }) => name(OS, Architecture));
   return `the image supports ${allowed.join(", ")}, but the node is ${name(description?.os, description?.architecture)}`;
 }
 
 /** Rounds the requested amount up and the free amount down, so that they never appear equal. */
-function lacking({ asked, free }: { readonly asked: number; readonly free: number }, unit: number, name: string) {
+function formatShortage(
+  { asked, free }: { readonly asked: number; readonly free: number },
+  unit: number,
+  name: string,
+) {
   const up = Math.ceil((asked / unit) * 1000) / 1000;
   const down = Math.floor((Math.max(0, free) / unit) * 1000) / 1000;
   return `${up}${name}, ${down} free`;

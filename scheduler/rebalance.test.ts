@@ -5,28 +5,31 @@ import type { Node } from "../model/node/node.ts";
 import type { Move } from "../model/service/rebalance.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
 import type { Task } from "../model/task/task.ts";
-import { vetoOf } from "./filter.ts";
+import { findRejectingFilter } from "./filter.ts";
 import { Fleet } from "./fleet.ts";
-import { activeFilters, askOf, place } from "./place.ts";
+import { activeFilters, buildRequirements, place } from "./place.ts";
 import { rebalance } from "./rebalance.ts";
-import { roomFor } from "./room.ts";
+import { getRemainingCapacity } from "./room.ts";
 import { sampleNode, sampleSpec, sampleTask } from "./sample.ts";
 import { ServiceLoad } from "./service-load.ts";
 
 /** A node with a number of the service's tasks, and unrelated tasks that only add load. */
-interface Spot {
+interface TestNode {
   readonly node: Node;
   readonly own: number;
   readonly others: number;
 }
 interface Case {
   readonly spec: TaskSpec;
-  readonly spots: readonly Spot[];
+  readonly spots: readonly TestNode[];
 }
 
 const failures = new Map<NodeId, number>();
 
-function spot(id: string, part: Partial<Spot> & { zone?: string; cpus?: number; availability?: "pause" } = {}): Spot {
+function spot(
+  id: string,
+  part: Partial<TestNode> & { zone?: string; cpus?: number; availability?: "pause" } = {},
+): TestNode {
   const { own = 0, others = 0, zone = "a", cpus = 8, availability = "active" } = part;
   const spec = { Labels: { zone }, Role: "worker", Availability: availability } as const;
   return { node: sampleNode(id, { spec }, { nanoCpus: cpus * 1e9 }), own, others };
@@ -67,7 +70,7 @@ function movesOf(given: Case, tasks = tasksOf(given)): readonly Move[] {
   return rebalance({ group: groupFor(given.spec), tasks, hosts: fleetOf(given, tasks).all(), failures });
 }
 
-function eligibleOf({ spec, spots }: Case): readonly Spot[] {
+function eligibleOf({ spec, spots }: Case): readonly TestNode[] {
   const banned = (spec.Placement?.Constraints ?? []).map((text) => text.split("!=")[1]);
   return spots.filter(
     ({ node }) => node.spec.Availability === "active" && !banned.includes(node.spec.Labels["zone"] ?? ""),
@@ -75,7 +78,7 @@ function eligibleOf({ spec, spots }: Case): readonly Spot[] {
 }
 
 /** Returns the task count per node when `count` tasks are placed from scratch. */
-function placedAnew({ spec, spots }: Case, count: number): readonly number[] {
+function placeFromScratch({ spec, spots }: Case, count: number): readonly number[] {
   const fleet = fleetOf({ spec, spots }, []);
   const serviceLoad = new ServiceLoad();
   const placing = place(groupFor(spec), fleet, serviceLoad, 0);
@@ -100,12 +103,12 @@ function isEven(given: Case, counts: readonly number[]): boolean {
   const zones = spread ? ["a", "b"] : ["a"];
   const inZone = (zone: string) => (_: unknown, at: number) => !spread || spots[at]?.node.spec.Labels["zone"] === zone;
   const totals = (of: readonly number[]) => sorted(zones.map((zone) => sumOf(of.filter(inZone(zone)))));
-  const anew = placedAnew({ ...given, spots }, sumOf(counts));
+  const anew = placeFromScratch({ ...given, spots }, sumOf(counts));
   return (
     totals(counts).join() === totals(anew).join() &&
     zones.every((zone) => {
       const own = counts.filter(inZone(zone));
-      const alone = placedAnew({ ...given, spots: spots.filter(inZone(zone)) }, sumOf(own));
+      const alone = placeFromScratch({ ...given, spots: spots.filter(inZone(zone)) }, sumOf(own));
       return sorted(own).join() === sorted(alone).join();
     })
   );
@@ -176,8 +179,8 @@ describe("for any cluster", () => {
         for (const { task, from, to } of movesOf(given)) {
           const serviceLoad = new ServiceLoad(tasks);
           const host = fleet.get(to);
-          const ask = askOf(groupFor(given.spec), serviceLoad);
-          expect(host && vetoOf(activeFilters(ask), ask, host)).toBeUndefined();
+          const requirements = buildRequirements(groupFor(given.spec), serviceLoad);
+          expect(host && findRejectingFilter(activeFilters(requirements), requirements, host)).toBeUndefined();
           const moved = { ...task, nodeId: to };
           fleet.add(to, moved);
           fleet.remove(from, task);
@@ -195,12 +198,12 @@ describe("for any cluster", () => {
         const tasks = tasksOf(given);
         const serviceLoad = new ServiceLoad(tasks);
         const fleet = fleetOf(given, tasks);
-        const ask = askOf(groupFor(given.spec), serviceLoad);
-        const moving = activeFilters(ask).filter((filter) => filter.dependsOnLoad);
+        const requirements = buildRequirements(groupFor(given.spec), serviceLoad);
+        const moving = activeFilters(requirements).filter((filter) => filter.dependsOnLoad);
         for (const host of fleet.all()) {
-          const room = roomFor(ask, host);
+          const room = getRemainingCapacity(requirements, host);
           let admitted = 0;
-          for (; admitted < 300 && vetoOf(moving, ask, host) === undefined; admitted += 1) {
+          for (; admitted < 300 && findRejectingFilter(moving, requirements, host) === undefined; admitted += 1) {
             const task = sampleTask(`more${admitted}`, { spec: given.spec, node: host.node.id, state: "assigned" });
             fleet.add(host.node.id, task);
             serviceLoad.add(task);

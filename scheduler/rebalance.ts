@@ -2,12 +2,12 @@ import { addToCount } from "../base/count.ts";
 import type { NodeId } from "../base/id.ts";
 import type { Move } from "../model/service/rebalance.ts";
 import type { Task } from "../model/task/task.ts";
-import { readerOf } from "./constraint.ts";
-import { type Bin, evenly, groupOf } from "./even.ts";
-import { type Ask, vetoOf } from "./filter.ts";
+import { getAttributeReader } from "./constraint.ts";
+import { type Bin, distributeEvenly, groupOf } from "./even.ts";
+import { findRejectingFilter, type Requirements } from "./filter.ts";
 import type { Host } from "./host.ts";
-import { activeFilters, askOf, type Group } from "./place.ts";
-import { roomFor } from "./room.ts";
+import { activeFilters, buildRequirements, type Group } from "./place.ts";
+import { getRemainingCapacity } from "./room.ts";
 import { labelsOf } from "./spread.ts";
 
 /**
@@ -24,12 +24,12 @@ export function rebalance(input: {
   const { group, tasks, failures } = input;
   const counts = new Map<NodeId, number>();
   for (const { nodeId } of tasks) if (nodeId !== undefined) addToCount(counts, nodeId, 1);
-  const ask = askOf(group, { liveOn: (id) => counts.get(id) ?? 0 });
-  const places = [...eligible(ask, input.hosts)]
+  const requirements = buildRequirements(group, { liveOn: (id) => counts.get(id) ?? 0 });
+  const places = [...eligible(requirements, input.hosts)]
     .sort(byLoad)
-    .map((host, rank) => placeOf(host, { ask, rank, failures }));
+    .map((host, rank) => placeOf(host, { ask: requirements, rank, failures }));
   const tree = treeOf(labelsOf(group.spec.Placement?.Preferences ?? []), places, 0);
-  const targets = evenly(tree, tree.count);
+  const targets = distributeEvenly(tree, tree.count);
   const changes = places.map((place) => ({ place, by: (targets.get(place) ?? 0) - place.count }));
   const sources = changes.filter(({ by }) => by < 0).sort((left, right) => right.place.count - left.place.count);
   const sinks = changes.filter(({ by }) => by > 0).sort((left, right) => left.place.count - right.place.count);
@@ -42,13 +42,13 @@ export function rebalance(input: {
   });
 }
 
-interface Place extends Bin {
+interface HostBin extends Bin {
   readonly host: Host;
 }
 
-function* eligible(ask: Ask, hosts: Iterable<Host>): Generator<Host> {
-  const lasting = activeFilters(ask).filter((filter) => !filter.dependsOnLoad);
-  for (const host of hosts) if (vetoOf(lasting, ask, host) === undefined) yield host;
+function* eligible(requirements: Requirements, hosts: Iterable<Host>): Generator<Host> {
+  const staticFilters = activeFilters(requirements).filter((filter) => !filter.dependsOnLoad);
+  for (const host of hosts) if (findRejectingFilter(staticFilters, requirements, host) === undefined) yield host;
 }
 
 /** The same order that placement uses for nodes with equal task counts for the service. */
@@ -58,23 +58,23 @@ function byLoad(left: Host, right: Host): number {
 
 function placeOf(
   host: Host,
-  { ask, rank, failures }: { ask: Ask; rank: number; failures: ReadonlyMap<NodeId, number> },
-): Place {
-  const count = ask.ofService(host.node.id);
-  const room = roomFor(ask, host);
+  { ask: requirements, rank, failures }: { ask: Requirements; rank: number; failures: ReadonlyMap<NodeId, number> },
+): HostBin {
+  const count = requirements.ofService(host.node.id);
+  const capacity = getRemainingCapacity(requirements, host);
   return {
     host,
     count,
-    cap: Math.max(0, count + (failures.has(host.node.id) ? Math.min(0, room) : room)),
+    cap: Math.max(0, count + (failures.has(host.node.id) ? Math.min(0, capacity) : capacity)),
     rank,
     bins: [],
   };
 }
 
-function treeOf(labels: readonly string[], places: readonly Place[], rank: number): Bin {
+function treeOf(labels: readonly string[], places: readonly HostBin[], rank: number): Bin {
   const [label, ...rest] = labels;
   if (label === undefined) return groupOf(places, rank);
-  const read = readerOf(label);
+  const read = getAttributeReader(label);
   const byValue = Map.groupBy(places, ({ host }) => read?.(host.node) ?? "");
   const values = [...byValue].sort(([left], [right]) => (left < right ? -1 : 1));
   return groupOf(

@@ -1,4 +1,4 @@
-import { type Ask, type Explanation, explain, type Filter, filters, vetoOf } from "./filter.ts";
+import { type Explanation, explain, type Filter, filters, findRejectingFilter, type Requirements } from "./filter.ts";
 import type { Fleet } from "./fleet.ts";
 import type { Host } from "./host.ts";
 import { activeFilters } from "./place.ts";
@@ -6,23 +6,23 @@ import { activeFilters } from "./place.ts";
 /**
  * Records which filter rejected each host for a group, so that a change to one host requires rechecking only that host.
  */
-export class Refusal {
-  readonly #ask: Ask;
+export class PlacementFailure {
+  readonly #requirements: Requirements;
   readonly #active: readonly Filter[];
   /** The 1-based position of the rejecting filter, indexed by host number. */
-  readonly #vetoes: Uint8Array;
+  readonly #rejections: Uint8Array;
 
-  constructor(ask: Ask, fleet: Fleet) {
-    this.#ask = ask;
-    this.#active = activeFilters(ask);
-    this.#vetoes = new Uint8Array(fleet.numbersEnd);
-    for (const host of fleet.all()) this.#vetoes[host.number] = this.#vetoOf(host);
+  constructor(requirements: Requirements, fleet: Fleet) {
+    this.#requirements = requirements;
+    this.#active = activeFilters(requirements);
+    this.#rejections = new Uint8Array(fleet.numbersEnd);
+    for (const host of fleet.all()) this.#rejections[host.number] = this.#evaluate(host);
   }
 
-  get why(): Explanation {
+  get explanation(): Explanation {
     const counts = new Map<Filter, number>();
-    for (const veto of this.#vetoes) {
-      const filter = filters[veto - 1];
+    for (const rejection of this.#rejections) {
+      const filter = filters[rejection - 1];
       if (filter !== undefined) counts.set(filter, (counts.get(filter) ?? 0) + 1);
     }
     return explain(counts);
@@ -30,23 +30,23 @@ export class Refusal {
 
   /** Whether the result depends on other services' tasks. */
   get hasNeighbours(): boolean {
-    return this.#ask.neighbours !== undefined;
+    return this.#requirements.neighbours !== undefined;
   }
 
   /**
    * Whether the host's result is unchanged. On an error it returns false, and the error resurfaces when the group is
    * re-evaluated.
    */
-  stands(host: Host): boolean {
+  isUnchanged(host: Host): boolean {
     try {
-      return this.#vetoes[host.number] === this.#vetoOf(host);
+      return this.#rejections[host.number] === this.#evaluate(host);
     } catch {
       return false;
     }
   }
 
-  #vetoOf(host: Host): number {
-    const veto = vetoOf(this.#active, this.#ask, host);
-    return veto === undefined ? 0 : filters.indexOf(veto) + 1;
+  #evaluate(host: Host): number {
+    const rejection = findRejectingFilter(this.#active, this.#requirements, host);
+    return rejection === undefined ? 0 : filters.indexOf(rejection) + 1;
   }
 }

@@ -1,40 +1,40 @@
-import { type Ask, addressesPerNode } from "./filter.ts";
-import { freeOn } from "./free.ts";
+import { addressesPerNode, type Requirements } from "./filter.ts";
+import { getFreeResources } from "./free.ts";
 import type { Host } from "./host.ts";
 
 /**
  * Returns how many more of a group's tasks fit on a host according to the load-dependent filters. Negative if the host
  * exceeds the per-node maximum.
  */
-export function roomFor(ask: Ask, host: Host): number {
-  const { demand, spec } = ask;
+export function getRemainingCapacity(requirements: Requirements, host: Host): number {
+  const { demand, spec } = requirements;
   const { node, load } = host;
-  const free = freeOn(host);
+  const free = getFreeResources(host);
   const max = spec.Placement?.MaxReplicas ?? 0;
-  const rooms = [
+  const capacities = [
     share(free.nanoCpus, demand.nanoCpus),
     share(free.memoryBytes, demand.memoryBytes),
-    ...[...demand.generic].map(([kind, asked]) => share(free.generic(kind), asked)),
+    ...[...demand.generic].map(([kind, requested]) => share(free.generic(kind), requested)),
     // Each named resource exists only once per node.
     ...demand.names.map((name) => (free.named(name) === "free" ? 1 : 0)),
     // Two tasks with the same host port cannot share a node.
     ...demand.hostPorts.map((port) => (load.ports.has(port) ? 0 : 1)),
-    roomBeside(ask, host),
+    getAntiAffinityCapacity(requirements, host),
     addressesPerNode - load.held,
   ];
-  const room = Math.max(0, Math.min(...rooms));
-  return max === 0 ? room : Math.min(room, max - ask.ofService(node.id));
+  const capacity = Math.max(0, Math.min(...capacities));
+  return max === 0 ? capacity : Math.min(capacity, max - requirements.ofService(node.id));
 }
 
-function share(free: number, asked: number): number {
-  return asked <= 0 ? Number.POSITIVE_INFINITY : Math.floor(free / asked);
+function share(free: number, requested: number): number {
+  return requested <= 0 ? Number.POSITIVE_INFINITY : Math.floor(free / requested);
 }
 
 /**
  * Returns the capacity under anti-affinity: 0 if a conflicting task is on the node, and 1 if the service conflicts with
  * itself.
  */
-function roomBeside({ neighbours, ofService }: Ask, { node }: Host): number {
+function getAntiAffinityCapacity({ neighbours, ofService }: Requirements, { node }: Host): number {
   if (neighbours?.apart.some((other) => other.placedOn(node.id) > 0) === true) return 0;
   if (neighbours?.isApartFromItself === true) return ofService(node.id) > 0 ? 0 : 1;
   return Number.POSITIVE_INFINITY;

@@ -4,7 +4,7 @@ import type { NodeId, TaskId } from "../base/id.ts";
 import { isAssigned, isAvailable, isLive, type Task } from "../model/task/task.ts";
 
 /** A task, and the successor that waits for it to stop. */
-export interface Pair {
+export interface SuccessorPair {
   readonly predecessor: Task;
   readonly successor: Task;
 }
@@ -41,7 +41,7 @@ export class ServiceLoad {
    * Adjusts the counts for a successor that starts only after its predecessor stops. On the same node, the two count as
    * one task.
    */
-  pair({ predecessor, successor }: Pair, by: 1 | -1): void {
+  pair({ predecessor, successor }: SuccessorPair, by: 1 | -1): void {
     const { nodeId } = predecessor;
     if (!isLive(predecessor) || nodeId === undefined) return;
     this.#change(nodeId, { live: successor.nodeId === nodeId ? -by : 0, staying: -by, placed: 0 });
@@ -102,7 +102,7 @@ export class ServiceLoad {
       if (now - task.status.timestamp > failureMemoryMs) this.#failed.delete(task.id);
       else if (task.specVersion === specVersion && task.nodeId !== undefined) addToCount(failures, task.nodeId, 1);
     }
-    for (const [node, count] of failures) if (count < failuresThatMatter) failures.delete(node);
+    for (const [node, count] of failures) if (count < failureThreshold) failures.delete(node);
     return failures;
   }
 }
@@ -117,7 +117,7 @@ interface TaskCounts {
 }
 
 const none: ReadonlyMap<NodeId, number> = new Map();
-const failuresThatMatter = 5;
+const failureThreshold = 5;
 const failureMemoryMs = 5 * 60_000;
 
 function hasFailed({ status }: Task): boolean {

@@ -1,5 +1,5 @@
 import { Heap } from "../base/heap.ts";
-import { readerOf } from "./constraint.ts";
+import { getAttributeReader } from "./constraint.ts";
 import type { Host } from "./host.ts";
 import { reservedShare } from "./neighbours.ts";
 
@@ -28,7 +28,7 @@ export interface Spread {
 export function spreadOver(labels: readonly string[], candidates: readonly Candidate[]): Spread {
   const [label, ...rest] = labels;
   if (label === undefined) return new Leaf(candidates);
-  const read = readerOf(label);
+  const read = getAttributeReader(label);
   const byValue = Map.groupBy(candidates, ({ host }) => read?.(host.node) ?? "");
   const branches = [...byValue].map(([value, members]) => ({
     value,

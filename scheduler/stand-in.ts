@@ -4,18 +4,18 @@ import type { Node } from "../model/node/node.ts";
  * The planner's placeholder for a quarantined node. It accepts no new tasks, keeps its current tasks, and hides the
  * rest of the row. Never stored.
  */
-interface StandIn extends Node {
-  readonly whyAside: string;
+interface PlaceholderNode extends Node {
+  readonly quarantineReason: string;
 }
 
-export function standInFor(node: Node, whyAside: string): Node {
+export function createPlaceholderNode(node: Node, quarantineReason: string): Node {
   const { id, meta, slice, status, spec } = node;
   const isDown = status?.state === "down"; // A corrupt row may lack any field.
-  const standIn: StandIn = {
+  const placeholder: PlaceholderNode = {
     id,
     meta,
     slice,
-    whyAside,
+    quarantineReason,
     role: "worker",
     dataPathAddress: "",
     // Draining a quarantined node must still move its tasks.
@@ -27,10 +27,10 @@ export function standInFor(node: Node, whyAside: string): Node {
       ...(isDown && typeof status.downSince === "number" && { downSince: status.downSince }),
     },
   };
-  return standIn;
+  return placeholder;
 }
 
 /** Returns undefined if the node is not quarantined. */
 export function whyAside(node: Node): string | undefined {
-  return (node as Partial<StandIn>).whyAside; // Only a placeholder has this field.
+  return (node as Partial<PlaceholderNode>).quarantineReason; // Only a placeholder has this field.
 }

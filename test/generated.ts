@@ -21,19 +21,19 @@ const pairs = [
 const common = ["-t", "static-module", "-w", "esm", "--dts", "--force-number"];
 
 const write = process.argv.includes("--write");
-const folder = mkdtempSync(join(tmpdir(), "skein-generated-"));
+const directory = mkdtempSync(join(tmpdir(), "skein-generated-"));
 try {
   const stale = pairs.filter((pair) => !generate(pair));
   for (const { target } of stale)
     console.error(`${target}.js is out of date with its .proto file: run npm run generate`);
   process.exitCode = stale.length > 0 ? 1 : 0;
 } finally {
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 }
 
 /** Returns true if the committed files match the generated files, which is always the case after writing. */
 function generate({ source, target, options }: (typeof pairs)[number]): boolean {
-  const out = write ? join(root, target) : join(folder, basename(target));
+  const out = write ? join(root, target) : join(directory, basename(target));
   execFileSync("pbjs", [...common, ...options, "-o", `${out}.js`, source], { cwd: root, stdio: "inherit" });
   return [".js", ".d.ts"].every((ending) => read(`${out}${ending}`) === read(join(root, `${target}${ending}`)));
 }

@@ -38,16 +38,16 @@ const fileParts = longFiles.map((file) => ({
 }));
 const parts: readonly Step[] = [...soakParts, ...fileParts, ...longSuites];
 
-const wanted = process.argv.slice(2);
-const unknown = wanted.filter((name) => !parts.some((part) => part.name === name));
+const selected = process.argv.slice(2);
+const unknown = selected.filter((name) => !parts.some((part) => part.name === name));
 if (unknown.length > 0) {
   console.error(`unknown part: ${unknown.join(", ")}. Parts: ${parts.map((part) => part.name).join(", ")}`);
   process.exit(2);
 }
-const isWanted = ({ name }: Step): boolean => wanted.length === 0 || wanted.includes(name);
+const isSelected = ({ name }: Step): boolean => selected.length === 0 || selected.includes(name);
 exitWithSummary([
-  ...(await runSteps([setup, ...[...soakParts, ...fileParts].filter(isWanted)])),
-  ...(await runSuites(longSuites.filter(isWanted))),
+  ...(await runSteps([setup, ...[...soakParts, ...fileParts].filter(isSelected)])),
+  ...(await runSuites(longSuites.filter(isSelected))),
 ]);
 
 function soak(name: string, what: string, files: readonly string[]): Step {

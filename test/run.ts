@@ -42,29 +42,29 @@ const groups: Readonly<Record<string, readonly Step[]>> = {
 
 /** A file of `test:long` can be selected by its path as well. */
 const allSuites = [...suites, ...longSuites];
-const wanted = process.argv.slice(2);
+const selected = process.argv.slice(2);
 const steps = [setup, ...staticChecks, unitQuick, unitIntegration, ...suites];
 const names = [...Object.keys(groups), ...steps.map((step) => step.name)];
-const unknown = wanted.filter((word) => !names.includes(word) && !allSuites.some(({ files }) => files.includes(word)));
+const unknown = selected.filter((arg) => !names.includes(arg) && !allSuites.some(({ files }) => files.includes(arg)));
 if (unknown.length > 0) {
   console.error(`unknown step: ${unknown.join(", ")}. Use the path of a *.e2e.ts file, or one of: ${names.join(", ")}`);
   process.exit(2);
 }
 
 const outcomes: readonly Outcome[] = [
-  ...(await runSteps([setup].filter(isWanted))),
-  ...(await runSteps(staticChecks.filter(isWanted), 2)),
-  ...(await runSteps([unitQuick, unitIntegration].filter(isWanted))),
+  ...(await runSteps([setup].filter(isSelected))),
+  ...(await runSteps(staticChecks.filter(isSelected), 2)),
+  ...(await runSteps([unitQuick, unitIntegration].filter(isSelected))),
   ...(await runSuites(allSuites.flatMap(selectFiles))),
 ];
 exitWithSummary(outcomes);
 
-function isWanted(step: Step): boolean {
-  return wanted.length === 0 || wanted.some((word) => word === step.name || groups[word]?.includes(step));
+function isSelected(step: Step): boolean {
+  return selected.length === 0 || selected.some((arg) => arg === step.name || groups[arg]?.includes(step));
 }
 
 function selectFiles(suite: Suite): readonly Suite[] {
-  if (suites.includes(suite) && isWanted(suite)) return [suite];
-  const files = suite.files.filter((file) => wanted.includes(file));
+  if (suites.includes(suite) && isSelected(suite)) return [suite];
+  const files = suite.files.filter((file) => selected.includes(file));
   return files.length === 0 ? [] : [withFiles(suite, files)];
 }

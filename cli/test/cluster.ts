@@ -2,8 +2,8 @@ import { execFile } from "node:child_process";
 import { SkeinError } from "../../base/error.ts";
 import { FakeEndpoint } from "../../manager/api/test/fake-endpoint.ts";
 import { FakeManager } from "../../manager/api/test/fake-manager.ts";
-import { Script } from "../../manager/plan/scenario/script.ts";
-import type { World } from "../../manager/plan/scenario/world.ts";
+import { ScenarioRunner } from "../../manager/plan/scenario/script.ts";
+import type { TestLeader } from "../../manager/plan/scenario/world.ts";
 import type { Caller } from "../../model/cluster/access.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import type { View } from "../../model/cluster/view.ts";
@@ -13,8 +13,8 @@ export const docker = "/usr/local/bin/docker";
 
 /** The real API on top of an in-memory leader, so that state persists between commands. */
 export class Cluster {
-  readonly #script = new Script();
-  readonly world: World = this.#script.world;
+  readonly #script = new ScenarioRunner();
+  readonly world: TestLeader = this.#script.world;
   /** Whether tasks start as soon as they are created. */
   #autoStartsTasks = true;
   #onChange: () => void = () => undefined;
@@ -119,9 +119,9 @@ interface SubmitHooks {
 }
 
 class PlannerBackedManager extends FakeManager {
-  readonly #world: World;
+  readonly #world: TestLeader;
   readonly #hooks: SubmitHooks;
-  constructor(world: World, hooks: SubmitHooks) {
+  constructor(world: TestLeader, hooks: SubmitHooks) {
     super();
     this.#world = world;
     this.#hooks = hooks;

@@ -5,18 +5,18 @@ import { describe, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
-import { Script } from "../plan/scenario/script.ts";
+import { ScenarioRunner } from "../plan/scenario/script.ts";
 import { Assigner } from "./assigner.ts";
 
 setFlagsFromString("--expose-gc");
 const collect = runInNewContext("gc") as () => void; // The V8 flag exposes `gc` in new contexts.
 
 test("releases the cached items of a network when the network is removed", async () => {
-  const script = new Script();
+  const script = new ScenarioRunner();
   const { world } = script;
   const assigner = new Assigner(() => world.state);
   world.onApplied = (changes) => {
-    assigner.committed(changes);
+    assigner.onCommit(changes);
     for (const { id } of world.state.nodes()) assigner.wantedOf(id);
   };
   const run = (...lines: readonly string[]): void => {
@@ -43,19 +43,23 @@ describe("registry credentials", () => {
   const loginFor = (serveraddress: string) =>
     Buffer.from(JSON.stringify({ username: "admin", password, serveraddress })).toString("base64url");
 
-  function serviceOf(world: Script["world"]) {
+  function serviceOf(world: ScenarioRunner["world"]) {
     const [service] = world.state.services();
     return assertPresent(service, "the service");
   }
 
-  function update(world: Script["world"], image: string, more: { registryAuth?: string; rollback?: true } = {}): void {
+  function update(
+    world: ScenarioRunner["world"],
+    image: string,
+    more: { registryAuth?: string; rollback?: true } = {},
+  ): void {
     const { id, meta } = serviceOf(world);
     const command = { id, version: meta.version, spec: specOf(image), rollback: false, ...more };
-    world.must({ kind: "updateService", registryAuthFrom: "spec", ...command });
+    world.mustRun({ kind: "updateService", registryAuthFrom: "spec", ...command });
   }
 
   /** Returns the registry passwords that Docker Engine would receive, keyed by the images of the node's tasks. */
-  function passwords(world: Script["world"]): Record<string, string | undefined> {
+  function passwords(world: ScenarioRunner["world"]): Record<string, string | undefined> {
     const own = new Assigner(() => world.state).wantedOf(asId("m1"))?.own ?? [];
     const tasks = [...own.values()].filter((item) => item.kind === "task");
     const read = (auth: string) => JSON.parse(Buffer.from(auth, "base64url").toString()).password;
@@ -67,8 +71,12 @@ describe("registry credentials", () => {
   test.each(["registry.corp:5000", "https://registry.corp/v2/", "another.name", ""])(
     "are sent only to the image's registry when the server address is %j",
     (server) => {
-      const { world } = new Script();
-      world.must({ kind: "createService", spec: specOf("registry.corp:5000/web:1"), registryAuth: loginFor(server) });
+      const { world } = new ScenarioRunner();
+      world.mustRun({
+        kind: "createService",
+        spec: specOf("registry.corp:5000/web:1"),
+        registryAuth: loginFor(server),
+      });
       expect(passwords(world)).toEqual({ "registry.corp:5000/web:1": password });
       update(world, "elsewhere.example/web");
       expect(passwords(world)).toHaveProperty(["elsewhere.example/web"], undefined);
@@ -78,8 +86,8 @@ describe("registry credentials", () => {
   );
 
   test("are not sent to a different registry after a rollback", () => {
-    const { world } = new Script();
-    world.must({ kind: "createService", spec: specOf("registry.corp/web"), registryAuth: loginFor("") });
+    const { world } = new ScenarioRunner();
+    world.mustRun({ kind: "createService", spec: specOf("registry.corp/web"), registryAuth: loginFor("") });
     update(world, "elsewhere.example/web");
     update(world, "registry.corp/web:2", { registryAuth: loginFor("") });
     update(world, "registry.corp/web:2", { rollback: true });

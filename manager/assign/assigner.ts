@@ -15,21 +15,21 @@ import type { AppliedChange } from "../store/state.ts";
 import { AssignmentChanges } from "./assignment-changes.ts";
 import { type Drain, findNewlyStopping, isStopping, planDrains } from "./drain.ts";
 import { FaultGuard } from "./fault-guard.ts";
-import { assignedTasks, ItemMemory, ownItems } from "./own-items.ts";
+import { assignedTasks, buildNodeItems, ItemCache } from "./own-items.ts";
 import { endpointItem, ingressItems, networkItem, peerItem, serviceItem } from "./shared-items.ts";
 import { SharedPart } from "./shared-part.ts";
 
 /** The nodes whose assignments an entry may have changed. */
-export interface Affected {
+export interface AffectedNodes {
   /** Nodes affected by a change that does not apply to all nodes. */
   readonly nodes: ReadonlySet<NodeId>;
   /**
    * The subset of `nodes` whose update can be deferred: a service that already has backends gained more, or a task that
    * no longer received traffic was removed.
    */
-  readonly patient: ReadonlySet<NodeId>;
+  readonly deferrable: ReadonlySet<NodeId>;
   /** True if an item that is assigned to all nodes has changed. */
-  readonly everybody: boolean;
+  readonly affectsAll: boolean;
   /**
    * True if the cluster-wide change only updates node addresses, so it can be deferred. Traffic to a new node starts
    * only after a later, urgent change.
@@ -38,14 +38,14 @@ export interface Affected {
 }
 
 /** The complete set of assignments for a node. */
-export interface Wanted {
+export interface DesiredAssignments {
   /** Node-specific items. The same map instance is reused until an item may have changed. */
   readonly own: Assignments;
   /** Items shared by several nodes. An item in `own` overrides a shared item with the same key. */
   readonly shared: readonly SharedPart[];
 }
 
-interface Own {
+interface NodeItems {
   readonly items: Assignments;
   readonly networks: readonly NetworkId[];
 }
@@ -64,9 +64,9 @@ interface NetworkPart {
 export class Assigner {
   readonly #view: () => IndexedView;
   readonly #guard: FaultGuard;
-  #seen: IndexedView | undefined;
-  #memory = new ItemMemory();
-  readonly #own = new Map<NodeId, Own>();
+  #cachedView: IndexedView | undefined;
+  #cache = new ItemCache();
+  readonly #own = new Map<NodeId, NodeItems>();
   readonly #stale = new Set<NodeId>();
   readonly #networks = new Map<NetworkId, NetworkPart>();
   readonly #draining = new Set<TaskId>();
@@ -77,26 +77,27 @@ export class Assigner {
    * `onInternalError` is called when an item cannot be built, which is a bug. Nodes then keep their current version of
    * the shared item.
    */
-  constructor(view: () => IndexedView, onMistake: (error: Error) => void = () => undefined) {
+  constructor(view: () => IndexedView, onInternalError: (error: Error) => void = () => undefined) {
     this.#view = view;
-    this.#guard = new FaultGuard(onMistake);
+    this.#guard = new FaultGuard(onInternalError);
   }
 
   /** Returns undefined if the node is not in the cluster. */
-  wantedOf(nodeId: NodeId): Wanted | undefined {
-    this.#begin();
-    const own = this.#ownOf(nodeId);
+  wantedOf(nodeId: NodeId): DesiredAssignments | undefined {
+    this.#resetIfReplaced();
+    const own = this.#getNodeItems(nodeId);
     if (own === undefined) return undefined;
     const networks = own.networks.flatMap((id) => this.#networks.get(id)?.part ?? []);
     const view = this.#view();
     // A node that was downgraded to a version without encryption would send routing mesh traffic in plaintext.
-    const isLeftOut = isMeshEncrypted(view.cluster()) && view.node(nodeId)?.description?.encryption === undefined;
-    return { own: own.items, shared: [this.#peers, ...(isLeftOut ? [] : [this.#ingress]), ...networks] };
+    const isExcludedFromMesh =
+      isMeshEncrypted(view.cluster()) && view.node(nodeId)?.description?.encryption === undefined;
+    return { own: own.items, shared: [this.#peers, ...(isExcludedFromMesh ? [] : [this.#ingress]), ...networks] };
   }
 
   /** Call after every applied entry. Returns the nodes whose assignments may have changed. */
-  committed(changes: readonly AppliedChange[]): Affected {
-    if (this.#begin()) return { nodes: new Set(), patient: new Set(), everybody: true, canWait: false };
+  onCommit(changes: readonly AppliedChange[]): AffectedNodes {
+    if (this.#resetIfReplaced()) return { nodes: new Set(), deferrable: new Set(), affectsAll: true, canWait: false };
     const view = this.#view();
     const affected = new AssignmentChanges(view, changes, this.#guard);
     const nodes = new Set(affected.own);
@@ -106,12 +107,12 @@ export class Assigner {
     this.#refreshPorts(view, affected);
     const readers = this.#refreshNetworks(view, affected);
     for (const id of readers.urgent) nodes.add(id);
-    const patient = new Set([...readers.patient].filter((id) => !nodes.has(id)));
+    const deferrable = new Set([...readers.patient].filter((id) => !nodes.has(id)));
     const isUrgent = affected.isForAll || affected.hasNewKey || this.#ingress.version !== ingress;
     return {
-      nodes: new Set([...nodes, ...patient]),
-      patient,
-      everybody: isUrgent || this.#peers.version !== peers,
+      nodes: new Set([...nodes, ...deferrable]),
+      deferrable,
+      affectsAll: isUrgent || this.#peers.version !== peers,
       canWait: !isUrgent,
     };
   }
@@ -148,53 +149,56 @@ export class Assigner {
   /**
    * Resets the cache on first use and whenever the whole state has been replaced. Returns true if the cache was reset.
    */
-  #begin(): boolean {
+  #resetIfReplaced(): boolean {
     const view = this.#view();
-    if (this.#seen === view) return false;
-    this.#seen = view;
-    this.#memory = new ItemMemory();
+    if (this.#cachedView === view) return false;
+    this.#cachedView = view;
+    this.#cache = new ItemCache();
     this.#own.clear();
     this.#stale.clear();
     this.#networks.clear();
     [this.#peers, this.#ingress] = [new SharedPart(), new SharedPart()];
     for (const node of view.nodes()) this.#put(this.#peers, `peer/${node.id}`, node, peerItem);
     for (const service of view.find("service", "trait", "ingress")) {
-      for (const item of this.#portsOf(view, service) ?? []) this.#ingress.put(item);
+      for (const item of this.#buildPortItems(view, service) ?? []) this.#ingress.put(item);
     }
     return true;
   }
 
-  #ownOf(nodeId: NodeId): Own | undefined {
+  #getNodeItems(nodeId: NodeId): NodeItems | undefined {
     const known = this.#own.get(nodeId);
     if (known !== undefined && !this.#stale.has(nodeId)) return known;
     this.#stale.delete(nodeId);
-    const own = this.#makeOwn(nodeId);
+    const own = this.#buildNodeItems(nodeId);
     for (const id of known?.networks ?? []) this.#networks.get(id)?.readers.delete(nodeId);
-    for (const id of own?.networks ?? []) this.#networkOf(id).readers.add(nodeId);
-    for (const id of known?.networks ?? []) this.#forgetUnread(id);
+    for (const id of own?.networks ?? []) this.#getNetworkPart(id).readers.add(nodeId);
+    for (const id of known?.networks ?? []) this.#evictIfUnused(id);
     if (own === undefined) this.#own.delete(nodeId);
     else this.#own.set(nodeId, own);
     return own;
   }
 
   /** A network that is being removed stays assigned until the last task on this node has left it. */
-  #makeOwn(nodeId: NodeId): Own | undefined {
+  #buildNodeItems(nodeId: NodeId): NodeItems | undefined {
     const view = this.#view();
     const node = view.node(nodeId);
     if (node === undefined) return undefined;
     const guard = this.#guard;
     const networks = new Set(
       assignedTasks(view, node, guard).flatMap(
-        (task) => guard.make(task, () => (isTerminal(task) ? [] : task.attachments.map((leg) => leg.networkId))) ?? [],
+        (task) =>
+          guard.make(task, () =>
+            isTerminal(task) ? [] : task.attachments.map((attachment) => attachment.networkId),
+          ) ?? [],
       ),
     );
-    const items = ownItems(view, node, { memory: this.#memory, guard }).map((item) =>
+    const items = buildNodeItems(view, node, { memory: this.#cache, guard }).map((item) =>
       item.kind === "task" && this.#draining.has(item.id) ? { ...item, isDraining: true as const } : item,
     );
     return { items: new Map(items.map((item) => [getItemKey(item), item])), networks: [...networks] };
   }
 
-  #networkOf(id: NetworkId): NetworkPart {
+  #getNetworkPart(id: NetworkId): NetworkPart {
     const known = this.#networks.get(id);
     if (known !== undefined) return known;
     const view = this.#view();
@@ -205,9 +209,9 @@ export class Assigner {
       for (const task of view.find("task", "network", id)) this.#putEndpoint(view, id, part, task.id);
       for (const service of view.find("service", "network", id)) this.#putService(view, id, part, service.id);
     }
-    const made = { part, readers: new Set<NodeId>() };
-    this.#networks.set(id, made);
-    return made;
+    const entry = { part, readers: new Set<NodeId>() };
+    this.#networks.set(id, entry);
+    return entry;
   }
 
   /**
@@ -217,16 +221,17 @@ export class Assigner {
   #refreshPorts(view: IndexedView, affected: AssignmentChanges): void {
     const items = [...affected.services.keys()].flatMap((id) => {
       const service = view.service(id);
-      return service === undefined ? [] : (this.#portsOf(view, service) ?? []);
+      return service === undefined ? [] : (this.#buildPortItems(view, service) ?? []);
     });
     const kept = new Set(items.map(getItemKey));
-    const dropped = [...affected.formerPorts].filter((key) => !kept.has(key));
+    const dropped = [...affected.removedPorts].filter((key) => !kept.has(key));
     // Each service is checked once, because a service can have thousands of ports.
     const holders = new Set(dropped.flatMap((key) => view.find("service", "port", key.slice("port/".length))));
     for (const service of holders) {
       // If the items cannot be built, the nodes keep all of the service's ports.
       const held =
-        this.#portsOf(view, service)?.map(getItemKey) ?? indexes.service.port(service)?.map((key) => `port/${key}`);
+        this.#buildPortItems(view, service)?.map(getItemKey) ??
+        indexes.service.port(service)?.map((key) => `port/${key}`);
       for (const key of held ?? []) kept.add(key);
     }
     for (const key of dropped) if (!kept.has(key)) this.#ingress.drop(key);
@@ -234,7 +239,7 @@ export class Assigner {
   }
 
   /** Returns undefined if the items cannot be built. */
-  #portsOf(view: IndexedView, service: Service): readonly PortItem[] | undefined {
+  #buildPortItems(view: IndexedView, service: Service): readonly PortItem[] | undefined {
     return this.#guard.make(service, () => ingressItems(view, service));
   }
 
@@ -265,7 +270,7 @@ export class Assigner {
     const readersOf = (ids: ReadonlySet<NetworkId>): ReadonlySet<NodeId> =>
       new Set([...ids].flatMap((id) => [...(this.#networks.get(id)?.readers ?? [])]));
     const readers = { urgent: readersOf(changed.urgent), patient: readersOf(changed.patient) };
-    for (const id of [...changed.urgent, ...changed.patient]) this.#forgetUnread(id);
+    for (const id of [...changed.urgent, ...changed.patient]) this.#evictIfUnused(id);
     return readers;
   }
 
@@ -273,7 +278,7 @@ export class Assigner {
    * Evicts a network that has been deleted and is no longer assigned to any node. Called after both events, because
    * they can happen in either order.
    */
-  #forgetUnread(id: NetworkId): void {
+  #evictIfUnused(id: NetworkId): void {
     const isRead = (this.#networks.get(id)?.readers.size ?? 0) > 0;
     if (!isRead && this.#view().network(id) === undefined) this.#networks.delete(id);
   }

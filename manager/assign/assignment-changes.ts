@@ -12,9 +12,9 @@ import { networksOf } from "../store/index.ts";
 import type { IndexedView } from "../store/reads.ts";
 import type { AppliedChange } from "../store/state.ts";
 import type { FaultGuard } from "./fault-guard.ts";
-import { isAssignedAlike } from "./own-items.ts";
+import { hasSameAssignment } from "./own-items.ts";
 import { peerEncryption } from "./peer-encryption.ts";
-import { ingressPorts, isBackend, waysTo } from "./shared-items.ts";
+import { getPublishOptions, ingressPorts, isBackend } from "./shared-items.ts";
 
 /** Determines which assignment items must be rebuilt after a set of committed changes. */
 export class AssignmentChanges {
@@ -34,7 +34,7 @@ export class AssignmentChanges {
   /** Services whose names, addresses, ports or backends have changed, each with the affected networks. */
   readonly services = new Map<ServiceId, Set<NetworkId>>();
   /** Keys of the ingress ports that changed services no longer publish. */
-  readonly formerPorts = new Set<string>();
+  readonly removedPorts = new Set<string>();
   readonly #view: IndexedView;
   readonly #guard: FaultGuard;
 
@@ -43,11 +43,11 @@ export class AssignmentChanges {
     this.#guard = guard;
     for (const { change, before } of changes) {
       // The old and new rows belong to the same table, but TypeScript cannot infer that.
-      guard.make(change.row ?? before ?? change, () => this.#collect({ ...change, before } as Pair));
+      guard.make(change.row ?? before ?? change, () => this.#collect({ ...change, before } as RowChange));
     }
   }
 
-  #collect(pair: Pair): void {
+  #collect(pair: RowChange): void {
     switch (pair.table) {
       case "cluster":
         if (pair.row?.meshPool !== pair.before?.meshPool) this.isForAll = true;
@@ -57,15 +57,16 @@ export class AssignmentChanges {
         return;
       case "node":
         this.own.add(asId(pair.id));
-        if (faceOfNode(pair.row) !== faceOfNode(pair.before)) this.#moved(asId(pair.id));
-        if (pair.row && pair.before && underlayOf(pair.row) !== underlayOf(pair.before)) this.peers.add(pair.row.id);
-        this.#keys(pair.row, pair.before);
+        if (nodeFingerprint(pair.row) !== nodeFingerprint(pair.before)) this.#markNodeMoved(asId(pair.id));
+        if (pair.row && pair.before && underlayFingerprint(pair.row) !== underlayFingerprint(pair.before))
+          this.peers.add(pair.row.id);
+        this.#collectKeyChange(pair.row, pair.before);
         return;
       case "service":
-        this.#service(pair.row, pair.before);
+        this.#collectServiceChange(pair.row, pair.before);
         return;
       case "task":
-        this.#task(pair.row, pair.before);
+        this.#collectTaskChange(pair.row, pair.before);
         return;
       case "network":
         this.networks.add(asId(pair.id));
@@ -75,53 +76,56 @@ export class AssignmentChanges {
     }
   }
 
-  #keys(row: Node | undefined, before: Node | undefined): void {
-    const [now, former] = [row && peerEncryption(row), before && peerEncryption(before)];
-    if (row !== undefined && !isSame(now, former)) this.peers.add(row.id);
-    if (now && former && now.publicKey !== former.publicKey) this.hasNewKey = true;
+  #collectKeyChange(row: Node | undefined, before: Node | undefined): void {
+    const [now, previous] = [row && peerEncryption(row), before && peerEncryption(before)];
+    if (row !== undefined && !isSame(now, previous)) this.peers.add(row.id);
+    if (now && previous && now.publicKey !== previous.publicKey) this.hasNewKey = true;
   }
 
   /** A task's endpoint item includes its node's address, so it must be rebuilt too. */
-  #moved(id: NodeId): void {
+  #markNodeMoved(id: NodeId): void {
     this.peers.add(id);
-    for (const task of this.#view.tasksOfNode(id)) this.#endpoint(task);
+    for (const task of this.#view.tasksOfNode(id)) this.#markEndpoints(task);
   }
 
-  #service(row: Service | undefined, before: Service | undefined): void {
+  #collectServiceChange(row: Service | undefined, before: Service | undefined): void {
     for (const service of [row, before]) {
-      if (service === undefined || faceOfService(row) === faceOfService(before)) continue;
-      this.#tell(
+      if (service === undefined || serviceFingerprint(row) === serviceFingerprint(before)) continue;
+      this.#markService(
         service.id,
         networksOf(service).map(({ Target }) => asId(Target)),
       );
     }
     const kept = new Set(ingressKeysOf(row));
-    for (const key of ingressKeysOf(before)) if (!kept.has(key)) this.formerPorts.add(key);
+    for (const key of ingressKeysOf(before)) if (!kept.has(key)) this.removedPorts.add(key);
     // Host-mode ports are node-specific items.
-    const areWaysAlike = JSON.stringify(waysTo(row)) === JSON.stringify(waysTo(before));
-    if (row === undefined || (row.registryAuth === before?.registryAuth && areWaysAlike)) return;
+    const hasSamePublishOptions = JSON.stringify(getPublishOptions(row)) === JSON.stringify(getPublishOptions(before));
+    if (row === undefined || (row.registryAuth === before?.registryAuth && hasSamePublishOptions)) return;
     for (const { nodeId } of this.#view.tasksOfService(row.id)) if (nodeId !== undefined) this.own.add(nodeId);
   }
 
-  #task(row: Task | undefined, before: Task | undefined): void {
+  #collectTaskChange(row: Task | undefined, before: Task | undefined): void {
     const task = row ?? before;
     if (task?.nodeId === undefined) return;
-    const isAlike =
-      row !== undefined && before !== undefined && this.#guard.make(row, () => isAssignedAlike(row, before));
-    if (isAlike !== true) this.own.add(task.nodeId);
+    const isUnchanged =
+      row !== undefined && before !== undefined && this.#guard.make(row, () => hasSameAssignment(row, before));
+    if (isUnchanged !== true) this.own.add(task.nodeId);
     // Standalone containers can be connected to and disconnected from networks while they run.
     const isReconnected =
-      isAlike === false && before !== undefined && isThere(before) && !isSame(task.attachments, before.attachments);
-    if (isReconnected) this.#endpoint(before);
-    if (isReconnected || isThere(row) !== isThere(before)) this.#endpoint(task);
-    if (!isReconnected && recordsOf(row) === recordsOf(before)) return;
-    this.#tell(
+      isUnchanged === false &&
+      before !== undefined &&
+      hasEndpoint(before) &&
+      !isSame(task.attachments, before.attachments);
+    if (isReconnected) this.#markEndpoints(before);
+    if (isReconnected || hasEndpoint(row) !== hasEndpoint(before)) this.#markEndpoints(task);
+    if (!isReconnected && recordsFingerprint(row) === recordsFingerprint(before)) return;
+    this.#markService(
       task.serviceId,
       task.attachments.map(({ networkId }) => networkId),
     );
   }
 
-  #endpoint(task: Task): void {
+  #markEndpoints(task: Task): void {
     for (const { networkId } of task.attachments) {
       const tasks = this.endpoints.get(networkId);
       if (tasks === undefined) this.endpoints.set(networkId, new Set([task.id]));
@@ -129,14 +133,14 @@ export class AssignmentChanges {
     }
   }
 
-  #tell(service: ServiceId, networks: readonly NetworkId[]): void {
+  #markService(service: ServiceId, networks: readonly NetworkId[]): void {
     const told = this.services.get(service) ?? new Set();
     for (const id of networks) told.add(id);
     this.services.set(service, told);
   }
 }
 
-type Pair = Change extends infer One
+type RowChange = Change extends infer One
   ? One extends { row?: infer Row }
     ? One & { readonly before?: Row }
     : never
@@ -148,19 +152,25 @@ function rootsOf(cluster: Cluster | undefined): string {
 }
 
 /** The node fields that are sent to other nodes: the node index and the data path address. */
-function faceOfNode(node: Node | undefined): string {
+function nodeFingerprint(node: Node | undefined): string {
   return node === undefined ? "" : `${node.slice} ${node.dataPathAddress}`;
 }
 
 /** The other fields of a node's peer item, apart from its key. */
-function underlayOf(node: Node): string {
+function underlayFingerprint(node: Node): string {
   return `${getPathMtu(node)} ${node.manager !== undefined} ${getNatSourceAddresses(node).join()}`;
 }
 
-function faceOfService(service: Service | undefined): string {
+function serviceFingerprint(service: Service | undefined): string {
   if (service === undefined || service.removedAt !== undefined) return "";
   const { spec, endpoint } = service;
-  return JSON.stringify([spec.Name, networksOf(service), endpoint.virtualIps, ingressPorts(service), waysTo(service)]);
+  return JSON.stringify([
+    spec.Name,
+    networksOf(service),
+    endpoint.virtualIps,
+    ingressPorts(service),
+    getPublishOptions(service),
+  ]);
 }
 
 function ingressKeysOf(service: Service | undefined): readonly string[] {
@@ -169,13 +179,13 @@ function ingressKeysOf(service: Service | undefined): readonly string[] {
 }
 
 /** The task's contribution to its service's load balancer backends and DNS records. */
-function recordsOf(task: Task | undefined): string {
+function recordsFingerprint(task: Task | undefined): string {
   if (task?.status.isStopped === true) return "stopped";
   if (task === undefined || !(isBackend(task) || isAwaitingPorts(task))) return "";
   return JSON.stringify([isBackend(task), getContainerDnsNames(task)]);
 }
 
 /** Whether the task has an endpoint that is published to other nodes. */
-function isThere(task: Task | undefined): boolean {
+function hasEndpoint(task: Task | undefined): boolean {
   return task?.nodeId !== undefined && !isTerminal(task) && task.gatewayAddress !== undefined;
 }

@@ -8,8 +8,8 @@ import type { TaskReport } from "../../model/task/assignment.ts";
 import type { Task } from "../../model/task/task.ts";
 import { computeDesiredState, type DesiredDataPlane } from "../../overlay-net/desired-state.ts";
 import { buildZone, lookUpAddresses, lookUpPointer } from "../../overlay-net/dns/zone.ts";
-import { Script } from "../plan/scenario/script.ts";
-import { joining, nodeStatus } from "../plan/scenario/world.ts";
+import { ScenarioRunner } from "../plan/scenario/script.ts";
+import { joinCommand, nodeStatus } from "../plan/scenario/world.ts";
 import { Assigner } from "./assigner.ts";
 
 /*
@@ -17,14 +17,14 @@ import { Assigner } from "./assigner.ts";
  */
 
 const containerId = "0123456789ab".padEnd(64, "f");
-let script: Script;
+let script: ScenarioRunner;
 let assigner: Assigner;
 
 beforeEach(() => {
-  script = new Script();
+  script = new ScenarioRunner();
   assigner = new Assigner(() => script.world.state);
   script.world.onApplied = (changes) => {
-    assigner.committed(changes);
+    assigner.onCommit(changes);
     assigner.wantedOf(asId("m1"));
   };
   run("nodes w1", "network app attachable", "create client network=app constraint=node.hostname==m1", "work");
@@ -71,7 +71,7 @@ describe("a task whose start has not been reported to the leader yet", () => {
       Networks: [{ Target: "app" }],
       Placement: { Constraints: ["node.hostname==m1"] },
     };
-    script.world.must({ kind: "createService", spec: parseServiceSpec({ Name: "pg", TaskTemplate }) });
+    script.world.mustRun({ kind: "createService", spec: parseServiceSpec({ Name: "pg", TaskTemplate }) });
     expect(resolve("tasks.pg")).toHaveLength(count);
     expect(resolve("pg")).toHaveLength(1);
   });
@@ -122,7 +122,7 @@ describe("a standalone container on a node that is down", () => {
     attach();
     if (order === "after") run("kill w1");
     script.world.now += 1;
-    script.world.must({ ...joining("w1", "worker"), nodeId: asId("rejoined") });
+    script.world.mustRun({ ...joinCommand("w1", "worker"), nodeId: asId("rejoined") });
     script.world.observe(nodeStatus(asId("rejoined"), "ready"));
     if (order === "before") run("kill w1");
     expect([resolve("box"), tasksOnW1()]).toEqual([undefined, []]);
@@ -132,7 +132,7 @@ describe("a standalone container on a node that is down", () => {
     attach();
     run("kill w1");
     script.world.now += 1;
-    script.world.must({ ...joining("w1", "worker"), nodeId: asId("other"), dataPathAddress: "192.168.1.99" });
+    script.world.mustRun({ ...joinCommand("w1", "worker"), nodeId: asId("other"), dataPathAddress: "192.168.1.99" });
     expect(tasksOnW1()).toMatchObject([{ status: { state: "running" } }]);
   });
 });

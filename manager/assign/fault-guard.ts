@@ -5,11 +5,11 @@ import { getErrorMessage } from "../../base/error.ts";
  * error is reported once per row and all other items are still built.
  */
 export class FaultGuard {
-  readonly #onMistake: (error: Error) => void;
-  readonly #said = new WeakSet<object>();
+  readonly #onInternalError: (error: Error) => void;
+  readonly #reported = new WeakSet<object>();
 
-  constructor(onMistake: (error: Error) => void) {
-    this.#onMistake = onMistake;
+  constructor(onInternalError: (error: Error) => void) {
+    this.#onInternalError = onInternalError;
   }
 
   /** Returns undefined if the callback throws. */
@@ -17,11 +17,11 @@ export class FaultGuard {
     try {
       return make();
     } catch (error) {
-      if (!this.#said.has(row)) {
+      if (!this.#reported.has(row)) {
         const message = `failed to build assignments for ${row.id}: ${getErrorMessage(error)}`;
-        this.#onMistake(new Error(message, { cause: error }));
+        this.#onInternalError(new Error(message, { cause: error }));
       }
-      this.#said.add(row);
+      this.#reported.add(row);
       return undefined;
     }
   }

@@ -18,10 +18,10 @@ import type { IndexedView } from "../store/reads.ts";
 import type { FaultGuard } from "./fault-guard.ts";
 import { peerEncryption } from "./peer-encryption.ts";
 import { directIpv6 } from "./port-ipv6.ts";
-import { backendOf, isBackend, waysTo } from "./shared-items.ts";
+import { backendOf, getPublishOptions, isBackend } from "./shared-items.ts";
 
 /** Caches items by row, so that callers get the same object until the row changes. */
-export class ItemMemory {
+export class ItemCache {
   readonly #tasks = new WeakMap<Task, { readonly item: TaskItem; readonly registryAuth: string | undefined }>();
   readonly #payloads = new WeakMap<object, SecretOrConfigItem>();
 
@@ -49,20 +49,24 @@ export class ItemMemory {
   }
 }
 
-interface Making {
-  readonly memory: ItemMemory;
+interface BuildContext {
+  readonly memory: ItemCache;
   readonly guard: FaultGuard;
 }
 
 /** Returns the node-specific items: the node itself, its tasks, and their host-mode ports, secrets and configs. */
-export function ownItems(view: IndexedView, node: Node, { memory, guard }: Making): readonly AssignmentItem[] {
+export function buildNodeItems(
+  view: IndexedView,
+  node: Node,
+  { memory, guard }: BuildContext,
+): readonly AssignmentItem[] {
   const tasks = assignedTasks(view, node, guard);
-  const living = tasks.filter((task) => guard.make(task, () => !isTerminal(task)) === true);
+  const activeTasks = tasks.filter((task) => guard.make(task, () => !isTerminal(task)) === true);
   return [
     selfItem(view, node, guard),
     ...tasks.map((task) => memory.task(task, view.service(task.serviceId)?.registryAuth)),
-    ...hostPortItems(view, living, guard),
-    ...payloadItems(view, living, { memory, guard }),
+    ...hostPortItems(view, activeTasks, guard),
+    ...payloadItems(view, activeTasks, { memory, guard }),
   ];
 }
 
@@ -75,17 +79,17 @@ export function assignedTasks(view: IndexedView, node: Node, guard: FaultGuard):
 }
 
 /** Whether both versions of the task produce the same assignments. Most reports change only the status. */
-export function isAssignedAlike(row: Task, before: Task): boolean {
+export function hasSameAssignment(row: Task, before: Task): boolean {
   const hasHostPorts = row.ports.some(({ PublishMode }) => PublishMode === "host");
   return (
-    isStatusAlone(row, before) &&
+    isStatusOnlyChange(row, before) &&
     isAssigned(row) === isAssigned(before) &&
     isTerminal(row) === isTerminal(before) &&
     (!hasHostPorts || isBackend(row) === isBackend(before))
   );
 }
 
-function isStatusAlone(row: Task, before: Task): boolean {
+function isStatusOnlyChange(row: Task, before: Task): boolean {
   const fields = Object.keys({ ...before, ...row }) as (keyof Task)[]; // Rows have no other fields.
   return fields.every((field) => field === "status" || field === "meta" || row[field] === before[field]);
 }
@@ -139,8 +143,8 @@ function taskItem(task: Task, registryAuth: string | undefined): TaskItem {
  * Returns one item per port. A task that is being prepared uses the same port as its predecessor, which is still
  * serving.
  */
-function hostPortItems(view: IndexedView, living: readonly Task[], guard: FaultGuard): readonly PortItem[] {
-  const items = living.flatMap((task) => guard.make(task, () => hostPortsOf(view, task)) ?? []);
+function hostPortItems(view: IndexedView, activeTasks: readonly Task[], guard: FaultGuard): readonly PortItem[] {
+  const items = activeTasks.flatMap((task) => guard.make(task, () => hostPortsOf(view, task)) ?? []);
   const byKey = Map.groupBy(items, getItemKey);
   return [...byKey.values()].flatMap(([first, ...more]) =>
     first === undefined ? [] : [{ ...first, backends: [first, ...more].flatMap(({ backends }) => backends) }],
@@ -162,7 +166,7 @@ function hostPortsOf(view: IndexedView, task: Task): readonly PortItem[] {
     serviceId: task.serviceId,
     ipv6: "relay", // Matches `docker run -p`, whose proxy also listens on IPv6.
     ...directIpv6(view, view.service(task.serviceId), [task]),
-    ...waysTo(view.service(task.serviceId)),
+    ...getPublishOptions(view.service(task.serviceId)),
     ...(port.HostIps && { on: port.HostIps.map((address) => wildcardSubnets.get(address) ?? address) }),
     backends: isBackend(task) ? backendOf(view, task, port.TargetPort) : [],
   }));
@@ -175,17 +179,17 @@ interface PayloadRow {
 
 function payloadItems(
   view: IndexedView,
-  living: readonly Task[],
-  { memory, guard }: Making,
+  activeTasks: readonly Task[],
+  { memory, guard }: BuildContext,
 ): readonly SecretOrConfigItem[] {
   const idsOf = (ids: (task: Task) => readonly string[] | undefined): readonly string[] => [
-    ...new Set(living.flatMap((task) => guard.make(task, () => ids(task)) ?? [])),
+    ...new Set(activeTasks.flatMap((task) => guard.make(task, () => ids(task)) ?? [])),
   ];
   const secrets = idsOf((task) => task.spec.ContainerSpec.Secrets?.map(({ SecretID }) => SecretID));
   const configs = idsOf((task) => task.spec.ContainerSpec.Configs?.map(({ ConfigID }) => ConfigID));
   const item = (kind: SecretOrConfigItem["kind"], row: PayloadRow | undefined): readonly SecretOrConfigItem[] => {
-    const made = row === undefined ? undefined : guard.make(row, () => memory.payload(kind, row));
-    return made === undefined ? [] : [made];
+    const built = row === undefined ? undefined : guard.make(row, () => memory.payload(kind, row));
+    return built === undefined ? [] : [built];
   };
   return [
     ...secrets.flatMap((id) => item("secret", view.get("secret", id))),

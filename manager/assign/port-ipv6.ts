@@ -18,13 +18,13 @@ export function hasIpv6(view: View, { attachments }: Task): boolean {
  * so that nodes keep routing open connections while no task is ready.
  */
 export function directIpv6(view: View, service: Service | undefined, tasks: readonly Task[]): Pick<PortItem, "ipv6"> {
-  const isAsked =
+  const isRequested =
     service !== undefined &&
     isRouted(
       view,
       networksOf(service).map(({ Target }) => Target),
     );
-  return isAsked || tasks.some((task) => hasIpv6(view, task)) ? { ipv6: "direct" } : {};
+  return isRequested || tasks.some((task) => hasIpv6(view, task)) ? { ipv6: "direct" } : {};
 }
 
 /**

@@ -103,7 +103,7 @@ export function serviceItem(view: View, networkId: NetworkId, service: Service):
     serviceId: service.id,
     names,
     ...(virtualIp === undefined ? {} : { virtualIp: bareAddress(virtualIp.address) }),
-    ...(waysTo(service).isSticky === true && { isSticky: true }),
+    ...(getPublishOptions(service).isSticky === true && { isSticky: true }),
     backends: named(tasks.filter(isBackend)),
     ...(starting.length > 0 && { starting }),
   };
@@ -112,10 +112,10 @@ export function serviceItem(view: View, networkId: NetworkId, service: Service):
 function namedTask(task: Task, networkId: NetworkId, serviceNames: readonly string[]): NamedTask | undefined {
   const attachment = task.attachments.find((candidate) => candidate.networkId === networkId);
   if (attachment === undefined) return undefined;
-  const [name, ...others] = getContainerDnsNames(task);
+  const [name, ...aliases] = getContainerDnsNames(task);
   // If service `db` sets `hostname: db`, the name must still resolve only to the virtual IP. Otherwise clients would
   // bypass the load balancer.
-  const names = [name, ...others.filter((other) => !serviceNames.includes(other.toLowerCase()))];
+  const names = [name, ...aliases.filter((other) => !serviceNames.includes(other.toLowerCase()))];
   return { taskId: task.id, address: bareAddress(attachment.address), names };
 }
 
@@ -128,7 +128,7 @@ export function ingressItems(view: View, service: Service): readonly PortItem[] 
   if (ports.length === 0) return [];
   const tasks = [...view.tasksOfService(service.id)].filter(isBackend);
   // Computed once, because a service can have thousands of ports.
-  const options = { ...directIpv6(view, service, tasks), ...waysTo(service) };
+  const options = { ...directIpv6(view, service, tasks), ...getPublishOptions(service) };
   const backends = tasks.flatMap((task) => backendOf(view, task, 0)).sort(byAddress);
   return ports.map((port) => ({
     kind: "port",
@@ -145,7 +145,7 @@ export function ingressItems(view: View, service: Service): readonly PortItem[] 
  * Returns the publish options from the service's labels: the addresses to publish ports on, and whether sessions are
  * sticky.
  */
-export function waysTo(service: Service | undefined): Pick<PortItem, "on" | "isSticky" | "ipv6"> {
+export function getPublishOptions(service: Service | undefined): Pick<PortItem, "on" | "isSticky" | "ipv6"> {
   if (service === undefined) return {};
   const { publishOn, isSticky, isRelayed } = getServiceSettings(service.spec);
   return {

@@ -36,11 +36,11 @@ export class SharedPart {
     const text = JSON.stringify(item);
     if (this.#items.get(key)?.text === text) return;
     this.#items.set(key, { item, text, bytes: encoder.encode(text) });
-    this.#note(key);
+    this.#recordChange(key);
   }
 
   drop(key: string): void {
-    if (this.#items.delete(key)) this.#note(key);
+    if (this.#items.delete(key)) this.#recordChange(key);
   }
 
   /** Returns the keys written or deleted since the given version, or undefined if the version is too old. */
@@ -49,7 +49,7 @@ export class SharedPart {
     return count > this.#changed.length ? undefined : new Set(this.#changed.slice(this.#changed.length - count));
   }
 
-  #note(key: string): void {
+  #recordChange(key: string): void {
     this.#version += 1;
     this.#changed.push(key);
     if (this.#changed.length > 2 * changesMax) this.#changed = this.#changed.slice(-changesMax);

@@ -6,14 +6,14 @@ import { limits } from "../../base/limit.ts";
 import { authority } from "../../proto/rpc.ts";
 import { raftService } from "../../raft/io/transport/wire.ts";
 import { ManagerListener } from "../io/manager-listener.ts";
-import { callOnce, clientTo } from "../io/rpc.ts";
+import { callOnce, createClient } from "../io/rpc.ts";
 import {
   type CallerKind,
   callerKinds,
   credentialsOf,
-  type LoneManager,
   methods,
   root,
+  type SingleManager,
   startManager,
 } from "../io/test/lone-manager.ts";
 import { channelNames, Trust } from "../io/trust.ts";
@@ -60,7 +60,7 @@ const table = methods.flatMap(
   (method) => (Object.keys(callerKinds) as CallerKind[]).map((kind) => ({ path: method.path, method, kind })),
 );
 
-let singleManager: LoneManager;
+let singleManager: SingleManager;
 let address: string;
 beforeAll(async () => {
   singleManager = await startManager();
@@ -189,7 +189,7 @@ interface Status {
 
 /** Calls the RPC with an empty message and returns the final status. A stream that stays open counts as allowed. */
 function callAndGetStatus(method: (typeof methods)[number], credentials: grpc.ChannelCredentials): Promise<Status> {
-  const client = clientTo(address, credentials);
+  const client = createClient(address, credentials);
   const { promise, resolve } = Promise.withResolvers<Status>();
   const channel = new grpc.Client(address, credentials, { ...channelNames });
   // The methods have different message types, and an empty message is valid for each.

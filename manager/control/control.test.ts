@@ -6,19 +6,19 @@ import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import type { NetworkSpec } from "../../model/network/network.ts";
 import type { PortConfig, ServiceSpec } from "../../model/service/spec.ts";
 import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
-import { joining, nodeStatus, World } from "../plan/scenario/world.ts";
+import { joinCommand, nodeStatus, TestLeader } from "../plan/scenario/world.ts";
 
-function outcome(harness: World, command: Command): string | CommandResult | undefined {
+function outcome(harness: TestLeader, command: Command): string | CommandResult | undefined {
   const [result] = harness.turn([command]).results;
   return result instanceof SkeinError ? `${result.http} ${result.clientText}` : result;
 }
 
 function createNetwork(part: Partial<NetworkSpec>): string | CommandResult | undefined {
-  return outcome(new World(), { kind: "createNetwork", spec: { ...networkSpec("net", []), ...part } });
+  return outcome(new TestLeader(), { kind: "createNetwork", spec: { ...networkSpec("net", []), ...part } });
 }
 
 test("creates a cluster with its default networks and first node", () => {
-  const { state } = new World();
+  const { state } = new TestLeader();
   const networks = [...state.networks()].map(({ spec, kind, vni, subnet, gateway }) => [
     spec.Name,
     kind,
@@ -74,19 +74,19 @@ test.each<[string, Partial<NetworkSpec>, string]>([
 });
 
 test("attaches standalone containers only to attachable networks", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   const attach = (Target: string) =>
     outcome(harness, { kind: "attach", nodeId: asId("m1"), networks: [{ Target }], ports: [] });
-  harness.must({ kind: "createNetwork", spec: networkSpec("closed", []) });
-  harness.must({ kind: "createNetwork", spec: networkSpec("open", ["attachable"]) });
+  harness.mustRun({ kind: "createNetwork", spec: networkSpec("closed", []) });
+  harness.mustRun({ kind: "createNetwork", spec: networkSpec("open", ["attachable"]) });
   expect(attach("closed")).toBe("403 network closed not manually attachable");
   expect(attach("nowhere")).toBe("500 network nowhere not found");
   expect(attach("open")).toMatchObject({ warnings: [] });
 });
 
 test("gives a standalone container its requested address if it is free", () => {
-  const harness = new World();
-  harness.must({ kind: "createNetwork", spec: networkSpec("open", ["attachable", "subnet=10.9.0.0/24"]) });
+  const harness = new TestLeader();
+  harness.mustRun({ kind: "createNetwork", spec: networkSpec("open", ["attachable", "subnet=10.9.0.0/24"]) });
   const attach = (Address: string) =>
     outcome(harness, { kind: "attach", nodeId: asId("m1"), networks: [{ Target: "open", Address }], ports: [] });
   expect(attach("10.9.0.77")).toMatchObject({ warnings: [] });
@@ -98,23 +98,23 @@ test("gives a standalone container its requested address if it is free", () => {
 });
 
 test("names the container and node when a standalone container blocks a network's removal", () => {
-  const harness = new World();
-  harness.must({ kind: "createNetwork", spec: networkSpec("open", ["attachable"]) });
+  const harness = new TestLeader();
+  harness.mustRun({ kind: "createNetwork", spec: networkSpec("open", ["attachable"]) });
   const { id } = assertPresent(harness.state.networkByName("open"), "the network");
   const networks = [{ Target: id, Aliases: ["guest"] }];
-  harness.must({ kind: "attach", nodeId: asId("m1"), networks, ports: [] });
+  harness.mustRun({ kind: "attach", nodeId: asId("m1"), networks, ports: [] });
   const removed = outcome(harness, { kind: "removeNetwork", id });
   expect(removed).toContain("network open is in use by container guest on node m1");
 });
 
-test.each<[string, (harness: World, spec: ServiceSpec) => ServiceSpec, string]>([
+test.each<[string, (harness: TestLeader, spec: ServiceSpec) => ServiceSpec, string]>([
   ["an unknown secret", (_, spec) => withFiles(spec, { Secrets: ["a"] }), "secret not found: a"],
   ["unknown secrets", (_, spec) => withFiles(spec, { Secrets: ["a", "b"] }), "secrets not found: a, b"],
   ["an unknown config", (_, spec) => withFiles(spec, { Configs: ["c"] }), "config not found: c"],
   [
     "a secret reference with the wrong name",
     (harness, spec) => {
-      harness.must({ kind: "createSecret", spec: { Name: "key", Labels: {}, Data: "eA==" } });
+      harness.mustRun({ kind: "createSecret", spec: { Name: "key", Labels: {}, Data: "eA==" } });
       const [key] = harness.state.secrets();
       return serviceSpec("web", [`secret=${key?.id}:lock`], spec);
     },
@@ -125,13 +125,13 @@ test.each<[string, (harness: World, spec: ServiceSpec) => ServiceSpec, string]>(
     "a published port but no ingress network",
     (harness, spec) => {
       const ingress = assertPresent(harness.state.networkByName("ingress"), "ingress");
-      harness.must({ kind: "removeNetwork", id: ingress.id });
+      harness.mustRun({ kind: "removeNetwork", id: ingress.id });
       return serviceSpec("web", ["port=80:80"], spec);
     },
     "service needs ingress network, but no ingress network is present",
   ],
 ])("rejects a service with %s", (_, change, reason) => {
-  const harness = new World();
+  const harness = new TestLeader();
   const spec = change(harness, serviceSpec("web", []));
   const before = harness.state.index;
   expect(outcome(harness, { kind: "createService", spec })).toMatch(
@@ -141,8 +141,8 @@ test.each<[string, (harness: World, spec: ServiceSpec) => ServiceSpec, string]>(
 });
 
 test("rejects publishing the cluster's own ports", () => {
-  const harness = new World();
-  harness.must({ kind: "setManager", nodeId: asId("m1"), manager: { raftId: 1, address: "192.168.0.1:2377" } });
+  const harness = new TestLeader();
+  harness.mustRun({ kind: "setManager", nodeId: asId("m1"), manager: { raftId: 1, address: "192.168.0.1:2377" } });
   const create = (published: number, part: Partial<PortConfig>) => {
     const port: PortConfig = {
       Protocol: "tcp",
@@ -166,13 +166,13 @@ test("rejects publishing the cluster's own ports", () => {
 });
 
 test("rejects publishing a port that a host process listens on unless explicitly allowed", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   const listens = (name: string, listening: readonly number[]): void => {
-    const description = { ...assertPresent(joining(name, "worker").description, "a description"), listening };
+    const description = { ...assertPresent(joinCommand(name, "worker").description, "a description"), listening };
     harness.turn([], [{ kind: "nodeStatus", nodeId: asId(name), state: "ready", message: "", description }]);
   };
   for (const name of ["w1", "w2", "w3", "w4"]) {
-    harness.must(joining(name, "worker"));
+    harness.mustRun(joinCommand(name, "worker"));
     listens(name, [22]);
   }
   const create = (name: string, ...args: readonly string[]) => {
@@ -201,12 +201,12 @@ test("rejects publishing a port that a host process listens on unless explicitly
 });
 
 test("passes network driver options to the task's attachment from either Networks field", () => {
-  const harness = new World();
-  harness.must({ kind: "createNetwork", spec: networkSpec("one", []) });
+  const harness = new TestLeader();
+  harness.mustRun({ kind: "createNetwork", spec: networkSpec("one", []) });
   const Networks = [{ Target: "one", DriverOpts: { a: "b" } }];
   const [old, spec] = [serviceSpec("old", []), serviceSpec("web", [])];
-  harness.must({ kind: "createService", spec: { ...old, Networks } });
-  harness.must({ kind: "createService", spec: { ...spec, TaskTemplate: { ...spec.TaskTemplate, Networks } } });
+  harness.mustRun({ kind: "createService", spec: { ...old, Networks } });
+  harness.mustRun({ kind: "createService", spec: { ...spec, TaskTemplate: { ...spec.TaskTemplate, Networks } } });
   const tasks = [...harness.state.tasks()];
   expect(tasks.map(({ attachments }) => attachments.map(({ driverOptions }) => driverOptions))).toEqual([
     [{ a: "b" }],
@@ -226,7 +226,7 @@ function withFiles(
 }
 
 test("honors a network's requested VNI, gateway, IP range and auxiliary addresses", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   const Config = [
     {
       Subnet: "10.7.0.0/24",
@@ -236,11 +236,11 @@ test("honors a network's requested VNI, gateway, IP range and auxiliary addresse
     },
   ];
   const Options = { "com.docker.network.driver.overlay.vxlanid_list": "7000", encrypted: "false" };
-  harness.must({
+  harness.mustRun({
     kind: "createNetwork",
     spec: { ...networkSpec("net", []), Options, IPAM: { Driver: "default", Config } },
   });
-  harness.must({ kind: "createService", spec: serviceSpec("web", ["replicas=9", "network=net"]) });
+  harness.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=9", "network=net"]) });
   const network = harness.state.networkByName("net");
   expect([network?.vni, network?.gateway]).toEqual([7000, "10.7.0.254"]);
   const attachments = [...harness.state.tasks()].flatMap((task) => task.attachments.map(({ address }) => address));
@@ -248,7 +248,7 @@ test("honors a network's requested VNI, gateway, IP range and auxiliary addresse
 });
 
 test("swarm update changes the spec and tokens, but rejects a rename or a stale version", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   const update = (Name: string, version: number): Command => {
     const spec = harness.state.cluster()?.spec;
     if (spec === undefined) throw new Error("no cluster");
@@ -266,14 +266,14 @@ test("swarm update changes the spec and tokens, but rejects a rename or a stale 
 });
 
 test("keeps a service's registry credentials across updates and can restore the previous credentials", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   const spec = serviceSpec("web", []);
-  harness.must({ kind: "createService", spec, registryAuth: "one" });
+  harness.mustRun({ kind: "createService", spec, registryAuth: "one" });
   const update = (registryAuthFrom: "spec" | "previous-spec", registryAuth?: string): string | undefined => {
     const service = harness.state.serviceByName("web");
     const base = { kind: "updateService", spec, registryAuthFrom, rollback: false } as const;
     const which = { id: asId<"service">(service?.id ?? ""), version: service?.meta.version ?? 0 };
-    harness.must({ ...base, ...which, ...(registryAuth === undefined ? {} : { registryAuth }) });
+    harness.mustRun({ ...base, ...which, ...(registryAuth === undefined ? {} : { registryAuth }) });
     return harness.state.serviceByName("web")?.registryAuth;
   };
   expect([update("spec"), update("spec", "two"), update("previous-spec")]).toEqual(["one", "two", "one"]);
@@ -285,22 +285,22 @@ test.each([
   ["one.example/web:1", "two.example/web:1", "one"],
   ["localhost/web:1", "web:1", "one"],
 ])("a rollback from %s to %s pulls with the newest credentials for its registry", (previous, image, expected) => {
-  const harness = new World();
+  const harness = new TestLeader();
   const imaged = (name: string) => serviceSpec("web", [`image=${name}`]);
-  harness.must({ kind: "createService", spec: imaged(previous), registryAuth: "one" });
+  harness.mustRun({ kind: "createService", spec: imaged(previous), registryAuth: "one" });
   const update = (rollback: boolean, registryAuth?: string): string | undefined => {
     const { id, meta } = assertPresent(harness.state.serviceByName("web"), "web");
     const command = { kind: "updateService", id, version: meta.version, spec: imaged(image) } as const;
-    harness.must({ ...command, registryAuthFrom: "spec", rollback, ...(registryAuth && { registryAuth }) });
+    harness.mustRun({ ...command, registryAuthFrom: "spec", rollback, ...(registryAuth && { registryAuth }) });
     return harness.state.serviceByName("web")?.registryAuth;
   };
   expect([update(false, "two"), update(true), update(true)]).toEqual(["two", expected, "two"]);
 });
 
 test("allows only label updates on a secret, and only with its current version", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   const spec = { Name: "key", Labels: {}, Data: "eA==", Templating: { Name: "golang" } };
-  harness.must({ kind: "createSecret", spec });
+  harness.mustRun({ kind: "createSecret", spec });
   const [secret] = harness.state.secrets();
   const update = (part: object): ReturnType<typeof outcome> =>
     outcome(harness, {
@@ -319,22 +319,22 @@ test("allows only label updates on a secret, and only with its current version",
 });
 
 test("reports missing objects as not found", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   for (const kind of ["removeService", "removeNetwork", "removeSecret", "removeConfig"] as const) {
     expect(outcome(harness, { kind, id: asId<never>("nothing") })).toMatch(/^404 \w+ nothing not found$/);
   }
 });
 
 test("extends the routing mesh into the next free /16 and reserves that range", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   const subnet = (Subnet: string) => ({
     ...networkSpec("net", []),
     Name: Subnet,
     IPAM: { Driver: "", Config: [{ Subnet }] },
   });
-  harness.must({ kind: "createNetwork", spec: subnet("10.201.7.0/24") });
+  harness.mustRun({ kind: "createNetwork", spec: subnet("10.201.7.0/24") });
   const join = (number: number) =>
-    harness.must({
+    harness.mustRun({
       kind: "joinNode",
       nodeId: asId<"node">(`w${number}`),
       role: "worker",
@@ -351,7 +351,7 @@ test("extends the routing mesh into the next free /16 and reserves that range", 
 });
 
 test("does not duplicate a node that repeats its join request", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   const join = {
     kind: "joinNode",
     nodeId: asId<"node">("w1"),
@@ -359,9 +359,9 @@ test("does not duplicate a node that repeats its join request", () => {
     availability: "active",
     dataPathAddress: "1.2.3.4",
   } as const;
-  harness.must(join);
+  harness.mustRun(join);
   const slice = harness.state.node(asId("w1"))?.slice;
-  harness.must({ ...join, dataPathAddress: "1.2.3.5" });
+  harness.mustRun({ ...join, dataPathAddress: "1.2.3.5" });
   expect([slice, harness.state.node(asId("w1"))?.slice, harness.state.node(asId("w1"))?.dataPathAddress]).toEqual([
     2,
     2,
@@ -370,12 +370,12 @@ test("does not duplicate a node that repeats its join request", () => {
 });
 
 test("marks a removed node's tasks as orphaned, with the reason", () => {
-  const harness = new World();
-  harness.must(joining("w1", "worker"));
+  const harness = new TestLeader();
+  harness.mustRun(joinCommand("w1", "worker"));
   harness.observe(nodeStatus(asId("w1"), "ready"));
-  harness.must({ kind: "createService", spec: serviceSpec("web", ["constraint=node.hostname==w1"]) });
+  harness.mustRun({ kind: "createService", spec: serviceSpec("web", ["constraint=node.hostname==w1"]) });
   harness.observe(nodeStatus(asId("w1"), "down"));
-  harness.must({ kind: "removeNode", id: asId("w1"), force: false });
+  harness.mustRun({ kind: "removeNode", id: asId("w1"), force: false });
   const orphans = [...harness.state.tasks()].filter(({ status }) => status.state === "orphaned");
   expect(orphans.map(({ status }) => status.message)).toEqual(["Task belonged to a node that has been deleted"]);
 });

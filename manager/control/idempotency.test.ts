@@ -1,17 +1,17 @@
 import { expect, test } from "vitest";
 import type { Command } from "../../model/cluster/command.ts";
 import { networkSpec } from "../plan/scenario/spec.ts";
-import { World } from "../plan/scenario/world.ts";
+import { TestLeader } from "../plan/scenario/world.ts";
 
 const create = (id: string, digest = "d", name = "net"): Command => ({
   kind: "createNetwork",
   spec: networkSpec(name, []),
   key: { id, digest },
 });
-const getKeys = ({ state }: World): readonly string[] => [...state.all("keyedChange")].map(({ id }) => id);
+const getKeys = ({ state }: TestLeader): readonly string[] => [...state.all("keyedChange")].map(({ id }) => id);
 
 test("applies a repeated change only once, in the same planning cycle or a later cycle", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   const before = [...harness.state.networks()].length;
   const { results } = harness.turn([create("k1"), create("k1")]);
   expect(results[0]).toEqual(results[1]);
@@ -20,13 +20,13 @@ test("applies a repeated change only once, in the same planning cycle or a later
 });
 
 test("rejects a different change with the same key", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   harness.turn([create("k1")]);
   expect(harness.turn([create("k1", "other", "two")]).results).toMatchObject([{ code: "CONFLICT" }]);
 });
 
 test("does not store errors, so a retry is evaluated again", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   harness.turn([create("k1")]);
   expect(harness.turn([create("k2")]).results).toMatchObject([{ code: "NETWORK_EXISTS" }]);
   expect(getKeys(harness)).toEqual(["k1"]);

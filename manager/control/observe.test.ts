@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import type { TaskState } from "../../model/task/task.ts";
 import { sampleNode, sampleTask } from "../../scheduler/sample.ts";
-import { absorb, type Draft, draftOf } from "../store/draft.ts";
+import { createDraft, type Draft, mergeDraft } from "../store/draft.ts";
 import { createState } from "../store/state.ts";
 import type { Context } from "./context.ts";
 import { observe } from "./observe.ts";
@@ -10,11 +10,11 @@ import { observe } from "./observe.ts";
 const context: Context = { now: 7_000, mint: () => asId("new"), voters: [] };
 
 function draftWith(state: TaskState): Draft {
-  const base = draftOf(createState());
+  const base = createDraft(createState());
   base.put("node", sampleNode("n1"));
   base.put("node", sampleNode("n2"));
   base.put("task", sampleTask("t", { state, node: "n1" }));
-  return draftOf(base);
+  return createDraft(base);
 }
 
 function report(draft: Draft, state: TaskState, nodeId = "n1"): TaskState | undefined {
@@ -52,13 +52,13 @@ test("records once why a task cannot be stopped", () => {
   const draft = draftWith("running");
   const say = (error: string) => {
     const candidate = { taskId: asId<"task">("t"), state: "running", timestamp: 1, message: "m", error } as const;
-    const next = draftOf(draft);
+    const next = createDraft(draft);
     observe(next, { kind: "reports", nodeId: asId("n1"), reports: [candidate] }, context);
     return next;
   };
   const reported = say("it cannot be killed");
   expect(reported.task(asId("t"))?.status).toMatchObject({ state: "running", error: "it cannot be killed" });
-  absorb(draft, reported);
+  mergeDraft(draft, reported);
   expect(say("it cannot be killed").empty).toBe(true);
 });
 

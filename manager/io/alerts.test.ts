@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import type { WebhookRequest } from "../api/overview/alert-message.ts";
 import { FakeManager, sample } from "../api/test/fake-manager.ts";
-import { Alerts } from "./alerts.ts";
+import { AlertNotifier } from "./alerts.ts";
 
 let manager: FakeManager;
 let sent: WebhookRequest[];
@@ -25,9 +25,9 @@ const port = {
 };
 
 /** Runs a check every ten seconds for the given duration. */
-async function watch(alerts: Alerts, seconds: number) {
+async function watch(alerts: AlertNotifier, seconds: number) {
   for (let passed = 0; passed < seconds; passed += 10) {
-    await alerts.look(signal);
+    await alerts.check(signal);
     now += 10_000;
   }
 }
@@ -47,7 +47,7 @@ beforeEach(() => {
 const lost = () => sample.node("n1", "w1", { status: { state: "down", message: "", address: "", downSince: now } });
 
 test("sends one alert when a problem starts and one when it is resolved, even across a leader change", async () => {
-  const first = new Alerts(port);
+  const first = new AlertNotifier(port);
   await watch(first, 10);
   expect(texts()).toEqual([expect.stringContaining("Skein will post here")]);
   manager.put("node", lost());
@@ -55,7 +55,7 @@ test("sends one alert when a problem starts and one when it is resolved, even ac
   expect(texts()).toEqual([]);
   await watch(first, 60);
   expect(texts()).toEqual(["Node w1 is down"]);
-  const next = new Alerts(port);
+  const next = new AlertNotifier(port);
   await watch(next, 60);
   expect(texts()).toEqual([]);
   manager.put("node", sample.node("n1", "w1"));
@@ -64,7 +64,7 @@ test("sends one alert when a problem starts and one when it is resolved, even ac
 });
 
 test("sends no alert for a problem that is resolved within 30 seconds", async () => {
-  const alerts = new Alerts(port);
+  const alerts = new AlertNotifier(port);
   await watch(alerts, 10);
   manager.put("node", lost());
   await watch(alerts, 20);
@@ -74,7 +74,7 @@ test("sends no alert for a problem that is resolved within 30 seconds", async ()
 });
 
 test("retries an unresponsive webhook with backoff, and shows the error in the webhook list", async () => {
-  const alerts = new Alerts(port);
+  const alerts = new AlertNotifier(port);
   refusal = new Error("the webhook returned HTTP status 500");
   await watch(alerts, 300);
   expect(manager.tables.alert.get("a")).toMatchObject({
@@ -96,6 +96,6 @@ test("delivers all messages to a rate-limited webhook without increasing the bac
   };
   const { status } = lost();
   for (let at = 0; at < 10; at += 1) manager.put("node", sample.node(`n${at}`, `w${at}`, { status }));
-  await watch(new Alerts({ ...port, post }), 140);
+  await watch(new AlertNotifier({ ...port, post }), 140);
   expect(texts()).toHaveLength(11);
 });

@@ -27,11 +27,11 @@ const retryMsMax = 600_000;
  * Notifies webhooks once when a problem starts and once when it is resolved. Each webhook's row records the alerts
  * already sent.
  */
-export class Alerts {
+export class AlertNotifier {
   readonly #port: AlertsPort;
   /** When each problem appeared or, for a problem that was already reported, disappeared. */
   #changedAt = new Map<string, number>();
-  readonly #pauses = new Map<AlertId, { readonly until: number; readonly ms: number }>();
+  readonly #backoffs = new Map<AlertId, { readonly until: number; readonly ms: number }>();
 
   constructor(port: AlertsPort) {
     this.#port = port;
@@ -39,33 +39,33 @@ export class Alerts {
 
   /** Runs until the signal aborts. */
   run(signal: AbortSignal): Promise<void> {
-    return repeat(() => this.look(signal), periodMs, signal);
+    return repeat(() => this.check(signal), periodMs, signal);
   }
 
   /** Checks the cluster once, and sends each webhook the alerts that it has not received yet. */
-  async look(signal: AbortSignal): Promise<void> {
+  async check(signal: AbortSignal): Promise<void> {
     const { view, clock } = this.#port;
     const alerts = [...view().alerts()];
     if (alerts.length === 0) return this.#changedAt.clear();
     const now = clock.now();
     const problems = new Map(findProblems(view(), now).map((problem) => [problem.id, problem]));
     const told = new Set(alerts.flatMap((alert) => alert.told.map(({ id }) => id)));
-    const moving = [...problems.keys()]
+    const changing = [...problems.keys()]
       .filter((id) => !told.has(id))
       .concat([...told].filter((id) => !problems.has(id)));
-    this.#changedAt = new Map(moving.map((id) => [id, this.#changedAt.get(id) ?? now]));
+    this.#changedAt = new Map(changing.map((id) => [id, this.#changedAt.get(id) ?? now]));
     const isSettled = (id: string): boolean => now - (this.#changedAt.get(id) ?? now) >= settleMs;
     // A newly added webhook immediately receives the alerts that other webhooks already have.
     const isLasting = ({ id }: Problem): boolean => told.has(id) || isSettled(id);
     const lasting = [...problems.values()].filter(isLasting);
     const isOver = ({ id }: NotifiedProblem): boolean => !problems.has(id) && isSettled(id);
-    await Promise.all(alerts.map((alert) => this.#tell(alert, { lasting, isOver, now }, signal)));
+    await Promise.all(alerts.map((alert) => this.#notify(alert, { lasting, isOver, now }, signal)));
   }
 
-  async #tell(alert: Alert, news: News, signal: AbortSignal): Promise<void> {
-    const { now } = news;
-    const pause = this.#pauses.get(alert.id);
-    if (pause !== undefined && pause.until > now) return;
+  async #notify(alert: Alert, update: AlertUpdate, signal: AbortSignal): Promise<void> {
+    const { now } = update;
+    const backoff = this.#backoffs.get(alert.id);
+    if (backoff !== undefined && backoff.until > now) return;
     let { told, isGreeted } = alert;
     let failure: string | undefined;
     const send = async (message: AlertMessage): Promise<void> =>
@@ -73,25 +73,25 @@ export class Alerts {
     try {
       if (!isGreeted) await send({ kind: "greeting" });
       isGreeted = true;
-      for (const problem of news.lasting.filter(({ id }) => !alert.told.some((one) => one.id === id))) {
+      for (const problem of update.lasting.filter(({ id }) => !alert.told.some((sent) => sent.id === id))) {
         await send({ kind: "begins", problem });
         told = [...told, { id: problem.id, title: problem.title, since: problem.since }];
       }
-      for (const problem of alert.told.filter(news.isOver)) {
+      for (const problem of alert.told.filter(update.isOver)) {
         await send({ kind: "ends", problem, now });
         told = told.filter(({ id }) => id !== problem.id);
       }
-      this.#pauses.delete(alert.id);
+      this.#backoffs.delete(alert.id);
     } catch (error) {
       if (signal.aborted) return;
       failure = getErrorMessage(error);
       // A webhook that accepted some messages is only rate limiting, so the backoff is reset.
-      const ms = nextBackoffDelay({ first: periodMs, max: retryMsMax }, told === alert.told ? pause?.ms : undefined);
-      this.#pauses.set(alert.id, { until: now + ms, ms });
+      const ms = nextBackoffDelay({ first: periodMs, max: retryMsMax }, told === alert.told ? backoff?.ms : undefined);
+      this.#backoffs.set(alert.id, { until: now + ms, ms });
     }
     const isSame = told === alert.told && isGreeted === alert.isGreeted && failure === alert.failure;
     if (isSame) return;
-    const noted = {
+    const command = {
       kind: "noteTold",
       id: alert.id,
       told,
@@ -99,11 +99,11 @@ export class Alerts {
       ...(failure !== undefined && { failure }),
     } as const;
     // If this write fails, the next leader sends a duplicate alert, which is better than a lost alert.
-    await this.#port.submit(noted, signal).catch(() => undefined);
+    await this.#port.submit(command, signal).catch(() => undefined);
   }
 }
 
-interface News {
+interface AlertUpdate {
   readonly lasting: readonly Problem[];
   readonly isOver: (problem: NotifiedProblem) => boolean;
   readonly now: number;

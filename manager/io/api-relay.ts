@@ -83,16 +83,16 @@ export class ApiRelayHandler {
     socket.write("\n", () => server.emit("connection", socket));
   }
 
-  #serverFor(key: string, wanted: ResponderSpec): Promise<Server> {
+  #serverFor(key: string, spec: ResponderSpec): Promise<Server> {
     const now = this.#options.clock.monotonic();
     for (const [other, { createdAt }] of this.#responders) {
       if (now - createdAt > responderLifetimeMs) this.#responders.delete(other);
     }
-    const purpose = JSON.stringify([wanted.subject, getTrustedRoots(wanted.cluster)]);
+    const purpose = JSON.stringify([spec.subject, getTrustedRoots(spec.cluster)]);
     const known = this.#responders.get(key);
     if (known !== undefined && (known.purpose === purpose || now - known.createdAt < signingIntervalMs))
       return known.server;
-    const server = createResponder(wanted, this.#options);
+    const server = createResponder(spec, this.#options);
     this.#responders.set(key, { purpose, createdAt: now, server });
     // No request matches an empty purpose, so signing is retried after the interval.
     server.catch(() => this.#responders.set(key, { purpose: "", createdAt: now, server }));

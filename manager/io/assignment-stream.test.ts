@@ -4,7 +4,7 @@ import { limits } from "../../base/limit.ts";
 import { type AssignmentItem, getItemKey } from "../../model/task/assignment.ts";
 import { v1 } from "../../proto/rpc.ts";
 import { digestSharedBuckets } from "../../worker/io/session/bucket-digests.ts";
-import type { Wanted } from "../assign/assigner.ts";
+import type { DesiredAssignments } from "../assign/assigner.ts";
 import { SharedPart } from "../assign/shared-part.ts";
 import { AssignmentStream } from "./assignment-stream.ts";
 
@@ -14,10 +14,10 @@ const peer = (id: string, dataPathAddress = "10.0.0.1"): AssignmentItem => ({
   slice: 1,
   dataPathAddress,
 });
-const setOf = (...items: AssignmentItem[]): Wanted => {
+const setOf = (...items: AssignmentItem[]): DesiredAssignments => {
   return { own: new Map(items.map((item) => [getItemKey(item), item])), shared: [] };
 };
-const shown = (stream: AssignmentStream, wanted: Wanted) =>
+const shown = (stream: AssignmentStream, wanted: DesiredAssignments) =>
   stream
     .next(wanted)
     .map(({ complete, last, put, drop }) => ({ complete, last, put: put?.map(({ key }) => key), drop }));
@@ -34,8 +34,11 @@ test("sends a full set first, even an empty set, and then only deltas", () => {
   ]);
 });
 
-const sharing = (part: SharedPart, ...own: AssignmentItem[]): Wanted => ({ ...setOf(...own), shared: [part] });
-const groupsOf = (stream: AssignmentStream, wanted: Wanted) =>
+const sharing = (part: SharedPart, ...own: AssignmentItem[]): DesiredAssignments => ({
+  ...setOf(...own),
+  shared: [part],
+});
+const groupsOf = (stream: AssignmentStream, wanted: DesiredAssignments) =>
   stream.next(wanted).flatMap(({ shared }) => shared.map((bytes) => v1.AssignmentGroup.decode(bytes)));
 const keysIn = (groups: ReturnType<typeof groupsOf>) =>
   groups.map(({ put, drop }) => ({ put: put?.map(({ key }) => key), drop }));

@@ -2,10 +2,10 @@ import { digestJson } from "../../base/io/digest.ts";
 import { limits } from "../../base/limit.ts";
 import type { AssignmentItem, Assignments, SecretOrConfigItem } from "../../model/task/assignment.ts";
 import { type AssignmentBucket, hasDedicatedBucket } from "../../model/task/assignment-bucket.ts";
-import type { Wanted } from "../assign/assigner.ts";
+import type { DesiredAssignments } from "../assign/assigner.ts";
 import type { SharedPart } from "../assign/shared-part.ts";
 import { partBytesMax, type SharedGroup, sharedDelta } from "./shared-groups.ts";
-import { shelvesIn } from "./shelves.ts";
+import { getBuckets } from "./shelves.ts";
 
 /** An AssignmentSet with all its fields set. */
 export interface AssignmentPart extends SetContent {
@@ -44,7 +44,7 @@ const payloadBytesMax = 512 * 1024;
 /** Tracks the assignments sent to a worker and computes its next messages: a full set first, then deltas. */
 export class AssignmentStream {
   /** The bucket digests that the worker reported. Cleared after the first set is sent. */
-  #held: ReadonlyMap<string, string>;
+  #workerDigests: ReadonlyMap<string, string>;
   #own: Assignments | undefined;
   /** The version of each shared part that was last sent to the worker. */
   #shared = new Map<SharedPart, number>();
@@ -56,7 +56,7 @@ export class AssignmentStream {
     held: readonly AssignmentBucket[] = [],
     { isIncremental = false }: { readonly isIncremental?: boolean } = {},
   ) {
-    this.#held = new Map(held.map(({ name, digest }) => [name, digest]));
+    this.#workerDigests = new Map(held.map(({ name, digest }) => [name, digest]));
     this.#isIncremental = isIncremental;
   }
 
@@ -66,12 +66,12 @@ export class AssignmentStream {
   }
 
   /** Returns the messages that bring the worker up to date with `all`, or an empty list if nothing differs. */
-  next(all: Wanted): readonly AssignmentPart[] {
-    const wanted = { ...all, own: this.#isIncremental ? this.#withinPayloadLimit(all.own) : all.own };
-    const { own, shared } = wanted;
+  next(all: DesiredAssignments): readonly AssignmentPart[] {
+    const desired = { ...all, own: this.#isIncremental ? this.#withinPayloadLimit(all.own) : all.own };
+    const { own, shared } = desired;
     const payloadsFollow = own !== all.own;
-    const difference = this.#own === undefined ? undefined : this.#difference(this.#own, wanted);
-    const { groups, keys, kept } = difference ?? this.#everything(wanted);
+    const difference = this.#own === undefined ? undefined : this.#difference(this.#own, desired);
+    const { groups, keys, kept } = difference ?? this.#fullSet(desired);
     const isSameState = payloadsFollow === this.#payloadsFollow;
     this.#own = own;
     this.#shared = new Map(shared.map((part) => [part, part.version]));
@@ -79,13 +79,13 @@ export class AssignmentStream {
     const put: Put[] = [];
     const drop: string[] = [];
     for (const key of keys) {
-      const item = bytesOf(wanted, key);
+      const item = bytesOf(desired, key);
       if (item === undefined) drop.push(key);
       else put.push({ key, item });
     }
-    const isNothing = difference !== undefined && isSameState && groups.length + put.length + drop.length === 0;
-    if (isNothing) return [];
-    const messages = parts(groups, { put, drop });
+    const isEmpty = difference !== undefined && isSameState && groups.length + put.length + drop.length === 0;
+    if (isEmpty) return [];
+    const messages = splitIntoMessages(groups, { put, drop });
     const last = messages.length - 1;
     return messages.map((message, at) => ({
       complete: difference === undefined,
@@ -105,7 +105,7 @@ export class AssignmentStream {
     const missing: (readonly [string, SecretOrConfigItem])[] = [];
     for (const [key, item] of own) {
       if (item.kind !== "secret" && item.kind !== "config") continue;
-      if (!(this.#own?.has(key) ?? this.#isHeld(key, item))) missing.push([key, item]);
+      if (!(this.#own?.has(key) ?? this.#isOnWorker(key, item))) missing.push([key, item]);
     }
     let bytes = 0;
     const later = missing
@@ -121,40 +121,40 @@ export class AssignmentStream {
   }
 
   /** Whether the worker has this task, secret or config: from an earlier session, or from an earlier set of this session. */
-  #isHeld(key: string, item: AssignmentItem): boolean {
+  #isOnWorker(key: string, item: AssignmentItem): boolean {
     if (!hasDedicatedBucket(item)) return false;
     if (this.#own !== undefined) return this.#isIncremental && !differs(this.#own.get(key), item);
-    return this.#held.has(key) && this.#held.get(key) === digestJson(item);
+    return this.#workerDigests.has(key) && this.#workerDigests.get(key) === digestJson(item);
   }
 
-  #everything({ own, shared }: Wanted): Delta {
+  #fullSet({ own, shared }: DesiredAssignments): Delta {
     const groups: SharedGroup[] = [];
     const kept: string[] = [];
-    for (const shelf of shared.flatMap((part) => [...shelvesIn(part)])) {
-      if (this.#held.get(shelf.name) === shelf.digest) kept.push(shelf.name);
-      else groups.push(...shelf.groups);
+    for (const bucket of shared.flatMap((part) => [...getBuckets(part)])) {
+      if (this.#workerDigests.get(bucket.name) === bucket.digest) kept.push(bucket.name);
+      else groups.push(...bucket.groups);
     }
     const keys = new Set<string>();
     for (const [key, item] of own) {
-      if (this.#isHeld(key, item)) kept.push(key);
+      if (this.#isOnWorker(key, item)) kept.push(key);
       else keys.add(key);
     }
-    this.#held = new Map();
+    this.#workerDigests = new Map();
     return { groups, kept, keys };
   }
 
   /** Returns undefined if the worker's version of a shared part is too old to compute a delta. */
-  #difference(before: Assignments, { own, shared }: Wanted): Delta | undefined {
+  #difference(before: Assignments, { own, shared }: DesiredAssignments): Delta | undefined {
     const groups: SharedGroup[] = [];
     const keys = new Set<string>();
     for (const part of shared) {
       const version = this.#shared.get(part);
       if (version === part.version) continue;
-      const news = version === undefined ? undefined : sharedDelta(part, version);
-      if (news === undefined && version !== undefined) return undefined;
-      groups.push(...(news?.groups ?? [...shelvesIn(part)].flatMap((shelf) => shelf.groups)));
+      const delta = version === undefined ? undefined : sharedDelta(part, version);
+      if (delta === undefined && version !== undefined) return undefined;
+      groups.push(...(delta?.groups ?? [...getBuckets(part)].flatMap((bucket) => bucket.groups)));
       // The worker's own item wins over a shared one with the same key.
-      for (const key of own.keys()) if (news?.keys.has(key) ?? part.get(key) !== undefined) keys.add(key);
+      for (const key of own.keys()) if (delta?.keys.has(key) ?? part.get(key) !== undefined) keys.add(key);
     }
     for (const [part, version] of this.#shared) {
       if (shared.includes(part)) continue;
@@ -181,7 +181,7 @@ function isShallowCopy(before: AssignmentItem, after: AssignmentItem): boolean {
   return fields.every((field) => before[field] === after[field]);
 }
 
-function bytesOf({ own, shared }: Wanted, key: string): Uint8Array | undefined {
+function bytesOf({ own, shared }: DesiredAssignments, key: string): Uint8Array | undefined {
   const item = own.get(key);
   if (item !== undefined) return Buffer.from(JSON.stringify(item));
   for (const part of shared) {
@@ -192,7 +192,7 @@ function bytesOf({ own, shared }: Wanted, key: string): Uint8Array | undefined {
 }
 
 /** Returns at least one message, so that an empty set is also sent. */
-function parts(
+function splitIntoMessages(
   groups: readonly SharedGroup[],
   { put, drop }: { readonly put: readonly Put[]; readonly drop: readonly string[] },
 ): readonly SetContent[] {
@@ -201,7 +201,7 @@ function parts(
   const all = [last];
   let [count, bytes] = [0, 0];
   /** Returns a message with enough space, starting a new message if necessary. */
-  const roomFor = (more: { readonly count: number; readonly bytes: number }): SetContent => {
+  const reserveSpace = (more: { readonly count: number; readonly bytes: number }): SetContent => {
     const isFull = count + more.count > limits.assignmentsPerMessageMax || bytes + more.bytes > partBytesMax;
     if (isFull && bytes > 0) {
       last = empty();
@@ -211,8 +211,8 @@ function parts(
     [count, bytes] = [count + more.count, bytes + more.bytes];
     return last;
   };
-  for (const group of groups) roomFor({ count: group.count, bytes: group.bytes.length }).shared.push(group.bytes);
-  for (const key of drop) roomFor({ count: 0, bytes: key.length }).drop.push(key);
-  for (const one of put) roomFor({ count: 1, bytes: one.item.length }).put.push(one);
+  for (const group of groups) reserveSpace({ count: group.count, bytes: group.bytes.length }).shared.push(group.bytes);
+  for (const key of drop) reserveSpace({ count: 0, bytes: key.length }).drop.push(key);
+  for (const entry of put) reserveSpace({ count: 1, bytes: entry.item.length }).put.push(entry);
   return all;
 }

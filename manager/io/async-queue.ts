@@ -15,7 +15,7 @@ export class AsyncQueue<Item> implements AsyncIterable<Item> {
   #weight = 0;
   #end: { readonly error?: unknown } | undefined;
   #wake: (() => void) | undefined;
-  #left = false;
+  #hasReaderLeft = false;
 
   constructor(hooks: AsyncQueueHooks<Item> = {}) {
     this.#onClosed = hooks.onClosed ?? (() => undefined);
@@ -29,7 +29,7 @@ export class AsyncQueue<Item> implements AsyncIterable<Item> {
   }
 
   push(item: Item): void {
-    if (this.#end !== undefined || this.#left) return;
+    if (this.#end !== undefined || this.#hasReaderLeft) return;
     this.#items.push(item);
     this.#weight += this.#weightOf(item);
     this.#wake?.();
@@ -63,7 +63,7 @@ export class AsyncQueue<Item> implements AsyncIterable<Item> {
         }
       }
     } finally {
-      this.#left = true;
+      this.#hasReaderLeft = true;
       this.#items = [];
       this.#onClosed();
     }

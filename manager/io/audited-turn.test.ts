@@ -6,17 +6,17 @@ import type { AuditBatch, AuditedChange } from "../../model/cluster/audit.ts";
 import type { Command } from "../../model/cluster/command.ts";
 import { serviceSpec } from "../plan/scenario/spec.ts";
 import { apply, createState, type State } from "../store/state.ts";
-import { decideTurn } from "./turn.ts";
+import { runPlanningCycle } from "./turn.ts";
 
 /** A leader state that applies each planning cycle immediately. */
-class Turns {
+class TestLeader {
   readonly state: State = createState();
   #now = 0;
   #minted = 0;
 
   run(...commands: readonly Command[]): readonly string[] {
     this.#now += 32; // Old audit entries are pruned at these times.
-    const turn = decideTurn(
+    const turn = runPlanningCycle(
       this.state,
       commands.map((command) => ({ kind: "command", command })),
       {
@@ -54,7 +54,7 @@ const createSecret = (name: string, by: string): Command => ({
 const remove = (id: string, by: string): Command => ({ kind: "removeSecret", id: asId(id), by });
 
 test("records a rejected change with its reason, and still returns the error", () => {
-  const turns = new Turns();
+  const turns = new TestLeader();
   const spec = serviceSpec("web", ["constraint=nonsense"]);
   expect(turns.run({ kind: "createService", spec, by: "alice", askedFrom: "10.0.0.7" })).toEqual(["UNKNOWN"]);
   expect(turns.audited).toMatchObject([
@@ -70,7 +70,7 @@ test("records a rejected change with its reason, and still returns the error", (
 });
 
 test("merges a repeated rejection into one entry with the latest time, separately for each user", () => {
-  const turns = new Turns();
+  const turns = new TestLeader();
   expect(turns.run(createSecret("key", "alice"), createSecret("key", "bob"))).toEqual(["done", "PAYLOAD_EXISTS"]);
   turns.run(createSecret("key", "bob"), createSecret("key", "bob"));
   turns.run(createSecret("key", "alice"));
@@ -82,7 +82,7 @@ test("merges a repeated rejection into one entry with the latest time, separatel
 });
 
 test("does not store a rejection as the result for an Idempotency-Key", () => {
-  const turns = new Turns();
+  const turns = new TestLeader();
   const keyed: Command = { ...createSecret("key", "alice"), key: { id: "k", digest: "d" } };
   const noted: Command = {
     kind: "noteRefusal",
@@ -96,7 +96,7 @@ test("does not store a rejection as the result for an Idempotency-Key", () => {
 });
 
 test("does not evict other users' entries when one user floods the log with rejected changes", () => {
-  const turns = new Turns();
+  const turns = new TestLeader();
   turns.run(createSecret("key", "alice"), remove("nothing", "alice"));
   const size = limits.auditedChangesMax;
   for (const turn of [1, 2, 3])
@@ -108,7 +108,7 @@ test("does not evict other users' entries when one user floods the log with reje
 });
 
 test("keeps at least the latest 1,000 entries, and all entries of the current cycle so that events can name their authors", () => {
-  const turns = new Turns();
+  const turns = new TestLeader();
   const size = limits.auditedChangesMax;
   const create = (name: string, count: number) =>
     turns.run(...Array.from({ length: count }, (_, at) => createSecret(`${name}${at}`, "alice")));

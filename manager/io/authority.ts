@@ -16,48 +16,48 @@ import { createUnauthenticatedError, decideIssue, type IssueDecision, requireNot
 import { getNodeValidity } from "../ca/renewal.ts";
 import type { Leader } from "./leader.ts";
 import { addressOf } from "./session.ts";
-import { type Leaderless, signAgain } from "./sign-again.ts";
+import { type LeaderlessContext, reissueCertificate } from "./sign-again.ts";
 
 export interface AuthorityPort {
   readonly self: NodeId;
   /** Throws NotLeadingError. */
   readonly leading: () => Leader;
   /** Returns undefined while the cluster has a known leader. */
-  readonly leaderless: () => Leaderless | undefined;
+  readonly leaderless: () => LeaderlessContext | undefined;
   readonly clock: Clock;
 }
 
 type IssueRequest = skein.v1.IssueRequest.$Properties;
 type IssueResponse = skein.v1.IssueResponse.$Properties;
-type Authenticated = Pick<grpc.ServerUnaryCall<unknown, unknown>, "getAuthContext" | "getPeer">;
+type AuthenticatedCall = Pick<grpc.ServerUnaryCall<unknown, unknown>, "getAuthContext" | "getPeer">;
 
 /**
  * Issues a certificate to a new node with a join token, or to an existing node whose role changes or whose certificate
  * is due for renewal, has expired or was signed by a previous root CA.
  */
-export async function issue(
+export async function issueCertificate(
   port: AuthorityPort,
   request: IssueRequest,
-  call: Authenticated,
+  call: AuthenticatedCall,
   signal: AbortSignal,
 ): Promise<IssueResponse> {
-  const again = await issueWithoutLeader(port, request, call);
-  if (again !== undefined) return again;
+  const reissued = await issueWithoutLeader(port, request, call);
+  if (reissued !== undefined) return reissued;
   const leading = port.leading();
   const cluster = leading.view().cluster();
   if (cluster === undefined) throw new SkeinError("MANAGER_STARTING", {});
-  const question = { cluster, request, call };
+  const context = { cluster, request, call };
   // Checked first, so that a caller with neither a token nor a certificate causes no further work.
-  const known = request.expiredCertificate ? undefined : decide(port, question, callerOf(question));
+  const known = request.expiredCertificate ? undefined : decide(port, context, callerOf(context));
   // Imported lazily, because a node that is only restarting does not need it.
   const { readRequestKey: publicKeyOf } = await import("../ca/io/request.ts");
   const publicKey = publicKeyOf(request.request ?? "");
-  const right = known ?? decide(port, question, await shownBy(question, publicKey, leading));
-  const nodeId = right.kind === "join" ? idOfKey(publicKey) : right.nodeId;
-  const { role } = right;
+  const decision = known ?? decide(port, context, await identifyByExpiredCertificate(context, publicKey, leading));
+  const nodeId = decision.kind === "join" ? idOfKey(publicKey) : decision.nodeId;
+  const { role } = decision;
   const now = port.clock.now();
   requireNotRemoved(cluster, nodeId, now);
-  if (right.kind === "renew") requireOutOfRaft(leading, { nodeId, role });
+  if (decision.kind === "renew") requireOutOfRaft(leading, { nodeId, role });
   const validity = getNodeValidity(now, cluster.spec.CAConfig.NodeCertExpiry);
   const signer = await leading.signer(cluster);
   // Sign before storing anything, because an external CA may reject the request.
@@ -69,8 +69,9 @@ export async function issue(
     validity,
   });
   const roots = getTrustedRoots(cluster);
-  const issued = await recordOf({ call, publicKey, roots, now });
-  if (right.kind === "join") await enrol(leading, request, { nodeId, role, issued, peer: call.getPeer() }, signal);
+  const issued = await buildCertificateRecord({ call, publicKey, roots, now });
+  if (decision.kind === "join")
+    await registerNode(leading, request, { nodeId, role, issued, peer: call.getPeer() }, signal);
   else await leading.submit({ kind: "setRole", nodeId, role, issued }, signal);
   return {
     nodeId,
@@ -92,30 +93,34 @@ export async function issue(
 async function issueWithoutLeader(
   port: AuthorityPort,
   request: IssueRequest,
-  call: Authenticated,
+  call: AuthenticatedCall,
 ): Promise<IssueResponse | undefined> {
   const leaderless = port.leaderless();
   if (leaderless === undefined) return undefined;
   // Fail immediately, so that the caller retries with its expired certificate instead of waiting for a leader.
   if (!request.token && !request.expiredCertificate && getCallerIdentity(call) === undefined)
     throw createUnauthenticatedError();
-  return await signAgain(leaderless, request);
+  return await reissueCertificate(leaderless, request);
 }
 
-interface Question {
+interface IssueContext {
   readonly cluster: Cluster;
   readonly request: IssueRequest;
-  readonly call: Authenticated;
+  readonly call: AuthenticatedCall;
 }
 
 /** Identifies the caller from its TLS-verified certificate. */
-function callerOf({ cluster, call }: Question): Identity | undefined {
+function callerOf({ cluster, call }: IssueContext): Identity | undefined {
   const caller = getCallerIdentity(call);
   return caller?.clusterId === cluster.id ? caller : undefined;
 }
 
 /** Identifies the caller from a certificate that TLS no longer accepts. Throws UNAUTHENTICATED. */
-async function shownBy({ cluster, request }: Question, publicKey: Buffer, leading: Leader): Promise<Identity> {
+async function identifyByExpiredCertificate(
+  { cluster, request }: IssueContext,
+  publicKey: Buffer,
+  leading: Leader,
+): Promise<Identity> {
   const { verifyPresentedCertificate: shownCertificate } = await import("../ca/io/presented-certificate.ts");
   const shown = shownCertificate(request.expiredCertificate ?? "", publicKey, cluster);
   const { identity } = shown;
@@ -126,7 +131,7 @@ async function shownBy({ cluster, request }: Question, publicKey: Buffer, leadin
   return identity;
 }
 
-function decide(port: AuthorityPort, { cluster, request }: Question, caller: Identity | undefined): IssueDecision {
+function decide(port: AuthorityPort, { cluster, request }: IssueContext, caller: Identity | undefined): IssueDecision {
   const node = caller === undefined ? undefined : port.leading().view().node(caller.nodeId);
   return decideIssue({
     cluster,
@@ -140,7 +145,12 @@ function decide(port: AuthorityPort, { cluster, request }: Question, caller: Ide
  * Builds the stored record of a new certificate. It includes the caller's current key, which the node keeps using if
  * the response is lost.
  */
-async function recordOf({ call, publicKey, roots, now }: Issued): Promise<IssuedCertificate> {
+async function buildCertificateRecord({
+  call,
+  publicKey,
+  roots,
+  now,
+}: IssuedCertificateInfo): Promise<IssuedCertificate> {
   const [{ hashPublicKey: keyDigest, hashCertificateKey: keyDigestOf }, { describeTls: tlsOf }] = await Promise.all([
     import("../ca/io/presented-certificate.ts"),
     import("../ca/io/certificate.ts"),
@@ -150,8 +160,8 @@ async function recordOf({ call, publicKey, roots, now }: Issued): Promise<Issued
   return { record: { issuedAt: now, keys }, tls: tlsOf(roots) };
 }
 
-interface Issued {
-  readonly call: Authenticated;
+interface IssuedCertificateInfo {
+  readonly call: AuthenticatedCall;
   readonly publicKey: Buffer;
   readonly roots: string;
   readonly now: Instant;
@@ -162,19 +172,19 @@ function idOfKey(publicKey: Buffer): NodeId {
   return idFromBytes<"node">(createHash("sha256").update(publicKey).digest());
 }
 
-interface Certified {
+interface CertificateSubject {
   readonly nodeId: NodeId;
   readonly role: Role;
 }
 
-async function enrol(
+async function registerNode(
   leading: Leader,
   request: IssueRequest,
-  { nodeId, role, issued, peer }: Certified & { readonly issued: IssuedCertificate; readonly peer: string },
+  { nodeId, role, issued, peer }: CertificateSubject & { readonly issued: IssuedCertificate; readonly peer: string },
   signal: AbortSignal,
 ): Promise<void> {
   const description = request.description?.length ? parseDescription(request.description) : undefined;
-  const availability = availabilityOf(request.availability);
+  const availability = parseAvailability(request.availability);
   const dataPathAddress = parseDataPathAddress(request.dataPathAddress ?? "");
   const described = description === undefined ? {} : { description: { ...description, tls: issued.tls } };
   const node = { nodeId, role, availability, dataPathAddress, issued, ...described };
@@ -182,13 +192,13 @@ async function enrol(
 }
 
 /** A manager is issued a worker certificate only after it has left the Raft cluster. */
-function requireOutOfRaft(leading: Leader, { nodeId, role }: Certified): void {
+function requireOutOfRaft(leading: Leader, { nodeId, role }: CertificateSubject): void {
   const node = leading.view().node(nodeId);
   if (node === undefined || node.role === role || role === "manager" || node.manager === undefined) return;
   throw new SkeinError("UNAVAILABLE", { reason: `node ${nodeId} is still a member of the raft cluster` });
 }
 
-function availabilityOf(text: string | null | undefined): Availability {
+function parseAvailability(text: string | null | undefined): Availability {
   if (text === undefined || text === null || text === "") return "active";
   if (text === "active" || text === "pause" || text === "drain") return text;
   throw new SkeinError("INVALID", { reason: `invalid Availability: "${text}"` });

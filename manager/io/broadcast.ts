@@ -8,32 +8,32 @@ export type Urgency = "soon" | "later";
  * serve its followers and clients. A delay after each round leaves time for other work.
  */
 export class Broadcast {
-  readonly #everybody: () => readonly NodeId[];
-  readonly #tell: (node: NodeId) => void;
+  readonly #listNodes: () => readonly NodeId[];
+  readonly #update: (node: NodeId) => void;
   #due: { readonly timer: NodeJS.Timeout; readonly at: number } | undefined;
-  #portion: NodeJS.Immediate | undefined;
+  #nextBatch: NodeJS.Immediate | undefined;
   /** The nodes that this round has not reached yet. */
-  #left: readonly NodeId[] = [];
+  #remaining: readonly NodeId[] = [];
   /**
    * Set if another round was requested during the current round. The nodes that were already updated need that round.
    */
-  #again: Urgency | undefined;
+  #queuedUrgency: Urgency | undefined;
   #spentMs = 0;
   /** When the last round ended, on the monotonic clock. */
   #endedAt = 0;
 
-  constructor(everybody: () => readonly NodeId[], tell: (node: NodeId) => void) {
-    this.#everybody = everybody;
-    this.#tell = tell;
+  constructor(listNodes: () => readonly NodeId[], update: (node: NodeId) => void) {
+    this.#listNodes = listNodes;
+    this.#update = update;
   }
 
   /** Schedules another round, after a delay that depends on the urgency. */
   request(urgency: Urgency): void {
-    if (this.#portion !== undefined) {
-      if (this.#again !== "soon") this.#again = urgency;
+    if (this.#nextBatch !== undefined) {
+      if (this.#queuedUrgency !== "soon") this.#queuedUrgency = urgency;
       return;
     }
-    const at = this.#endedAt + Math.min(this.#spentMs * restFactor[urgency], restMsMax);
+    const at = this.#endedAt + Math.min(this.#spentMs * delayFactor[urgency], delayMsMax);
     if (this.#due !== undefined && this.#due.at <= at) return;
     clearTimeout(this.#due?.timer);
     this.#due = { at, timer: setTimeout(() => this.#begin(), Math.max(0, at - performance.now())) };
@@ -41,40 +41,40 @@ export class Broadcast {
 
   stop(): void {
     clearTimeout(this.#due?.timer);
-    clearImmediate(this.#portion);
+    clearImmediate(this.#nextBatch);
   }
 
   #begin(): void {
     this.#due = undefined;
-    this.#left = this.#everybody();
+    this.#remaining = this.#listNodes();
     this.#spentMs = 0;
     this.#next();
   }
 
   #next(): void {
-    this.#portion = undefined;
+    this.#nextBatch = undefined;
     const started = performance.now();
-    for (const node of this.#left.slice(0, portionMax)) this.#tell(node);
-    this.#left = this.#left.slice(portionMax);
+    for (const node of this.#remaining.slice(0, batchSize)) this.#update(node);
+    this.#remaining = this.#remaining.slice(batchSize);
     const ended = performance.now();
     this.#spentMs += ended - started;
-    if (this.#left.length > 0) this.#portion = setImmediate(() => this.#next());
+    if (this.#remaining.length > 0) this.#nextBatch = setImmediate(() => this.#next());
     else this.#end(ended);
   }
 
   #end(now: number): void {
     this.#endedAt = now;
-    const again = this.#again;
-    this.#again = undefined;
+    const again = this.#queuedUrgency;
+    this.#queuedUrgency = undefined;
     if (again !== undefined) this.request(again);
   }
 }
 
 /** Nodes per event loop iteration, which amounts to a few milliseconds of work. */
-const portionMax = 100;
+const batchSize = 100;
 /**
  * The delay as a multiple of the round's duration. It is long because most of the work (encrypting and sending the
  * messages) happens after the round.
  */
-const restFactor = { soon: 12, later: 100 } as const;
-const restMsMax = 2_000;
+const delayFactor = { soon: 12, later: 100 } as const;
+const delayMsMax = 2_000;

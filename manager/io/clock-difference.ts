@@ -2,10 +2,10 @@ import type { Instant } from "../../base/clock.ts";
 import { formatClockTime } from "../ca/renewal.ts";
 
 /** Certificates are backdated by one hour, so a smaller clock skew is harmless. */
-const differenceMsMin = 3_600_000;
+const skewMsMin = 3_600_000;
 
 /** Describes the skew between two clocks for an error message. Returns undefined if the skew is harmless. */
-export function differenceOf(theirs: Instant | undefined, own: Instant): string | undefined {
-  if (theirs === undefined || Math.abs(theirs - own) < differenceMsMin) return undefined;
-  return `the clock on this host is ${formatClockTime(own)}, but the manager's clock is ${formatClockTime(theirs)}: correct the wrong clock`;
+export function describeClockSkew(managerTime: Instant | undefined, own: Instant): string | undefined {
+  if (managerTime === undefined || Math.abs(managerTime - own) < skewMsMin) return undefined;
+  return `the clock on this host is ${formatClockTime(own)}, but the manager's clock is ${formatClockTime(managerTime)}: correct the wrong clock`;
 }

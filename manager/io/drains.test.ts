@@ -6,9 +6,9 @@ import { noopDataPlane } from "../../worker/data-plane.ts";
 import { DataPath } from "../../worker/io/network/data-plane-sync.ts";
 import { replyTo } from "../../worker/io/session/reply.ts";
 import { Assigner } from "../assign/assigner.ts";
-import { Script } from "../plan/scenario/script.ts";
-import { Drains } from "./drains.ts";
-import { Questions } from "./questions.ts";
+import { ScenarioRunner } from "../plan/scenario/script.ts";
+import { DrainCoordinator } from "./drains.ts";
+import { NodeQueryClient } from "./questions.ts";
 
 /*
  * Uses the real planner, assigner and drains on the leader, and the real data plane driver on each worker. Only the
@@ -19,9 +19,9 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 class TestNode {
-  readonly questions = new Questions((question) => {
+  readonly questions = new NodeQueryClient((question) => {
     this.requests += 1;
-    void replyTo(question, this.#path.topics).then((reply) => this.questions.take(reply));
+    void replyTo(question, this.#path.topics).then((reply) => this.questions.handleReply(reply));
   });
   requests = 0;
   isConnected = true;
@@ -51,7 +51,7 @@ class TestNode {
 
 /** The tasks of `web` run on w1 and their client runs on w2. Node w3 runs nothing. */
 function createCluster(webOptions = "") {
-  const script = new Script();
+  const script = new ScenarioRunner();
   const run = (...lines: readonly string[]): void => {
     for (const line of lines) script.run(line);
   };
@@ -67,15 +67,15 @@ function createCluster(webOptions = "") {
     await vi.advanceTimersByTimeAsync(ms);
   };
   const questionsOf = (id: NodeId) => (nodeOf(id).isConnected ? nodeOf(id).questions : undefined);
-  let drains = new Drains({ assigner, questionsOf, update });
+  let drains = new DrainCoordinator({ assigner, questionsOf, update });
   script.world.onApplied = (changes) => {
-    assigner.committed(changes);
+    assigner.onCommit(changes);
     drains.committed(changes);
   };
   const changeLeader = (): void => {
     drains.close();
     assigner = new Assigner(() => script.world.state);
-    drains = new Drains({ assigner, questionsOf, update });
+    drains = new DrainCoordinator({ assigner, questionsOf, update });
   };
   const countDraining = (): number =>
     [...(assigner.wantedOf(asId("w1"))?.own.values() ?? [])].filter((item) => "isDraining" in item).length;

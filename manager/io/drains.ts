@@ -4,12 +4,12 @@ import type { Assigner } from "../assign/assigner.ts";
 import type { Drain } from "../assign/drain.ts";
 import type { AppliedChange } from "../store/state.ts";
 import { Broadcast } from "./broadcast.ts";
-import type { Questions } from "./questions.ts";
+import type { NodeQueryClient } from "./questions.ts";
 
 export interface DrainsOptions {
   readonly assigner: Pick<Assigner, "beginDrains" | "endDrain" | "isDown">;
   /** Returns undefined while the node has no session. */
-  questionsOf(node: NodeId): Pick<Questions, "knows" | "ask"> | undefined;
+  questionsOf(node: NodeId): Pick<NodeQueryClient, "knows" | "ask"> | undefined;
   /** Sends the node its changed assignments. */
   update(node: NodeId): void;
 }
@@ -29,7 +29,7 @@ const tasksPerRequest = 2_000;
  * Connection draining: keeps `isDraining` set on a stopping task until every node that may call the task has confirmed that its load
  * balancers no longer use the task, or until a timeout. Each node has at most one request in flight.
  */
-export class Drains {
+export class DrainCoordinator {
   readonly #options: DrainsOptions;
   readonly #pending = new Set<PendingDrain>();
   readonly #inFlight = new Set<NodeId>();
@@ -75,18 +75,22 @@ export class Drains {
 
   #request(node: NodeId): void {
     const waiting = this.#waitingFor(node);
-    const questions = this.#options.questionsOf(node);
+    const queries = this.#options.questionsOf(node);
     if (this.#options.assigner.isDown(node)) this.#confirm(node, waiting);
-    else if (questions?.knows(drainTopic) === true) void this.#ask(node, questions, firstBatch(waiting));
-    else if (questions !== undefined) this.#confirm(node, waiting.filter(hasOutlastedOlderNodes));
+    else if (queries?.knows(drainTopic) === true) void this.#sendRequest(node, queries, firstBatch(waiting));
+    else if (queries !== undefined) this.#confirm(node, waiting.filter(hasLegacyDelayElapsed));
   }
 
-  async #ask(node: NodeId, questions: Pick<Questions, "ask">, batch: readonly PendingDrain[]): Promise<void> {
+  async #sendRequest(
+    node: NodeId,
+    queries: Pick<NodeQueryClient, "ask">,
+    batch: readonly PendingDrain[],
+  ): Promise<void> {
     if (batch.length === 0 || this.#inFlight.has(node)) return;
     const request: DrainRequest = { taskIds: batch.flatMap(({ drain }) => drain.tasks.map(({ id }) => id)) };
     this.#inFlight.add(node);
     try {
-      await questions.ask(drainTopic, request, AbortSignal.timeout(drainTimeoutMs));
+      await queries.ask(drainTopic, request, AbortSignal.timeout(drainTimeoutMs));
     } catch {
       return; // The next retry sends the request again.
     } finally {
@@ -117,7 +121,7 @@ function ageOf({ startedAt }: PendingDrain): number {
   return performance.now() - startedAt;
 }
 
-function hasOutlastedOlderNodes(pending: PendingDrain): boolean {
+function hasLegacyDelayElapsed(pending: PendingDrain): boolean {
   return ageOf(pending) >= drainOlderNodeMs;
 }
 

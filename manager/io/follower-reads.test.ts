@@ -20,7 +20,7 @@ function follower(applied = 5) {
       },
     },
     view: () => createState(),
-    ask: () => {
+    requestReadIndex: () => {
       questions.push(Promise.withResolvers());
       return questions.at(-1).promise;
     },

@@ -16,7 +16,7 @@ export interface FollowerReadsOptions {
   readonly raft: Pick<RaftNode, "applied" | "status">;
   readonly view: () => View;
   /** Requests the read index from the leader. Resolves to undefined if the leader does not respond. */
-  readonly ask: () => Promise<skein.v1.ReadPointResponse.$Properties | undefined>;
+  readonly requestReadIndex: () => Promise<skein.v1.ReadPointResponse.$Properties | undefined>;
   /** Aborts when this manager stops. */
   readonly stopped: AbortSignal;
 }
@@ -34,7 +34,7 @@ export class FollowerReads {
    * Set when the local state lags too far behind. Until this index is applied, forwarding reads to the leader is
    * faster.
    */
-  #awaited = 0;
+  #catchUpIndex = 0;
 
   constructor(options: FollowerReadsOptions) {
     this.#options = options;
@@ -45,28 +45,28 @@ export class FollowerReads {
    * to the leader.
    */
   async rows(signal: AbortSignal): Promise<ReadBackend | undefined> {
-    if (this.#options.raft.status().appliedIndex < this.#awaited) return undefined;
-    this.#next ??= this.#askNext();
+    if (this.#options.raft.status().appliedIndex < this.#catchUpIndex) return undefined;
+    this.#next ??= this.#requestNext();
     return await abortable(this.#next, signal);
   }
 
-  async #askNext(): Promise<ReadBackend | undefined> {
+  async #requestNext(): Promise<ReadBackend | undefined> {
     await this.#last;
     // Let reads that have already arrived join this request. Otherwise the first read of a burst would be sent alone.
     await setImmediate();
     this.#next = undefined;
-    const asked = this.#ask();
-    this.#last = asked;
-    return await asked;
+    const request = this.#request();
+    this.#last = request;
+    return await request;
   }
 
-  async #ask(): Promise<ReadBackend | undefined> {
-    const point = await this.#options.ask();
-    if (point === undefined || !(await this.#reach(point.index ?? 0))) return undefined;
-    return new FollowerRows(this.#options.view, point);
+  async #request(): Promise<ReadBackend | undefined> {
+    const point = await this.#options.requestReadIndex();
+    if (point === undefined || !(await this.#waitUntilApplied(point.index ?? 0))) return undefined;
+    return new FollowerReadView(this.#options.view, point);
   }
 
-  async #reach(index: number): Promise<boolean> {
+  async #waitUntilApplied(index: number): Promise<boolean> {
     const { raft, stopped } = this.#options;
     if (raft.status().appliedIndex >= index) return true;
     try {
@@ -74,7 +74,7 @@ export class FollowerReads {
       return true;
     } catch {
       // This manager is stopping or lagging, so the leader serves the read instead.
-      this.#awaited = index;
+      this.#catchUpIndex = index;
       return false;
     }
   }
@@ -83,11 +83,11 @@ export class FollowerReads {
 /** A healthy follower applies an entry within a few milliseconds of the leader. */
 const lagMsMax = 100;
 
-class FollowerRows implements ReadBackend {
+class FollowerReadView implements ReadBackend {
   readonly view: () => View;
   readonly #now: Instant;
   readonly #managers: ReadonlyMap<NodeId, { readonly leader: boolean; readonly reachable: boolean }>;
-  readonly #askedAgain: ReadonlySet<string>;
+  readonly #repeatedUpdates: ReadonlySet<string>;
 
   constructor(view: () => View, { nowMs, managers, askedAgain }: skein.v1.ReadPointResponse.$Properties) {
     this.view = view;
@@ -98,7 +98,7 @@ class FollowerRows implements ReadBackend {
         { leader: leader === true, reachable: reachable === true },
       ]),
     );
-    this.#askedAgain = new Set(askedAgain);
+    this.#repeatedUpdates = new Set(askedAgain);
   }
 
   now(): Instant {
@@ -115,7 +115,7 @@ class FollowerRows implements ReadBackend {
 
   /** The local state may be newer than the leader's response, so the leader must confirm a positive result. */
   wasLastUpdateNoOp({ id }: Service): boolean {
-    if (this.#askedAgain.has(id)) throw new SkeinError("NO_LEADER", {});
+    if (this.#repeatedUpdates.has(id)) throw new SkeinError("NO_LEADER", {});
     return false;
   }
 }

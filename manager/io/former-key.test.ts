@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
 import { createProof, fingerprintUnlockKey, seal, unseal } from "../ca/io/seal.ts";
 import { formatUnlockKey } from "../ca/unlock-key.ts";
-import { FormerKeys } from "./former-key.ts";
+import { PreviousKeyHandler } from "./former-key.ts";
 
 const [current, former, foreign] = [newKey(), newKey(), newKey()];
 const from = (peer: string) => ({ getPeer: () => peer });
@@ -17,12 +17,12 @@ function asked(by: string, lockedBy = fingerprintUnlockKey(former), nodeId = "m3
   return { ...question, proof: createProof(by, question) };
 }
 
-function keeper(keys: readonly string[] = [current, former], pauseMs = 5): FormerKeys {
-  return new FormerKeys({ keys: () => keys, isRemoved: (id) => id === "gone", pauseMs });
+function keeper(keys: readonly string[] = [current, former], pauseMs = 5): PreviousKeyHandler {
+  return new PreviousKeyHandler({ keys: () => keys, isRemoved: (id) => id === "gone", delayMs: pauseMs });
 }
 
 test("returns a previous unlock key, encrypted, to a caller that has the current key", async () => {
-  const { sealed } = await keeper().answer(asked(current), here);
+  const { sealed } = await keeper().handle(asked(current), here);
   const text = Buffer.from(sealed ?? []).toString();
   expect(unseal(text, current, "a former unlock key")).toBe(former);
   expect(unseal(text, foreign, "a former unlock key")).toBeUndefined();
@@ -40,20 +40,20 @@ test.each([
   ["no proof", { ...asked(current), proof: null }, "are required"],
   ["a short nonce", { ...asked(current), nonce: new Uint8Array(3) }, "are required"],
 ])("rejects %s", async (_, request, reason) => {
-  await expect(keeper().answer(request, here)).rejects.toThrow(reason);
+  await expect(keeper().handle(request, here)).rejects.toThrow(reason);
 });
 
 test("rejects the request when autolock is off", async () => {
-  await expect(keeper([]).answer(asked(current), here)).rejects.toThrow("incorrect unlock key for this swarm");
+  await expect(keeper([]).handle(asked(current), here)).rejects.toThrow("incorrect unlock key for this swarm");
 });
 
 test("delays the response to a wrong key and blocks further attempts by that caller only", async () => {
   const keys = keeper([current, former], 100);
-  const wrong = expect(keys.answer(asked(foreign), here)).rejects.toThrow("incorrect unlock key for this swarm");
-  await expect(keys.answer(asked(foreign), from("10.0.0.3:41001"))).rejects.toThrow("retry in a moment");
-  await keys.answer(asked(current), from("10.0.0.4:41000"));
+  const wrong = expect(keys.handle(asked(foreign), here)).rejects.toThrow("incorrect unlock key for this swarm");
+  await expect(keys.handle(asked(foreign), from("10.0.0.3:41001"))).rejects.toThrow("retry in a moment");
+  await keys.handle(asked(current), from("10.0.0.4:41000"));
   await wrong;
-  await keys.answer(asked(current), here);
+  await keys.handle(asked(current), here);
 });
 
 test("fails to decrypt a ciphertext that was tampered with", () => {

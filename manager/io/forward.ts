@@ -20,12 +20,12 @@ const partBytes = 256 * 1024;
 
 /** Runs on the leader: handles a client request that a follower forwarded. */
 export function serveForward(call: ForwardCall, handle: Handle): void {
-  const gone = new AbortController();
-  call.on("cancelled", () => gone.abort(new SkeinError("UNAVAILABLE", { reason: "the client disconnected" })));
-  answer(call, handle, gone.signal).then(
+  const cancellation = new AbortController();
+  call.on("cancelled", () => cancellation.abort(new SkeinError("UNAVAILABLE", { reason: "the client disconnected" })));
+  respond(call, handle, cancellation.signal).then(
     () => call.end(),
     (error: unknown) => {
-      if (!gone.signal.aborted) call.emit("error", toServiceError(asRedirect(error)));
+      if (!cancellation.signal.aborted) call.emit("error", toServiceError(asRedirect(error)));
     },
   );
 }
@@ -35,7 +35,7 @@ function asRedirect(error: unknown): unknown {
   return error instanceof SkeinError && error.code === "NO_LEADER" ? new NotLeaderError(undefined) : error;
 }
 
-async function answer(call: ForwardCall, handle: Handle, signal: AbortSignal): Promise<void> {
+async function respond(call: ForwardCall, handle: Handle, signal: AbortSignal): Promise<void> {
   const { method, path, headers, body } = call.request;
   const named = (headers ?? []).map(({ name, value }) => [name ?? "", value ?? ""] as const);
   const request = {
@@ -75,7 +75,7 @@ async function write(
 }
 
 /** The result of forwarding a request to the presumed leader once. */
-export type Attempt =
+export type ForwardResult =
   | { readonly kind: "answered"; readonly response: ForwardedResponse }
   /** The request had no effect and can be sent to another manager. */
   | { readonly kind: "notDone" };
@@ -92,7 +92,7 @@ export async function forwardOnce(
   client: grpc.Client,
   request: ForwardedRequest,
   { signal, deposed }: ForwardSignals,
-): Promise<Attempt> {
+): Promise<ForwardResult> {
   const headers = Object.entries(request.headers).map(([name, value]) => ({ name, value }));
   const { path, requestSerialize, responseDeserialize } = managers.forward;
   const call = client.makeServerStreamRequest(path, requestSerialize, responseDeserialize, { ...request, headers });
@@ -106,8 +106,8 @@ export async function forwardOnce(
     both.removeEventListener("abort", abort);
     signal.addEventListener("abort", abort, { once: true });
     if (first.done === true) throw new SkeinError("OUTCOME_UNKNOWN", {});
-    const { status, headers: answered } = first.value;
-    const named = (answered ?? []).map(({ name, value }) => [name ?? "", value ?? ""] as const);
+    const { status, headers: responseHeaders } = first.value;
+    const named = (responseHeaders ?? []).map(({ name, value }) => [name ?? "", value ?? ""] as const);
     const body = bodyOf(parts, () => {
       signal.removeEventListener("abort", abort);
       call.cancel();
@@ -117,10 +117,10 @@ export async function forwardOnce(
     both.removeEventListener("abort", abort);
     if (getRedirect(error) !== undefined || wasNeverSent(error)) return { kind: "notDone" };
     if (signal.aborted) throw signal.reason;
-    const meant = fromServiceError(error);
+    const decoded = fromServiceError(error);
     // The manager is still starting.
-    if (meant instanceof SkeinError && meant.code === "MANAGER_STARTING") return { kind: "notDone" };
-    if (!isLost(error)) throw meant;
+    if (decoded instanceof SkeinError && decoded.code === "MANAGER_STARTING") return { kind: "notDone" };
+    if (!isConnectionLost(error)) throw decoded;
     if (isRead(request)) return { kind: "notDone" };
     throw new SkeinError("OUTCOME_UNKNOWN", {}, error);
   }
@@ -140,7 +140,7 @@ async function* bodyOf(
 }
 
 /** Whether the target manager became unreachable or lost leadership while handling the request. */
-function isLost(error: unknown): boolean {
+function isConnectionLost(error: unknown): boolean {
   return isServiceError(error) && (error.code === grpc.status.UNAVAILABLE || error.code === grpc.status.CANCELLED);
 }
 

@@ -6,7 +6,7 @@ import type { Instant } from "../../base/clock.ts";
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import { realClock } from "../../base/io/real.ts";
 import { commonServerName } from "../ca/identity.ts";
-import { differenceOf } from "./clock-difference.ts";
+import { describeClockSkew } from "./clock-difference.ts";
 import type { Method } from "./rpc.ts";
 import { requireManager, tlsVersion } from "./trust.ts";
 
@@ -21,17 +21,17 @@ export class JoinConnection {
   #peerTime: Instant | undefined;
 
   /** Throws SkeinError UNAVAILABLE, or the signal's reason. */
-  static async open(address: string, wait: Wait): Promise<JoinConnection> {
+  static async open(address: string, wait: WaitOptions): Promise<JoinConnection> {
     wait.signal.throwIfAborted();
     const [host, port] = splitAddress(address);
     const named = { servername: commonServerName, ALPNProtocols: ["h2"], minVersion: tlsVersion } as const;
     // Accepts any certificate until `verifyManager` checks it. An empty CA list avoids loading the system CAs, which is
     // slow.
     const socket = tls.connect({ host, port, ...named, ca: [], rejectUnauthorized: false });
-    const failed = (why: string): SkeinError => {
-      return new SkeinError("UNAVAILABLE", { reason: `failed to connect to ${address}: ${why}` });
+    const failed = (cause: string): SkeinError => {
+      return new SkeinError("UNAVAILABLE", { reason: `failed to connect to ${address}: ${cause}` });
     };
-    await settled(socket, { ...wait, late: () => failed("connection timed out") }, (resolve, reject) => {
+    await waitOrDestroy(socket, { ...wait, late: () => failed("connection timed out") }, (resolve, reject) => {
       socket.once("secureConnect", resolve);
       socket.once("error", (error) => reject(failed(error.message)));
       socket.once("close", () => reject(failed("the connection was closed")));
@@ -48,18 +48,21 @@ export class JoinConnection {
   }
 
   /** Throws SkeinError UNKNOWN unless the peer has a valid manager certificate signed by this root CA (PEM). */
-  requireManagerOf(root: string): void {
+  verifyManager(root: string): void {
     const peer = this.#socket.getPeerX509Certificate();
     const chain = peer === undefined ? undefined : chainTo(new X509Certificate(root), peer);
-    if (peer === undefined || chain === undefined) throw distrust("it is not signed by the swarm's root CA");
+    if (peer === undefined || chain === undefined)
+      throw untrustedCertificateError("it is not signed by the swarm's root CA");
     const now = realClock.now();
-    const isCurrent = chain.every((one) => one.validFromDate.getTime() <= now && now <= one.validToDate.getTime());
+    const isCurrent = chain.every(
+      (certificate) => certificate.validFromDate.getTime() <= now && now <= certificate.validToDate.getTime(),
+    );
     if (!isCurrent) {
-      const clocks = differenceOf(this.#peerTime, now);
-      throw distrust(`it has expired or is not yet valid${clocks === undefined ? "" : `: ${clocks}`}`);
+      const clocks = describeClockSkew(this.#peerTime, now);
+      throw untrustedCertificateError(`it has expired or is not yet valid${clocks === undefined ? "" : `: ${clocks}`}`);
     }
-    const refusal = requireManager(commonServerName, peer.toLegacyObject());
-    if (refusal !== undefined) throw distrust(refusal.message);
+    const rejection = requireManager(commonServerName, peer.toLegacyObject());
+    if (rejection !== undefined) throw untrustedCertificateError(rejection.message);
   }
 
   /** The peer's clock, as reported in its last response. */
@@ -71,24 +74,24 @@ export class JoinConnection {
   async call<Request, Response>(
     { path, requestSerialize, responseDeserialize }: Method<Request, Response>,
     request: Request,
-    wait: Wait,
+    wait: WaitOptions,
   ): Promise<Response> {
     wait.signal.throwIfAborted();
     const stream = this.#session.request({ ":method": "POST", ":path": path, ...callHeaders });
     const status = metadataOf(stream);
     const body = bodyOf(stream);
     const late = (): Error => serviceError(grpc.status.DEADLINE_EXCEEDED, `request to ${path} timed out`);
-    await settled(stream, { ...wait, late }, (resolve, reject) => {
+    await waitOrDestroy(stream, { ...wait, late }, (resolve, reject) => {
       stream.once("end", resolve);
       stream.once("error", (error) => reject(serviceError(grpc.status.UNAVAILABLE, getErrorMessage(error))));
       stream.once("close", () => reject(serviceError(grpc.status.UNAVAILABLE, "the connection was closed")));
-      stream.end(framed(requestSerialize(request)));
+      stream.end(encodeFrame(requestSerialize(request)));
     });
     const time = Date.parse(String(status()["date"]));
     if (!Number.isNaN(time)) this.#peerTime = time;
     const failure = failureOf(status());
     if (failure !== undefined) throw failure;
-    return responseDeserialize(unframed(body()));
+    return responseDeserialize(decodeFrame(body()));
   }
 
   close(): void {
@@ -103,11 +106,11 @@ export class JoinConnection {
  */
 function chainTo(root: X509Certificate, peer: X509Certificate): readonly X509Certificate[] | undefined {
   const chain = [peer];
-  for (let one = peer; chain.length <= chainLengthMax; chain.push(one)) {
-    if (one.checkIssued(root) && one.verify(root.publicKey)) return [...chain, root];
-    const next = one.issuerCertificate;
-    if (next === undefined || !next.ca || !one.verify(next.publicKey)) return undefined;
-    one = next;
+  for (let certificate = peer; chain.length <= chainLengthMax; chain.push(certificate)) {
+    if (certificate.checkIssued(root) && certificate.verify(root.publicKey)) return [...chain, root];
+    const next = certificate.issuerCertificate;
+    if (next === undefined || !next.ca || !certificate.verify(next.publicKey)) return undefined;
+    certificate = next;
   }
   return undefined;
 }
@@ -116,18 +119,18 @@ const chainLengthMax = 3;
 
 const callHeaders = { "content-type": "application/grpc", te: "trailers" } as const;
 /** The maximum response size. A manager sends only a certificate and a few addresses. */
-const answerBytesMax = 1024 * 1024;
+const responseBytesMax = 1024 * 1024;
 const prefixBytes = 5;
 
-interface Wait {
+interface WaitOptions {
   readonly signal: AbortSignal;
   readonly timeoutMs: number;
 }
 
 /** Waits until `begin` resolves. Destroys `resource` on failure, on timeout, or when the signal aborts. */
-async function settled(
-  what: { destroy(): unknown },
-  { signal, timeoutMs, late }: Wait & { readonly late: () => Error },
+async function waitOrDestroy(
+  resource: { destroy(): unknown },
+  { signal, timeoutMs, late }: WaitOptions & { readonly late: () => Error },
   begin: (resolve: () => void, reject: (error: unknown) => void) => void,
 ): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
@@ -138,7 +141,7 @@ async function settled(
   try {
     await promise;
   } catch (error) {
-    what.destroy();
+    resource.destroy();
     throw error;
   } finally {
     clearTimeout(timer);
@@ -162,22 +165,22 @@ function bodyOf(stream: http2.ClientHttp2Stream): () => Buffer {
   let bytes = 0;
   stream.on("data", (part: Buffer) => {
     bytes += part.length;
-    if (bytes > answerBytesMax) stream.destroy(new Error("the response is too large"));
+    if (bytes > responseBytesMax) stream.destroy(new Error("the response is too large"));
     else parts.push(part);
   });
   return () => Buffer.concat(parts);
 }
 
-function framed(message: Buffer): Buffer {
+function encodeFrame(message: Buffer): Buffer {
   const prefix = Buffer.alloc(prefixBytes);
   prefix.writeUInt32BE(message.length, 1);
   return Buffer.concat([prefix, message]);
 }
 
 /** Extracts the message from a response. It is never compressed, because the request does not offer compression. */
-function unframed(body: Buffer): Buffer {
-  const isWhole = body.length >= prefixBytes && body[0] === 0 && body.readUInt32BE(1) === body.length - prefixBytes;
-  if (!isWhole) throw serviceError(grpc.status.INTERNAL, "the response does not contain exactly one message");
+function decodeFrame(body: Buffer): Buffer {
+  const isComplete = body.length >= prefixBytes && body[0] === 0 && body.readUInt32BE(1) === body.length - prefixBytes;
+  if (!isComplete) throw serviceError(grpc.status.INTERNAL, "the response does not contain exactly one message");
   return body.subarray(prefixBytes);
 }
 
@@ -197,8 +200,8 @@ function serviceError(code: grpc.status, details: string, metadata = new grpc.Me
   return Object.assign(new Error(details), { code, details, metadata });
 }
 
-function distrust(why: string): SkeinError {
-  return new SkeinError("UNKNOWN", { reason: `failed to verify the manager's certificate: ${why}` });
+function untrustedCertificateError(cause: string): SkeinError {
+  return new SkeinError("UNKNOWN", { reason: `failed to verify the manager's certificate: ${cause}` });
 }
 
 function splitAddress(address: string): [host: string, port: number] {

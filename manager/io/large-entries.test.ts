@@ -9,12 +9,12 @@ import type { ServiceSpec } from "../../model/service/spec.ts";
 import { isLive, type Task } from "../../model/task/task.ts";
 import { UnplannableError } from "../plan/fault/unplannable.ts";
 import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
-import { joining, nodeStatus, World } from "../plan/scenario/world.ts";
+import { joinCommand, nodeStatus, TestLeader } from "../plan/scenario/world.ts";
 import type { Draft } from "../store/draft.ts";
 import { apply } from "../store/state.ts";
-import { Planning } from "./planning.ts";
+import { IncrementalPlanner } from "./planning.ts";
 import { splitReports } from "./split-reports.ts";
-import { decideTurn, type Input, type Outcome } from "./turn.ts";
+import { type Input, type Outcome, runPlanningCycle } from "./turn.ts";
 
 /*
  * After the managers accept a change, every Raft entry that results from it must fit the size limit. These tests run
@@ -22,17 +22,17 @@ import { decideTurn, type Input, type Outcome } from "./turn.ts";
  */
 
 class Leader {
-  readonly #world = new World();
+  readonly #world = new TestLeader();
   readonly state = this.#world.state;
   readonly setAside: string[] = [];
-  readonly #planning = new Planning();
+  readonly #planning = new IncrementalPlanner();
 
   constructor(workers: number) {
     for (let number = 1; number <= workers; number += 1) this.addWorker(`w${number}`);
   }
 
   addWorker(name: string): void {
-    this.submit(joining(name, "worker"));
+    this.submit(joinCommand(name, "worker"));
     this.observe(nodeStatus(asId(name), "ready"));
   }
 
@@ -42,7 +42,7 @@ class Leader {
     const outcomes: Outcome[] = [];
     for (let turns = 0, wakeAt = now; outcomes.length < inputs.length || wakeAt <= now; turns += 1) {
       expect(turns).toBeLessThan(500);
-      const turn = decideTurn(this.state, inputs.slice(outcomes.length), {
+      const turn = runPlanningCycle(this.state, inputs.slice(outcomes.length), {
         context: { now, mint, voters: [] },
         plan: (draft) => this.#planning.plan(draft, { now, mint }),
         setAside: (error) => this.setAside.push(...this.#planning.setAside(error, now)),
@@ -50,7 +50,7 @@ class Leader {
       });
       expect(turn.entry?.bytes.length ?? 0).toBeLessThanOrEqual(limits.proposalBytesMax);
       if (turn.entry !== undefined) this.store(turn.entry.changes);
-      this.#planning.committed();
+      this.#planning.markCommitted();
       outcomes.push(...turn.outcomes);
       wakeAt = turn.wakeAt;
     }
@@ -76,7 +76,7 @@ class Leader {
   /** Stores rows as an older leader would have, and plans everything again. */
   inherit(changes: readonly Change[]): void {
     this.store(changes);
-    this.#planning.lost();
+    this.#planning.markLost();
     this.run([]);
   }
 
@@ -170,7 +170,7 @@ test("quarantines only the affected service when an older version accepted a spe
 });
 
 test("commits a plan without the command when that command makes planning fail", () => {
-  const { state, mint } = new World();
+  const { state, mint } = new TestLeader();
   const network = assertPresent([...state.networks()][0], "a network");
   const plan = (draft: Draft): number => {
     if (draft.serviceByName("bad") !== undefined) throw new UnplannableError([], { cause: new Error("cannot") });
@@ -179,7 +179,7 @@ test("commits a plan without the command when that command makes planning fail",
   };
   const input = { kind: "command", command: { kind: "createService", spec: serviceSpec("bad", []) } } as const;
   const ignore = (): void => undefined;
-  const turn = decideTurn(state, [input], {
+  const turn = runPlanningCycle(state, [input], {
     context: { now: 1, mint, voters: [] },
     plan,
     setAside: ignore,
@@ -189,7 +189,7 @@ test("commits a plan without the command when that command makes planning fail",
 });
 
 test("runs the planner at most twice per cycle when each queued command fills an entry", () => {
-  const { state, mint } = new World();
+  const { state, mint } = new TestLeader();
   const Data = "A".repeat(1_300_000);
   const inputs = Array.from(
     { length: 64 },
@@ -200,7 +200,7 @@ test("runs the planner at most twice per cycle when each queued command fills an
   );
   let plans = 0;
   const plan = (): number => ++plans;
-  const turn = decideTurn(state, inputs, {
+  const turn = runPlanningCycle(state, inputs, {
     context: { now: 1, mint, voters: [] },
     plan,
     setAside: () => expect.unreachable(),

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from "vitest";
-import { LeaderTime } from "./leader-time.ts";
+import { LeaderClock } from "./leader-time.ts";
 
 const hour = 3_600_000;
 let [wall, elapsed] = [0, 0];
@@ -17,7 +17,7 @@ function pass(ms: number): void {
 }
 
 test("follows the wall clock when it jumps forward", () => {
-  const time = new LeaderTime(clock, 0, (ms) => behind.push(ms));
+  const time = new LeaderClock(clock, 0, (ms) => behind.push(ms));
   expect(time.now()).toBe(wall);
   wall += hour;
   expect(time.now()).toBe(wall);
@@ -25,7 +25,7 @@ test("follows the wall clock when it jumps forward", () => {
 });
 
 test("runs at half speed after the wall clock is set back, until the wall clock catches up", () => {
-  const time = new LeaderTime(clock, 0, (ms) => behind.push(ms));
+  const time = new LeaderClock(clock, 0, (ms) => behind.push(ms));
   const before = time.now();
   wall -= hour;
   pass(10_000);
@@ -38,13 +38,13 @@ test("runs at half speed after the wall clock is set back, until the wall clock 
 });
 
 test("starts from the previous leader's time", () => {
-  const time = new LeaderTime(clock, wall + 60_000, (ms) => behind.push(ms));
+  const time = new LeaderClock(clock, wall + 60_000, (ms) => behind.push(ms));
   expect(time.now()).toBe(wall + 60_000);
   expect(behind).toEqual([60_000]);
 });
 
 test("resets to the wall clock when it is ahead by more than a day", () => {
-  const time = new LeaderTime(clock, wall + 25 * hour, (ms) => behind.push(ms));
+  const time = new LeaderClock(clock, wall + 25 * hour, (ms) => behind.push(ms));
   expect(time.now()).toBe(wall);
   expect(behind).toEqual([25 * hour]);
 });

@@ -10,7 +10,7 @@ const noticeMs = 1_000;
  * hour if the wall clock were set back by an hour, or if the next leader's clock were behind. Instead, it runs at half
  * speed until the wall clock catches up.
  */
-export class LeaderTime {
+export class LeaderClock {
   readonly #clock: Clock;
   readonly #onBehind: (ms: number) => void;
   #time: Instant;

@@ -30,19 +30,19 @@ import type { Signer, SignerOptions } from "../ca/io/signer.ts";
 import { createJoinToken, secretBytes } from "../ca/join-token.ts";
 import { formatUnlockKey, unlockKeyBytes } from "../ca/unlock-key.ts";
 import { explainService } from "../plan/explain.ts";
-import { outageOf } from "../plan/outage.ts";
-import { movesNow } from "../plan/reconcile/rebalance.ts";
+import { simulateOutage } from "../plan/outage.ts";
+import { previewMoves } from "../plan/reconcile/rebalance.ts";
 import { captureSnapshot } from "../store/snapshot.ts";
-import { Alerts } from "./alerts.ts";
+import { AlertNotifier } from "./alerts.ts";
 import { AsyncQueue } from "./async-queue.ts";
 import { FullDiskGuard, isHealthy, logDiskChanges } from "./full-managers.ts";
 import { LogRelay } from "./log-relay.ts";
-import { Loop, type LoopOptions } from "./loop.ts";
+import { LeaderLoop, type LoopOptions } from "./loop.ts";
 import { type ManagerAddresses, managerAddresses } from "./manager-addresses.ts";
 import { type MembershipAction, nextMembershipAction, UnknownMembers } from "./membership.ts";
 import { RepeatedUpdates } from "./repeated-updates.ts";
-import { nextRootStep } from "./root-move.ts";
-import { Scaling, usageFrom } from "./scaling.ts";
+import { nextCaRotationStep } from "./root-move.ts";
+import { AutoscaleLoop, createUsageReader } from "./scaling.ts";
 import { Sessions } from "./sessions.ts";
 import type { Store } from "./store.ts";
 import { Tunnels } from "./tunnels.ts";
@@ -73,14 +73,14 @@ export interface LeaderOptions {
  * an error and the client must reconnect.
  */
 const watchMax = 10_000;
-const upkeepMs = 2_000;
+const reconcileIntervalMs = 2_000;
 
 /**
  * Owns the components that run only on the leader. Created when this manager is elected, and discarded when it loses
  * leadership.
  */
 export class Leader implements ManagerBackend {
-  readonly loop: Loop;
+  readonly loop: LeaderLoop;
   readonly sessions: Sessions;
   readonly relay: LogRelay;
   readonly tunnels: Tunnels;
@@ -88,7 +88,7 @@ export class Leader implements ManagerBackend {
   /** Raft IDs of the managers that are currently joining. */
   readonly joining = new Set<number>();
   readonly #options: LeaderOptions;
-  readonly #ended = new AbortController();
+  readonly #shutdown = new AbortController();
   readonly #watchers = new Set<AsyncQueue<CommittedChange>>();
   readonly #repeated = new RepeatedUpdates();
   readonly #unknown = new UnknownMembers();
@@ -96,13 +96,13 @@ export class Leader implements ManagerBackend {
   readonly #stopListening: () => void;
   #managers: ManagerAddresses;
   #signer: { readonly cluster: Cluster; readonly signer: Signer } | undefined;
-  #upkeep: Promise<void> = Promise.resolve();
-  #upkeepAsked = false;
+  #reconciliation: Promise<void> = Promise.resolve();
+  #isReconcileScheduled = false;
 
   constructor(options: LeaderOptions) {
     this.#options = options;
     const { store, raft, leaderlessMs, clock, random, log } = options;
-    const loop = new Loop({
+    const loop = new LeaderLoop({
       store,
       raft,
       leaderlessMs,
@@ -113,9 +113,9 @@ export class Leader implements ManagerBackend {
       onExpired: (node) => this.sessions.expire(node),
       onCaughtUp: () => {
         this.sessions.updateAll();
-        this.#askUpkeep();
-        this.#scale();
-        this.#alert();
+        this.#scheduleReconcile();
+        this.#startAutoscaler();
+        this.#startAlerts();
       },
     });
     this.loop = loop;
@@ -128,60 +128,60 @@ export class Leader implements ManagerBackend {
       (error) => log(error.message, { stack: error.stack }, "error"),
     );
     this.#managers = managerAddresses(store.state);
-    const volumes = new VolumeCollector(this, { log, signal: this.#ended.signal });
+    const volumes = new VolumeCollector(this, { log, signal: this.#shutdown.signal });
     const port = {
       heartbeatMs: () => loop.heartbeatMs,
       spreadMs: () => loop.spreadMs,
       isCaughtUp: () => loop.isCaughtUp,
       heard: (node: NodeId, periodMs: number) => loop.heard(node, periodMs),
-      observe: (observation: Observation) => loop.observe(observation).then(() => volumes.observed(observation)),
+      observe: (observation: Observation) => loop.observe(observation).then(() => volumes.onObservation(observation)),
       wantedOf: (node: NodeId) => assigner.wantedOf(node),
       managers: () => this.#managers,
     };
-    const asking = {
+    const relayOptions = {
       sessionOf: (node: NodeId) => this.sessions.get(node),
       mint: () => idFromBytes(random.bytes(25)),
     };
     this.relay = new LogRelay({
-      ...asking,
+      ...relayOptions,
       view: () => store.state,
       now: () => clock.now(),
       onCommit: (listener) => store.onCommit(listener),
     });
     this.tunnels = new Tunnels({
-      ...asking,
+      ...relayOptions,
       nameOf: (node) => store.state.node(node)?.description?.hostname ?? node,
     });
     this.sessions = new Sessions(port, assigner, (node) => {
-      this.relay.nodeGone(node);
-      this.tunnels.nodeGone(node);
+      this.relay.onSessionClosed(node);
+      this.tunnels.onSessionClosed(node);
     });
     this.usage = new UsageCollector({
       nodes: () => [...store.state.nodes()].map(({ id }) => id),
       questionsOf: (node) => this.sessions.get(node)?.questions,
       clock,
-      signal: this.#ended.signal,
+      signal: this.#shutdown.signal,
     });
-    this.#stopListening = store.onCommit((changes) => this.#committed(changes));
+    this.#stopListening = store.onCommit((changes) => this.#onCommit(changes));
   }
 
   /** Runs until `stop`. */
   start(): void {
     this.loop.run().catch((error: unknown) => this.#options.onFatal(error));
     this.usage.run().catch((error: unknown) => this.#options.onFatal(error));
-    const timer = setInterval(() => this.checkManagers(), upkeepMs);
-    this.#ended.signal.addEventListener("abort", () => clearInterval(timer), { once: true });
+    const timer = setInterval(() => this.checkManagers(), reconcileIntervalMs);
+    this.#shutdown.signal.addEventListener("abort", () => clearInterval(timer), { once: true });
   }
 
   /** Checks the Raft members for full disks, and reconciles them with the node rows. */
   checkManagers(): void {
     this.#diskGuard.check();
-    this.#askUpkeep();
+    this.#scheduleReconcile();
   }
 
   /** Stops the leader and fails all pending client and worker requests. Streams end with `error`. */
   stop(error: unknown): void {
-    this.#ended.abort(new SkeinError("NO_LEADER", {}));
+    this.#shutdown.abort(new SkeinError("NO_LEADER", {}));
     this.#diskGuard.check(); // A full disk may have caused the loss of leadership.
     this.#stopListening();
     this.loop.stop();
@@ -229,7 +229,7 @@ export class Leader implements ManagerBackend {
   }
 
   recordNoOpUpdate(service: Service): void {
-    this.#repeated.note(service);
+    this.#repeated.record(service);
   }
 
   /** Returns the data that a follower needs to serve reads with the same results as this leader. */
@@ -244,7 +244,7 @@ export class Leader implements ManagerBackend {
 
   moves(id: ServiceId): readonly Move[] {
     const service = this.view().service(id);
-    return service === undefined ? [] : movesNow(this.view(), service, this.#options.clock.now());
+    return service === undefined ? [] : previewMoves(this.view(), service, this.#options.clock.now());
   }
 
   explain(service: Service): readonly NodeVerdict[] {
@@ -252,7 +252,7 @@ export class Leader implements ManagerBackend {
   }
 
   outage(node: NodeId, cause: OutageCause): readonly ServiceOutage[] {
-    return outageOf(this.#options.store.state, node, this.#options.clock.now(), cause);
+    return simulateOutage(this.#options.store.state, node, this.#options.clock.now(), cause);
   }
 
   questionsOf(node: NodeId): NodeClient | undefined {
@@ -275,10 +275,10 @@ export class Leader implements ManagerBackend {
   }
 
   mintToken(): string {
-    return this.#tokenFor(this.#options.store.state.cluster()?.rootCa.certificate ?? "");
+    return this.#createJoinToken(this.#options.store.state.cluster()?.rootCa.certificate ?? "");
   }
 
-  #tokenFor(root: string): string {
+  #createJoinToken(root: string): string {
     return createJoinToken(root, this.#options.random.bytes(secretBytes));
   }
 
@@ -314,11 +314,11 @@ export class Leader implements ManagerBackend {
     return { index: state.index, chunks: captureSnapshot(state) };
   }
 
-  #committed(changes: readonly CommittedChange[]): void {
+  #onCommit(changes: readonly CommittedChange[]): void {
     const nodes = changes.filter(({ change }) => change.table === "node");
-    const aboutManagers = nodes.some(isAboutManager);
-    if (aboutManagers || changes.length === 0) this.#noteManagers();
-    this.sessions.committed(changes);
+    const affectsManagers = nodes.some(affectsManager);
+    if (affectsManagers || changes.length === 0) this.#refreshManagers();
+    this.sessions.onCommit(changes);
     for (const watcher of this.#watchers) {
       for (const change of changes) watcher.push(change);
       if (watcher.weight <= watchMax) continue;
@@ -326,30 +326,30 @@ export class Leader implements ManagerBackend {
       this.#watchers.delete(watcher);
     }
     for (const { change, before } of nodes) if (before === undefined) this.loop.expect(asId(change.id));
-    const rootMoves = this.#options.store.state.cluster()?.nextRoot !== undefined;
-    if (aboutManagers || (rootMoves && changes.length > 0)) this.#askUpkeep();
+    const isRotatingCa = this.#options.store.state.cluster()?.nextRoot !== undefined;
+    if (affectsManagers || (isRotatingCa && changes.length > 0)) this.#scheduleReconcile();
   }
 
-  #alert(): void {
+  #startAlerts(): void {
     const { clock } = this.#options;
     const submit = (command: Command, signal: AbortSignal): Promise<unknown> => this.submit(command, signal);
-    const alerts = new Alerts({ view: () => this.view(), clock, post, submit });
-    alerts.run(this.#ended.signal).catch((error: unknown) => this.#options.onFatal(error));
+    const alerts = new AlertNotifier({ view: () => this.view(), clock, post, submit });
+    alerts.run(this.#shutdown.signal).catch((error: unknown) => this.#options.onFatal(error));
   }
 
-  #scale(): void {
+  #startAutoscaler(): void {
     const { engineOf, clock, log } = this.#options;
-    const scaling = new Scaling({
+    const scaling = new AutoscaleLoop({
       view: () => this.view(),
       clock,
       log,
-      usageOf: usageFrom(engineOf),
+      usageOf: createUsageReader(engineOf),
       submit: (command, signal) => this.submit(command, signal),
     });
-    scaling.run(this.#ended.signal).catch((error: unknown) => this.#options.onFatal(error));
+    scaling.run(this.#shutdown.signal).catch((error: unknown) => this.#options.onFatal(error));
   }
 
-  #noteManagers(): void {
+  #refreshManagers(): void {
     const managers = managerAddresses(this.#options.store.state);
     if (JSON.stringify(managers) === JSON.stringify(this.#managers)) return;
     this.#managers = managers;
@@ -359,18 +359,18 @@ export class Leader implements ManagerBackend {
   }
 
   /** Compares the Raft members with the managers in the cluster state, and fixes the differences one at a time. */
-  #askUpkeep(): void {
-    if (this.#upkeepAsked || this.#ended.signal.aborted) return;
-    this.#upkeepAsked = true;
-    this.#upkeep = this.#upkeep.then(async () => {
-      this.#upkeepAsked = false;
+  #scheduleReconcile(): void {
+    if (this.#isReconcileScheduled || this.#shutdown.signal.aborted) return;
+    this.#isReconcileScheduled = true;
+    this.#reconciliation = this.#reconciliation.then(async () => {
+      this.#isReconcileScheduled = false;
       try {
         await this.#recordFullDisks();
-        await this.#keepMembers();
-        await this.#keepRoot();
+        await this.#reconcileMembers();
+        await this.#advanceCaRotation();
       } catch (error) {
         // The next run retries. A member that cannot be removed now, for example without a quorum, remains a member.
-        if (!this.#ended.signal.aborted)
+        if (!this.#shutdown.signal.aborted)
           this.#options.log("failed to reconcile Raft membership", { error: getErrorMessage(error) });
       }
     });
@@ -382,9 +382,9 @@ export class Leader implements ManagerBackend {
     await Promise.all(logDiskChanges(raft.status(), store.state).map((change) => this.loop.observe(change)));
   }
 
-  async #keepMembers(): Promise<void> {
+  async #reconcileMembers(): Promise<void> {
     const { self, store, raft, clock } = this.#options;
-    for (let steps = 0; steps < 16 && !this.#ended.signal.aborted; steps += 1) {
+    for (let steps = 0; steps < 16 && !this.#shutdown.signal.aborted; steps += 1) {
       const { id: raftId, members, role } = raft.status();
       if (role !== "leader" || store.state.cluster() === undefined) return;
       const nodes = [...store.state.nodes()];
@@ -392,24 +392,24 @@ export class Leader implements ManagerBackend {
       const action = nextMembershipAction({ self, raftId, nodes, members, forgotten });
       if (action === undefined) return;
       this.#options.log("changing Raft membership", { ...action });
-      await this.#act(action);
+      await this.#applyMembershipAction(action);
     }
   }
 
   /** Completes a CA rotation once the nodes have certificates from the new root CA. */
-  async #keepRoot(): Promise<void> {
+  async #advanceCaRotation(): Promise<void> {
     const { store, raft } = this.#options;
-    const { signal } = this.#ended;
+    const { signal } = this.#shutdown;
     const cluster = store.state.cluster();
     if (cluster?.rootMoveMs === undefined || !this.loop.isCaughtUp || signal.aborted) return;
     // A manager with a full disk is still a member, and needs a certificate from the new root CA.
     const responding = raft.status().members.flatMap(({ id, reachable }) => (reachable === true ? [id] : []));
     const managers = [...store.state.nodes()].filter(({ manager }) => manager && responding.includes(manager.raftId));
     const reachable = new Set(managers.map(({ id }) => id));
-    const step = nextRootStep({ cluster, nodes: store.state.nodes(), reachable });
+    const step = nextCaRotationStep({ cluster, nodes: store.state.nodes(), reachable });
     if (step?.kind === "finish" && cluster.nextRoot !== undefined) {
       const { certificate } = cluster.nextRoot;
-      const joinTokens = { worker: this.#tokenFor(certificate), manager: this.#tokenFor(certificate) };
+      const joinTokens = { worker: this.#createJoinToken(certificate), manager: this.#createJoinToken(certificate) };
       await this.submit({ kind: "finishRoot", certificate, joinTokens }, signal);
       this.#options.log("CA rotation completed; the join tokens have changed", {});
     }
@@ -419,9 +419,9 @@ export class Leader implements ManagerBackend {
     }
   }
 
-  async #act(action: MembershipAction): Promise<void> {
+  async #applyMembershipAction(action: MembershipAction): Promise<void> {
     const { raft, self } = this.#options;
-    const { signal } = this.#ended;
+    const { signal } = this.#shutdown;
     if (action.kind === "takeOver") {
       const { id: raftId, address } = action.manager;
       const takeOver = { kind: "takeOver", nodeId: self, manager: { raftId, address }, lost: action.lost } as const;
@@ -435,7 +435,7 @@ export class Leader implements ManagerBackend {
 }
 
 /** Whether the change affects a manager. Raft membership does not depend on worker rows. */
-function isAboutManager({ change, before }: CommittedChange): boolean {
+function affectsManager({ change, before }: CommittedChange): boolean {
   // The casts are safe because the caller passes only node changes.
   const rows = [change.row as Node | undefined, before as Node | undefined];
   return rows.some((row) => row?.manager !== undefined);

@@ -38,7 +38,7 @@ test("extends all leases by the time that the process was stalled", () => {
  * Returns the timeout after a node's last heartbeat when its earlier heartbeats were late by `delaysMs`. The heartbeat
  * period is one second.
  */
-function patienceAfter(delaysMs: readonly number[]): number {
+function timeoutAfter(delaysMs: readonly number[]): number {
   const leases = new Leases();
   let now = 0;
   leases.heard(a, now, 1_000);
@@ -53,12 +53,12 @@ function patienceAfter(delaysMs: readonly number[]): number {
 }
 
 test("expires a node with punctual heartbeats after three missed periods", () => {
-  expect(patienceAfter([])).toBe(3_000);
-  expect(patienceAfter([0, 30, 400, 0, 300])).toBe(3_000);
+  expect(timeoutAfter([])).toBe(3_000);
+  expect(timeoutAfter([0, 30, 400, 0, 300])).toBe(3_000);
 });
 
 test("extends the timeout, up to a limit, for a node whose heartbeats are often late", () => {
-  expect(patienceAfter([1_900, 0, 0])).toBe(3_000);
-  expect(patienceAfter([1_500, 0, 1_900, 0])).toBe(7_000);
-  expect(patienceAfter([1_900, 1_900, 6_000, 6_000])).toBe(15_000);
+  expect(timeoutAfter([1_900, 0, 0])).toBe(3_000);
+  expect(timeoutAfter([1_500, 0, 1_900, 0])).toBe(7_000);
+  expect(timeoutAfter([1_900, 1_900, 6_000, 6_000])).toBe(15_000);
 });

@@ -97,7 +97,7 @@ test("streams lines while another node is slow, and names that node at the end i
   call.emit("end");
   expect(await lines.next()).toMatchObject({ value: { kind: "line", taskId: "t-w1" } });
   const next = lines.next();
-  relay.nodeGone(asId("w2"));
+  relay.onSessionClosed(asId("w2"));
   const message = expect.stringContaining("node shop is not available");
   expect(await next).toEqual({ done: false, value: { kind: "error", message } });
   expect(await lines.next()).toEqual({ done: true, value: undefined });

@@ -51,15 +51,15 @@ export class LogRelay {
   /** Handles the RPC in which a worker streams the log of one task. */
   publish(node: NodeId, call: PublishCall, reply: PublishReply): void {
     let source: LogSource | undefined;
-    let refused = false;
+    let isRejected = false;
     // Send the headers immediately. Until they arrive, grpc-js on the worker buffers everything that it sends for a
     // possible retry.
     call.sendMetadata(new grpc.Metadata());
     call.on("data", (chunk: skein.v1.LogChunk.$Properties) => {
-      if (refused) return;
+      if (isRejected) return;
       const found = this.#sources.get(source?.id ?? chunk.id ?? "");
       if (found?.node !== node) {
-        refused = true;
+        isRejected = true;
         reply(toServiceError(new SkeinError("NOT_FOUND", { kind: "log", name: chunk.id ?? "" })), null);
         return;
       }
@@ -69,7 +69,7 @@ export class LogRelay {
     });
     call.on("end", () => {
       source?.onEnd({ kind: "complete" });
-      if (!refused) reply(null, {});
+      if (!isRejected) reply(null, {});
     });
     for (const event of ["error", "cancelled"] as const) {
       call.on(event, () => {
@@ -82,7 +82,7 @@ export class LogRelay {
   }
 
   /** Called when the node's session closes. Fails the log requests that the node has not started to serve. */
-  nodeGone(node: NodeId): void {
+  onSessionClosed(node: NodeId): void {
     for (const source of [...this.#sources.values()]) {
       if (source.node !== node || source.hasBegun) continue;
       source.onEnd({ kind: "disconnected", message: `node ${nodeName(this.#port.view(), node)} is not available` });

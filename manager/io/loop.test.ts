@@ -7,11 +7,11 @@ import type { Change } from "../../model/cluster/view.ts";
 import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
 import { NotLeaderError, OutcomeUnknownError, QueueFullError } from "../../raft/io/errors.ts";
 import { decodeEntry, encodeEntry } from "../store/codec.ts";
-import { Loop, type LoopOptions } from "./loop.ts";
+import { LeaderLoop, type LoopOptions } from "./loop.ts";
 import { Store } from "./store.ts";
 
 /** A fake Raft node for the loop. The test controls when proposals commit. */
-class Quorum {
+class FakeRaft {
   readonly store = new Store();
   readonly proposed: Uint8Array[] = [];
   readonly #waiting: { readonly commit: () => void; readonly fail: (error: Error) => void }[] = [];
@@ -58,13 +58,13 @@ class Quorum {
   }
 }
 
-let quorum: Quorum;
-let loop: Loop;
+let quorum: FakeRaft;
+let loop: LeaderLoop;
 let run: Promise<void>;
 const { signal } = new AbortController();
 
 beforeEach(async () => {
-  quorum = new Quorum();
+  quorum = new FakeRaft();
   loop = loopOf({});
   run = loop.run();
   await loop.submit(seed(), signal);
@@ -355,8 +355,8 @@ describe("the input queue", () => {
   });
 });
 
-function loopOf(options: Partial<LoopOptions>): Loop {
-  return new Loop({
+function loopOf(options: Partial<LoopOptions>): LeaderLoop {
+  return new LeaderLoop({
     store: quorum.store,
     raft: quorum.port,
     clock: realClock,

@@ -13,15 +13,15 @@ import { RaftError } from "../../raft/io/errors.ts";
 import type { RaftNode } from "../../raft/io/types.ts";
 import type { Draft } from "../store/draft.ts";
 import type { State } from "../store/state.ts";
-import { LeaderTime } from "./leader-time.ts";
+import { LeaderClock } from "./leader-time.ts";
 import { Leases } from "./leases.ts";
 import { votersOf } from "./membership.ts";
 import { Notifier } from "./notifier.ts";
-import { Planning } from "./planning.ts";
-import { RollCall } from "./roll-call.ts";
+import { IncrementalPlanner } from "./planning.ts";
+import { ReconnectGrace } from "./roll-call.ts";
 import { splitReports } from "./split-reports.ts";
 import type { Store } from "./store.ts";
-import { decideTurn, type Input, type Outcome, type Turn } from "./turn.ts";
+import { type Input, type Outcome, type PlanningCycle, runPlanningCycle } from "./turn.ts";
 
 export interface LoopOptions {
   readonly store: Store;
@@ -39,12 +39,12 @@ export interface LoopOptions {
   readonly onCaughtUp?: () => void;
 }
 
-interface Queued {
+interface QueuedInput {
   readonly input: Input;
   readonly resolve: (result: CommandResult) => void;
   readonly reject: (error: unknown) => void;
   /** True if the caller has aborted. The input is dropped unless a planning cycle has already taken it. */
-  gone: boolean;
+  isAborted: boolean;
   readonly isOwn: boolean;
 }
 
@@ -52,23 +52,23 @@ interface Queued {
  * The leader's main loop, which runs from election until leadership is lost. Each planning cycle takes all queued
  * inputs and proposes one Raft entry.
  */
-export class Loop {
+export class LeaderLoop {
   readonly #options: LoopOptions;
-  readonly #planning = new Planning();
+  readonly #planning = new IncrementalPlanner();
   readonly #leases = new Leases();
   /** Tracks the previous leader's nodes until they reconnect. Empty until the state is up to date. */
-  #rollCall = new RollCall([], { now: 0, patienceMs: 0, quietMs: 0, graceMs: 0, patienceMsMax: 0 });
+  #reconnectGrace = new ReconnectGrace([], { now: 0, patienceMs: 0, quietMs: 0, graceMs: 0, patienceMsMax: 0 });
   readonly #notifier = new Notifier();
-  readonly #ended = new AbortController();
-  #queue: Queued[] = [];
+  readonly #shutdown = new AbortController();
+  #queue: QueuedInput[] = [];
   #wakeAt: Instant = 0;
-  #pulseAt = 0;
+  #stallCheckAt = 0;
   #isCaughtUp = false;
-  #time: LeaderTime;
+  #time: LeaderClock;
 
   constructor(options: LoopOptions) {
     this.#options = options;
-    this.#time = this.#timeSince(0);
+    this.#time = this.#createClock(0);
   }
 
   /** Runs until `stop` is called. Rejects on a fatal error. */
@@ -76,30 +76,30 @@ export class Loop {
     const { raft, clock } = this.#options;
     try {
       // Apply everything that previous leaders committed before making the first decision.
-      await raft.readIndex({ signal: this.#ended.signal });
+      await raft.readIndex({ signal: this.#shutdown.signal });
     } catch (error) {
-      if (error instanceof RaftError || this.#ended.signal.aborted) return; // Leadership was lost before the loop started. The owner calls `stop`.
+      if (error instanceof RaftError || this.#shutdown.signal.aborted) return; // Leadership was lost before the loop started. The owner calls `stop`.
       throw error;
     }
-    if (this.#ended.signal.aborted) return;
-    this.#time = this.#timeSince(lastWriteOf(this.#options.store.state));
+    if (this.#shutdown.signal.aborted) return;
+    this.#time = this.#createClock(lastWriteOf(this.#options.store.state));
     this.#takeOver();
     this.#isCaughtUp = true;
     this.#options.onCaughtUp?.();
-    this.#pulseAt = clock.monotonic();
-    const pulse = setInterval(() => this.#feelPulse(), pulseMs);
-    this.#ended.signal.addEventListener("abort", () => clearInterval(pulse), { once: true });
-    while (!this.#ended.signal.aborted) {
+    this.#stallCheckAt = clock.monotonic();
+    const stallTimer = setInterval(() => this.#detectStall(), stallCheckMs);
+    this.#shutdown.signal.addEventListener("abort", () => clearInterval(stallTimer), { once: true });
+    while (!this.#shutdown.signal.aborted) {
       this.#expire();
       const taken = this.#take();
-      if (taken.length > 0 || this.#wakeAt <= this.#time.now()) await this.#turn(taken);
+      if (taken.length > 0 || this.#wakeAt <= this.#time.now()) await this.#runCycle(taken);
       else await this.#sleep();
     }
   }
 
   /** Call when leadership is lost or the process shuts down. Rejects all queued inputs. */
   stop(): void {
-    this.#ended.abort();
+    this.#shutdown.abort();
     for (const waiting of this.#queue.splice(0)) waiting.reject(new SkeinError("NO_LEADER", {}));
   }
 
@@ -118,7 +118,7 @@ export class Loop {
   heard(node: NodeId, periodMs: number): void {
     const now = this.#options.clock.monotonic();
     this.#leases.heard(node, now, periodMs);
-    this.#rollCall.came(node, now);
+    this.#reconnectGrace.markReconnected(node, now);
   }
 
   /**
@@ -138,8 +138,8 @@ export class Loop {
   get heartbeatMs(): number {
     const { state } = this.#options.store;
     const nanos = state.cluster()?.spec.Dispatcher.HeartbeatPeriod ?? 0;
-    const wanted = nanos > 0 ? nanos / 1_000_000 : times.heartbeatMs;
-    return Math.max(wanted, state.count("node") * times.heartbeatMsPerNode);
+    const configuredMs = nanos > 0 ? nanos / 1_000_000 : times.heartbeatMs;
+    return Math.max(configuredMs, state.count("node") * times.heartbeatMsPerNode);
   }
 
   /** The period over which nodes spread their reconnects when all sessions are lost at once. */
@@ -151,7 +151,7 @@ export class Loop {
   /** Marks the nodes as unknown. Each node must connect to this leader before it is ready again. */
   #takeOver(): void {
     const { store, clock } = this.#options;
-    const unknown: Queued[] = [];
+    const unknown: QueuedInput[] = [];
     const expected: NodeId[] = [];
     let isLate = this.#options.leaderlessMs > times.quickSuccessionMs;
     for (const { id, status } of store.state.nodes()) {
@@ -166,33 +166,39 @@ export class Loop {
       const message = 'Node moved to "unknown" state due to leadership change in cluster';
       unknown.push(ownInput({ kind: "nodeStatus", nodeId: id, state: "unknown", message }));
     }
-    const patienceMs = this.heartbeatMs * times.heartbeatGrace * (isLate ? times.lateLeaderGraceFactor : 1);
-    const patienceMsMax = patienceMs * times.rollCallFactorMax;
+    const timeoutMs = this.heartbeatMs * times.heartbeatGrace * (isLate ? times.lateLeaderGraceFactor : 1);
+    const timeoutMsMax = timeoutMs * times.rollCallFactorMax;
     const now = clock.monotonic();
     const [quietMs, graceMs] = [this.heartbeatMs, this.heartbeatMs * times.heartbeatGrace];
-    this.#rollCall = new RollCall(expected, { now, patienceMs, patienceMsMax, quietMs, graceMs });
+    this.#reconnectGrace = new ReconnectGrace(expected, {
+      now,
+      patienceMs: timeoutMs,
+      patienceMsMax: timeoutMsMax,
+      quietMs,
+      graceMs,
+    });
     // Queue these first. A node that has already connected reports that it is ready only once, so that report must be
     // applied last.
     this.#queue.unshift(...unknown);
   }
 
   /** Detects event loop stalls. Heartbeats sent during a stall have not been read yet, so all leases are extended. */
-  #feelPulse(): void {
+  #detectStall(): void {
     const now = this.#options.clock.monotonic();
-    const lateMs = now - this.#pulseAt - pulseMs;
+    const lateMs = now - this.#stallCheckAt - stallCheckMs;
     if (lateMs > this.heartbeatMs / 2) {
       this.#leases.postpone(lateMs);
-      this.#rollCall.postpone(lateMs);
+      this.#reconnectGrace.postpone(lateMs);
     }
-    this.#pulseAt = now;
-    if (this.#options.load() > busyShare) this.#rollCall.busy(now);
+    this.#stallCheckAt = now;
+    if (this.#options.load() > busyThreshold) this.#reconnectGrace.markBusy(now);
   }
 
   #expire(): void {
-    if (this.#options.clock.monotonic() - this.#pulseAt > 2 * pulseMs) this.#feelPulse();
+    if (this.#options.clock.monotonic() - this.#stallCheckAt > 2 * stallCheckMs) this.#detectStall();
     const now = this.#options.clock.monotonic();
-    const silent = now < this.#rollCall.sparesUntil ? [] : this.#leases.takeExpired(now);
-    for (const node of [...silent, ...this.#rollCall.takeMissing(now)]) {
+    const expired = now < this.#reconnectGrace.suppressExpiryUntil ? [] : this.#leases.takeExpired(now);
+    for (const node of [...expired, ...this.#reconnectGrace.takeMissing(now)]) {
       const row = this.#options.store.state.node(node);
       if (row === undefined || row.status?.state === "down") continue;
       const unknown = row.status?.state === "unknown" ? ' for node in "unknown" state' : "";
@@ -210,40 +216,40 @@ export class Loop {
     return ": if this manager was restarted, run `docker swarm unlock` on it";
   }
 
-  #take(): readonly Queued[] {
-    return this.#queue.splice(0, limits.turnInputsMax).filter((queued) => !queued.gone);
+  #take(): readonly QueuedInput[] {
+    return this.#queue.splice(0, limits.turnInputsMax).filter((queued) => !queued.isAborted);
   }
 
-  async #turn(taken: readonly Queued[]): Promise<void> {
+  async #runCycle(taken: readonly QueuedInput[]): Promise<void> {
     const { store, log } = this.#options;
     const now = this.#time.now();
     const inputs = taken.map(({ input }) => input);
     const plan = (draft: Draft): Instant => this.#planning.plan(draft, { now, mint: this.#mint });
     const context = { now, mint: this.#mint, voters: votersOf(this.#options.raft.status()) };
-    const turn = decideTurn(store.state, inputs, {
+    const cycle = runPlanningCycle(store.state, inputs, {
       context,
       plan,
       setAside: (error) => {
-        for (const news of this.#planning.setAside(error, now)) log(news, { stack: stackOf(error) }, "error");
+        for (const message of this.#planning.setAside(error, now)) log(message, { stack: stackOf(error) }, "error");
       },
       onMistake: (error) => log(error.message, { stack: stackOf(error) }, "error"),
     });
-    const decided = taken.slice(0, turn.outcomes.length);
+    const decided = taken.slice(0, cycle.outcomes.length);
     this.#queue.unshift(...taken.slice(decided.length));
     // Prevents a busy loop when a plan requests an immediate wake-up but changes nothing.
-    this.#wakeAt = turn.entry === undefined ? Math.max(turn.wakeAt, now + 10) : turn.wakeAt;
+    this.#wakeAt = cycle.entry === undefined ? Math.max(cycle.wakeAt, now + 10) : cycle.wakeAt;
     try {
-      await this.#agree(turn.entry, inputs);
-      this.#planning.committed();
-      for (const [at, queued] of decided.entries()) answer(queued, turn.outcomes[at]);
+      await this.#commit(cycle.entry, inputs);
+      this.#planning.markCommitted();
+      for (const [at, queued] of decided.entries()) respond(queued, cycle.outcomes[at]);
     } catch (error) {
-      this.#planning.lost();
-      const failure = failureOf(error);
+      this.#planning.markLost();
+      const failure = toProposalError(error);
       // Requeue the leader's own observations, because they will not be reported again.
       this.#queue.unshift(...decided.filter(({ isOwn }) => isOwn));
-      if (failure.code === "OUTCOME_UNKNOWN") this.#answerLater(decided, turn, failure);
+      if (failure.code === "OUTCOME_UNKNOWN") this.#respondWhenResolved(decided, cycle, failure);
       else for (const queued of decided) queued.reject(failure);
-      if (!this.#ended.signal.aborted) await this.#notifier.wait(20, this.#ended.signal);
+      if (!this.#shutdown.signal.aborted) await this.#notifier.wait(20, this.#shutdown.signal);
     }
   }
 
@@ -251,23 +257,25 @@ export class Loop {
    * Leadership was lost, but the next leader may still commit the entry. Responds to the pending commands once the
    * outcome is known.
    */
-  #answerLater(decided: readonly Queued[], { entry, outcomes }: Turn, failure: SkeinError): void {
-    const isCommand = ({ input }: Queued): boolean => input.kind === "command";
+  #respondWhenResolved(decided: readonly QueuedInput[], { entry, outcomes }: PlanningCycle, failure: SkeinError): void {
+    const isCommand = ({ input }: QueuedInput): boolean => input.kind === "command";
     for (const queued of decided) if (!isCommand(queued)) queued.reject(failure);
-    void (entry === undefined ? Promise.resolve("lost") : this.#options.store.proposalOutcome()).then((fate) => {
-      for (const [at, queued] of decided.entries()) {
-        if (!isCommand(queued)) continue;
-        if (fate === "committed") answer(queued, outcomes[at]);
-        else queued.reject(fate === "lost" ? new SkeinError("NO_LEADER", {}) : failure);
-      }
-    });
+    void (entry === undefined ? Promise.resolve("lost") : this.#options.store.proposalOutcome()).then(
+      (proposalOutcome) => {
+        for (const [at, queued] of decided.entries()) {
+          if (!isCommand(queued)) continue;
+          if (proposalOutcome === "committed") respond(queued, outcomes[at]);
+          else queued.reject(proposalOutcome === "lost" ? new SkeinError("NO_LEADER", {}) : failure);
+        }
+      },
+    );
   }
 
   /**
    * Commits the entry. If a command changed nothing, there is no entry, but this manager must still confirm that it is
    * the leader.
    */
-  async #agree(entry: Turn["entry"], inputs: readonly Input[]): Promise<void> {
+  async #commit(entry: PlanningCycle["entry"], inputs: readonly Input[]): Promise<void> {
     const { raft, store } = this.#options;
     if (entry !== undefined) {
       store.propose(entry);
@@ -278,26 +286,26 @@ export class Loop {
   async #sleep(): Promise<void> {
     const { clock } = this.#options;
     const toWake = this.#wakeAt === never ? never : this.#wakeAt - this.#time.now();
-    const silentAt = Math.max(this.#leases.next, this.#rollCall.sparesUntil);
-    const toExpire = Math.min(silentAt, this.#rollCall.next) - clock.monotonic();
-    await this.#notifier.wait(Math.min(toWake, toExpire), this.#ended.signal);
+    const expiresAt = Math.max(this.#leases.next, this.#reconnectGrace.suppressExpiryUntil);
+    const toExpire = Math.min(expiresAt, this.#reconnectGrace.next) - clock.monotonic();
+    await this.#notifier.wait(Math.min(toWake, toExpire), this.#shutdown.signal);
   }
 
   #enqueue(input: Input, signal: AbortSignal | undefined): Promise<CommandResult> {
     if (signal?.aborted === true) return Promise.reject(signal.reason);
-    if (this.#ended.signal.aborted) return Promise.reject(new SkeinError("NO_LEADER", {}));
+    if (this.#shutdown.signal.aborted) return Promise.reject(new SkeinError("NO_LEADER", {}));
     if (this.#queue.length >= limits.inboxMax) {
       return Promise.reject(
         new SkeinError("BUSY", { queue: "the leader's request queue", limit: String(limits.inboxMax) }),
       );
     }
     const { promise, resolve, reject } = Promise.withResolvers<CommandResult>();
-    const queued: Queued = { input, resolve, reject, gone: false, isOwn: false };
+    const queued: QueuedInput = { input, resolve, reject, isAborted: false, isOwn: false };
     this.#queue.push(queued);
     this.#notifier.notify();
     if (signal === undefined) return promise;
     const abort = (): void => {
-      queued.gone = true;
+      queued.isAborted = true;
       reject(signal.reason);
     };
     signal.addEventListener("abort", abort, { once: true });
@@ -308,9 +316,9 @@ export class Loop {
     this.#queue.push(ownInput(observation));
   }
 
-  #timeSince(atLeast: Instant): LeaderTime {
+  #createClock(atLeast: Instant): LeaderClock {
     const { clock, log } = this.#options;
-    return new LeaderTime(clock, atLeast, (behindMs) =>
+    return new LeaderClock(clock, atLeast, (behindMs) =>
       log("this host's clock is behind the swarm's clock", { behindMs }, "warn"),
     );
   }
@@ -318,9 +326,9 @@ export class Loop {
   readonly #mint = <Kind extends string>(): Id<Kind> => idFromBytes<Kind>(this.#options.random.bytes(25));
 }
 
-const pulseMs = 250;
+const stallCheckMs = 250;
 /** If this process was busy for more than this fraction of a stall check interval, it may have unread heartbeats. */
-const busyShare = 0.9;
+const busyThreshold = 0.9;
 const firstSessionMs = 30_000;
 
 /** Returns the latest update time of any node, service or task. */
@@ -338,19 +346,19 @@ function stackOf({ cause, stack }: Error): string | undefined {
 }
 
 /** Wraps an observation that the leader made itself, so no caller is waiting for it. */
-function ownInput(observation: Observation): Queued {
-  const nobody = (): void => undefined;
-  return { input: { kind: "observation", observation }, resolve: nobody, reject: nobody, gone: false, isOwn: true };
+function ownInput(observation: Observation): QueuedInput {
+  const noop = (): void => undefined;
+  return { input: { kind: "observation", observation }, resolve: noop, reject: noop, isAborted: false, isOwn: true };
 }
 
-function answer(queued: Queued, outcome: Outcome | undefined): void {
+function respond(queued: QueuedInput, outcome: Outcome | undefined): void {
   assert(outcome !== undefined, "every processed input has an outcome");
   if (outcome.kind === "done") queued.resolve(outcome.result);
   else queued.reject(outcome.error);
 }
 
 /** Converts a failed proposal into an error for callers. A non-Raft error is a bug and is fatal. */
-function failureOf(error: unknown): SkeinError {
+function toProposalError(error: unknown): SkeinError {
   if (!(error instanceof RaftError)) throw error;
   switch (error.code) {
     case "NOT_LEADER":

@@ -63,8 +63,8 @@ export class ManagerListener {
       return listener;
     } catch (error) {
       listener.close();
-      const why = error instanceof Error ? error.message : String(error);
-      throw new SkeinError("UNKNOWN", { reason: `failed to listen on ${address}: ${why}` }, error);
+      const cause = error instanceof Error ? error.message : String(error);
+      throw new SkeinError("UNKNOWN", { reason: `failed to listen on ${address}: ${cause}` }, error);
     }
   }
 

@@ -17,12 +17,12 @@ import { isRead } from "../api/forwarding/idempotency.ts";
 import { createAccessInterceptor } from "../authz/node-rpc.ts";
 import { ApiRelayHandler } from "./api-relay.ts";
 import { FollowerReads } from "./follower-reads.ts";
-import { type Attempt, forwardOnce } from "./forward.ts";
+import { type ForwardResult, forwardOnce } from "./forward.ts";
 import { describeFullManagers, lacksQuorumForSpace } from "./full-managers.ts";
 import { Leader } from "./leader.ts";
 import { type CallerKind, ManagerListener, serverOptions } from "./manager-listener.ts";
 import { raftOptions } from "./raft-options.ts";
-import { callOn, channelOptions, clientTo } from "./rpc.ts";
+import { callOn, channelOptions, createClient } from "./rpc.ts";
 import { addServices } from "./services.ts";
 import { Store } from "./store.ts";
 import type { Trust } from "./trust.ts";
@@ -66,14 +66,14 @@ export interface ManagerOptions {
  * How long a client request waits for a leader, measured from the loss of the last leader. The request then fails with
  * NO_LEADER.
  */
-const leaderPatienceMs = 15_000;
+const leaderTimeoutMs = 15_000;
 /**
  * The minimum wait, even after a long leaderless period. An election takes a second or two and may have just started.
  */
-const leaderPatienceMsMin = 5_000;
-const handOverMs = 2_000;
+const leaderTimeoutMsMin = 5_000;
+const transferTimeoutMs = 2_000;
 /** How long to wait for a deposed leader to learn from the new leader which entries were committed. */
-const lastWordMs = 2_000;
+const deposedGraceMs = 2_000;
 
 /**
  * A manager, whether leader or follower: a Raft member with the committed state, and the gRPC services for other nodes.
@@ -83,7 +83,7 @@ export class Manager {
   readonly raft: RaftNode;
   readonly #options: ManagerOptions;
   readonly #listener: ManagerListener;
-  #leading: Leader | undefined;
+  #leader: Leader | undefined;
   /**
    * When this manager last had a leader, on the monotonic clock. Initially -Infinity, because the history before
    * startup is unknown.
@@ -93,10 +93,10 @@ export class Manager {
     | { readonly address: string; readonly channel: grpc.ChannelCredentials; readonly client: grpc.Client }
     | undefined;
   /** The term of a leader that is too old to support the ReadPoint RPC. */
-  #termOfOlder: number | undefined;
+  #termWithoutReadIndex: number | undefined;
   readonly #reads: FollowerReads;
   readonly #stopped = new AbortController();
-  readonly #waiting = new Set<() => void>();
+  readonly #statusListeners = new Set<() => void>();
   readonly #startedAt: number;
 
   /** Resolves once this manager is listening and its Raft node is running. There may be no leader yet. */
@@ -156,7 +156,7 @@ export class Manager {
     this.#reads = new FollowerReads({
       raft: parts.raft,
       view: () => this.store.state,
-      ask: () => this.#askReadPoint(),
+      requestReadIndex: () => this.#requestReadIndex(),
       stopped: this.#stopped.signal,
     });
   }
@@ -171,13 +171,13 @@ export class Manager {
 
   /** Returns the leader's components. Throws NotLeadingError, with the leader's address if known. */
   leading(): Leader {
-    if (this.#leading !== undefined) return this.#leading;
+    if (this.#leader !== undefined) return this.#leader;
     const { leaderId, leaderAddress } = this.raft.status();
     throw new NotLeaderError(leaderId === this.#options.raftId ? undefined : leaderAddress);
   }
 
   get isLeader(): boolean {
-    return this.#leading !== undefined;
+    return this.#leader !== undefined;
   }
 
   /** Whether this manager is a member of the swarm, with or without a leader. False while it is joining. */
@@ -210,30 +210,30 @@ export class Manager {
    * timeout, throws SkeinError NO_LEADER or MANAGER_STARTING, or UNAVAILABLE if full disks are a cause.
    */
   async access(signal: AbortSignal): Promise<ClusterAccess> {
-    const first = await this.#confirmed(signal);
+    const first = await this.#confirmLeadership(signal);
     if (first !== undefined) return { kind: "leader", manager: first };
-    const patience = AbortSignal.any([signal, this.#stopped.signal, AbortSignal.timeout(this.#patienceMs())]);
+    const timeout = AbortSignal.any([signal, this.#stopped.signal, AbortSignal.timeout(this.#remainingTimeoutMs())]);
     for (;;) {
       // A manager that started with a full disk may have no state, but can still forward requests.
-      if (this.#leaderElsewhere() !== undefined && (this.store.state.cluster() !== undefined || this.isDiskFull)) {
+      if (this.#remoteLeaderAddress() !== undefined && (this.store.state.cluster() !== undefined || this.isDiskFull)) {
         return {
           kind: "follower",
           forward: (request, until) => this.#forward(request, until),
           rows: async (until) => (this.isDiskFull ? undefined : await this.#reads.rows(until)),
         };
       }
-      if (patience.aborted || lacksQuorumForSpace(this.raft.status())) throw this.#noLeader(signal);
-      await this.#changed(patience);
-      const leading = await this.#confirmed(patience);
+      if (timeout.aborted || lacksQuorumForSpace(this.raft.status())) throw this.#noLeaderError(signal);
+      await this.#waitForStatusChange(timeout);
+      const leading = await this.#confirmLeadership(timeout);
       if (leading !== undefined) return { kind: "leader", manager: leading };
     }
   }
 
   /** Returns the leader's components if this manager appears to be the leader and has applied all earlier entries. */
   presumedLeader(): PresumedLeader | undefined {
-    const leading = this.#leading;
+    const leading = this.#leader;
     if (leading === undefined || !leading.loop.isCaughtUp || this.store.state.cluster() === undefined) return undefined;
-    return { manager: leading, confirm: async (signal) => (await this.#confirmed(signal)) === leading };
+    return { manager: leading, confirm: async (signal) => (await this.#confirmLeadership(signal)) === leading };
   }
 
   /**
@@ -245,29 +245,29 @@ export class Manager {
   ): Promise<skein.v1.ReadPointResponse.$Properties> {
     const leading = this.leading();
     const index = await this.#readIndex({ reader: { id: raftId ?? 0, term: term ?? 0 }, signal });
-    if (index === undefined || leading !== this.#leading) throw new NotLeaderError(this.#leaderElsewhere());
+    if (index === undefined || leading !== this.#leader) throw new NotLeaderError(this.#remoteLeaderAddress());
     return leading.readPoint(index);
   }
 
   /** Waits until this sole manager becomes the leader, then writes the first entry of a new cluster. */
   async seed(command: SeedCommand, signal: AbortSignal): Promise<void> {
-    while (this.#leading === undefined) {
+    while (this.#leader === undefined) {
       signal.throwIfAborted();
-      await this.#changed(signal);
+      await this.#waitForStatusChange(signal);
     }
-    await this.#leading.submit(command, signal);
+    await this.#leader.submit(command, signal);
   }
 
   /** Resolves when this node's row contains its current Raft ID. Rejects with the signal's reason. */
-  async named(signal: AbortSignal): Promise<void> {
+  async waitUntilRegistered(signal: AbortSignal): Promise<void> {
     const { nodeId, raftId } = this.#options;
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    const look = (): void => {
+    const check = (): void => {
       if (this.store.state.node(nodeId)?.manager?.raftId === raftId) resolve();
     };
-    const stop = this.store.onCommit(look);
+    const stop = this.store.onCommit(check);
     signal.addEventListener("abort", () => reject(signal.reason), { once: true });
-    look();
+    check();
     await promise.finally(stop);
   }
 
@@ -275,11 +275,11 @@ export class Manager {
    * Transfers leadership before a graceful shutdown, so that the other managers do not wait for an election timeout.
    * Does nothing on a follower.
    */
-  async handOver(): Promise<void> {
+  async transferLeadership(): Promise<void> {
     const { role, members } = this.raft.status();
     if (role !== "leader" || members.filter((member) => !member.learner).length < 2) return;
     await this.raft
-      .transferLeadership(undefined, { signal: AbortSignal.timeout(handOverMs) })
+      .transferLeadership(undefined, { signal: AbortSignal.timeout(transferTimeoutMs) })
       .catch((error: unknown) => {
         // The other managers will still elect a leader about a second later.
         this.#options.log("warn", "failed to transfer leadership before shutdown", { error: getErrorMessage(error) });
@@ -291,7 +291,7 @@ export class Manager {
    * or fails with SkeinError UNAVAILABLE or NO_LEADER.
    */
   engineOf(node: NodeId): Duplex {
-    const address = this.#leading === undefined ? this.#leaderElsewhere() : this.#options.address;
+    const address = this.#leader === undefined ? this.#remoteLeaderAddress() : this.#options.address;
     if (address === undefined) throw new SkeinError("NO_LEADER", {});
     const { path, requestSerialize, responseDeserialize } = managers.tunnel;
     const call = this.#clientTo(address).makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
@@ -308,30 +308,33 @@ export class Manager {
   }
 
   #begin(): void {
-    this.raft.on("status", (status) => this.#follow(status));
+    this.raft.on("status", (status) => this.#onRaftStatus(status));
     this.raft.on("removed", () => this.#options.onRemoved());
-    this.#follow(this.raft.status());
+    this.#onRaftStatus(this.raft.status());
   }
 
   /** Starts or stops the leader's components to match the Raft status. */
-  #follow(status: RaftStatus): void {
+  #onRaftStatus(status: RaftStatus): void {
     if (this.#stopped.signal.aborted) return;
     const now = this.#options.clock.monotonic();
     const leaderlessMs = this.#leaderlessSince === undefined ? 0 : now - this.#leaderlessSince;
     this.#leaderlessSince = status.leaderId === 0 ? (this.#leaderlessSince ?? now) : undefined;
-    if (status.role === "leader" && this.#leading === undefined) this.#startLeading(leaderlessMs);
-    if (status.role !== "leader" && this.#leading !== undefined) this.#stopLeading(status.leaderAddress);
-    this.#leading?.checkManagers();
-    for (const wake of this.#waiting) wake();
+    if (status.role === "leader" && this.#leader === undefined) this.#startLeading(leaderlessMs);
+    if (status.role !== "leader" && this.#leader !== undefined) this.#stopLeading(status.leaderAddress);
+    this.#leader?.checkManagers();
+    for (const wake of this.#statusListeners) wake();
   }
 
   #startLeading(leaderlessMs: number): void {
     const { nodeId: self, clock, random, log, onFatal } = this.#options;
-    const say = (message: string, fields: Record<string, unknown>, level: "info" | "warn" | "error" = "info"): void =>
-      log(level, message, fields);
-    say("this manager is now the leader", { term: this.raft.status().term });
+    const leaderLog = (
+      message: string,
+      fields: Record<string, unknown>,
+      level: "info" | "warn" | "error" = "info",
+    ): void => log(level, message, fields);
+    leaderLog("this manager is now the leader", { term: this.raft.status().term });
     const { store, raft } = this;
-    this.#leading = new Leader({
+    this.#leader = new Leader({
       self,
       store,
       raft,
@@ -339,17 +342,17 @@ export class Manager {
       clock,
       random,
       credentials: () => this.#options.trust.credentials,
-      log: say,
+      log: leaderLog,
       onFatal,
       engineOf: (node) => this.engineOf(node),
     });
-    this.#leading.start();
+    this.#leader.start();
   }
 
   #stopLeading(leaderAddress: string | undefined): void {
-    const leading = this.#leading;
+    const leading = this.#leader;
     if (leading === undefined) return;
-    this.#leading = undefined;
+    this.#leader = undefined;
     this.#options.log("info", "this manager is no longer the leader", {});
     leading.stop(new NotLeaderError(leaderAddress));
   }
@@ -358,12 +361,12 @@ export class Manager {
    * Returns the leader's components once a quorum has confirmed this manager's leadership, which guarantees that the
    * state is current.
    */
-  async #confirmed(signal: AbortSignal): Promise<Leader | undefined> {
-    const leading = this.#leading;
+  async #confirmLeadership(signal: AbortSignal): Promise<Leader | undefined> {
+    const leading = this.#leader;
     // A new leader serves reads only after it has committed an entry, which needs disk space.
     if (leading?.loop.isCaughtUp === false && lacksQuorumForSpace(this.raft.status())) return undefined;
     if (leading === undefined || (await this.#readIndex({ signal })) === undefined) return undefined;
-    return leading === this.#leading && this.store.state.cluster() !== undefined ? leading : undefined;
+    return leading === this.#leader && this.store.state.cluster() !== undefined ? leading : undefined;
   }
 
   /** Returns undefined if no quorum confirms this manager's leadership. */
@@ -377,40 +380,40 @@ export class Manager {
   }
 
   /** Requests the read index from the leader. Returns undefined if the request fails. */
-  async #askReadPoint(): Promise<skein.v1.ReadPointResponse.$Properties | undefined> {
-    const address = this.#leaderElsewhere();
+  async #requestReadIndex(): Promise<skein.v1.ReadPointResponse.$Properties | undefined> {
+    const address = this.#remoteLeaderAddress();
     const { id: raftId, term } = this.raft.status();
-    if (address === undefined || term === this.#termOfOlder) return undefined;
+    if (address === undefined || term === this.#termWithoutReadIndex) return undefined;
     try {
       return await this.#whileLeading(address, 0, (deposed) => {
         const signal = AbortSignal.any([deposed, this.#stopped.signal]);
         return callOn(this.#clientTo(address), managers.readPoint, { raftId, term }, { signal });
       });
     } catch (error) {
-      if (isServiceError(error) && error.code === grpc.status.UNIMPLEMENTED) this.#termOfOlder = term;
+      if (isServiceError(error) && error.code === grpc.status.UNIMPLEMENTED) this.#termWithoutReadIndex = term;
       return undefined; // The reads are forwarded instead, and fail there if the error persists.
     }
   }
 
-  #leaderElsewhere(): string | undefined {
+  #remoteLeaderAddress(): string | undefined {
     const { leaderId, leaderAddress } = this.raft.status();
     return leaderId === 0 || leaderId === this.#options.raftId ? undefined : leaderAddress;
   }
 
   /** Forwards a request to the leader. If that manager is no longer the leader, retries with the next leader. */
   async #forward(request: ForwardedRequest, signal: AbortSignal): Promise<ForwardedResponse> {
-    const patience = AbortSignal.any([signal, this.#stopped.signal, AbortSignal.timeout(leaderPatienceMs)]);
+    const timeout = AbortSignal.any([signal, this.#stopped.signal, AbortSignal.timeout(leaderTimeoutMs)]);
     for (;;) {
-      const address = this.#leaderElsewhere();
+      const address = this.#remoteLeaderAddress();
       if (address !== undefined) {
         const attempt = await this.#attempt(address, request, signal);
         if (attempt.kind === "answered") return attempt.response;
-      } else if (this.#leading !== undefined) {
-        const response = await this.#handled(request, signal);
+      } else if (this.#leader !== undefined) {
+        const response = await this.#handleLocally(request, signal);
         if (response !== undefined) return response;
       }
-      if (patience.aborted) throw this.#noLeader(signal);
-      await this.#changed(AbortSignal.any([patience, AbortSignal.timeout(100)]));
+      if (timeout.aborted) throw this.#noLeaderError(signal);
+      await this.#waitForStatusChange(AbortSignal.any([timeout, AbortSignal.timeout(100)]));
     }
   }
 
@@ -418,7 +421,7 @@ export class Manager {
    * Handles the request locally, because this manager has since been elected. Returns undefined if it loses leadership
    * before changing anything.
    */
-  async #handled(request: ForwardedRequest, signal: AbortSignal): Promise<ForwardedResponse | undefined> {
+  async #handleLocally(request: ForwardedRequest, signal: AbortSignal): Promise<ForwardedResponse | undefined> {
     try {
       return await this.#options.handle(request, signal);
     } catch (error) {
@@ -430,8 +433,8 @@ export class Manager {
   /**
    * Forwards a request once. If the target leader is deposed, waits only long enough to learn the outcome of a write.
    */
-  #attempt(address: string, request: ForwardedRequest, signal: AbortSignal): Promise<Attempt> {
-    return this.#whileLeading(address, isRead(request) ? 0 : lastWordMs, (deposed) =>
+  #attempt(address: string, request: ForwardedRequest, signal: AbortSignal): Promise<ForwardResult> {
+    return this.#whileLeading(address, isRead(request) ? 0 : deposedGraceMs, (deposed) =>
       forwardOnce(this.#clientTo(address), request, { signal, deposed }),
     );
   }
@@ -444,15 +447,15 @@ export class Manager {
   ): Promise<Result> {
     const deposed = new AbortController();
     let timer: NodeJS.Timeout | undefined;
-    const look = (): void => {
-      if (this.#leaderElsewhere() === address) return;
+    const check = (): void => {
+      if (this.#remoteLeaderAddress() === address) return;
       timer ??= setTimeout(() => deposed.abort(new SkeinError("NO_LEADER", {})), graceMs);
     };
-    this.#waiting.add(look);
+    this.#statusListeners.add(check);
     try {
       return await ask(deposed.signal);
     } finally {
-      this.#waiting.delete(look);
+      this.#statusListeners.delete(check);
       clearTimeout(timer);
     }
   }
@@ -462,17 +465,17 @@ export class Manager {
     if (this.#client?.address === address && this.#client.channel === channel) return this.#client.client;
     // In-flight calls continue. New calls use the new certificate.
     this.#client?.client.close();
-    this.#client = { address, channel, client: clientTo(address, channel) };
+    this.#client = { address, channel, client: createClient(address, channel) };
     return this.#client.client;
   }
 
-  #patienceMs(): number {
+  #remainingTimeoutMs(): number {
     const since = Math.max(this.#leaderlessSince ?? Number.POSITIVE_INFINITY, this.#startedAt);
     const now = this.#options.clock.monotonic();
-    return Math.max(leaderPatienceMsMin, Math.floor(leaderPatienceMs - Math.max(0, now - since)));
+    return Math.max(leaderTimeoutMsMin, Math.floor(leaderTimeoutMs - Math.max(0, now - since)));
   }
 
-  #noLeader(signal: AbortSignal): unknown {
+  #noLeaderError(signal: AbortSignal): unknown {
     if (signal.aborted) return signal.reason;
     const { fullDisks } = this;
     if (fullDisks !== undefined) {
@@ -482,14 +485,14 @@ export class Manager {
   }
 
   /** Resolves when Raft's status changes, or when the signal aborts. */
-  async #changed(signal: AbortSignal): Promise<void> {
+  async #waitForStatusChange(signal: AbortSignal): Promise<void> {
     if (signal.aborted) return;
     const { promise, resolve } = Promise.withResolvers<void>();
     const wake = (): void => resolve();
-    this.#waiting.add(wake);
+    this.#statusListeners.add(wake);
     signal.addEventListener("abort", wake, { once: true });
     await promise;
-    this.#waiting.delete(wake);
+    this.#statusListeners.delete(wake);
     signal.removeEventListener("abort", wake);
   }
 }
@@ -497,6 +500,6 @@ export class Manager {
 /** Converts a tunnel error. The target manager may no longer be the leader. */
 function leaderError(error: Error): Error {
   if (getRedirect(error) !== undefined) return new SkeinError("NO_LEADER", {});
-  const meant = fromServiceError(error);
-  return meant instanceof SkeinError ? meant : new SkeinError("UNAVAILABLE", { reason: error.message }, error);
+  const decoded = fromServiceError(error);
+  return decoded instanceof SkeinError ? decoded : new SkeinError("UNAVAILABLE", { reason: error.message }, error);
 }

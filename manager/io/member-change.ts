@@ -18,7 +18,7 @@ export interface MemberChangePort {
   readonly credentials: () => grpc.ChannelCredentials;
 }
 
-type Authenticated = Pick<grpc.ServerUnaryCall<unknown, unknown>, "getAuthContext">;
+type AuthenticatedCall = Pick<grpc.ServerUnaryCall<unknown, unknown>, "getAuthContext">;
 const dialBackMs = 5_000;
 /** How long a single call waits for a new manager to catch up. Well below the caller's timeout. */
 const catchUpMs = 5_000;
@@ -26,15 +26,15 @@ const catchUpMs = 5_000;
 /**
  * Adds a node with a manager certificate to the Raft cluster, after verifying that the leader can reach its address.
  */
-export async function join(
+export async function addManager(
   port: MemberChangePort,
   request: skein.v1.JoinManagerRequest.$Properties,
-  call: Authenticated,
+  call: AuthenticatedCall,
   signal: AbortSignal,
 ): Promise<skein.v1.JoinManagerResponse.$Properties> {
   const { nodeId } = requireIdentity(call);
   const address = request.address ?? "";
-  const raftId = memberId(request.raftId);
+  const raftId = parseRaftId(request.raftId);
   if (!isAddressWithPort(address)) {
     throw new SkeinError("BAD_REQUEST", {
       reason: `invalid manager address: expected an IP address and port, such as 192.0.2.7:2377`,
@@ -45,7 +45,7 @@ export async function join(
   if (row?.spec.Role !== "manager") {
     throw new SkeinError("PRECONDITION", { reason: `node ${nodeId} does not have the manager role` });
   }
-  requireOwn(leading, { nodeId, raftId });
+  requireRaftIdAvailable(leading, { nodeId, raftId });
   const raft = port.raft();
   // A new leader's member list may be stale until it has applied all earlier entries.
   if (request.returns) await raft.readIndex({ signal });
@@ -53,9 +53,9 @@ export async function join(
   // Do not re-add a removed member. It could process its removal at any moment and stop, while the quorum depends on
   // its vote.
   if (request.returns && member === undefined) return { removed: true };
-  const isNamed = row.manager?.raftId === raftId && row.manager.address === address;
+  const isRegistered = row.manager?.raftId === raftId && row.manager.address === address;
   // Every manager sends this request at startup, including the leader.
-  if (nodeId === port.self || (isNamed && member?.learner === false && member.address === address)) return {};
+  if (nodeId === port.self || (isRegistered && member?.learner === false && member.address === address)) return {};
   // An earlier call already verified a learner's address, and its link may now be saturated by the state transfer.
   if (!(member?.learner === true && member.address === address)) await dialBack(port, { nodeId, address }, signal);
   leading.joining.add(raftId);
@@ -95,29 +95,29 @@ async function addVoter(
 }
 
 /** Removes a manager from Raft, even if it has not finished joining. The node remains in the swarm as a worker. */
-export async function leave(
+export async function removeManager(
   port: MemberChangePort,
   request: skein.v1.LeaveManagerRequest.$Properties,
-  call: Authenticated,
+  call: AuthenticatedCall,
   signal: AbortSignal,
 ): Promise<void> {
   const { nodeId } = requireIdentity(call);
   const leading = port.leading();
-  const named = leading.view().node(nodeId)?.manager?.raftId;
+  const registeredRaftId = leading.view().node(nodeId)?.manager?.raftId;
   const raft = port.raft();
   if (nodeId === port.self) {
     // The next leader removes this manager. A leader that removed itself would leave the swarm leaderless for a while.
     await raft.transferLeadership(undefined, { signal });
     throw new NotLeaderError(raft.status().leaderAddress);
   }
-  const raftId = memberId(request.raftId);
-  requireOwn(leading, { nodeId, raftId });
-  for (const id of new Set([named ?? raftId, raftId])) await raft.removeMember(id, { signal });
-  if (named !== undefined) await leading.submit({ kind: "setManager", nodeId }, signal);
+  const raftId = parseRaftId(request.raftId);
+  requireRaftIdAvailable(leading, { nodeId, raftId });
+  for (const id of new Set([registeredRaftId ?? raftId, raftId])) await raft.removeMember(id, { signal });
+  if (registeredRaftId !== undefined) await leading.submit({ kind: "setManager", nodeId }, signal);
 }
 
 /** Throws SkeinError BAD_REQUEST if the value is not a valid Raft ID. */
-function memberId(given: number | null | undefined): number {
+function parseRaftId(given: number | null | undefined): number {
   if (typeof given === "number" && Number.isSafeInteger(given) && given >= 0) return given;
   throw new SkeinError("BAD_REQUEST", { reason: "invalid Raft ID: must be a non-negative integer" });
 }
@@ -131,7 +131,10 @@ function isAddressWithPort(text: string): boolean {
 }
 
 /** Throws SkeinError if the Raft id belongs to another node. */
-function requireOwn(leading: Leader, { nodeId, raftId }: { readonly nodeId: NodeId; readonly raftId: number }): void {
+function requireRaftIdAvailable(
+  leading: Leader,
+  { nodeId, raftId }: { readonly nodeId: NodeId; readonly raftId: number },
+): void {
   const taken = [...leading.view().nodes()].some((node) => node.id !== nodeId && node.manager?.raftId === raftId);
   if (taken) throw new SkeinError("PRECONDITION", { reason: `Raft ID ${raftId} belongs to another node` });
 }

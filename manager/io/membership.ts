@@ -38,11 +38,16 @@ export function nextMembershipAction(state: MembershipState): MembershipAction |
   const { self, raftId, members, forgotten } = state;
   const nodes = [...state.nodes];
   const managers = nodes.filter((node) => node.manager !== undefined);
-  const isSpared = (id: number): boolean => keepsQuorum(votersOf(state), new Set([id]));
+  const canRemove = (id: number): boolean => keepsQuorum(votersOf(state), new Set([id]));
   const isMember = (id: number | undefined): boolean => members.some((member) => member.id === id);
   const own = members.find((member) => member.id === raftId);
-  const named = managers.find((node) => node.id === self)?.manager?.raftId;
-  if (own !== undefined && named !== undefined && named !== raftId && !isMember(named)) {
+  const registeredRaftId = managers.find((node) => node.id === self)?.manager?.raftId;
+  if (
+    own !== undefined &&
+    registeredRaftId !== undefined &&
+    registeredRaftId !== raftId &&
+    !isMember(registeredRaftId)
+  ) {
     const lost = managers.filter(({ id, manager }) => id !== self && !isMember(manager?.raftId));
     return { kind: "takeOver", manager: own, lost: lost.map(({ id }) => id) };
   }
@@ -50,10 +55,10 @@ export function nextMembershipAction(state: MembershipState): MembershipAction |
     if (manager === undefined || spec.Role === "manager") continue;
     if (!isMember(manager.raftId)) return { kind: "clearRow", nodeId: id };
     if (!managers.some((other) => other.id !== id && other.spec.Role === "manager")) continue; // Never demote the last manager.
-    if (!isSpared(manager.raftId)) continue;
+    if (!canRemove(manager.raftId)) continue;
     return id === self ? { kind: "handOver" } : { kind: "demote", nodeId: id, raftId: manager.raftId };
   }
-  const expired = [...forgotten].find((id) => isSpared(id));
+  const expired = [...forgotten].find((id) => canRemove(id));
   return expired === undefined ? undefined : { kind: "removeStray", raftId: expired };
 }
 
@@ -63,7 +68,7 @@ export function votersOf({ members }: Pick<RaftStatus, "members">): readonly Vot
 }
 
 /** How long a member may exist without a node row. It may have started joining under the previous leader. */
-export const unknownMemberPatienceMs = 30_000;
+export const unknownMemberTimeoutMs = 30_000;
 
 /** Tracks Raft members that have no node row, and reports them for removal after a timeout. */
 export class UnknownMembers {
@@ -79,6 +84,6 @@ export class UnknownMembers {
     const unknown = members.map(({ id }) => id).filter((id) => !known.has(id) && !joining.has(id));
     for (const id of this.#since.keys()) if (!unknown.includes(id)) this.#since.delete(id);
     for (const id of unknown) if (!this.#since.has(id)) this.#since.set(id, now);
-    return new Set(unknown.filter((id) => now - (this.#since.get(id) ?? now) >= unknownMemberPatienceMs));
+    return new Set(unknown.filter((id) => now - (this.#since.get(id) ?? now) >= unknownMemberTimeoutMs));
   }
 }

@@ -1,20 +1,20 @@
 import { expect, test } from "vitest";
 import { UnplannableError } from "../plan/fault/unplannable.ts";
 import { serviceSpec } from "../plan/scenario/spec.ts";
-import { World } from "../plan/scenario/world.ts";
-import { draftOf } from "../store/draft.ts";
-import { Planning } from "./planning.ts";
+import { TestLeader } from "../plan/scenario/world.ts";
+import { createDraft } from "../store/draft.ts";
+import { IncrementalPlanner } from "./planning.ts";
 
 test("suspends planning after an error that no row caused, then replans everything", () => {
-  const world = new World();
-  world.must({ kind: "createService", spec: serviceSpec("web", ["replicas=2"]) });
-  const planning = new Planning();
+  const world = new TestLeader();
+  world.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=2"]) });
+  const planning = new IncrementalPlanner();
   const error = new UnplannableError([], { cause: new Error("odd") });
   const changesAt = (now: number): readonly number[] => {
-    const draft = draftOf(world.state);
+    const draft = createDraft(world.state);
     for (const { id } of world.state.tasks()) draft.drop("task", id);
     const wakeAt = planning.plan(draft, { now, mint: world.mint });
-    planning.committed();
+    planning.markCommitted();
     return [[...draft.tasks()].length, wakeAt];
   };
   expect(planning.setAside(error, 0)).toEqual([

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { limits } from "../../base/limit.ts";
 import { replyTo, type Topics } from "../../worker/io/session/reply.ts";
-import { Questions } from "./questions.ts";
+import { NodeQueryClient } from "./questions.ts";
 
 const { signal } = new AbortController();
 
-function connected(topics: Topics): Questions {
-  const questions: Questions = new Questions((question) => {
-    void replyTo(question, topics).then((reply) => questions.take(reply));
+function connected(topics: Topics): NodeQueryClient {
+  const questions: NodeQueryClient = new NodeQueryClient((question) => {
+    void replyTo(question, topics).then((reply) => questions.handleReply(reply));
   });
   questions.open(Object.keys(topics));
   return questions;

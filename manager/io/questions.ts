@@ -3,17 +3,17 @@ import { abortable } from "../../base/io/abortable.ts";
 import { parseReplyJson, sanitizeText } from "../../model/parse/node-message.ts";
 import type { skein } from "../../proto/gen/skein.js";
 
-type Question = skein.v1.Question.$Properties;
+type Query = skein.v1.Question.$Properties;
 type Reply = skein.v1.Reply.$Properties;
 
 /** Sends the leader's queries to a node over its session. Queries and replies are JSON. */
-export class Questions {
-  readonly #send: (question: Question) => void;
-  readonly #waiting = new Map<number, (reply: Reply) => void>();
+export class NodeQueryClient {
+  readonly #send: (question: Query) => void;
+  readonly #pending = new Map<number, (reply: Reply) => void>();
   #topics: readonly string[] = [];
   #lastId = 0;
 
-  constructor(send: (question: Question) => void) {
+  constructor(send: (question: Query) => void) {
     this.#send = send;
   }
 
@@ -38,24 +38,24 @@ export class Questions {
     }
     const id = ++this.#lastId;
     const { promise, resolve } = Promise.withResolvers<Reply>();
-    this.#waiting.set(id, resolve);
+    this.#pending.set(id, resolve);
     try {
       this.#send({ id, topic, body: Buffer.from(JSON.stringify(body ?? null)) });
       const reply = await abortable(promise, signal);
       if (reply.error) throw new SkeinError("UNAVAILABLE", { reason: sanitizeText(reply.error) });
       return parseReplyJson(reply.body ?? new Uint8Array());
     } finally {
-      this.#waiting.delete(id);
+      this.#pending.delete(id);
     }
   }
 
   /** Ignores a reply that has no pending query. */
-  take(reply: Reply): void {
-    this.#waiting.get(reply.id ?? 0)?.(reply);
+  handleReply(reply: Reply): void {
+    this.#pending.get(reply.id ?? 0)?.(reply);
   }
 
   close(): void {
     this.#topics = [];
-    for (const resolve of this.#waiting.values()) resolve({ error: "the node is no longer reachable" });
+    for (const resolve of this.#pending.values()) resolve({ error: "the node is no longer reachable" });
   }
 }

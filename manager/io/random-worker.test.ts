@@ -7,7 +7,7 @@ import { taskStates } from "../../model/task/task.ts";
 import { Random } from "../../raft/test/random.ts";
 import { soakSize } from "../../raft/test/soak.ts";
 import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
-import { joining } from "../plan/scenario/world.ts";
+import { joinCommand } from "../plan/scenario/world.ts";
 import { Leader } from "./leader.ts";
 import { Store } from "./store.ts";
 
@@ -22,7 +22,7 @@ const honest = ["m1", "w1", "w2"];
 const { signal } = new AbortController();
 
 /** The part of a gRPC stream that a session uses. */
-class Line extends EventEmitter {
+class FakeStream extends EventEmitter {
   isOpen = true;
   constructor() {
     super();
@@ -42,7 +42,7 @@ class TestLeader {
   readonly ended = Promise.withResolvers<never>();
   readonly mistakes: string[] = [];
   now = 1_800_000_000_000;
-  readonly #lines = new Map<string, Line>();
+  readonly #lines = new Map<string, FakeStream>();
   #index = 0;
 
   readonly leading = new Leader({
@@ -75,9 +75,9 @@ class TestLeader {
     onFatal: (error) => this.ended.reject(error),
   });
 
-  say(node: string, message: object): void {
+  send(node: string, message: object): void {
     const known = this.#lines.get(node);
-    const line = known?.isOpen ? known : new Line();
+    const line = known?.isOpen ? known : new FakeStream();
     if (line !== known) {
       this.#lines.set(node, line);
       this.leading.sessions.open(asId(node), line as never);
@@ -86,7 +86,7 @@ class TestLeader {
   }
 
   /** Resolves when all sent messages have been applied to the rows. */
-  async decided(): Promise<void> {
+  async waitUntilApplied(): Promise<void> {
     const heard = this.leading.loop.observe({ kind: "reports", nodeId: asId("m1"), reports: [] });
     await Promise.race([heard, this.ended.promise]);
   }
@@ -113,7 +113,7 @@ function description(hostname: string) {
 }
 
 /** Generates a worker's messages, with random values in every field. */
-class Babble {
+class MessageFuzzer {
   readonly #random: Random;
   readonly #tasks: () => readonly string[];
 
@@ -210,16 +210,16 @@ async function swarm(): Promise<void> {
   leader = new TestLeader();
   const { leading } = leader;
   leading.start();
-  const founder = { ...joining("m1", "manager"), manager: { raftId: 1, address: "m1" } };
+  const founder = { ...joinCommand("m1", "manager"), manager: { raftId: 1, address: "m1" } };
   const tokens = { worker: "", manager: "" };
   const pools = { defaultAddressPool: ["10.0.0.0/8"], subnetSize: 24, dataPathPort: 4789 };
   const cluster = { clusterId: asId<"cluster">("c1"), spec: defaultSwarmSpec, rootCa: { certificate: "", key: "" } };
   await leading.submit({ kind: "seedCluster", ...cluster, joinTokens: tokens, ...pools, node: founder }, signal);
-  for (const name of ["w1", "w2", "w9"]) await leading.submit(joining(name, "worker"), signal);
+  for (const name of ["w1", "w2", "w9"]) await leading.submit(joinCommand(name, "worker"), signal);
   for (const name of [...honest, "w9"]) {
-    leader.say(name, { hello: { description: bytes(description(name)), dataPathAddress: "192.0.2.1" } });
+    leader.send(name, { hello: { description: bytes(description(name)), dataPathAddress: "192.0.2.1" } });
   }
-  await leader.decided();
+  await leader.waitUntilApplied();
   for (const [name, ...words] of [
     ["web", "replicas=4", "constraint=node.id!=w9", "port=8080:80"],
     ["pinned", "replicas=3", "constraint=node.id==w9"],
@@ -227,13 +227,13 @@ async function swarm(): Promise<void> {
     await leading.submit({ kind: "createService", spec: serviceSpec(name, words) }, signal);
   }
   for (const { id, nodeId } of leader.store.state.tasks()) {
-    leader.say(nodeId ?? "", { reports: { reports: [bytes({ taskId: id, state: "running", message: "started" })] } });
+    leader.send(nodeId ?? "", { reports: { reports: [bytes({ taskId: id, state: "running", message: "started" })] } });
   }
-  await leader.decided();
+  await leader.waitUntilApplied();
 }
 
 /** All rows except those of w9 and of the service that runs only there. */
-function others(): readonly string[] {
+function otherRows(): readonly string[] {
   const { state } = leader.store;
   const nodes = [...state.nodes()].filter(({ id }) => id !== "w9");
   const services = [...state.services()].filter(({ spec }) => spec.Name !== "pinned");
@@ -243,18 +243,18 @@ function others(): readonly string[] {
 
 test(`survives ${messages} random messages from a worker, and changes only that worker's rows (SEED=${seed})`, async () => {
   await swarm();
-  const before = others();
+  const before = otherRows();
   const tasks = () => [...leader.store.state.tasks()].map(({ id }) => id);
-  const babble = new Babble(new Random(seed), tasks);
+  const babble = new MessageFuzzer(new Random(seed), tasks);
   const perTurn = 50;
   for (let said = 0; said < messages; said += perTurn) {
-    for (let count = 0; count < perTurn; count += 1) leader.say("w9", babble.message());
+    for (let count = 0; count < perTurn; count += 1) leader.send("w9", babble.message());
     leader.now += 200;
-    for (const name of honest) leader.say(name, { heartbeat: {} });
-    await leader.decided();
+    for (const name of honest) leader.send(name, { heartbeat: {} });
+    await leader.waitUntilApplied();
   }
   expect(leader.mistakes).toEqual([]);
-  expect(others()).toEqual(before);
+  expect(otherRows()).toEqual(before);
   // The worker's messages must not have affected other nodes.
   const { leading } = leader;
   const spec = serviceSpec("next", ["constraint=node.hostname==w1", "port=9090:90", "generic=SSD:1"]);

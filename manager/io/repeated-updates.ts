@@ -10,7 +10,7 @@ import type { ServiceSpec } from "../../model/service/spec.ts";
 export class RepeatedUpdates {
   readonly #specs = new Map<ServiceId, ServiceSpec>();
 
-  note({ id, spec }: Service): void {
+  record({ id, spec }: Service): void {
     this.#specs.delete(id);
     this.#specs.set(id, spec);
     const [oldest] = this.#specs.keys();

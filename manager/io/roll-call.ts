@@ -19,19 +19,19 @@ export interface RollCallTimes {
  * Tracks the nodes that have not reconnected after a leader change. A leader needs time to accept thousands of
  * sessions, and a queued node is not dead, so missing nodes are marked down only once reconnects have stopped.
  */
-export class RollCall {
+export class ReconnectGrace {
   readonly #missing: Set<NodeId>;
   /** If more nodes than this are missing, assume that they are late rather than down. */
   readonly #lostMax: number;
   readonly #quietMs: number;
   readonly #graceMs: number;
-  #sparesUntil = Number.NEGATIVE_INFINITY;
+  #suppressExpiryUntil = Number.NEGATIVE_INFINITY;
   #end: number;
   #latestEnd: number;
 
   constructor(nodes: Iterable<NodeId>, { now, patienceMs, quietMs, graceMs, patienceMsMax }: RollCallTimes) {
     this.#missing = new Set(nodes);
-    this.#lostMax = Math.max(fewMax, this.#missing.size / 2);
+    this.#lostMax = Math.max(plausibleFailures, this.#missing.size / 2);
     this.#quietMs = quietMs;
     this.#graceMs = graceMs;
     this.#end = now + patienceMs;
@@ -39,20 +39,20 @@ export class RollCall {
   }
 
   /** Records a heartbeat from the node. */
-  came(node: NodeId, now: number): void {
+  markReconnected(node: NodeId, now: number): void {
     if (!this.#missing.delete(node)) return;
-    this.#sparesUntil = now + this.#graceMs;
-    this.#stayOpen(now);
+    this.#suppressExpiryUntil = now + this.#graceMs;
+    this.#extend(now);
   }
 
   /** Missing heartbeats are ignored until this time, because heartbeats queue behind reconnecting nodes. */
-  get sparesUntil(): number {
-    return this.#sparesUntil;
+  get suppressExpiryUntil(): number {
+    return this.#suppressExpiryUntil;
   }
 
   /** Extends the grace period, because an overloaded process may not have processed a node's reconnect yet. */
-  busy(now: number): void {
-    this.#stayOpen(now);
+  markBusy(now: number): void {
+    this.#extend(now);
   }
 
   /** When to call `takeMissing` again. */
@@ -74,11 +74,11 @@ export class RollCall {
     this.#latestEnd += ms;
   }
 
-  #stayOpen(now: number): void {
+  #extend(now: number): void {
     const quietMs = this.#missing.size > this.#lostMax ? this.#graceMs : this.#quietMs;
     this.#end = Math.min(Math.max(this.#end, now + quietMs), this.#latestEnd);
   }
 }
 
 /** Even in a small cluster, this many nodes can plausibly fail at once. */
-const fewMax = 10;
+const plausibleFailures = 10;

@@ -6,8 +6,8 @@ import type { Command } from "../../model/cluster/command.ts";
 import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
 import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
-import { joining, World } from "../plan/scenario/world.ts";
-import { nextRootStep } from "./root-move.ts";
+import { joinCommand, TestLeader } from "../plan/scenario/world.ts";
+import { nextCaRotationStep } from "./root-move.ts";
 
 const [m1, w1] = [asId<"node">("m1"), asId<"node">("w1")];
 const rootNamed = (name: string): RootCa => ({ certificate: `${name}\n`, key: `key of ${name}` });
@@ -23,12 +23,12 @@ const described: NodeDescription = {
   followsRoot: true,
 };
 
-class Move {
-  readonly world = new World();
+class TestRotation {
+  readonly world = new TestLeader();
 
   constructor() {
-    this.world.must(joining("w1", "worker"));
-    for (const id of [m1, w1]) this.says(id, {});
+    this.world.mustRun(joinCommand("w1", "worker"));
+    for (const id of [m1, w1]) this.report(id, {});
   }
 
   get cluster(): Cluster {
@@ -38,7 +38,7 @@ class Move {
   }
 
   /** Reports the node's status and description, as its session would. */
-  says(id: NodeId, { state = "ready", ...more }: Partial<NodeDescription> & { state?: "ready" | "down" }): void {
+  report(id: NodeId, { state = "ready", ...more }: Partial<NodeDescription> & { state?: "ready" | "down" }): void {
     const description = { ...described, hostname: `host-${id}`, ...more };
     this.world.observe({ kind: "nodeStatus", nodeId: id, state, message: "", address: "", description });
   }
@@ -65,20 +65,24 @@ class Move {
     for (const nodeId of ids) {
       const { role } = this.world.state.node(nodeId) ?? { role: "worker" };
       const issued = { tls, record: { issuedAt: this.world.now, keys: [] } };
-      this.world.must({ kind: "setRole", nodeId, role, issued });
+      this.world.mustRun({ kind: "setRole", nodeId, role, issued });
     }
   }
 
-  step(...reachable: readonly NodeId[]): ReturnType<typeof nextRootStep> {
-    return nextRootStep({ cluster: this.cluster, nodes: this.world.state.nodes(), reachable: new Set(reachable) });
+  step(...reachable: readonly NodeId[]): ReturnType<typeof nextCaRotationStep> {
+    return nextCaRotationStep({
+      cluster: this.cluster,
+      nodes: this.world.state.nodes(),
+      reachable: new Set(reachable),
+    });
   }
 
   finish(certificate = this.cluster.nextRoot?.certificate ?? ""): void {
-    this.world.must({ kind: "finishRoot", certificate, joinTokens: { worker: `w ${certificate}`, manager: "m" } });
+    this.world.mustRun({ kind: "finishRoot", certificate, joinTokens: { worker: `w ${certificate}`, manager: "m" } });
   }
 
   /** Runs a complete CA rotation. */
-  moved(name: string): void {
+  completeRotation(name: string): void {
     expect(this.to(name)).toBeUndefined();
     this.certify(m1, w1);
     this.finish();
@@ -87,92 +91,92 @@ class Move {
 }
 
 test("removes the previous root CA once all nodes have certificates from the new root CA", () => {
-  const move = new Move();
-  move.to("second");
-  expect(getTrustedRoots(move.cluster)).toBe("second\n\n");
-  move.certify(m1);
-  expect(move.step(m1)).toBeUndefined();
-  move.certify(w1);
-  expect(move.step(m1)).toEqual({ kind: "finish" });
-  move.finish();
-  expect(move.cluster).toMatchObject({ rootCa: rootNamed("second"), joinTokens: { worker: "w second\n" } });
-  expect(move.cluster.nextRoot).toBeUndefined();
+  const rotation = new TestRotation();
+  rotation.to("second");
+  expect(getTrustedRoots(rotation.cluster)).toBe("second\n\n");
+  rotation.certify(m1);
+  expect(rotation.step(m1)).toBeUndefined();
+  rotation.certify(w1);
+  expect(rotation.step(m1)).toEqual({ kind: "finish" });
+  rotation.finish();
+  expect(rotation.cluster).toMatchObject({ rootCa: rootNamed("second"), joinTokens: { worker: "w second\n" } });
+  expect(rotation.cluster.nextRoot).toBeUndefined();
   // The nodes must now stop trusting the previous root CA.
-  expect(move.step(m1)).toBeUndefined();
-  move.certify(m1, w1);
-  expect(move.step(m1)).toBeUndefined();
+  expect(rotation.step(m1)).toBeUndefined();
+  rotation.certify(m1, w1);
+  expect(rotation.step(m1)).toBeUndefined();
 });
 
 test("does not wait for a down node, and finally records it as rotated", () => {
-  const move = new Move();
-  move.to("second");
-  move.certify(m1);
-  move.says(w1, { state: "down" });
-  expect(move.step(m1)).toEqual({ kind: "finish" });
-  move.finish();
-  expect(move.step(m1)).toBeUndefined();
-  move.certify(m1);
-  expect(move.step(m1)).toEqual({ kind: "expect", nodes: [w1] });
-  const tls = { trustRoot: getTrustedRoots(move.cluster), issuerSubject: "", issuerPublicKey: "" };
-  move.world.must({ kind: "expectOnRoot", nodes: [w1], tls });
-  expect(move.step(m1)).toBeUndefined();
+  const rotation = new TestRotation();
+  rotation.to("second");
+  rotation.certify(m1);
+  rotation.report(w1, { state: "down" });
+  expect(rotation.step(m1)).toEqual({ kind: "finish" });
+  rotation.finish();
+  expect(rotation.step(m1)).toBeUndefined();
+  rotation.certify(m1);
+  expect(rotation.step(m1)).toEqual({ kind: "expect", nodes: [w1] });
+  const tls = { trustRoot: getTrustedRoots(rotation.cluster), issuerSubject: "", issuerPublicKey: "" };
+  rotation.world.mustRun({ kind: "expectOnRoot", nodes: [w1], tls });
+  expect(rotation.step(m1)).toBeUndefined();
 });
 
 test("waits for a manager whose Docker Engine is down, because it still votes", () => {
-  const move = new Move();
-  move.to("second");
-  move.certify(w1);
-  move.says(m1, { state: "down" });
-  expect(move.step(m1)).toBeUndefined();
-  expect(move.step()).toEqual({ kind: "finish" });
+  const rotation = new TestRotation();
+  rotation.to("second");
+  rotation.certify(w1);
+  rotation.report(m1, { state: "down" });
+  expect(rotation.step(m1)).toBeUndefined();
+  expect(rotation.step()).toEqual({ kind: "finish" });
 });
 
 test("rejects a CA rotation and names the connected nodes that run an older version", () => {
-  const move = new Move();
-  move.says(w1, { followsRoot: false });
-  expect(move.to("second")).toMatchObject({
+  const rotation = new TestRotation();
+  rotation.report(w1, { followsRoot: false });
+  expect(rotation.to("second")).toMatchObject({
     http: 400,
     message: expect.stringMatching(
       /older version of Skein do not support CA rotation: host-w1\. Upgrade or remove them first/,
     ),
   });
-  expect(move.cluster.nextRoot).toBeUndefined();
-  move.says(w1, { followsRoot: false, state: "down" });
-  expect(move.to("second")).toBeUndefined();
+  expect(rotation.cluster.nextRoot).toBeUndefined();
+  rotation.report(w1, { followsRoot: false, state: "down" });
+  expect(rotation.to("second")).toBeUndefined();
 });
 
 test("does not finish a superseded rotation, and rejects a root CA cross-signed by a previous root CA", () => {
-  const move = new Move();
-  const first = move.cluster.rootCa.certificate;
-  move.to("second");
-  move.to("third");
-  move.finish("second\n");
-  expect(move.cluster).toMatchObject({ rootCa: { certificate: first }, nextRoot: { certificate: "third\n" } });
-  move.certify(m1, w1);
-  move.finish();
-  expect(move.to("fourth", first)).toMatchObject({ code: "OUT_OF_SEQUENCE" });
+  const rotation = new TestRotation();
+  const first = rotation.cluster.rootCa.certificate;
+  rotation.to("second");
+  rotation.to("third");
+  rotation.finish("second\n");
+  expect(rotation.cluster).toMatchObject({ rootCa: { certificate: first }, nextRoot: { certificate: "third\n" } });
+  rotation.certify(m1, w1);
+  rotation.finish();
+  expect(rotation.to("fourth", first)).toMatchObject({ code: "OUT_OF_SEQUENCE" });
 });
 
 test("stores each previous root CA with its successor's certificate, and drops the entry when that CA is reused", () => {
-  const move = new Move();
-  for (const name of ["second", "third", "second"]) move.moved(name);
-  expect(move.cluster.formerRoots).toEqual([
+  const rotation = new TestRotation();
+  for (const name of ["second", "third", "second"]) rotation.completeRotation(name);
+  expect(rotation.cluster.formerRoots).toEqual([
     { certificate: "", successor: "second by " },
     { certificate: "third\n", successor: "second by third\n" },
   ]);
 });
 
 test("ends a rotation immediately when it is reverted, and moves the nodes back", () => {
-  const move = new Move();
-  move.moved("second");
-  move.to("third");
-  move.certify(w1);
-  const { rootCa, meta } = move.cluster;
+  const rotation = new TestRotation();
+  rotation.completeRotation("second");
+  rotation.to("third");
+  rotation.certify(w1);
+  const { rootCa, meta } = rotation.cluster;
   const back = { kind: "updateCluster", version: meta.version, spec: defaultSwarmSpec } as const;
-  expect(move.try({ ...back, root: { kind: "stay", root: rootCa } })).toBeUndefined();
-  expect(move.cluster.nextRoot).toBeUndefined();
-  expect(getTrustedRoots(move.cluster)).toBe("second\n");
-  expect(move.step(m1)).toBeUndefined();
-  move.certify(w1);
-  expect(move.world.state.node(w1)?.description?.tls?.trustRoot).toBe("second\n");
+  expect(rotation.try({ ...back, root: { kind: "stay", root: rootCa } })).toBeUndefined();
+  expect(rotation.cluster.nextRoot).toBeUndefined();
+  expect(getTrustedRoots(rotation.cluster)).toBe("second\n");
+  expect(rotation.step(m1)).toBeUndefined();
+  rotation.certify(w1);
+  expect(rotation.world.state.node(w1)?.description?.tls?.trustRoot).toBe("second\n");
 });

@@ -4,7 +4,7 @@ import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
 import { isDownOrLocked, type Node } from "../../model/node/node.ts";
 
 /** A step of a CA rotation. */
-export type RootStep =
+export type CaRotationStep =
   /**
    * Every reachable node trusts the new root CA and has a certificate from it, so the previous root CA can be removed.
    */
@@ -12,7 +12,7 @@ export type RootStep =
   /** Only unreachable nodes have not rotated. They rotate automatically when they reconnect. */
   | { readonly kind: "expect"; readonly nodes: readonly NodeId[] };
 
-export interface RootMoveState {
+export interface CaRotationState {
   readonly cluster: Cluster;
   readonly nodes: Iterable<Node>;
   /** Managers that respond to Raft messages, regardless of their Docker Engine's state. */
@@ -20,14 +20,14 @@ export interface RootMoveState {
 }
 
 /** Returns the next step, or undefined if nodes are still rotating or the rotation is complete. */
-export function nextRootStep({ cluster, nodes, reachable }: RootMoveState): RootStep | undefined {
+export function nextCaRotationStep({ cluster, nodes, reachable }: CaRotationState): CaRotationStep | undefined {
   const roots = getTrustedRoots(cluster);
-  const away: NodeId[] = [];
+  const unreachable: NodeId[] = [];
   for (const { id, status, description } of nodes) {
     if (description?.tls?.trustRoot === roots) continue;
     if (!isDownOrLocked({ status }) || reachable.has(id)) return undefined;
-    if (description !== undefined) away.push(id);
+    if (description !== undefined) unreachable.push(id);
   }
   if (cluster.nextRoot !== undefined) return { kind: "finish" };
-  return away.length === 0 ? undefined : { kind: "expect", nodes: away };
+  return unreachable.length === 0 ? undefined : { kind: "expect", nodes: unreachable };
 }

@@ -35,7 +35,7 @@ export interface CallSettings {
 }
 
 /** Creates a client for one address. The server's certificate must contain the cluster's common name. */
-export function clientTo(address: string, credentials: grpc.ChannelCredentials): grpc.Client {
+export function createClient(address: string, credentials: grpc.ChannelCredentials): grpc.Client {
   return new grpc.Client(address, credentials, {
     ...channelOptions,
     ...channelNames,
@@ -56,7 +56,7 @@ export async function callOnce<Request, Response>(
   request: Request,
   { address, credentials, signal, timeoutMs = times.requestMs }: CallSettings,
 ): Promise<Response> {
-  const client = clientTo(address, credentials);
+  const client = createClient(address, credentials);
   try {
     return await callOn(client, method, request, { signal, timeoutMs });
   } finally {
@@ -121,11 +121,11 @@ export async function callLeader<Request, Response>(
   request: Request,
   { addresses, credentials, signal, patienceMs }: LeaderCallSettings,
 ): Promise<Response> {
-  let giveUpAt = performance.now() + patienceMs;
+  let deadline = performance.now() + patienceMs;
   let next: string | undefined;
   let last: unknown = new SkeinError("NO_LEADER", {});
   for (let attempt = 0; ; attempt += 1) {
-    const left = giveUpAt - performance.now();
+    const left = deadline - performance.now();
     const address = next ?? addresses[attempt % addresses.length];
     if (address === undefined || (left <= 0 && attempt > 0)) throw last;
     try {
@@ -137,7 +137,7 @@ export async function callLeader<Request, Response>(
       });
     } catch (error) {
       if (isServiceError(error) && error.metadata.get(inProgressKey).length > 0) {
-        giveUpAt = performance.now() + patienceMs;
+        deadline = performance.now() + patienceMs;
         next = address;
         continue;
       }
@@ -146,9 +146,9 @@ export async function callLeader<Request, Response>(
       // The only known address belongs to another swarm, so a retry would not help.
       if (isCertificateError(error) && addresses.length === 1) throw last;
       if (redirect === undefined && !(last instanceof SkeinError && last.code === "UNAVAILABLE")) throw last;
-      const elsewhere = redirect?.leaderAddress;
-      const known = elsewhere !== undefined && elsewhere !== address;
-      next = known ? elsewhere : undefined;
+      const leaderAddress = redirect?.leaderAddress;
+      const known = leaderAddress !== undefined && leaderAddress !== address;
+      next = known ? leaderAddress : undefined;
       if (!known) await wait(retryMs, signal);
     }
   }

@@ -31,13 +31,13 @@ export interface ScalingPort {
 
 const periodMs = 10_000;
 /** The maximum number of tasks sampled per service. The remaining tasks are assumed to have the same load. */
-const askedMax = 50;
+const sampleSizeMax = 50;
 
 /**
  * Measures the load of autoscaled services and adjusts their replica counts. Measurements are kept only in memory, so a
  * new leader starts with none.
  */
-export class Scaling {
+export class AutoscaleLoop {
   readonly #port: ScalingPort;
   readonly #scalers = new Map<ServiceId, Autoscaler>();
   #usages = new Map<TaskId, Usage>();
@@ -48,12 +48,12 @@ export class Scaling {
 
   /** Runs until the signal aborts. */
   run(signal: AbortSignal): Promise<void> {
-    return repeat(() => this.look(signal), periodMs, signal);
+    return repeat(() => this.runOnce(signal), periodMs, signal);
   }
 
   /** Measures and scales all services once. A service that cannot be measured is not changed. */
-  async look(signal: AbortSignal): Promise<void> {
-    const services = [...this.#port.view().services()].filter(isScaled);
+  async runOnce(signal: AbortSignal): Promise<void> {
+    const services = [...this.#port.view().services()].filter(isAutoscaled);
     const before = this.#usages;
     this.#usages = new Map();
     for (const id of this.#scalers.keys()) if (!services.some((service) => service.id === id)) this.#scalers.delete(id);
@@ -66,8 +66,8 @@ export class Scaling {
   }
 
   async #scale({ id }: Service, before: ReadonlyMap<TaskId, Usage>, signal: AbortSignal): Promise<void> {
-    const running = [...this.#port.view().tasksOfService(id)].filter(isAtWork);
-    const asked = running.slice(0, askedMax);
+    const running = [...this.#port.view().tasksOfService(id)].filter(isRunning);
+    const asked = running.slice(0, sampleSizeMax);
     const found = await Promise.allSettled(asked.map((task) => this.#port.usageOf(task, signal)));
     const cores: number[] = [];
     for (const [at, usage] of found.entries()) {
@@ -78,15 +78,15 @@ export class Scaling {
       if (last === undefined || last.at >= usage.value.at) continue;
       cores.push((usage.value.cpuNanos - last.cpuNanos) / ((usage.value.at - last.at) * 1e6));
     }
-    const failure = found.find((one) => one.status === "rejected");
-    if (failure !== undefined && found.every((one) => one.status === "rejected")) throw failure.reason;
+    const failure = found.find((result) => result.status === "rejected");
+    if (failure !== undefined && found.every((result) => result.status === "rejected")) throw failure.reason;
     // The service's row may have changed during the measurement.
     const service = this.#port.view().service(id);
-    if (service === undefined || !isScaled(service)) return;
+    if (service === undefined || !isAutoscaled(service)) return;
     const scaler = this.#scalers.get(id) ?? new Autoscaler();
     this.#scalers.set(id, scaler);
     const load = { running: running.length, asked: asked.length, cores };
-    const next = scaler.look(service, load, this.#port.clock.now());
+    const next = scaler.evaluate(service, load, this.#port.clock.now());
     const mode = getMode(service.spec.Mode);
     if (next === undefined || mode.kind !== "replicated") return;
     const { replicas: from } = mode;
@@ -96,7 +96,7 @@ export class Scaling {
 }
 
 /** Whether the service is autoscaled. Returns false if its row is invalid. */
-function isScaled({ spec, removedAt }: Service): boolean {
+function isAutoscaled({ spec, removedAt }: Service): boolean {
   try {
     return removedAt === undefined && parseAutoscale(spec) !== undefined && !isStopped(spec);
   } catch {
@@ -104,12 +104,12 @@ function isScaled({ spec, removedAt }: Service): boolean {
   }
 }
 
-function isAtWork({ desiredState, status }: Task): boolean {
+function isRunning({ desiredState, status }: Task): boolean {
   return desiredState === "running" && status.state === "running";
 }
 
 /** Returns a function that reads a task's CPU time from the Docker Engine on its node. */
-export function usageFrom(engineOf: (node: NodeId) => Duplex): ScalingPort["usageOf"] {
+export function createUsageReader(engineOf: (node: NodeId) => Duplex): ScalingPort["usageOf"] {
   return async ({ nodeId = asId(""), status }, signal) => {
     const engine = createEngine(() => engineOf(nodeId));
     const within = AbortSignal.any([signal, AbortSignal.timeout(periodMs)]);

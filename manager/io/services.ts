@@ -8,12 +8,12 @@ import { authority, dispatcher, managers } from "../../proto/rpc.ts";
 import { attach, detach } from "../api/standalone/attachment.ts";
 import { requireIdentity, requireWorkerIdentity } from "../authz/node-rpc.ts";
 import type { Signer } from "../ca/io/signer.ts";
-import { issue } from "./authority.ts";
-import { FormerKeys } from "./former-key.ts";
+import { issueCertificate } from "./authority.ts";
+import { PreviousKeyHandler } from "./former-key.ts";
 import { serveForward } from "./forward.ts";
 import type { Leader } from "./leader.ts";
 import type { Manager } from "./manager.ts";
-import { join, leave } from "./member-change.ts";
+import { addManager, removeManager } from "./member-change.ts";
 import { unary } from "./rpc.ts";
 import type { SessionCall } from "./session.ts";
 import type { TunnelCall } from "./tunnels.ts";
@@ -28,7 +28,7 @@ type PublishHandler = grpc.handleClientStreamingCall<
 
 /** Adds Skein's gRPC services to a server. The access interceptor has already authorized each caller. */
 export function addServices(server: grpc.Server, manager: () => Manager): void {
-  const formerKeys = new FormerKeys({
+  const previousKeys = new PreviousKeyHandler({
     keys: () => manager().options.unlockKeys?.() ?? [],
     isRemoved: (nodeId) =>
       manager()
@@ -37,17 +37,19 @@ export function addServices(server: grpc.Server, manager: () => Manager): void {
   });
   server.addService(authority, {
     getRoot: unary(() => Promise.resolve({ certificate: rootOf(manager()) })),
-    issue: unary((request: Parameters<typeof issue>[1], call, signal) =>
-      issue(authorityPort(manager()), request, call, signal),
+    issue: unary((request: Parameters<typeof issueCertificate>[1], call, signal) =>
+      issueCertificate(authorityPort(manager()), request, call, signal),
     ),
-    formerKey: unary((request: Parameters<FormerKeys["answer"]>[0], call) => formerKeys.answer(request, call)),
+    formerKey: unary((request: Parameters<PreviousKeyHandler["handle"]>[0], call) =>
+      previousKeys.handle(request, call),
+    ),
   });
   server.addService(managers, {
-    join: unary((request: Parameters<typeof join>[1], call, signal) =>
-      join(memberChangePort(manager()), request, call, signal),
+    join: unary((request: Parameters<typeof addManager>[1], call, signal) =>
+      addManager(memberChangePort(manager()), request, call, signal),
     ),
-    leave: unary(async (request: Parameters<typeof leave>[1], call, signal) => {
-      await leave(memberChangePort(manager()), request, call, signal);
+    leave: unary(async (request: Parameters<typeof removeManager>[1], call, signal) => {
+      await removeManager(memberChangePort(manager()), request, call, signal);
       return {};
     }),
     ping: unary(() => Promise.resolve(pong(manager()))),
@@ -59,7 +61,7 @@ export function addServices(server: grpc.Server, manager: () => Manager): void {
       });
     },
     readPoint: unary((request: ReadPointRequest, _call, signal) => manager().readPoint(request, signal)),
-    tunnel: (call: TunnelCall) => started(call, () => manager().leading().tunnels.open(call)),
+    tunnel: (call: TunnelCall) => startStream(call, () => manager().leading().tunnels.open(call)),
   });
   const publishLog: PublishHandler = (call, reply) => {
     try {
@@ -70,21 +72,21 @@ export function addServices(server: grpc.Server, manager: () => Manager): void {
   };
   server.addService(dispatcher, {
     session: (call: SessionCall) =>
-      started(call, () => {
+      startStream(call, () => {
         const { nodeId, role } = requireWorkerIdentity(call);
         manager()
           .leading()
           .sessions.open(nodeId, call, { isLocked: role === "locked" });
       }),
     tunnel: (call: TunnelCall) =>
-      started(call, () => manager().leading().tunnels.answer(requireWorkerIdentity(call).nodeId, call)),
+      startStream(call, () => manager().leading().tunnels.accept(requireWorkerIdentity(call).nodeId, call)),
     publishLog,
     attach: unary(({ request }: AttachRequest, call, signal) => {
       const document = parseAttachmentJson(request ?? new Uint8Array());
-      return attach(settled(manager()), requireIdentity(call).nodeId, { document, signal });
+      return attach(requireCaughtUpLeader(manager()), requireIdentity(call).nodeId, { document, signal });
     }),
     detach: unary(async ({ id }: DetachRequest, call, signal) => {
-      await detach(settled(manager()), requireIdentity(call).nodeId, asId(id ?? ""), signal);
+      await detach(requireCaughtUpLeader(manager()), requireIdentity(call).nodeId, asId(id ?? ""), signal);
       return {};
     }),
   });
@@ -93,14 +95,14 @@ export function addServices(server: grpc.Server, manager: () => Manager): void {
 /**
  * Returns the leader once it has applied all earlier entries. Until then, throws an error that makes the caller retry.
  */
-function settled(manager: Manager): Leader {
+function requireCaughtUpLeader(manager: Manager): Leader {
   const leading = manager.leading();
   if (leading.loop.isCaughtUp) return leading;
   throw new SkeinError("UNAVAILABLE", { reason: "a new leader was just elected and is not ready yet" });
 }
 
 /** Calls `start`, and fails the stream if it throws. */
-function started(call: SessionCall | TunnelCall, start: () => void): void {
+function startStream(call: SessionCall | TunnelCall, start: () => void): void {
   try {
     start();
   } catch (error) {
@@ -120,7 +122,7 @@ function rootOf({ store, options }: Manager): string {
   return store.state.cluster()?.rootCa.certificate ?? options.trust.credentials.root;
 }
 
-function authorityPort(manager: Manager): Parameters<typeof issue>[0] {
+function authorityPort(manager: Manager): Parameters<typeof issueCertificate>[0] {
   const { clock, random, trust } = manager.options;
   const signer = async (cluster: Cluster): Promise<Signer> => {
     const { createSigner: signerOf } = await import("../ca/io/signer.ts");
@@ -130,7 +132,7 @@ function authorityPort(manager: Manager): Parameters<typeof issue>[0] {
   return { self: manager.self, leading: () => manager.leading(), leaderless, clock };
 }
 
-function memberChangePort(manager: Manager): Parameters<typeof join>[0] {
+function memberChangePort(manager: Manager): Parameters<typeof addManager>[0] {
   const { trust } = manager.options;
   const { self, raft } = manager;
   return { leading: () => manager.leading(), raft: () => raft, self, credentials: () => trust.channel() };

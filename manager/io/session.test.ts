@@ -5,7 +5,7 @@ import type { Observation } from "../../model/cluster/observation.ts";
 import { Session, type SessionCall, type SessionPort } from "./session.ts";
 
 /** The part of a gRPC stream that a session uses. */
-class Line extends EventEmitter {
+class FakeStream extends EventEmitter {
   readonly periods: (number | undefined)[] = [];
 
   write({ welcome, heartbeat }: Partial<Record<"welcome" | "heartbeat", { heartbeatMs: number }>>): boolean {
@@ -34,7 +34,7 @@ const quiet: SessionPort = {
 
 test("marks a node as down with its reported reason when it cannot run tasks", () => {
   const seen: Observation[] = [];
-  const line = new Line();
+  const line = new FakeStream();
   const port = {
     ...quiet,
     observe: (observation: Observation) => {
@@ -58,7 +58,7 @@ test("extends the timeout of a restarting node, and closes its session after com
   const seen: Observation[] = [];
   const written = Promise.withResolvers<void>();
   let isWritten = false;
-  const line = new Line();
+  const line = new FakeStream();
   const port = {
     ...quiet,
     heard: (_: unknown, periodMs: number) => heard.push(periodMs),
@@ -82,7 +82,7 @@ test("extends the timeout of a restarting node, and closes its session after com
 test("uses the heartbeat period last sent to the node for its lease", () => {
   let heartbeatMs = 5_000;
   const heard: number[] = [];
-  const line = new Line();
+  const line = new FakeStream();
   const port = {
     ...quiet,
     heartbeatMs: () => heartbeatMs,

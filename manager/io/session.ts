@@ -9,10 +9,10 @@ import { FragmentReceiver, FragmentSender } from "../../proto/fragments.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { toServiceError } from "../../proto/grpc-error.ts";
 import { dispatcher } from "../../proto/rpc.ts";
-import type { Wanted } from "../assign/assigner.ts";
+import type { DesiredAssignments } from "../assign/assigner.ts";
 import { AssignmentStream } from "./assignment-stream.ts";
 import type { ManagerAddresses } from "./manager-addresses.ts";
-import { Questions } from "./questions.ts";
+import { NodeQueryClient } from "./questions.ts";
 
 export type SessionCall = grpc.ServerDuplexStream<
   ReturnType<typeof dispatcher.session.requestDeserialize>,
@@ -36,7 +36,7 @@ export interface SessionPort {
   /** Resolves when the observation is committed. */
   observe(observation: Observation): Promise<void>;
   /** Returns undefined if the node is no longer part of the swarm. */
-  wantedOf(node: NodeId): Wanted | undefined;
+  wantedOf(node: NodeId): DesiredAssignments | undefined;
   /** Returns the same array as long as nothing has changed. */
   managers(): ManagerAddresses;
 }
@@ -47,7 +47,7 @@ export interface SessionPort {
  */
 export class Session {
   readonly node: NodeId;
-  readonly questions = new Questions((question) => this.send({ question }));
+  readonly questions = new NodeQueryClient((question) => this.send({ question }));
   readonly #call: SessionCall;
   readonly #port: SessionPort;
   /** Undefined until the worker has reported which assignments it has. */
@@ -60,7 +60,7 @@ export class Session {
   /** The heartbeat period last sent to the worker. */
   #periodMs: number;
   /** Resolves when the worker's last message is committed. */
-  #said: Promise<void> = Promise.resolve();
+  #lastCommit: Promise<void> = Promise.resolve();
   #welcomed = false;
   #full = false;
   #ended = false;
@@ -71,7 +71,7 @@ export class Session {
     this.#call = call;
     this.#port = port;
     this.#periodMs = port.heartbeatMs();
-    const over = (): void => {
+    const onClosed = (): void => {
       if (this.#ended) return;
       this.#ended = true;
       this.questions.close();
@@ -89,10 +89,10 @@ export class Session {
       this.update();
     });
     call.on("end", () => {
-      over();
-      void this.#said.then(() => call.end()); // The stream ends only after the worker's last message is committed.
+      onClosed();
+      void this.#lastCommit.then(() => call.end()); // The stream ends only after the worker's last message is committed.
     });
-    for (const event of ["cancelled", "error", "close"] as const) call.on(event, over);
+    for (const event of ["cancelled", "error", "close"] as const) call.on(event, onClosed);
   }
 
   /** The node's status while this session is open and the node can run tasks. */
@@ -106,13 +106,13 @@ export class Session {
     if (stream === undefined || !this.#welcomed || this.#full || this.#ended || !this.#port.isCaughtUp()) return;
     this.#isBehind = this.#sender?.isIdle === false;
     if (this.#isBehind) return;
-    const wanted = this.#port.wantedOf(this.node);
-    if (wanted === undefined) {
+    const desired = this.#port.wantedOf(this.node);
+    if (desired === undefined) {
       this.end(new SkeinError("FORBIDDEN", { reason: `node ${this.node} is not part of this swarm` }));
       return;
     }
     this.#sendManagers();
-    const parts = stream.next(wanted);
+    const parts = stream.next(desired);
     this.#isBehind = stream.payloadsFollow;
     for (const assignments of parts) {
       if (this.#sender === undefined) this.send({ assignments });
@@ -143,24 +143,24 @@ export class Session {
 
   #dispatch(message: skein.v1.WorkerMessage.$Properties): void {
     const { hello, heartbeat, describe, reports, unable, restarting, reply, inventory, fragment } = message;
-    const isAnswered = hello != null || heartbeat != null;
-    if (isAnswered) this.#periodMs = this.#port.heartbeatMs();
+    const expectsResponse = hello != null || heartbeat != null;
+    if (expectsResponse) this.#periodMs = this.#port.heartbeatMs();
     // Use the period that the worker has received or is about to receive. Responses to reports carry no period, so
     // reports do not change it.
     this.#port.heard(this.node, restarting != null ? times.restartingHeartbeatMs : this.#periodMs);
-    if (hello != null) this.#hello(hello);
+    if (hello != null) this.#handleHello(hello);
     else if (!this.#welcomed) this.end(new SkeinError("BAD_REQUEST", { reason: "the first message must be hello" }));
     else if (describe != null) this.#observe(this.#nodeStatus({ description: describe.description ?? undefined }));
-    else if (reports != null) this.#reports(reports);
-    else if (reply != null) this.questions.take(reply);
-    else if (unable != null) this.#observe(this.#without("down", sanitizeText(unable.reason ?? "")));
-    else if (restarting != null) this.#observe(this.#without("unknown", "skeind is restarting"));
+    else if (reports != null) this.#handleReports(reports);
+    else if (reply != null) this.questions.handleReply(reply);
+    else if (unable != null) this.#observe(this.#disconnectStatus("down", sanitizeText(unable.reason ?? "")));
+    else if (restarting != null) this.#observe(this.#disconnectStatus("unknown", "skeind is restarting"));
     else if (inventory != null) this.#startAssignments(inventory.shelves ?? []);
     else if (fragment == null)
       this.send({ heartbeat: { heartbeatMs: this.#periodMs, spreadMs: this.#port.spreadMs() } });
   }
 
-  #hello(hello: NonNullable<WorkerMessage["hello"]>): void {
+  #handleHello(hello: NonNullable<WorkerMessage["hello"]>): void {
     this.#welcomed = !hello.unable; // A worker that cannot run tasks disconnects immediately, so it gets no assignments.
     this.#stream = undefined;
     if (hello.incremental) {
@@ -187,7 +187,7 @@ export class Session {
     this.update();
   }
 
-  #reports(message: NonNullable<WorkerMessage["reports"]>): void {
+  #handleReports(message: NonNullable<WorkerMessage["reports"]>): void {
     const sequence = message.sequence ?? 0;
     const given = message.reports ?? [];
     const { reportsPerMessageMax: max } = limits;
@@ -200,28 +200,28 @@ export class Session {
     this.#observe({ kind: "reports", nodeId: this.node, reports }, () => this.send({ reportsTaken: { sequence } }));
   }
 
-  #observe(observation: Observation, taken: () => void = () => undefined): void {
-    this.#said = this.#port.observe(observation).then(taken, (error: unknown) => this.end(error));
+  #observe(observation: Observation, onCommitted: () => void = () => undefined): void {
+    this.#lastCommit = this.#port.observe(observation).then(onCommitted, (error: unknown) => this.end(error));
   }
 
   /** Builds the status of a node that is about to disconnect. */
-  #without(state: "down" | "unknown", message: string): Observation {
+  #disconnectStatus(state: "down" | "unknown", message: string): Observation {
     return { kind: "nodeStatus", nodeId: this.node, state, message };
   }
 
-  #nodeStatus(said: {
+  #nodeStatus(report: {
     readonly description?: Uint8Array | undefined;
     readonly dataPathAddress?: string;
     readonly address?: string;
     readonly unable?: string;
   }): Observation {
-    const description = said.description?.length ? parseDescription(said.description) : undefined;
+    const description = report.description?.length ? parseDescription(report.description) : undefined;
     return {
       kind: "nodeStatus",
       nodeId: this.node,
-      ...(said.unable ? { state: "down", message: sanitizeText(said.unable) } : this.connectedStatus),
-      ...(said.address === undefined ? {} : { address: said.address }),
-      ...(said.dataPathAddress ? { dataPathAddress: said.dataPathAddress } : {}),
+      ...(report.unable ? { state: "down", message: sanitizeText(report.unable) } : this.connectedStatus),
+      ...(report.address === undefined ? {} : { address: report.address }),
+      ...(report.dataPathAddress ? { dataPathAddress: report.dataPathAddress } : {}),
       ...(description === undefined ? {} : { description }),
     };
   }

@@ -3,9 +3,9 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { asId, type NodeId } from "../../base/id.ts";
 import { v1 } from "../../proto/rpc.ts";
 import { Assigner } from "../assign/assigner.ts";
-import { Script } from "../plan/scenario/script.ts";
+import { ScenarioRunner } from "../plan/scenario/script.ts";
 import { serviceSpec } from "../plan/scenario/spec.ts";
-import { World } from "../plan/scenario/world.ts";
+import { TestLeader } from "../plan/scenario/world.ts";
 import type { AssignmentPart } from "./assignment-stream.ts";
 import type { SessionCall } from "./session.ts";
 import { Sessions } from "./sessions.ts";
@@ -30,7 +30,7 @@ test("broadcasts the first join immediately and delays the next, but never delay
   for (const name of ["w4", "w5"]) join(world, name);
   await pass(1_900);
   expect(told()).toEqual([]);
-  world.must({ kind: "updateNode", id: asId("w1"), version: versionOf(world, "w1"), spec: managerSpec });
+  world.mustRun({ kind: "updateNode", id: asId("w1"), version: versionOf(world, "w1"), spec: managerSpec });
   await pass(0);
   expect(told()).toEqual(["w1 peer/w4,peer/w5,self"]);
   await pass(100);
@@ -43,7 +43,7 @@ test("broadcasts a published port after a short delay, together with pending joi
   await pass(1);
   told();
   join(world, "w4");
-  world.must({ kind: "createService", spec: serviceSpec("web", ["replicas=0", "port=8080:80"]) });
+  world.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=0", "port=8080:80"]) });
   await pass(230);
   expect(told()).toEqual([]);
   await pass(10);
@@ -51,7 +51,7 @@ test("broadcasts a published port after a short delay, together with pending joi
 });
 
 test("batches the updates for starting tasks, but sends the removal of a task immediately", async () => {
-  const script = new Script();
+  const script = new ScenarioRunner();
   const { told } = leader(["w1"], 0, script.world);
   const run = async (ms: number, ...lines: readonly string[]): Promise<readonly string[]> => {
     for (const line of lines) script.run(line);
@@ -75,13 +75,13 @@ async function pass(ms: number): Promise<void> {
 
 const managerSpec = { Labels: {}, Role: "manager", Availability: "active" } as const;
 
-function versionOf(world: World, name: string): number {
+function versionOf(world: TestLeader, name: string): number {
   return world.state.node(asId(name))?.meta.version ?? 0;
 }
 
-function join(world: World, name: string): void {
+function join(world: TestLeader, name: string): void {
   const nodeId = asId<"node">(name);
-  world.must({ kind: "joinNode", nodeId, role: "worker", availability: "active", dataPathAddress: "1.2.3.4" });
+  world.mustRun({ kind: "joinNode", nodeId, role: "worker", availability: "active", dataPathAddress: "1.2.3.4" });
 }
 
 /**
@@ -91,8 +91,8 @@ function join(world: World, name: string): void {
 function leader(
   names: readonly string[],
   updateMs: number,
-  world = new World(),
-): { world: World; told: () => readonly string[] } {
+  world = new TestLeader(),
+): { world: TestLeader; told: () => readonly string[] } {
   for (const name of names) join(world, name);
   const assigner = new Assigner(() => world.state);
   const port = {
@@ -110,16 +110,16 @@ function leader(
   const sessions = new Sessions(port, assigner, () => undefined);
   const lines: string[] = [];
   for (const name of names) {
-    const call = new Line((keys) => lines.push(`${name} ${keys}`));
+    const call = new FakeStream((keys) => lines.push(`${name} ${keys}`));
     sessions.open(asId(name), call as unknown as SessionCall); // The fake stream implements only the parts that a session uses.
     call.emit("data", { hello: {} });
   }
   lines.splice(0);
-  world.onApplied = (changes) => sessions.committed(changes.map((change) => ({ ...change, at: 0 })));
+  world.onApplied = (changes) => sessions.onCommit(changes.map((change) => ({ ...change, at: 0 })));
   return { world, told: () => lines.splice(0) };
 }
 
-class Line extends EventEmitter {
+class FakeStream extends EventEmitter {
   readonly #told: (keys: string) => void;
 
   constructor(told: (keys: string) => void) {

@@ -4,7 +4,7 @@ import type { NodeId } from "../../base/id.ts";
 import type { CommittedChange } from "../api/backend.ts";
 import type { Assigner } from "../assign/assigner.ts";
 import { Broadcast } from "./broadcast.ts";
-import { Drains } from "./drains.ts";
+import { DrainCoordinator } from "./drains.ts";
 import { LockedManagerSession, Session, type SessionCall, type SessionPort } from "./session.ts";
 
 /** The leader's worker sessions, at most one per node. */
@@ -12,27 +12,27 @@ export class Sessions {
   readonly #port: SessionPort;
   readonly #assigner: Assigner;
   readonly #sessions = new Map<NodeId, Session>();
-  #waiting = new Set<NodeId>();
+  #urgent = new Set<NodeId>();
   #due: NodeJS.Immediate | undefined;
   /** Nodes with deferrable changes, and the timer that flushes them. */
-  #patient = new Set<NodeId>();
-  #later: NodeJS.Timeout | undefined;
-  readonly #pause = new AdaptiveDebounce(patienceMs);
+  #deferred = new Set<NodeId>();
+  #deferredTimer: NodeJS.Timeout | undefined;
+  readonly #debounce = new AdaptiveDebounce(deferralMs);
   readonly #broadcast: Broadcast;
-  readonly #drains: Drains;
+  readonly #drains: DrainCoordinator;
   #closed = false;
 
-  readonly #onGone: (node: NodeId) => void;
+  readonly #onClosed: (node: NodeId) => void;
 
-  constructor(port: SessionPort, assigner: Assigner, onGone: (node: NodeId) => void) {
+  constructor(port: SessionPort, assigner: Assigner, onClosed: (node: NodeId) => void) {
     this.#port = port;
     this.#assigner = assigner;
-    this.#onGone = onGone;
+    this.#onClosed = onClosed;
     this.#broadcast = new Broadcast(
       () => [...this.#sessions.keys()],
       (node) => this.#sessions.get(node)?.update(),
     );
-    this.#drains = new Drains({
+    this.#drains = new DrainCoordinator({
       assigner,
       questionsOf: (node) => this.#sessions.get(node)?.questions,
       update: (node) => this.#sessions.get(node)?.update(),
@@ -47,7 +47,7 @@ export class Sessions {
     const session = new (isLocked ? LockedManagerSession : Session)(node, call, this.#port, (ended) => {
       if (this.#sessions.get(node) !== ended) return;
       this.#sessions.delete(node);
-      this.#onGone(node);
+      this.#onClosed(node);
     });
     this.#sessions.get(node)?.end(new SkeinError("CONFLICT", { reason: `node ${node} has opened another session` }));
     this.#sessions.set(node, session);
@@ -72,44 +72,44 @@ export class Sessions {
    * such as new backends, are batched. Changes for all workers (a peer, an ingress port) are rate limited, because they
    * would otherwise saturate the leader of a large cluster.
    */
-  committed(changes: readonly CommittedChange[]): void {
+  onCommit(changes: readonly CommittedChange[]): void {
     if (this.#closed) return;
-    const { nodes, patient, everybody, canWait } = this.#assigner.committed(changes);
+    const { nodes, deferrable: patient, affectsAll: everybody, canWait } = this.#assigner.onCommit(changes);
     this.#drains.committed(changes);
-    for (const node of nodes) (patient.has(node) ? this.#patient : this.#waiting).add(node);
-    if (this.#waiting.size > 0) this.#due ??= setImmediate(() => this.#tellWaiting());
-    if (this.#patient.size > 0)
-      this.#later ??= setTimeout(() => this.#tellPatient(), this.#pause.begin(performance.now()));
+    for (const node of nodes) (patient.has(node) ? this.#deferred : this.#urgent).add(node);
+    if (this.#urgent.size > 0) this.#due ??= setImmediate(() => this.#flushUrgent());
+    if (this.#deferred.size > 0)
+      this.#deferredTimer ??= setTimeout(() => this.#flushDeferred(), this.#debounce.begin(performance.now()));
     if (everybody) this.#broadcast.request(canWait ? "later" : "soon");
   }
 
   close(error: unknown): void {
     this.#closed = true;
     clearImmediate(this.#due);
-    clearTimeout(this.#later);
+    clearTimeout(this.#deferredTimer);
     this.#broadcast.stop();
     this.#drains.close();
     for (const session of this.#sessions.values()) session.end(error);
     this.#sessions.clear();
   }
 
-  #tellWaiting(): void {
+  #flushUrgent(): void {
     this.#due = undefined;
-    const nodes = this.#waiting;
-    this.#waiting = new Set();
+    const nodes = this.#urgent;
+    this.#urgent = new Set();
     for (const node of nodes) {
-      this.#patient.delete(node); // This update includes the deferred changes.
+      this.#deferred.delete(node); // This update includes the deferred changes.
       this.#sessions.get(node)?.update();
     }
   }
 
-  #tellPatient(): void {
-    this.#later = undefined;
-    const nodes = this.#patient;
-    this.#patient = new Set();
+  #flushDeferred(): void {
+    this.#deferredTimer = undefined;
+    const nodes = this.#deferred;
+    this.#deferred = new Set();
     for (const node of nodes) this.#sessions.get(node)?.update();
   }
 }
 
 /** How long to defer announcing additional backends of a service that already has backends. */
-const patienceMs = { firstMs: 20, mostMs: 1_000 } as const;
+const deferralMs = { firstMs: 20, mostMs: 1_000 } as const;

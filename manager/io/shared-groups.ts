@@ -16,10 +16,10 @@ export interface SharedDelta {
   readonly keys: ReadonlySet<string>;
 }
 
-interface Made {
+interface DeltaCache {
   readonly version: number;
   /** Deltas to this version, keyed by their base version. */
-  readonly news: Map<number, SharedDelta | undefined>;
+  readonly deltas: Map<number, SharedDelta | undefined>;
 }
 
 /**
@@ -28,27 +28,27 @@ interface Made {
  */
 export const partBytesMax = 256 * 1024;
 
-const made = new WeakMap<SharedPart, Made>();
+const caches = new WeakMap<SharedPart, DeltaCache>();
 
 /**
  * Returns the delta from version `since` to the current version, computed once for all workers on that version. Returns
  * undefined if that version is too old.
  */
 export function sharedDelta(part: SharedPart, since: number): SharedDelta | undefined {
-  const known = made.get(part);
-  const current: Made = known?.version === part.version ? known : { version: part.version, news: new Map() };
-  if (current !== known) made.set(part, current);
-  if (!current.news.has(since)) current.news.set(since, deltaOf(part, since));
-  return current.news.get(since);
+  const known = caches.get(part);
+  const current: DeltaCache = known?.version === part.version ? known : { version: part.version, deltas: new Map() };
+  if (current !== known) caches.set(part, current);
+  if (!current.deltas.has(since)) current.deltas.set(since, deltaOf(part, since));
+  return current.deltas.get(since);
 }
 
 function deltaOf(part: SharedPart, since: number): SharedDelta | undefined {
   const keys = part.changedSince(since);
-  return keys && { keys, groups: groupsOf(part, keys) };
+  return keys && { keys, groups: encodeGroups(part, keys) };
 }
 
 /** Encodes the part's items with these keys. Keys without an item are encoded as removed. */
-export function groupsOf(part: SharedPart, keys: Iterable<string>): readonly SharedGroup[] {
+export function encodeGroups(part: SharedPart, keys: Iterable<string>): readonly SharedGroup[] {
   const groups: SharedGroup[] = [];
   let [put, drop, bytes]: [{ key: string; item: Uint8Array }[], string[], number] = [[], [], 0];
   const close = (): void => {

@@ -13,7 +13,7 @@ import { createSigner } from "../ca/io/signer.ts";
 import { getValidity } from "../ca/io/validity.ts";
 import { dayMs } from "../ca/renewal.ts";
 import { createState } from "../store/state.ts";
-import { signAgain } from "./sign-again.ts";
+import { reissueCertificate } from "./sign-again.ts";
 
 /* Tests a manager with a certificate from a previous root CA while there is no leader. */
 
@@ -22,7 +22,7 @@ const [former, current] = [createRoot(now - 50 * dayMs, realRandom), createRoot(
 const successor = new Issuer(former).signRoot(current.certificate, realRandom);
 const key = generateKey();
 const own = hashPublicKey(getPublicKey(key));
-const who = { nodeId: asId<"node">("m3"), clusterId: asId<"cluster">("c1"), role: "manager" } as const;
+const identity = { nodeId: asId<"node">("m3"), clusterId: asId<"cluster">("c1"), role: "manager" } as const;
 const valid = { notBefore: now - 40 * dayMs, notAfter: now + 50 * dayMs };
 
 interface Case {
@@ -33,35 +33,38 @@ interface Case {
   readonly removed?: boolean;
 }
 
-async function answerTo({ by = former, validity = valid, role = "manager", keys = [own], removed = false }: Case) {
+async function reissue({ by = former, validity = valid, role = "manager", keys = [own], removed = false }: Case) {
   // The casts are safe because no other fields are read.
   const cluster = {
-    id: who.clusterId,
+    id: identity.clusterId,
     spec: defaultSwarmSpec,
     rootCa: current,
     formerRoots: [{ certificate: former.certificate, successor }],
-    removedNodes: removed ? [{ id: who.nodeId, until: now + dayMs }] : [],
+    removedNodes: removed ? [{ id: identity.nodeId, until: now + dayMs }] : [],
   } as unknown as Cluster;
   const node = {
-    id: who.nodeId,
+    id: identity.nodeId,
     spec: { Role: role },
     manager: { raftId: 3, address: "10.0.0.3:2377" },
     certificate: { issuedAt: now - 30 * dayMs, keys },
   } as unknown as Node;
   const view = { ...createState(), cluster: () => cluster, node: () => node, nodes: () => [node].values() };
   const signer = async () => createSigner(cluster, { clock: realClock, random: realRandom, credentials: () => ({}) });
-  const expiredCertificate = signNode(by, { ...who, publicKey: getPublicKey(key), validity }, realRandom);
-  return await signAgain({ view, clock: realClock, signer }, { request: createRequest(key), expiredCertificate });
+  const expiredCertificate = signNode(by, { ...identity, publicKey: getPublicKey(key), validity }, realRandom);
+  return await reissueCertificate(
+    { view, clock: realClock, signer },
+    { request: createRequest(key), expiredCertificate },
+  );
 }
 
 test("reissues the same certificate from the current root CA when there is no leader", async () => {
-  const { certificate = "", ...rest } = (await answerTo({})) ?? {};
+  const { certificate = "", ...rest } = (await reissue({})) ?? {};
   const leaf = new X509Certificate(certificate ?? "");
   expect(leaf.verify(new X509Certificate(current.certificate).publicKey)).toBe(true);
   expect(getValidity(certificate ?? "")).toEqual(valid);
   expect(leaf.publicKey.export({ type: "spki", format: "der" })).toEqual(getPublicKey(key));
   const managers = [{ nodeId: "m3", address: "10.0.0.3:2377" }];
-  expect(rest).toEqual({ ...who, rootCertificate: current.certificate, managers });
+  expect(rest).toEqual({ ...identity, rootCertificate: current.certificate, managers });
 });
 
 test.each([
@@ -69,12 +72,12 @@ test.each([
   ["has one that has expired", { validity: { ...valid, notAfter: now - dayMs } }],
   ["is to be a worker", { role: "worker" }],
 ] as const)("requires a leader when the node %s", async (_, wrong) => {
-  expect(await answerTo(wrong)).toBeUndefined();
+  expect(await reissue(wrong)).toBeUndefined();
 });
 
 test("rejects a node that was removed or has since been issued newer certificates", async () => {
-  await expect(answerTo({ removed: true })).rejects.toThrow("node m3 was removed from this swarm");
-  await expect(answerTo({ keys: ["later", "newest"] })).rejects.toThrow(
+  await expect(reissue({ removed: true })).rejects.toThrow("node m3 was removed from this swarm");
+  await expect(reissue({ keys: ["later", "newest"] })).rejects.toThrow(
     "a newer certificate has been issued to this node",
   );
 });

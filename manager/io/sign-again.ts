@@ -10,7 +10,7 @@ import { requireNotRemoved } from "../ca/issue.ts";
 import { managerAddresses } from "./manager-addresses.ts";
 
 /** The context of a manager that has no leader. */
-export interface Leaderless {
+export interface LeaderlessContext {
   readonly view: View;
   readonly clock: Clock;
   readonly signer: (cluster: Cluster) => Promise<Signer>;
@@ -22,8 +22,8 @@ export interface Leaderless {
  * and validity period stay the same. Returns undefined if only a leader can replace the certificate. Throws
  * UNAUTHENTICATED or FORBIDDEN.
  */
-export async function signAgain(
-  { view, clock, signer }: Leaderless,
+export async function reissueCertificate(
+  { view, clock, signer }: LeaderlessContext,
   { request = "", expiredCertificate }: skein.v1.IssueRequest.$Properties,
 ): Promise<skein.v1.IssueResponse.$Properties | undefined> {
   const cluster = view.cluster();

@@ -8,7 +8,7 @@ import { decodeEntry, type Entry } from "../store/codec.ts";
 import { type CapturedSnapshot, captureSnapshot, restoreSnapshot, type SnapshotSink } from "../store/snapshot.ts";
 import { apply, createState, type State } from "../store/state.ts";
 
-type Proposed = Entry & { readonly bytes: Uint8Array };
+type Proposal = Entry & { readonly bytes: Uint8Array };
 type ProposalOutcome = "committed" | "lost" | "unknown";
 
 /**
@@ -20,7 +20,7 @@ export class Store implements StateMachine {
   #latestEvents: readonly SwarmEvent[] = [];
   readonly #listeners = new Set<CommitListener>();
   readonly #waiting: ((outcome: ProposalOutcome) => void)[] = [];
-  #proposed: Proposed | undefined;
+  #proposed: Proposal | undefined;
   #lastOutcome: ProposalOutcome = "unknown";
   /** The rows of the snapshot that Raft is writing. Raft takes one snapshot at a time. */
   #unverified: CapturedSnapshot | undefined;
@@ -54,7 +54,7 @@ export class Store implements StateMachine {
    * Called before this manager proposes an entry. If the same bytes are committed, decoding is skipped. Only one
    * proposal is in flight at a time.
    */
-  propose(entry: Proposed): void {
+  propose(entry: Proposal): void {
     // A re-elected leader has applied all earlier entries, so its last proposal was lost if it is still pending.
     this.#settle("lost");
     this.#proposed = entry;

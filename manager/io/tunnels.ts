@@ -18,7 +18,7 @@ export interface TunnelsPort {
 }
 
 /** A manager's call that is waiting for a node to connect to its Docker Engine. */
-interface Asked {
+interface PendingTunnel {
   readonly node: NodeId;
   readonly call: TunnelCall;
   readonly timer: NodeJS.Timeout;
@@ -30,7 +30,7 @@ interface Asked {
  */
 export class Tunnels {
   readonly #port: TunnelsPort;
-  readonly #asked = new Map<string, Asked>();
+  readonly #pending = new Map<string, PendingTunnel>();
   readonly #calls = new Set<TunnelCall>();
 
   constructor(port: TunnelsPort) {
@@ -41,33 +41,34 @@ export class Tunnels {
    * Handles a manager's call. The first message identifies the node. Further messages are held until the node connects.
    */
   open(call: TunnelCall): void {
-    this.#first(call, ({ id }) => this.#ask(asId(id ?? ""), call));
+    this.#onFirstMessage(call, ({ id }) => this.#requestTunnel(asId(id ?? ""), call));
   }
 
   /** Handles a node's call. The first message contains the ID from the leader's request. */
-  answer(node: NodeId, call: TunnelCall): void {
-    this.#first(call, ({ id, error }) => {
-      const asked = this.#taken(id ?? "", node);
-      if (asked === undefined) return refuse(call, new SkeinError("NOT_FOUND", { kind: "tunnel", name: id ?? "" }));
-      if (!error) return join(asked.call, call);
+  accept(node: NodeId, call: TunnelCall): void {
+    this.#onFirstMessage(call, ({ id, error }) => {
+      const pending = this.#takePending(id ?? "", node);
+      if (pending === undefined) return failCall(call, new SkeinError("NOT_FOUND", { kind: "tunnel", name: id ?? "" }));
+      if (!error) return join(pending.call, call);
       const reason = `failed to connect to Docker Engine on node ${this.#port.nameOf(node)}: ${sanitizeText(error)}`;
-      refuse(asked.call, new SkeinError("UNAVAILABLE", { reason }));
+      failCall(pending.call, new SkeinError("UNAVAILABLE", { reason }));
       call.end();
     });
   }
 
   /** Fails the node's pending tunnels after its session has closed. */
-  nodeGone(node: NodeId): void {
-    for (const [id, asked] of this.#asked) if (asked.node === node) this.#giveUp(id, "is no longer reachable");
+  onSessionClosed(node: NodeId): void {
+    for (const [id, pending] of this.#pending)
+      if (pending.node === node) this.#failPending(id, "is no longer reachable");
   }
 
   close(error: unknown): void {
-    for (const { timer } of this.#asked.values()) clearTimeout(timer);
-    this.#asked.clear();
-    for (const call of this.#calls) refuse(call, error);
+    for (const { timer } of this.#pending.values()) clearTimeout(timer);
+    this.#pending.clear();
+    for (const call of this.#calls) failCall(call, error);
   }
 
-  #first(call: TunnelCall, take: (part: Part) => void): void {
+  #onFirstMessage(call: TunnelCall, take: (part: Part) => void): void {
     this.#calls.add(call);
     for (const event of ["close", "cancelled"]) call.on(event, () => this.#calls.delete(call));
     // Send the headers immediately. Until they arrive, grpc-js on the caller buffers everything that it sends for a
@@ -79,34 +80,34 @@ export class Tunnels {
     });
   }
 
-  #ask(node: NodeId, call: TunnelCall): void {
+  #requestTunnel(node: NodeId, call: TunnelCall): void {
     const session = this.#port.sessionOf(node);
     if (session === undefined) {
       const reason = `node ${this.#port.nameOf(node)} is not reachable`;
-      refuse(call, new SkeinError("UNAVAILABLE", { reason }));
+      failCall(call, new SkeinError("UNAVAILABLE", { reason }));
       return;
     }
     const id = this.#port.mint();
-    const timer = setTimeout(() => this.#giveUp(id, "timed out connecting to its Docker Engine"), times.requestMs);
-    this.#asked.set(id, { node, call, timer });
-    call.on("cancelled", () => this.#taken(id, node));
+    const timer = setTimeout(() => this.#failPending(id, "timed out connecting to its Docker Engine"), times.requestMs);
+    this.#pending.set(id, { node, call, timer });
+    call.on("cancelled", () => this.#takePending(id, node));
     session.send({ tunnelRequest: { id } });
   }
 
-  #taken(id: string, node: NodeId): Asked | undefined {
-    const asked = this.#asked.get(id);
-    if (asked?.node !== node) return undefined;
-    clearTimeout(asked.timer);
-    this.#asked.delete(id);
-    return asked;
+  #takePending(id: string, node: NodeId): PendingTunnel | undefined {
+    const pending = this.#pending.get(id);
+    if (pending?.node !== node) return undefined;
+    clearTimeout(pending.timer);
+    this.#pending.delete(id);
+    return pending;
   }
 
-  #giveUp(id: string, why: string): void {
-    const asked = this.#asked.get(id);
-    if (asked === undefined) return;
-    this.#taken(id, asked.node);
-    const reason = `node ${this.#port.nameOf(asked.node)} ${why}`;
-    refuse(asked.call, new SkeinError("UNAVAILABLE", { reason }));
+  #failPending(id: string, cause: string): void {
+    const pending = this.#pending.get(id);
+    if (pending === undefined) return;
+    this.#takePending(id, pending.node);
+    const reason = `node ${this.#port.nameOf(pending.node)} ${cause}`;
+    failCall(pending.call, new SkeinError("UNAVAILABLE", { reason }));
   }
 }
 
@@ -125,12 +126,12 @@ function join(manager: TunnelCall, node: TunnelCall): void {
     from.on("end", () => to.end());
     from.resume();
     from.on("cancelled", () =>
-      refuse(to, new SkeinError("UNAVAILABLE", { reason: "the other end of the tunnel disconnected" })),
+      failCall(to, new SkeinError("UNAVAILABLE", { reason: "the other end of the tunnel disconnected" })),
     );
   }
 }
 
-function refuse(call: TunnelCall, error: unknown): void {
+function failCall(call: TunnelCall, error: unknown): void {
   // Not destroy(): grpc-js sends the status only for an "error" event.
   if (!call.cancelled) call.emit("error", toServiceError(error));
 }

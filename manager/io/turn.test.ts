@@ -11,7 +11,7 @@ import { UnplannableError } from "../plan/fault/unplannable.ts";
 import { serviceSpec } from "../plan/scenario/spec.ts";
 import type { Draft } from "../store/draft.ts";
 import { createState, stateOf } from "../store/state.ts";
-import { decideTurn, type Input } from "./turn.ts";
+import { type Input, runPlanningCycle } from "./turn.ts";
 
 const onMistake = (error: unknown): never => {
   throw error;
@@ -26,11 +26,12 @@ test("defers reports that do not fit into one entry to the next cycle, before pl
   };
   const half = limits.turnReportsMax / 2;
   expect(
-    decideTurn(createState(), [half, half, 1].map(reports), { context, plan, setAside: onMistake, onMistake }).outcomes,
+    runPlanningCycle(createState(), [half, half, 1].map(reports), { context, plan, setAside: onMistake, onMistake })
+      .outcomes,
   ).toHaveLength(2);
   // A single message is always processed, regardless of its size.
   expect(
-    decideTurn(createState(), [2 * half + 1, 1].map(reports), { context, plan, setAside: onMistake, onMistake })
+    runPlanningCycle(createState(), [2 * half + 1, 1].map(reports), { context, plan, setAside: onMistake, onMistake })
       .outcomes,
   ).toHaveLength(1);
   expect(plans).toBe(2);
@@ -47,7 +48,7 @@ describe("an internal error", () => {
   /** Runs a planning cycle over these services. Planning fails whenever it includes a faulty service. */
   function decide(committed: readonly string[], inputs: readonly Input[]) {
     const aside: string[] = [];
-    const mistakes: string[] = [];
+    const internalErrors: string[] = [];
     const cause = new Error("cannot");
     const state = stateOf(committed.map(service), 1);
     const plan = (draft: Draft): number => {
@@ -55,13 +56,17 @@ describe("an internal error", () => {
       if (bad !== undefined) throw new UnplannableError([{ table: "service", id: bad.id, cause }], { cause });
       return never;
     };
-    const turn = decideTurn(state, inputs, {
+    const turn = runPlanningCycle(state, inputs, {
       context,
       plan,
-      setAside: ({ culprits }) => aside.push(...culprits.map(({ id }) => id)),
-      onMistake: ({ message }) => mistakes.push(message),
+      setAside: ({ faultyRows: culprits }) => aside.push(...culprits.map(({ id }) => id)),
+      onMistake: ({ message }) => internalErrors.push(message),
     });
-    return { outcomes: turn.outcomes.map((one) => (one.kind === "done" ? "done" : one.error.code)), aside, mistakes };
+    return {
+      outcomes: turn.outcomes.map((one) => (one.kind === "done" ? "done" : one.error.code)),
+      aside,
+      mistakes: internalErrors,
+    };
   }
 
   test("quarantines an existing service that makes planning fail", () => {
@@ -75,9 +80,9 @@ describe("an internal error", () => {
 
   test("discards a command that throws an unexpected error, without crashing", () => {
     const nonsense = { kind: "command", command: { kind: "createService" } } as Input; // An invalid command that no Skein client would send.
-    const { outcomes, mistakes } = decide([], [nonsense, secret]);
+    const { outcomes, mistakes: internalErrors } = decide([], [nonsense, secret]);
     expect(outcomes).toEqual(["INTERNAL", "done"]);
-    expect(mistakes).toHaveLength(1);
+    expect(internalErrors).toHaveLength(1);
   });
 });
 
@@ -108,7 +113,7 @@ test("evicts old idempotency keys by age and by count when a new key is stored",
   const changed = (committed: readonly Change[], key: object) => {
     const inputs: readonly Input[] = [{ kind: "command", command: { kind: "createSecret", spec, ...key } }];
     const options = { context: { ...context, now }, plan: () => never, setAside: onMistake, onMistake };
-    const { entry } = decideTurn(stateOf(committed, 1), inputs, options);
+    const { entry } = runPlanningCycle(stateOf(committed, 1), inputs, options);
     return entry?.changes
       .map(({ table, id, row: put }) => `${put === undefined ? "drop" : "put"} ${table} ${id}`)
       .sort();

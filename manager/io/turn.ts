@@ -11,7 +11,7 @@ import { evictIdempotencyKeys } from "../control/idempotency.ts";
 import { observe } from "../control/observe.ts";
 import { UnplannableError } from "../plan/fault/unplannable.ts";
 import { type Entry, encodeEntry } from "../store/codec.ts";
-import { absorb, type Draft, draftOf } from "../store/draft.ts";
+import { createDraft, type Draft, mergeDraft } from "../store/draft.ts";
 import { EntrySize, jsonBytes } from "../store/entry-size.ts";
 import type { State } from "../store/state.ts";
 
@@ -25,7 +25,7 @@ export type Outcome =
   | { readonly kind: "done"; readonly result: CommandResult }
   | { readonly kind: "refused"; readonly error: SkeinError };
 
-export interface Turn {
+export interface PlanningCycle {
   /** One outcome per processed input, in order. The remaining inputs are left for the next cycle. */
   readonly outcomes: readonly Outcome[];
   /** The entry to propose, with its content; undefined if nothing has changed. */
@@ -53,25 +53,25 @@ export interface TurnOptions {
  * inputs, down to a single input, which may use Raft's maximum entry size. The next cycle processes the remaining
  * inputs and continues an unfinished plan.
  */
-export function decideTurn(state: State, inputs: readonly Input[], options: TurnOptions): Turn {
-  for (let take = fitting(inputs); ; take = Math.ceil(take / 2)) {
-    const turn = attemptPlannable(state, inputs.slice(0, take), options);
-    if (turn === undefined) continue;
-    const bytes = turn.entry?.bytes.byteLength ?? 0;
-    if (take <= 1 || bytes <= (options.entryBytesMax ?? limits.entryBytesMax)) return turn;
-    take = turn.outcomes.length;
+export function runPlanningCycle(state: State, inputs: readonly Input[], options: TurnOptions): PlanningCycle {
+  for (let take = countFittingInputs(inputs); ; take = Math.ceil(take / 2)) {
+    const cycle = attemptPlannable(state, inputs.slice(0, take), options);
+    if (cycle === undefined) continue;
+    const bytes = cycle.entry?.bytes.byteLength ?? 0;
+    if (take <= 1 || bytes <= (options.entryBytesMax ?? limits.entryBytesMax)) return cycle;
+    take = cycle.outcomes.length;
   }
 }
 
 /** Returns undefined if one of several inputs makes planning fail. The caller then bisects the inputs to find it. */
-function attemptPlannable(state: State, inputs: readonly Input[], options: TurnOptions): Turn | undefined {
+function attemptPlannable(state: State, inputs: readonly Input[], options: TurnOptions): PlanningCycle | undefined {
   const { setAside, onMistake } = options;
   for (;;) {
-    const turn = tryAttempt(state, inputs, options);
-    if (!(turn instanceof UnplannableError)) return turn;
+    const cycle = tryAttempt(state, inputs, options);
+    if (!(cycle instanceof UnplannableError)) return cycle;
     // If planning also fails without the inputs, the cause is in the stored rows. Each pass quarantines some rows, so
     // the loop terminates.
-    const before = turn.isOld || inputs.length === 0 ? turn : tryAttempt(state, [], options);
+    const before = cycle.isOld || inputs.length === 0 ? cycle : tryAttempt(state, [], options);
     if (before instanceof UnplannableError) {
       setAside(before);
       continue;
@@ -79,22 +79,22 @@ function attemptPlannable(state: State, inputs: readonly Input[], options: TurnO
     if (inputs.length > 1) return undefined;
     const isCommand = inputs[0]?.kind === "command";
     // Commit the plan without the input, because the planner's cache reflects that plan.
-    if (turn.cause instanceof EntryTooLargeError && (isCommand || turn.culprits.length === 0)) {
-      return { ...before, outcomes: [{ kind: "refused", error: invalid(turn.cause.message) }] };
+    if (cycle.cause instanceof EntryTooLargeError && (isCommand || cycle.faultyRows.length === 0)) {
+      return { ...before, outcomes: [{ kind: "refused", error: invalid(cycle.cause.message) }] };
     }
     // A resource is exhausted, such as the ports of a node. That is not a bug.
-    if (isCommand && turn.cause instanceof SkeinError && turn.cause.code === "PRECONDITION") {
-      return { ...before, outcomes: [{ kind: "refused", error: turn.cause }] };
+    if (isCommand && cycle.cause instanceof SkeinError && cycle.cause.code === "PRECONDITION") {
+      return { ...before, outcomes: [{ kind: "refused", error: cycle.cause }] };
     }
     if (isCommand) {
-      onMistake(turn);
-      return { ...before, outcomes: [refusalOf(turn)] };
+      onMistake(cycle);
+      return { ...before, outcomes: [toRejection(cycle)] };
     }
-    setAside(turn);
+    setAside(cycle);
   }
 }
 
-function tryAttempt(state: State, inputs: readonly Input[], options: TurnOptions): Turn | UnplannableError {
+function tryAttempt(state: State, inputs: readonly Input[], options: TurnOptions): PlanningCycle | UnplannableError {
   try {
     return attempt(state, inputs, options);
   } catch (error) {
@@ -104,7 +104,7 @@ function tryAttempt(state: State, inputs: readonly Input[], options: TurnOptions
 }
 
 /** Returns how many inputs to try first. A discarded cycle costs as much as a committed one. */
-function fitting(inputs: readonly Input[]): number {
+function countFittingInputs(inputs: readonly Input[]): number {
   let reports = 0;
   const tooMany = inputs.findIndex((input) => {
     if (input.kind === "observation" && input.observation.kind === "reports")
@@ -114,8 +114,8 @@ function fitting(inputs: readonly Input[]): number {
   return tooMany < 0 ? inputs.length : Math.max(1, tooMany);
 }
 
-function attempt(state: State, inputs: readonly Input[], { context, plan, onMistake }: TurnOptions): Turn {
-  const draft = draftOf(state);
+function attempt(state: State, inputs: readonly Input[], { context, plan, onMistake }: TurnOptions): PlanningCycle {
+  const draft = createDraft(state);
   const size = new EntrySize();
   const outcomes: Outcome[] = [];
   for (const input of inputs) {
@@ -123,8 +123,8 @@ function attempt(state: State, inputs: readonly Input[], { context, plan, onMist
     if (size.bytes >= limits.entryBytesMax) break;
     outcomes.push(take(draft, input, { context, onMistake, size }));
   }
-  if (inputs.some(isKeyed)) evictIdempotencyKeys(draft, context.now);
-  if (inputs.some(isAsked) && context.now % forgettingEvery === 0) trimAuditLog(draft, context.now);
+  if (inputs.some(hasIdempotencyKey)) evictIdempotencyKeys(draft, context.now);
+  if (inputs.some(isUserCommand) && context.now % auditPruneInterval === 0) trimAuditLog(draft, context.now);
   const unplanned = draft.changes();
   const wakeAt = plan(draft);
   const changes = draft.changes();
@@ -162,21 +162,21 @@ function tooLarge(bytes: number, changes: readonly Change[], unplanned: readonly
   );
 }
 
-function isKeyed(input: Input): boolean {
+function hasIdempotencyKey(input: Input): boolean {
   return input.kind === "command" && input.command.key !== undefined;
 }
 
-function isAsked(input: Input): boolean {
+function isUserCommand(input: Input): boolean {
   return input.kind === "command" && input.command.by !== undefined;
 }
 
 /** Old audit entries are pruned about once in this many cycles, because pruning scans all entries. */
-const forgettingEvery = 32;
+const auditPruneInterval = 32;
 
-type Taking = Pick<TurnOptions, "context" | "onMistake"> & { readonly size: EntrySize };
+type ApplyOptions = Pick<TurnOptions, "context" | "onMistake"> & { readonly size: EntrySize };
 
 /** Applies one input. If a user's command is rejected, only the rejection is recorded, in the audit log. */
-function take(draft: Draft, input: Input, options: Taking): Outcome {
+function take(draft: Draft, input: Input, options: ApplyOptions): Outcome {
   const outcome = tryInput(draft, input, options);
   if (outcome.kind === "done" || input.kind !== "command" || input.command.by === undefined) return outcome;
   const { by, askedFrom } = input.command;
@@ -190,8 +190,8 @@ function take(draft: Draft, input: Input, options: Taking): Outcome {
   return outcome;
 }
 
-function tryInput(draft: Draft, input: Input, { context, onMistake, size }: Taking): Outcome {
-  const sub = draftOf(draft);
+function tryInput(draft: Draft, input: Input, { context, onMistake, size }: ApplyOptions): Outcome {
+  const sub = createDraft(draft);
   try {
     const result = input.kind === "command" ? execute(sub, input.command, context) : noResult;
     if (input.kind === "observation") observe(sub, input.observation, context);
@@ -200,20 +200,20 @@ function tryInput(draft: Draft, input: Input, { context, onMistake, size }: Taki
       if (change.table === "audit") size.addBytes(jsonBytes(change.row?.changes.at(-1)));
       else size.add(change);
     }
-    absorb(draft, sub);
+    mergeDraft(draft, sub);
     return { kind: "done", result };
   } catch (error) {
     if (error instanceof SkeinError) return { kind: "refused", error };
     // Discard the input's draft. Crashing would not help: the client would retry and crash one manager after another.
-    const mistake = error instanceof Error ? error : new Error(String(error));
-    onMistake(mistake);
-    return refusalOf(mistake);
+    const internalError = error instanceof Error ? error : new Error(String(error));
+    onMistake(internalError);
+    return toRejection(internalError);
   }
 }
 
-function refusalOf(mistake: Error): Outcome {
-  const reason = `internal error, nothing was changed: ${mistake.message}`;
-  return { kind: "refused", error: new SkeinError("INTERNAL", { reason }, mistake) };
+function toRejection(internalError: Error): Outcome {
+  const reason = `internal error, nothing was changed: ${internalError.message}`;
+  return { kind: "refused", error: new SkeinError("INTERNAL", { reason }, internalError) };
 }
 
 const noResult: CommandResult = { warnings: [] };

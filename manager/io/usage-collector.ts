@@ -8,20 +8,20 @@ import { getStepAt, minuteMs, spans, UsageHistory } from "../../model/usage/hist
 import { buildUsage } from "../../model/usage/track.ts";
 import type { CurrentUsage, MachineUsage, Span, Usage, UsageChart } from "../../model/usage/usage.ts";
 import type { UsageBackend, UsageSubject } from "../api/backend.ts";
-import type { Questions } from "./questions.ts";
+import type { NodeQueryClient } from "./questions.ts";
 
-type Asked = Pick<Questions, "knows" | "ask">;
+type QueryClient = Pick<NodeQueryClient, "knows" | "ask">;
 
 export interface CollectorPort {
   readonly nodes: () => readonly NodeId[];
   /** Returns undefined while the node has no session. Each session has a distinct object. */
-  readonly questionsOf: (node: NodeId) => Asked | undefined;
+  readonly questionsOf: (node: NodeId) => QueryClient | undefined;
   readonly clock: Pick<Clock, "now">;
   readonly signal: AbortSignal;
 }
 
 /** The leader's copy of one node's history. */
-interface Copy {
+interface HistoryCopy {
   readonly history: UsageHistory;
   /** The node's time at its last reply, and its offset from the leader's clock. */
   readonly now: Instant;
@@ -43,14 +43,14 @@ const seriesAtOnce = 100;
  */
 export class UsageCollector implements UsageBackend {
   readonly #port: CollectorPort;
-  readonly #copies = new Map<NodeId, Copy>();
+  readonly #copies = new Map<NodeId, HistoryCopy>();
   /** Each session is queried at most once a minute, regardless of the number of readers. */
-  readonly #asked = new WeakMap<Asked, { readonly minute: number; readonly done: Promise<void> }>();
+  readonly #lastQuery = new WeakMap<QueryClient, { readonly minute: number; readonly done: Promise<void> }>();
   /**
    * Sessions with a history transfer in progress. A day's history can take minutes on a slow link, and must not be
    * requested twice.
    */
-  readonly #copying = new WeakSet<Asked>();
+  readonly #copying = new WeakSet<QueryClient>();
 
   constructor(port: CollectorPort) {
     this.#port = port;
@@ -69,16 +69,16 @@ export class UsageCollector implements UsageBackend {
   async collect(): Promise<void> {
     await this.#update(this.#port.nodes());
     for (const [node, { history, now, aheadMs }] of this.#copies) {
-      const there = this.#port.clock.now() + aheadMs;
-      if (there - now > spans.day.steps * spans.day.stepMs) this.#copies.delete(node);
-      else history.expire(there);
+      const nodeTime = this.#port.clock.now() + aheadMs;
+      if (nodeTime - now > spans.day.steps * spans.day.stepMs) this.#copies.delete(node);
+      else history.expire(nodeTime);
     }
   }
 
   async current(nodes: readonly NodeId[]): Promise<ReadonlyMap<NodeId, CurrentUsage>> {
     const found = new Map<NodeId, CurrentUsage>();
-    await this.#each(nodes, "usage", async (node, questions) => {
-      found.set(node, parseCurrentUsage(await this.#ask(questions, "usage", null)));
+    await this.#queryEach(nodes, "usage", async (node, client) => {
+      found.set(node, parseCurrentUsage(await this.#query(client, "usage", null)));
     });
     return found;
   }
@@ -116,46 +116,46 @@ export class UsageCollector implements UsageBackend {
   }
 
   #update(nodes: readonly NodeId[]): Promise<void> {
-    return this.#each(nodes, "usage-history", (node, questions) => {
+    return this.#queryEach(nodes, "usage-history", (node, client) => {
       const minute = getStepAt("hour", this.#port.clock.now() - lagMs);
-      const known = this.#asked.get(questions);
-      if (known !== undefined && (known.minute === minute || this.#copying.has(questions))) return known.done;
-      this.#copying.add(questions);
-      const copy = this.#copy(node, questions).finally(() => this.#copying.delete(questions));
+      const known = this.#lastQuery.get(client);
+      if (known !== undefined && (known.minute === minute || this.#copying.has(client))) return known.done;
+      this.#copying.add(client);
+      const copy = this.#copy(node, client).finally(() => this.#copying.delete(client));
       // Readers time out quickly, but a late reply is still stored.
       const done = abortable(copy, AbortSignal.timeout(replyMs));
-      this.#asked.set(questions, { minute, done });
+      this.#lastQuery.set(client, { minute, done });
       return done;
     });
   }
 
-  async #copy(node: NodeId, questions: Asked): Promise<void> {
+  async #copy(node: NodeId, client: QueryClient): Promise<void> {
     const { history = new UsageHistory(), now: since = 0 } = this.#copies.get(node) ?? {};
-    const reply = await questions.ask("usage-history", since, AbortSignal.timeout(historyMs));
+    const reply = await client.ask("usage-history", since, AbortSignal.timeout(historyMs));
     const { now, machine, series } = parsePastUsage(reply);
     history.merge(now, series);
     this.#copies.set(node, { history, now, machine, aheadMs: now - this.#port.clock.now() });
   }
 
-  #ask(questions: Asked, topic: string, body: unknown): Promise<unknown> {
+  #query(client: QueryClient, topic: string, body: unknown): Promise<unknown> {
     // The query also fails when its session closes, which includes a loss of leadership.
-    return questions.ask(topic, body, AbortSignal.timeout(replyMs));
+    return client.ask(topic, body, AbortSignal.timeout(replyMs));
   }
 
   /** Skips nodes that cannot be queried or that return an invalid reply. */
-  async #each(
+  async #queryEach(
     nodes: readonly NodeId[],
     topic: string,
-    ask: (node: NodeId, questions: Asked) => Promise<void>,
+    query: (node: NodeId, client: QueryClient) => Promise<void>,
   ): Promise<void> {
-    const asked: Promise<void>[] = [];
+    const requests: Promise<void>[] = [];
     for (const node of nodes) {
-      const questions = this.#port.questionsOf(node);
-      if (questions?.knows(topic) !== true) continue;
-      asked.push(ask(node, questions).catch(() => undefined));
-      if (asked.length % group.nodes > 0) continue;
-      await Promise.race([Promise.all(asked.slice(-group.nodes)), setTimeout(group.pauseMs)]);
+      const client = this.#port.questionsOf(node);
+      if (client?.knows(topic) !== true) continue;
+      requests.push(query(node, client).catch(() => undefined));
+      if (requests.length % group.nodes > 0) continue;
+      await Promise.race([Promise.all(requests.slice(-group.nodes)), setTimeout(group.pauseMs)]);
     }
-    await Promise.all(asked);
+    await Promise.all(requests);
   }
 }

@@ -34,24 +34,24 @@ export class VolumeCollector {
   }
 
   /** Called when an observation is committed. The first observation of a session starts its poll. */
-  observed({ nodeId }: Observation): void {
-    const questions = this.#port.questionsOf(nodeId);
-    if (questions?.knows("volumes") !== true || this.#polled.has(questions)) return;
-    this.#polled.add(questions);
-    void this.#poll(nodeId, questions);
+  onObservation({ nodeId }: Observation): void {
+    const client = this.#port.questionsOf(nodeId);
+    if (client?.knows("volumes") !== true || this.#polled.has(client)) return;
+    this.#polled.add(client);
+    void this.#poll(nodeId, client);
   }
 
   /** Runs until the session ends. Never rejects. */
-  async #poll(nodeId: NodeId, questions: NodeClient): Promise<void> {
+  async #poll(nodeId: NodeId, client: NodeClient): Promise<void> {
     // Thousands of polls must not all listen on one signal.
     const signal = AbortSignal.any([this.#options.signal]);
-    const isOpen = (): boolean => !signal.aborted && questions.knows("volumes");
+    const isOpen = (): boolean => !signal.aborted && client.knows("volumes");
     let known: number | undefined;
     let logged: string | undefined;
     while (isOpen()) {
       let delayMs = pollDelayMs;
       try {
-        const { version, inventory } = parseInventoryReply(await questions.ask("volumes", known, signal));
+        const { version, inventory } = parseInventoryReply(await client.ask("volumes", known, signal));
         await this.#port.submit({ kind: "reportVolumes", nodeId, inventory }, signal);
         known = version;
       } catch (error) {

@@ -8,7 +8,7 @@ import { createRequest } from "../ca/io/request.ts";
 import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
 import type { State } from "../store/state.ts";
 import { callOnce } from "./rpc.ts";
-import { callerKinds, type LoneManager, methods, startManager } from "./test/lone-manager.ts";
+import { callerKinds, methods, type SingleManager, startManager } from "./test/lone-manager.ts";
 import { channelNames } from "./trust.ts";
 
 /*
@@ -63,7 +63,7 @@ const wrong = [Buffer.alloc(0), Buffer.from([0x0a, 0x7f]), ...plain];
 const nested = places.flatMap((place) => plain.map((part) => field(place, 2, part)));
 const hello = field(1, 2, Buffer.alloc(0));
 
-let lone: LoneManager;
+let lone: SingleManager;
 beforeAll(async () => {
   lone = await startManager();
 });
@@ -96,7 +96,7 @@ test.each(methods.map((method) => ({ path: method.path, method })))("$path", asy
   client.close();
   expect(lone.fatal).toEqual([]);
   expect(rowsOf(lone.manager.store.state)).toEqual(before);
-  await decides(path.replaceAll(/\W/g, "-").slice(1));
+  await runAdminCommand(path.replaceAll(/\W/g, "-").slice(1));
 });
 
 test.each([
@@ -113,7 +113,7 @@ test.each([
 });
 
 /** Runs an admin command that reads the hostnames, networks and ports that nodes reported. */
-async function decides(name: string): Promise<void> {
+async function runAdminCommand(name: string): Promise<void> {
   const leading = lone.manager.leading();
   const signal = AbortSignal.timeout(10_000);
   const service = serviceSpec(name, ["constraint=node.hostname==w9", "port=8080:80"]);

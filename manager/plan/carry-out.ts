@@ -13,44 +13,44 @@ import { getMode, type Service } from "../../model/service/service.ts";
 import type { ServiceSpec, TaskSpec } from "../../model/service/spec.ts";
 import { type DesiredState, isAssigned, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
-import { resolvedSpec } from "../store/references.ts";
-import { PlaceTasks } from "./index/place-tasks.ts";
-import type { PlanTurn } from "./index/plan-turn.ts";
+import { resolveSpec } from "../store/references.ts";
+import { TasksBySlot } from "./index/place-tasks.ts";
+import type { PlanContext } from "./index/plan-turn.ts";
 import { withAttachments } from "./place/allocate.ts";
 import { connect } from "./place/connect.ts";
-import { Homes } from "./place/home.ts";
+import { SlotVolumeLocator } from "./place/home.ts";
 import { type Action, isFurther, type StartAction } from "./reconcile/action.ts";
 import { isFenced } from "./reconcile/away.ts";
 import { taskSpecOf } from "./reconcile/outdated.ts";
-import { isStopping, overAt, waitsForAll } from "./reconcile/stopping.ts";
+import { getPresumedStopTime, isStopping, waitsForAll } from "./reconcile/stopping.ts";
 
 /**
  * Writes a reconciler's actions to the draft. Returns false if the cycle's budget ran out. The next cycle then
  * reconciles the service again.
  */
-export function carryOut(draft: Draft, service: Service, actions: readonly Action[], turn: PlanTurn): boolean {
+export function applyActions(draft: Draft, service: Service, actions: readonly Action[], cycle: PlanContext): boolean {
   if (actions.length === 0) return true;
   const rollback = actions.find((action) => action.kind === "rollBack");
   if (rollback !== undefined) {
-    if (!turn.budget.spendService(service)) return false;
-    rollBack(draft, service, rollback, turn.now); // The other actions were based on the spec that is being rolled back.
+    if (!cycle.budget.spendService(service)) return false;
+    rollBack(draft, service, rollback, cycle.now); // The other actions were based on the spec that is being rolled back.
     return true;
   }
-  const places = new PlaceTasks(draft, service, turn.clusterIndex);
-  const homes = new Homes(draft, service, places);
+  const places = new TasksBySlot(draft, service, cycle.clusterIndex);
+  const homes = new SlotVolumeLocator(draft, service, places);
   // One object for all new tasks, so that the entry's encoder serializes the spec once.
   const hasStarts = actions.some(({ kind }) => kind === "start");
   const spec = hasStarts ? withDefaults(draft, taskSpecOf(service)) : service.spec.TaskTemplate;
   const networks = ((hasStarts && spec.Networks) || []).flatMap(({ Target }) => draft.get("network", Target) ?? []);
-  const performing = { ...turn, homes, places, spec, networks };
+  const context = { ...cycle, homes, places, spec, networks };
   for (const action of actions) {
-    if (!affordable(service, action, performing)) return false;
-    perform(draft, service, action, performing);
+    if (!spendBudget(service, action, context)) return false;
+    perform(draft, service, action, context);
   }
   return true;
 }
 
-function affordable(service: Service, action: Action, { budget, spec, networks }: Performing): boolean {
+function spendBudget(service: Service, action: Action, { budget, spec, networks }: ActionContext): boolean {
   if (action.kind === "want" || action.kind === "away") return budget.spend(action.task);
   if (action.kind !== "start") return budget.spendService(service);
   return budget.spend(
@@ -59,21 +59,21 @@ function affordable(service: Service, action: Action, { budget, spec, networks }
   );
 }
 
-type Performing = PlanTurn & {
-  readonly homes: Homes;
-  readonly places: PlaceTasks;
+type ActionContext = PlanContext & {
+  readonly homes: SlotVolumeLocator;
+  readonly places: TasksBySlot;
   /** The spec and the networks of new tasks. */
   readonly spec: TaskSpec;
   readonly networks: readonly Network[];
 };
 
-function perform(draft: Draft, service: Service, action: Action, turn: Performing): void {
+function perform(draft: Draft, service: Service, action: Action, cycle: ActionContext): void {
   switch (action.kind) {
     case "start":
-      start(draft, service, action, turn);
+      start(draft, service, action, cycle);
       return;
     case "want":
-      want(draft, action.task.id, action.desired, turn.now);
+      setDesiredState(draft, action.task.id, action.desired, cycle.now);
       return;
     case "away":
       draft.put("task", {
@@ -93,12 +93,12 @@ function perform(draft: Draft, service: Service, action: Action, turn: Performin
       connect(draft, service, action.task);
       return;
     case "end":
-      draft.put("service", { ...(draft.service(service.id) ?? service), removedAt: turn.now });
+      draft.put("service", { ...(draft.service(service.id) ?? service), removedAt: cycle.now });
       return;
     case "runs": {
       const current = draft.service(service.id) ?? service;
       const { runs, iteration } = action;
-      const begun = iteration === undefined ? {} : { jobIteration: iteration, jobLastExecution: turn.now };
+      const begun = iteration === undefined ? {} : { jobIteration: iteration, jobLastExecution: cycle.now };
       draft.put("service", { ...current, runs, ...begun });
       return;
     }
@@ -109,11 +109,11 @@ function perform(draft: Draft, service: Service, action: Action, turn: Performin
   }
 }
 
-function start(draft: Draft, service: Service, action: StartAction, turn: Performing): void {
-  const { now, mint, homes, clusterIndex } = turn;
+function start(draft: Draft, service: Service, action: StartAction, cycle: ActionContext): void {
+  const { now, mint, homes, clusterIndex } = cycle;
   const homeId = action.nodeId === undefined ? homes.of(action.slot) : undefined;
   const { slot, nodeId = homeId, startAfter, byUpdate, replaces, evacuates, restart } = action;
-  const stopping = stillStopping(draft, service, action, turn);
+  const stopping = findStoppingPredecessor(draft, service, action, cycle);
   const startAfterTask = action.startAfterTask ?? stopping;
   const task: Task = {
     id: mint<"task">(),
@@ -124,7 +124,7 @@ function start(draft: Draft, service: Service, action: StartAction, turn: Perfor
     slot,
     ...(nodeId === undefined ? {} : { nodeId }),
     ...(homeId === undefined ? {} : { homeId }),
-    spec: turn.spec,
+    spec: cycle.spec,
     specVersion: service.specVersion,
     ...(service.jobIteration === undefined ? {} : { jobIteration: service.jobIteration }),
     // If an older task in the slot may still be running, the new task is created as `ready`, and `promote` decides when
@@ -144,19 +144,19 @@ function start(draft: Draft, service: Service, action: StartAction, turn: Perfor
 }
 
 /** Returns the slot's latest task that is still stopping, if the new task must wait for it. */
-function stillStopping(
+function findStoppingPredecessor(
   draft: Draft,
   service: Service,
   { slot, nodeId, desired }: StartAction,
-  { now, places }: Performing,
+  { now, places }: ActionContext,
 ): TaskId | undefined {
   // `promote` checks tasks that are created as `ready` before they start.
   if (desired === "ready" || isFenced(service) || !waitsForAll(service)) return undefined;
   const { kind } = getMode(service.spec.Mode);
   const isByNode = kind === "global" || kind === "global-job";
-  const scene = { service, view: draft };
+  const context = { service, view: draft };
   const stopping = places.in(isByNode && nodeId !== undefined ? nodeId : slot).filter(isStopping);
-  return stopping.findLast((task) => overAt(task, scene) > now)?.id;
+  return stopping.findLast((task) => getPresumedStopTime(task, context) > now)?.id;
 }
 
 /** Adds the cluster's default log driver to a spec that has none. */
@@ -165,15 +165,15 @@ function withDefaults(draft: Draft, spec: TaskSpec): TaskSpec {
   return spec.LogDriver !== undefined || LogDriver === undefined ? spec : { ...spec, LogDriver };
 }
 
-function want(draft: Draft, id: TaskId, desired: DesiredState, now: Instant): void {
+function setDesiredState(draft: Draft, id: TaskId, desired: DesiredState, now: Instant): void {
   const task = draft.task(id);
   if (task === undefined) return;
   assert(isFurther(task.desiredState, desired), "desired states only move forward");
-  draft.put("task", wanted(task, desired, now));
+  draft.put("task", withDesiredState(task, desired, now));
 }
 
 /** Returns the task with a new desired state. Stopping an unassigned task also marks it as shut down. */
-export function wanted(task: Task, desired: DesiredState, now: Instant): Task {
+export function withDesiredState(task: Task, desired: DesiredState, now: Instant): Task {
   if (desired !== "shutdown" && desired !== "remove") return { ...task, desiredState: desired };
   const { stoppingSince = now } = task;
   const neverStarted = task.desiredState === "ready" ? { neverStarted: true } : {};
@@ -192,7 +192,7 @@ function rollBack(
   const { previousSpec, previousSpecVersion = service.specVersion } = service;
   if (previousSpec === undefined) return;
   const target = keepCurrentReplicas(previousSpec, service);
-  const obstacle = obstacleTo(draft, target, service);
+  const obstacle = findRollbackObstacle(draft, target, service);
   if (obstacle !== undefined) {
     const updateStatus = { ...paused, message: `${paused.message}; failed to roll back: ${obstacle}` };
     draft.put("service", { ...service, updateStatus });
@@ -210,9 +210,9 @@ function rollBack(
  * Returns why the previous spec cannot be restored: another service may have taken its ports, or a user may have
  * removed a secret, config or network.
  */
-function obstacleTo(draft: Draft, spec: ServiceSpec, service: Service): string | undefined {
+function findRollbackObstacle(draft: Draft, spec: ServiceSpec, service: Service): string | undefined {
   try {
-    resolvedSpec(draft, spec, service);
+    resolveSpec(draft, spec, service);
     return undefined;
   } catch (error) {
     if (error instanceof SkeinError) return error.message;

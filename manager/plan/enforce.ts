@@ -7,48 +7,48 @@ import { isAssigned, isLive, isRunning, isSuccessor, type Task } from "../../mod
 import { countGeneric } from "../../scheduler/generic.ts";
 import { type Amounts, type Demand, demandOf, excessOf } from "../../scheduler/load.ts";
 import type { Draft } from "../store/draft.ts";
-import { wanted } from "./carry-out.ts";
-import type { PlanTurn } from "./index/plan-turn.ts";
+import { withDesiredState } from "./carry-out.ts";
+import type { PlanContext } from "./index/plan-turn.ts";
 
 /**
  * Handles a node whose resources have shrunk. The oldest tasks stay, and tasks whose reservations no longer fit are
  * stopped and rescheduled. A task is only marked `crowded` if its service moves tasks start-first or has a minimum
  * availability. Returns the time of the next check.
  */
-export function enforceReservations(draft: Draft, nodeId: NodeId, turn: PlanTurn): Instant {
+export function enforceReservations(draft: Draft, nodeId: NodeId, cycle: PlanContext): Instant {
   const node = draft.node(nodeId);
   if (node?.description === undefined || node.status.state === "down" || node.spec.Availability !== "active")
     return never;
-  const host = turn.clusterIndex.fleet.get(nodeId);
+  const host = cycle.clusterIndex.fleet.get(nodeId);
   // The load includes stopping tasks. If the whole load fits, the remaining tasks fit too.
-  const isEnough = host !== undefined && new Room(node.description).fits(host.load);
-  if (isEnough && !turn.clusterIndex.crowds.has(nodeId)) return never;
+  const isEnough = host !== undefined && new NodeCapacity(node.description).fits(host.load);
+  if (isEnough && !cycle.clusterIndex.overcommitted.has(nodeId)) return never;
   const live = draft.tasksOfNode(nodeId).filter((task) => isLive(task) && isAssigned(task));
-  const room = new Room(node.description);
+  const capacity = new NodeCapacity(node.description);
   const kept = new Map<TaskId, Demand>();
   for (const task of isEnough ? live.filter(({ crowded }) => crowded) : live.toSorted(byAge)) {
     // A running task stays `crowded` until all tasks fit on the node.
-    const isKept = isEnough || (task.crowded === true && isRunning(task)) || takesRoom(task, room, kept);
-    const next = isEnough ? uncrowded(task) : isKept ? task : crowded(draft, task, turn.now);
+    const isKept = isEnough || (task.crowded === true && isRunning(task)) || tryReserve(task, capacity, kept);
+    const next = isEnough ? clearOvercommitted(task) : isKept ? task : crowded(draft, task, cycle.now);
     if (next === task) continue;
-    if (!turn.budget.spend(task)) return turn.now;
+    if (!cycle.budget.spend(task)) return cycle.now;
     draft.put("task", next);
   }
   return never;
 }
 
-function uncrowded(task: Task): Task {
+function clearOvercommitted(task: Task): Task {
   const { crowded: _, ...rest } = task;
   return rest;
 }
 
-function takesRoom(task: Task, room: Room, kept: Map<TaskId, Demand>): boolean {
+function tryReserve(task: Task, capacity: NodeCapacity, kept: Map<TaskId, Demand>): boolean {
   const demand = demandOf(task.spec, []);
   // A successor on the same node inherits its predecessor's reservation.
   const before = isSuccessor(task) ? kept.get(task.startAfterTask) : undefined;
   const more = before === undefined ? demand : excessOf(demand, before);
-  if (!room.fits(more)) return false;
-  room.take(more);
+  if (!capacity.fits(more)) return false;
+  capacity.take(more);
   kept.set(task.id, demand);
   return true;
 }
@@ -59,11 +59,11 @@ function crowded(draft: Draft, task: Task, now: Instant): Task {
     spec !== undefined &&
     isRunning(task) &&
     (startsReplacementFirst(spec) || getServiceSettings(spec).minAvailable > 0);
-  return mayStay ? { ...task, crowded: true } : wanted(task, "shutdown", now);
+  return mayStay ? { ...task, crowded: true } : withDesiredState(task, "shutdown", now);
 }
 
 /** A node's unreserved resources. */
-class Room {
+class NodeCapacity {
   #nanoCpus: number;
   #memoryBytes: number;
   readonly #generic: Map<string, number>;

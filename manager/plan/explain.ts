@@ -9,14 +9,14 @@ import type { NodeVerdict } from "../../model/node/node-verdict.ts";
 import { findSchemaViolation } from "../../model/node/schema-check.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import { isAvailable, type Task } from "../../model/task/task.ts";
-import { reasonsAgainst } from "../../scheduler/filter.ts";
+import { getRejectionReasons } from "../../scheduler/filter.ts";
 import { Host } from "../../scheduler/host.ts";
-import { askOf } from "../../scheduler/place.ts";
-import { asideIn } from "./aside/aside.ts";
+import { buildRequirements } from "../../scheduler/place.ts";
+import { getQuarantineReason } from "./aside/aside.ts";
 import { ClusterIndex } from "./index/cluster-index.ts";
-import { neighboursOf } from "./index/neighbours.ts";
+import { resolveAffinityRules } from "./index/neighbours.ts";
 import { isPlacedAlone } from "./index/waiting-group.ts";
-import { keepingText, slotsAwaitingHome, volumeWaitReasons } from "./place/home.ts";
+import { describeVolumeNode, getSlotsAwaitingVolumeNode, volumeWaitReasons } from "./place/home.ts";
 import { taskSpecOf } from "./reconcile/outdated.ts";
 
 /**
@@ -24,31 +24,31 @@ import { taskSpecOf } from "./reconcile/outdated.ts";
  * from the rows, which is slow, so it runs only on user request and never in a planning cycle.
  */
 export function explainService(view: View, service: Service): readonly NodeVerdict[] {
-  const told = [...view.tasksOfService(service.id)].map((task) => asideIn(task.status?.error));
-  const aside = told.find((why) => why !== undefined);
-  let judge: ((node: Node) => NodeVerdict) | undefined;
+  const told = [...view.tasksOfService(service.id)].map((task) => getQuarantineReason(task.status?.error));
+  const quarantine = told.find((reason) => reason !== undefined);
+  let evaluate: ((node: Node) => NodeVerdict) | undefined;
   return [...view.nodes()].map((node) => {
-    const refused = (why: string): NodeVerdict => {
-      return { nodeId: node.id, hostname: getHostname(node), tasks: 0, reasons: [why] };
+    const reject = (reason: string): NodeVerdict => {
+      return { nodeId: node.id, hostname: getHostname(node), tasks: 0, reasons: [reason] };
     };
-    const why = aside ?? asideIn(node.status?.message);
-    if (why !== undefined) return refused(why);
+    const why = quarantine ?? getQuarantineReason(node.status?.message);
+    if (why !== undefined) return reject(why);
     try {
-      judge ??= judgeOf(view, service);
-      return judge(node);
+      evaluate ??= createNodeEvaluator(view, service);
+      return evaluate(node);
     } catch (error) {
-      return refused(`failed to evaluate the node: ${findSchemaViolation(node) ?? getErrorMessage(error)}`); // The planner cannot evaluate this node either.
+      return reject(`failed to evaluate the node: ${findSchemaViolation(node) ?? getErrorMessage(error)}`); // The planner cannot evaluate this node either.
     }
   });
 }
 
-function judgeOf(view: View, service: Service): (node: Node) => NodeVerdict {
+function createNodeEvaluator(view: View, service: Service): (node: Node) => NodeVerdict {
   const clusterIndex = new ClusterIndex(view);
   const serviceLoad = clusterIndex.serviceLoad(view, service.id);
-  const neighbours = neighboursOf(service, clusterIndex.around(view));
+  const neighbours = resolveAffinityRules(service, clusterIndex.affinityLookup(view));
   const waiting = [...view.tasksOfService(service.id)].find((task) => isPlacedAlone(task));
   const predecessor = waiting === undefined ? undefined : clusterIndex.predecessorOf(waiting);
-  const ask = askOf(
+  const requirements = buildRequirements(
     {
       spec: taskSpecOf(service),
       specVersion: service.specVersion,
@@ -61,32 +61,37 @@ function judgeOf(view: View, service: Service): (node: Node) => NodeVerdict {
   );
   const { kind } = getMode(service.spec.Mode);
   const isGlobal = kind === "global" || kind === "global-job";
-  const awaiting = slotsAwaitingHome(service, view);
+  const awaiting = getSlotsAwaitingVolumeNode(service, view);
   const undecided = volumeWaitReasons(service, view);
   return (node) => {
     const tasks = serviceLoad.liveOn(node.id);
     const host = clusterIndex.fleet.get(node.id) ?? new Host(node);
     const elsewhere = [...awaiting].filter(([home]) => home !== node.id);
     const reasons = [
-      ...reasonsAgainst(ask, host),
+      ...getRejectionReasons(requirements, host),
       ...undecided,
-      ...elsewhere.map(([home, slots]) => keepingText(slots, view.node(home))),
+      ...elsewhere.map(([home, slots]) => describeVolumeNode(slots, view.node(home))),
     ];
     // Add this reason for the volume's own node only if that node also rejects the task.
     const slots = awaiting.get(node.id);
-    if (slots !== undefined && reasons.length > 0) reasons.push(keepingText(slots, node));
+    if (slots !== undefined && reasons.length > 0) reasons.push(describeVolumeNode(slots, node));
     const hostname = node.description?.hostname ?? "";
     const served = isGlobal && tasks > 0 ? ["already runs a task of this global service"] : [];
     const leaving = [...view.tasksOfNode(node.id)].filter((task) => task.serviceId === service.id && isAvailable(task));
-    return { nodeId: node.id, hostname, tasks, reasons: [...served, ...reasons, ...whyStill(service, node, leaving)] };
+    return {
+      nodeId: node.id,
+      hostname,
+      tasks,
+      reasons: [...served, ...reasons, ...explainPendingDrain(service, node, leaving)],
+    };
   };
 }
 
 /** Explains why the service's tasks are still running on a drained node. */
-function whyStill({ spec }: Service, node: Node, running: readonly Task[]): readonly string[] {
+function explainPendingDrain({ spec }: Service, node: Node, running: readonly Task[]): readonly string[] {
   const waits = node.spec.Availability === "drain" && node.status.state !== "down" && !isImmediateDrain(node);
   if (!waits || running.length === 0) return [];
-  const who = running.length === 1 ? "the task keeps running" : `${running.length} tasks keep running`;
-  if (startsReplacementFirst(spec)) return [`${who} until replacement tasks are running`];
-  return [`${who} until the running replicas exceed ${minAvailableLabel}=${spec.Labels[minAvailableLabel] ?? ""}`];
+  const subject = running.length === 1 ? "the task keeps running" : `${running.length} tasks keep running`;
+  if (startsReplacementFirst(spec)) return [`${subject} until replacement tasks are running`];
+  return [`${subject} until the running replicas exceed ${minAvailableLabel}=${spec.Labels[minAvailableLabel] ?? ""}`];
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { outageOf } from "./outage.ts";
-import { Script } from "./scenario/script.ts";
+import { simulateOutage } from "./outage.ts";
+import { ScenarioRunner } from "./scenario/script.ts";
 
 test.each([
   "replicas=6",
@@ -14,13 +14,13 @@ test.each([
   "replicas=3 port=80:80:host",
   "constraint=node.hostname==w1",
 ])("predicts the same number of moves as the actual drain: %s", (words) => {
-  const script = new Script();
+  const script = new ScenarioRunner();
   for (const line of ["nodes w1 w2", `create web ${words}`, "work"]) script.run(line);
   const { state, now } = script.world;
   const elsewhere = () =>
     [...state.tasks()].filter(({ nodeId, status }) => nodeId !== "w1" && status.state === "running").length;
   const before = elsewhere();
-  const [{ moves }] = outageOf(state, "w1", now, "drain");
+  const [{ moves }] = simulateOutage(state, "w1", now, "drain");
   script.run("availability w1 drain");
   for (let wave = 0; wave < 5; wave += 1) for (const line of ["work", "wait 10000"]) script.run(line);
   expect([...moves.values()].reduce((sum, count) => sum + count, 0)).toBe(elsewhere() - before);

@@ -4,19 +4,19 @@ import { asId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
 import { isLive, type Task } from "../../model/task/task.ts";
 import { networkSpec, serviceSpec } from "./scenario/spec.ts";
-import { joining, nodeStatus, versionOf, World } from "./scenario/world.ts";
+import { joinCommand, nodeStatus, TestLeader, versionOf } from "./scenario/world.ts";
 
 /** Creates a cluster of `count` ready workers. */
-function cluster(count: number): World {
-  const world = new World();
+function cluster(count: number): TestLeader {
+  const world = new TestLeader();
   const names = Array.from({ length: count }, (_, index) => `w${index + 1}`);
-  world.turn(names.map((name) => joining(name, "worker")));
+  world.turn(names.map((name) => joinCommand(name, "worker")));
   world.observe(...names.map((name) => nodeStatus(asId(name), "ready")));
   return world;
 }
 
 /** Runs cycles without inputs while the plan requests another immediately. Returns the number of cycles. */
-function finish(world: World): number {
+function finish(world: TestLeader): number {
   let turns = 0;
   for (; world.wakeAt <= world.now; turns += 1) {
     expect(turns).toBeLessThan(200);
@@ -25,13 +25,16 @@ function finish(world: World): number {
   return turns;
 }
 
-function countOf(world: World, what: (task: ReturnType<World["state"]["tasksOfNode"]>[number]) => boolean): number {
+function countOf(
+  world: TestLeader,
+  what: (task: ReturnType<TestLeader["state"]["tasksOfNode"]>[number]) => boolean,
+): number {
   return [...world.state.tasks()].filter(what).length;
 }
 
 test("creates, moves and removes thousands of tasks within the entry size limit", () => {
   const world = cluster(20);
-  world.must({ kind: "createService", spec: serviceSpec("web", ["replicas=4500"]) });
+  world.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=4500"]) });
   expect(finish(world)).toBeGreaterThan(1);
   expect(countOf(world, (task) => task.status.state === "assigned")).toBe(4500);
   expect(world.replan()).toEqual([]);
@@ -44,7 +47,7 @@ test("creates, moves and removes thousands of tasks within the entry size limit"
   expect(countOf(world, isHere)).toBe(4500);
 
   const service = world.state.serviceByName("web");
-  world.must({ kind: "removeService", id: asId(service?.id ?? "") });
+  world.mustRun({ kind: "removeService", id: asId(service?.id ?? "") });
   finish(world);
   expect(countOf(world, (task) => task.desiredState !== "remove")).toBe(0);
   expect(world.largestEntry).toBeLessThanOrEqual(limits.entryBytesMax);
@@ -53,7 +56,7 @@ test("creates, moves and removes thousands of tasks within the entry size limit"
 test("puts fewer tasks into an entry when they publish many ports", () => {
   const world = cluster(20);
   const ports = Array.from({ length: 20 }, (_, at) => `port=${8_000 + at}:${at + 1}`);
-  world.must({ kind: "createService", spec: serviceSpec("web", ["replicas=2000", ...ports]) });
+  world.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=2000", ...ports]) });
   finish(world);
   expect(countOf(world, (task) => task.status.state === "assigned")).toBe(2000);
   expect(world.largestEntry).toBeLessThanOrEqual(limits.entryBytesMax);
@@ -61,11 +64,11 @@ test("puts fewer tasks into an entry when they publish many ports", () => {
 
 test("places thousands of pending tasks within the entry size limit", () => {
   const world = cluster(0);
-  world.must({ kind: "createService", spec: serviceSpec("web", ["replicas=2000", "constraint=node.role==worker"]) });
+  world.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=2000", "constraint=node.role==worker"]) });
   finish(world);
   expect(countOf(world, (task) => task.status.error !== undefined)).toBe(2000);
   const names = Array.from({ length: 10 }, (_, index) => `w${index + 1}`);
-  world.turn(names.map((name) => joining(name, "worker")));
+  world.turn(names.map((name) => joinCommand(name, "worker")));
   world.observe(...names.map((name) => nodeStatus(asId(name), "ready")));
   finish(world);
   expect(countOf(world, (task) => task.status.state === "assigned")).toBe(2000);
@@ -74,11 +77,11 @@ test("places thousands of pending tasks within the entry size limit", () => {
 
 test("allocates addresses within the entry size limit when many are freed at once", () => {
   const world = cluster(10);
-  world.must({ kind: "createNetwork", spec: networkSpec("net", ["subnet=10.9.0.0/22"]) });
+  world.mustRun({ kind: "createNetwork", spec: networkSpec("net", ["subnet=10.9.0.0/22"]) });
   const ports = Array.from({ length: 20 }, (_, at) => `port=${8_000 + at}:${at + 1}`);
   for (const [name, more] of [["old", []] as const, ["new", ports] as const]) {
     const words = ["replicas=1000", "network=net", "restart=none", ...more];
-    world.must({ kind: "createService", spec: serviceSpec(name, words) });
+    world.mustRun({ kind: "createService", spec: serviceSpec(name, words) });
     finish(world);
   }
   const isWaiting = (task: Task): boolean => task.status.state === "new";
@@ -96,10 +99,10 @@ test("starts many scheduled jobs with long histories at midnight within the entr
     for (const name of names) {
       const spec = serviceSpec(name, ["job=1:1", "label=skein.schedule=@daily", `env=A=${release.repeat(9_000)}`]);
       const id = world.state.serviceByName(name)?.id;
-      if (id === undefined) world.must({ kind: "createService", spec });
+      if (id === undefined) world.mustRun({ kind: "createService", spec });
       else {
         const version = versionOf(world.state, "service", id);
-        world.must({ kind: "updateService", id, version, spec, registryAuthFrom: "spec", rollback: false });
+        world.mustRun({ kind: "updateService", id, version, spec, registryAuthFrom: "spec", rollback: false });
       }
     }
   }
@@ -114,7 +117,7 @@ test("creates a service of the maximum size over consecutive cycles", () => {
   const most = limits.serviceTasksMax;
   for (const mode of [`replicas=${most}`, `job=${most}:${most}`]) {
     const before = countOf(world, () => true);
-    world.must({ kind: "createService", spec: serviceSpec(`s${mode.length}`, [mode]) });
+    world.mustRun({ kind: "createService", spec: serviceSpec(`s${mode.length}`, [mode]) });
     expect(countOf(world, () => true) - before).toBeGreaterThan(100);
     expect(world.wakeAt).toBeLessThanOrEqual(world.now);
   }
@@ -122,14 +125,14 @@ test("creates a service of the maximum size over consecutive cycles", () => {
 
 test("writes no other service when one service changes", () => {
   const world = cluster(3);
-  for (const name of ["a", "b", "c"]) world.must({ kind: "createService", spec: serviceSpec(name, ["replicas=2"]) });
-  const { changes } = world.must({ kind: "createService", spec: serviceSpec("d", ["replicas=2"]) });
+  for (const name of ["a", "b", "c"]) world.mustRun({ kind: "createService", spec: serviceSpec(name, ["replicas=2"]) });
+  const { changes } = world.mustRun({ kind: "createService", spec: serviceSpec("d", ["replicas=2"]) });
   expect(changes.map(({ change }) => change.table).sort()).toEqual(["service", "task", "task"]);
 });
 
 test("limits a node's tasks to the size of its mesh subnet, and reports that reason", () => {
   const world = cluster(1);
-  world.must({ kind: "createService", spec: serviceSpec("web", ["replicas=255", "constraint=node.role==worker"]) });
+  world.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=255", "constraint=node.role==worker"]) });
   finish(world);
   const addresses = [...world.state.tasks()].flatMap((task) => task.gatewayAddress ?? []);
   expect([addresses.length, new Set(addresses).size]).toEqual([253, 253]);
@@ -140,19 +143,19 @@ test("limits a node's tasks to the size of its mesh subnet, and reports that rea
 });
 
 test("does not reuse a task's mesh address for its successors while other addresses are free", () => {
-  const few = livesOf(60, 3);
+  const few = addressesAfterRestarts(60, 3);
   expect(few.all).toHaveLength(240);
   expect(new Set(few.all).size).toBe(240);
-  const many = livesOf(150, 3);
+  const many = addressesAfterRestarts(150, 3);
   expect(many.living).toHaveLength(150);
   expect(new Set(many.living).size).toBe(150);
 });
 
 /** Returns the mesh addresses on one node after all `replicas` tasks have failed and been replaced `times` times. */
-function livesOf(replicas: number, times: number) {
+function addressesAfterRestarts(replicas: number, times: number) {
   const world = cluster(1);
   const words = [`replicas=${replicas}`, "restart=any:0", "constraint=node.role==worker"];
-  world.must({ kind: "createService", spec: serviceSpec("web", words) });
+  world.mustRun({ kind: "createService", spec: serviceSpec("web", words) });
   const living = () => [...world.state.tasks()].filter((task) => task.status.state === "assigned");
   for (let life = 0; life < times; life += 1) {
     const reports = living().map(({ id }) => ({ taskId: id, state: "failed", timestamp: 0, message: "" }) as const);
@@ -165,7 +168,7 @@ function livesOf(replicas: number, times: number) {
 test("places many simultaneous replacements over several cycles, each on its predecessor's node", () => {
   const world = cluster(200);
   const words = ["replicas=200", "cpus=3", "constraint=node.role==worker", "parallel=0"];
-  world.must({ kind: "createService", spec: serviceSpec("web", words) });
+  world.mustRun({ kind: "createService", spec: serviceSpec("web", words) });
   finish(world);
   report(world, "running");
   updateImage(world);
@@ -182,15 +185,15 @@ test("places many simultaneous replacements over several cycles, each on its pre
 });
 
 /** Updates the service web to another image. */
-function updateImage(world: World): void {
+function updateImage(world: TestLeader): void {
   const { id, spec, meta } = assertPresent(world.state.serviceByName("web"), "web");
   const next = serviceSpec("web", ["image=web:2"], spec);
   const { version } = meta;
-  world.must({ kind: "updateService", id, version, spec: next, registryAuthFrom: "spec", rollback: false });
+  world.mustRun({ kind: "updateService", id, version, spec: next, registryAuthFrom: "spec", rollback: false });
 }
 
 /** Makes the nodes report this state for all their tasks. */
-function report(world: World, state: "running" | "complete"): void {
+function report(world: TestLeader, state: "running" | "complete"): void {
   const reports = [...world.state.tasks()].flatMap(({ id, nodeId }) => {
     if (nodeId === undefined) return [];
     return [{ kind: "reports", nodeId, reports: [{ taskId: id, state, timestamp: 0, message: "" }] } as const];
@@ -200,7 +203,7 @@ function report(world: World, state: "running" | "complete"): void {
 
 test("stops the old task first when its node has no free address for the successor", () => {
   const world = cluster(0);
-  world.must({ kind: "createService", spec: serviceSpec("web", ["replicas=253"]) });
+  world.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=253"]) });
   finish(world);
   report(world, "running");
   updateImage(world);
@@ -214,21 +217,21 @@ test("stops the old task first when its node has no free address for the success
 });
 
 test("applies the cluster's default log driver, and replaces no tasks when that default changes", () => {
-  const world = new World();
+  const world = new TestLeader();
   const useDriver = (Name: string) => {
     const { spec, meta } = assertPresent(world.state.cluster(), "the cluster");
     const TaskDefaults = { LogDriver: { Name, Options: { tag: "x" } } };
-    world.must({ kind: "updateCluster", version: meta.version, spec: { ...spec, TaskDefaults } });
+    world.mustRun({ kind: "updateCluster", version: meta.version, spec: { ...spec, TaskDefaults } });
   };
   useDriver("journald");
   const own = serviceSpec("own", []);
   const LogDriver = { Name: "json-file" };
-  world.must({ kind: "createService", spec: serviceSpec("web", []) });
-  world.must({ kind: "createService", spec: { ...own, TaskTemplate: { ...own.TaskTemplate, LogDriver } } });
+  world.mustRun({ kind: "createService", spec: serviceSpec("web", []) });
+  world.mustRun({ kind: "createService", spec: { ...own, TaskTemplate: { ...own.TaskTemplate, LogDriver } } });
   useDriver("syslog");
   const web = assertPresent(world.state.serviceByName("web"), "web");
   const spec = serviceSpec("web", ["replicas=2"], web.spec);
-  world.must({
+  world.mustRun({
     kind: "updateService",
     id: web.id,
     version: web.meta.version,
@@ -246,7 +249,7 @@ test("does not parse labels again for the tasks of a failed node", () => {
   const read: string[] = [];
   const Labels = new Proxy({}, { get: (_, name) => void read.push(String(name)) });
   const spec = { ...serviceSpec("web", ["replicas=200", "constraint=node.role==worker"]), Labels };
-  world.must({ kind: "createService", spec });
+  world.mustRun({ kind: "createService", spec });
   finish(world);
   read.length = 0;
   world.observe(nodeStatus(asId("w1"), "down"));

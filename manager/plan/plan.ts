@@ -6,25 +6,25 @@ import type { Change } from "../../model/cluster/view.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import { isAssigned, isSuccessor } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
-import { carryOut } from "./carry-out.ts";
+import { applyActions } from "./carry-out.ts";
 import { enforceReservations } from "./enforce.ts";
-import { Mistakes } from "./fault/mistakes.ts";
+import { PlanErrors } from "./fault/mistakes.ts";
 import { createBudget } from "./index/budget.ts";
 import type { ClusterIndex } from "./index/cluster-index.ts";
-import { type DirtySlots, dirtySlotsOf, noteOrder } from "./index/dirty-slots.ts";
+import { type DirtySlots, dirtySlotsOf, markReconciled } from "./index/dirty-slots.ts";
 import { PlanCache } from "./index/plan-cache.ts";
-import type { PlanTurn } from "./index/plan-turn.ts";
+import type { PlanContext } from "./index/plan-turn.ts";
 import { type SlotKey, slotOf } from "./index/slot-index.ts";
 import { allocateEndpoint } from "./place/allocate.ts";
 import { relocateWaiting } from "./place/home.ts";
 import { placeWaiting } from "./place/place.ts";
 import { orphanTasks, reapNetworks, reapService } from "./reap.ts";
-import { type Verdict, wantAll } from "./reconcile/action.ts";
+import { type ReconcileResult, setDesiredStates } from "./reconcile/action.ts";
 import { reconcileAttachment } from "./reconcile/attachment.ts";
-import { type Allowance, allowanceOf } from "./reconcile/availability.ts";
+import { createDisruptionBudget, type DisruptionBudget } from "./reconcile/availability.ts";
 import { reconcileGlobal } from "./reconcile/global.ts";
 import { reconcileGlobalJob, reconcileReplicatedJob } from "./reconcile/job.ts";
-import { onSchedule } from "./reconcile/on-schedule.ts";
+import { reconcileSchedule } from "./reconcile/on-schedule.ts";
 import { reconcileRebalance } from "./reconcile/rebalance.ts";
 import { reconcileReplicated } from "./reconcile/replicated.ts";
 import { reconcileHalt } from "./reconcile/stop.ts";
@@ -32,12 +32,14 @@ import { findReplacedIds } from "./standalone-containers.ts";
 import { trackVolumes } from "./track-volumes.ts";
 
 /** The objects to reconcile in addition to the rows changed in this cycle's draft. A new leader passes "everything". */
-export type Dirty = "everything" | { readonly services: ReadonlySet<ServiceId>; readonly nodes: ReadonlySet<NodeId> };
+export type DirtySet =
+  | "everything"
+  | { readonly services: ReadonlySet<ServiceId>; readonly nodes: ReadonlySet<NodeId> };
 
 export interface PlanOptions {
   readonly now: Instant;
   mint<Kind extends string>(): Id<Kind>;
-  readonly dirty: Dirty;
+  readonly dirty: DirtySet;
   /** State cached from earlier cycles of this leader. Without it, the cycle reconciles everything. */
   readonly cache?: PlanCache;
 }
@@ -52,42 +54,42 @@ export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Ins
   const due = cache.dueTimes.due(options.now);
   const budget = createBudget(draft.changes());
   const clusterIndex = cache.begin(draft);
-  const mistakes = new Mistakes();
-  trackVolumes(draft, options.now, mistakes);
+  const errors = new PlanErrors();
+  trackVolumes(draft, options.now, errors);
   const scope = scopeOf(draft, dirty, due, clusterIndex);
-  const turn: PlanTurn = { now: options.now, mint: () => options.mint(), budget, clusterIndex, mistakes };
-  if (scope.isAll) clusterIndex.forgetOrder();
+  const cycle: PlanContext = { now: options.now, mint: () => options.mint(), budget, clusterIndex, errors };
+  if (scope.isAll) clusterIndex.invalidateSlots();
   else touchSlots(draft, clusterIndex, scope.nodes);
   for (const nodeId of scope.nodes) {
     try {
-      const givenUpAt = orphanTasks(draft, nodeId, turn);
-      cache.schedule("node", nodeId, Math.min(givenUpAt, enforceReservations(draft, nodeId, turn)));
+      const givenUpAt = orphanTasks(draft, nodeId, cycle);
+      cache.schedule("node", nodeId, Math.min(givenUpAt, enforceReservations(draft, nodeId, cycle)));
     } catch (error) {
-      mistakes.add("node", nodeId, error);
+      errors.add("node", nodeId, error);
     }
   }
   const settled = scope.services.flatMap((id) => {
     try {
-      return [{ id, ...settle(draft, id, turn) }];
+      return [{ id, ...reconcileService(draft, id, cycle) }];
     } catch (error) {
-      mistakes.add("service", id, error);
+      errors.add("service", id, error);
       return [];
     }
   });
-  mistakes.check();
+  errors.check();
   for (const { id, wakeAt } of settled) cache.schedule("service", id, wakeAt);
   if (dirty === "everything" || !draft.empty || due.place.length > 0) {
-    cache.schedule("place", "", placeWaiting(draft, turn) ? never : options.now);
-    for (const id of withNewRefusals(draft)) cache.schedule("service", id, options.now);
+    cache.schedule("place", "", placeWaiting(draft, cycle) ? never : options.now);
+    for (const id of findNewlyBlockedServices(draft)) cache.schedule("service", id, options.now);
   }
   for (const { id, isSeen, rest } of settled) {
     try {
-      if (isSeen) reap(draft, id, rest, { cache, turn });
+      if (isSeen) reap(draft, id, rest, { cache, turn: cycle });
     } catch (error) {
-      mistakes.add("service", id, error);
+      errors.add("service", id, error);
     }
   }
-  mistakes.check();
+  errors.check();
   reapNetworks(draft);
   // The rows just deleted may have held addresses that tasks or services are waiting for.
   if (clusterIndex.isAddressDue) cache.schedule("place", "", options.now);
@@ -97,7 +99,7 @@ export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Ins
 /**
  * Returns the services whose new tasks got no node or address in this cycle. Their old tasks may have to stop first.
  */
-function withNewRefusals(draft: Draft): readonly ServiceId[] {
+function findNewlyBlockedServices(draft: Draft): readonly ServiceId[] {
   return draft.changes().flatMap((change) => {
     if (change.table !== "task" || change.row === undefined) return [];
     const { status, serviceId, byUpdate } = change.row;
@@ -113,10 +115,10 @@ function withNewRefusals(draft: Draft): readonly ServiceId[] {
  */
 const passesMax = 6;
 /** A service that fails to converge for more consecutive cycles than this indicates a bug. */
-const restlessMax = 20;
+const unconvergedCyclesMax = 20;
 
 /** The result of reconciling one service in this cycle. */
-interface Settled {
+interface ServiceResult {
   /** When to reconcile the service again. */
   readonly wakeAt: Instant;
   /** False if the cycle's budget ran out before the service was read. */
@@ -129,33 +131,36 @@ interface Settled {
 }
 
 /** Reconciles one service until it converges. */
-function settle(draft: Draft, id: ServiceId, turn: PlanTurn): Settled {
-  const cut = { wakeAt: turn.now, isSeen: true };
+function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): ServiceResult {
+  const cut = { wakeAt: cycle.now, isSeen: true };
   // Check before reading any rows. Otherwise a cycle with an exhausted budget would still read every service that it
   // defers.
-  if (!turn.budget.mayVisit()) return { ...cut, isSeen: false };
+  if (!cycle.budget.mayVisit()) return { ...cut, isSeen: false };
   for (let pass = 0; pass < passesMax; pass += 1) {
     const row = draft.service(id);
     if (row === undefined) return { wakeAt: never, isSeen: true, rest: [] };
     const service = row.removedAt === undefined ? allocateEndpoint(draft, row) : row;
-    const dirty = dirtySlotsOf(draft, turn.clusterIndex, service);
-    if (pass === 0) turn.budget.visited(dirty.tasks.length);
-    const relocated = relocateWaiting(draft, service, dirty.tasks, turn);
+    const dirty = dirtySlotsOf(draft, cycle.clusterIndex, service);
+    if (pass === 0) cycle.budget.visited(dirty.tasks.length);
+    const relocated = relocateWaiting(draft, service, dirty.tasks, cycle);
     if (relocated === undefined) return cut;
     if (relocated > 0) continue;
-    const allowance = allowanceOf(service, () => turn.clusterIndex.serviceLoad(draft, id).available);
-    const verdict = reconcile(draft, service, dirty, { now: turn.now, allowance });
-    if (!carryOut(draft, service, verdict.actions, turn)) return cut;
-    noteOrder(draft, turn.clusterIndex, service, dirty);
-    if (verdict.actions.length > 0) continue;
-    const moves = reconcileRebalance(service, { view: draft, clusterIndex: turn.clusterIndex, now: turn.now });
-    if (!carryOut(draft, service, moves.actions, turn)) return cut;
+    const allowance = createDisruptionBudget(service, () => cycle.clusterIndex.serviceLoad(draft, id).available);
+    const result = reconcile(draft, service, dirty, { now: cycle.now, allowance });
+    if (!applyActions(draft, service, result.actions, cycle)) return cut;
+    markReconciled(draft, cycle.clusterIndex, service, dirty);
+    if (result.actions.length > 0) continue;
+    const moves = reconcileRebalance(service, { view: draft, clusterIndex: cycle.clusterIndex, now: cycle.now });
+    if (!applyActions(draft, service, moves.actions, cycle)) return cut;
     if (moves.actions.length > 0) continue;
-    turn.clusterIndex.restless.delete(id);
-    return { wakeAt: Math.min(verdict.wakeAt, moves.wakeAt), isSeen: true, rest: allowance.held };
+    cycle.clusterIndex.unconvergedCycles.delete(id);
+    return { wakeAt: Math.min(result.wakeAt, moves.wakeAt), isSeen: true, rest: allowance.held };
   }
-  addToCount(turn.clusterIndex.restless, id, 1);
-  assert((turn.clusterIndex.restless.get(id) ?? 0) <= restlessMax, "reconciling a service converges");
+  addToCount(cycle.clusterIndex.unconvergedCycles, id, 1);
+  assert(
+    (cycle.clusterIndex.unconvergedCycles.get(id) ?? 0) <= unconvergedCyclesMax,
+    "reconciling a service converges",
+  );
   return cut;
 }
 
@@ -163,9 +168,9 @@ function reconcile(
   draft: Draft,
   service: Service,
   { tasks, nodes, others }: DirtySlots,
-  { now, allowance }: { readonly now: Instant; readonly allowance: Allowance },
-): Verdict {
-  if (service.removedAt !== undefined) return { actions: wantAll(tasks, "remove"), wakeAt: never };
+  { now, allowance }: { readonly now: Instant; readonly allowance: DisruptionBudget },
+): ReconcileResult {
+  if (service.removedAt !== undefined) return { actions: setDesiredStates(tasks, "remove"), wakeAt: never };
   const settled = reconcileHalt(service, tasks) ?? reconcileAttachment(service, draft);
   if (settled !== undefined) return settled;
   const input = { service, tasks, view: draft, now, allowance };
@@ -176,9 +181,9 @@ function reconcile(
     case "global":
       return reconcileGlobal({ ...input, nodes });
     case "replicated-job":
-      return onSchedule(input, () => reconcileReplicatedJob({ ...input, ...mode }));
+      return reconcileSchedule(input, () => reconcileReplicatedJob({ ...input, ...mode }));
     case "global-job":
-      return onSchedule(input, () => reconcileGlobalJob(input));
+      return reconcileSchedule(input, () => reconcileGlobalJob(input));
     default:
       return unreachable(mode);
   }
@@ -188,16 +193,16 @@ function reap(
   draft: Draft,
   id: ServiceId,
   rest: Iterable<SlotKey> | undefined,
-  { cache, turn }: { readonly cache: PlanCache; readonly turn: PlanTurn },
+  { cache, turn: cycle }: { readonly cache: PlanCache; readonly turn: PlanContext },
 ): void {
-  const { clusterIndex, now } = turn;
+  const { clusterIndex, now } = cycle;
   const service = draft.service(id);
-  if (service !== undefined && !reapService(draft, service, dirtySlotsOf(draft, clusterIndex, service).tasks, turn)) {
+  if (service !== undefined && !reapService(draft, service, dirtySlotsOf(draft, clusterIndex, service).tasks, cycle)) {
     cache.schedule("service", id, now);
     return;
   }
   if (draft.service(id) !== undefined) {
-    if (rest !== undefined) clusterIndex.knownSlotIndex(id)?.rest(rest);
+    if (rest !== undefined) clusterIndex.knownSlotIndex(id)?.markClean(rest);
     return;
   }
   cache.schedule("service", id, never);
@@ -227,12 +232,12 @@ interface Scope {
  */
 function scopeOf(
   draft: Draft,
-  dirty: Dirty,
+  dirty: DirtySet,
   due: ReturnType<PlanCache["dueTimes"]["due"]>,
   clusterIndex: ClusterIndex,
 ): Scope {
   const changes = draft.changes();
-  if (dirty === "everything" || changes.some((change) => concernsEverybody(draft, change))) return everything(draft);
+  if (dirty === "everything" || changes.some((change) => affectsAllServices(draft, change))) return fullScope(draft);
   const services = new Set<ServiceId>(dirty.services);
   const nodes = new Set<NodeId>(dirty.nodes);
   for (const id of due.service) services.add(asId(id));
@@ -243,7 +248,7 @@ function scopeOf(
     if (change.table === "node") for (const id of [change.id, ...findReplacedIds(draft, change)]) nodes.add(asId(id));
     // A terminated task frees capacity for the `crowded` tasks on its node.
     const nodeId = change.table === "task" ? change.row?.nodeId : undefined;
-    if (nodeId !== undefined && clusterIndex.crowds.has(nodeId)) nodes.add(nodeId);
+    if (nodeId !== undefined && clusterIndex.overcommitted.has(nodeId)) nodes.add(nodeId);
   }
   if (changes.some(({ table }) => table === "volume" || table === "volumeReport")) {
     for (const id of clusterIndex.queue.preassignedServices()) services.add(id);
@@ -259,14 +264,14 @@ function scopeOf(
  * Whether the change requires reconciling all services. Services depend on the cluster spec, but not on join tokens or
  * removed nodes.
  */
-function concernsEverybody(draft: Draft, change: Change): boolean {
+function affectsAllServices(draft: Draft, change: Change): boolean {
   if (change.table !== "cluster") return false;
   const before = draft.before("cluster", change.id);
   if (change.row?.schedulesSuspendedAt !== before?.schedulesSuspendedAt) return true;
   return JSON.stringify(change.row?.spec) !== JSON.stringify(before?.spec);
 }
 
-function everything(draft: Draft): Scope {
+function fullScope(draft: Draft): Scope {
   return {
     services: [...draft.services()].map(({ id }) => id).sort(),
     nodes: [...draft.nodes()].map(({ id }) => id).sort(),

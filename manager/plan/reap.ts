@@ -5,10 +5,10 @@ import type { Service } from "../../model/service/service.ts";
 import { markOrphaned } from "../../model/task/orphaned-task.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
-import type { PlanTurn } from "./index/plan-turn.ts";
+import type { PlanContext } from "./index/plan-turn.ts";
 import { placeOf } from "./index/slot.ts";
-import { homesLeftBy } from "./place/home.ts";
-import { isGivenUpInTime } from "./reconcile/away.ts";
+import { getHomesToSave } from "./place/home.ts";
+import { isOrphanedAfterTimeout } from "./reconcile/away.ts";
 import { releaseStandaloneContainers } from "./standalone-containers.ts";
 
 /**
@@ -16,13 +16,13 @@ import { releaseStandaloneContainers } from "./standalone-containers.ts";
  * and finally the removed service itself. `tasks` must contain complete slots. Returns false if the next cycle must
  * continue.
  */
-export function reapService(draft: Draft, service: Service, tasks: readonly Task[], turn: PlanTurn): boolean {
-  if (!orphanOnRemovedNodes(draft, tasks, turn)) return false;
+export function reapService(draft: Draft, service: Service, tasks: readonly Task[], cycle: PlanContext): boolean {
+  if (!orphanOnRemovedNodes(draft, tasks, cycle)) return false;
   const ended = tasks.filter((task) => task.desiredState === "remove" && isOver(draft, task));
   const due = [...ended, ...pastHistory(draft, service, tasks)];
   const gone = due.slice(0, limits.taskDropsPerTurnMax);
-  const homes = homesLeftBy(gone, { view: draft, service, tasks });
-  if (homes !== undefined && !turn.budget.spendService(service)) return false;
+  const homes = getHomesToSave(gone, { view: draft, service, tasks });
+  if (homes !== undefined && !cycle.budget.spendService(service)) return false;
   for (const task of gone) draft.drop("task", task.id);
   if (homes !== undefined) draft.put("service", { ...service, homes });
   if (service.removedAt !== undefined && !draft.has("task", "service", service.id)) draft.drop("service", service.id);
@@ -30,7 +30,11 @@ export function reapService(draft: Draft, service: Service, tasks: readonly Task
 }
 
 /** Orphans the tasks that did not fit into the entry that removed their node. Returns true if there are none. */
-function orphanOnRemovedNodes(draft: Draft, tasks: readonly Task[], { budget, now, clusterIndex }: PlanTurn): boolean {
+function orphanOnRemovedNodes(
+  draft: Draft,
+  tasks: readonly Task[],
+  { budget, now, clusterIndex }: PlanContext,
+): boolean {
   // The index is checked first, so that the usual case reads no node.
   const isOnRemovedNode = ({ nodeId }: Task): boolean =>
     nodeId !== undefined && clusterIndex.fleet.get(nodeId) === undefined && draft.node(nodeId) === undefined;
@@ -51,7 +55,11 @@ export function reapNetworks(draft: Draft): void {
  * Orphans the tasks of a node that has been down for a day, because it is unlikely to report again. Returns the time of
  * the next check.
  */
-export function orphanTasks(draft: Draft, nodeId: NodeId, { now, budget }: Pick<PlanTurn, "now" | "budget">): Instant {
+export function orphanTasks(
+  draft: Draft,
+  nodeId: NodeId,
+  { now, budget }: Pick<PlanContext, "now" | "budget">,
+): Instant {
   const node = draft.node(nodeId);
   if (node?.status.state !== "down" || node.status.downSince === undefined) return never;
   if (!releaseStandaloneContainers(draft, node, { now, budget })) return now;
@@ -59,7 +67,7 @@ export function orphanTasks(draft: Draft, nodeId: NodeId, { now, budget }: Pick<
   if (dueAt > now) return dueAt;
   for (const task of draft.tasksOfNode(nodeId)) {
     if (!isAssigned(task) || isTerminal(task)) continue;
-    if (!isGivenUpInTime(task, draft.service(task.serviceId))) continue;
+    if (!isOrphanedAfterTimeout(task, draft.service(task.serviceId))) continue;
     if (!budget.spend(task)) return now;
     const status = {
       ...task.status,
@@ -88,10 +96,10 @@ function pastHistory(draft: Draft, service: Service, tasks: readonly Task[]): re
   const filled = new Set(tasks.filter(isDesiredAlive).map(slotOf));
   return [...Map.groupBy(dead, slotOf)].flatMap(([slot, history]) => {
     const spare = history.sort(byEnd).slice(0, Math.max(0, history.length - limit));
-    const witness = witnessOf(service, history);
+    const required = findRequiredTask(service, history);
     // In a slot without a desired task, keep the last terminated task as evidence that the slot already ran.
     const last = filled.has(slot) ? undefined : history.at(-1);
-    return spare.filter((task) => task !== witness && task !== last);
+    return spare.filter((task) => task !== required && task !== last);
   });
 }
 
@@ -99,7 +107,7 @@ function pastHistory(draft: Draft, service: Service, tasks: readonly Task[]): re
  * Returns the terminated task that must be kept because reconciliation depends on it: the task that completed a job's
  * slot or, during an update, the slot's last task created by that update.
  */
-function witnessOf(service: Service, history: readonly Task[]): Task | undefined {
+function findRequiredTask(service: Service, history: readonly Task[]): Task | undefined {
   const { updateStatus, jobIteration } = service;
   if (jobIteration !== undefined) {
     return history.find((task) => task.jobIteration === jobIteration && task.status.state === "complete");

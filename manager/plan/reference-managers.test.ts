@@ -7,24 +7,24 @@ import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { computeDesiredState } from "../../overlay-net/desired-state.ts";
 import { MeshReachabilityMonitor } from "../../overlay-net/io/mesh/reachability.ts";
 import { Assigner } from "../assign/assigner.ts";
-import { joining, nodeStatus, World } from "./scenario/world.ts";
+import { joinCommand, nodeStatus, TestLeader } from "./scenario/world.ts";
 
 /* Covers the path from m1's assignments, through its probes and its report, to task placement. */
 
 const [m1, m2] = [asId<"node">("m1"), asId<"node">("m2")];
-let world: World;
+let world: TestLeader;
 let assigner: Assigner;
 
 beforeEach(() => {
-  world = new World();
+  world = new TestLeader();
   assigner = new Assigner(() => world.state);
   world.onApplied = (changes) => {
-    assigner.committed(changes);
+    assigner.onCommit(changes);
     assigner.wantedOf(m1);
   };
-  world.must(joining("m2", "manager"));
+  world.mustRun(joinCommand("m2", "manager"));
   report(m2, "managers");
-  world.must({ kind: "setManager", nodeId: m2, manager: { raftId: 2, address: "m2" } });
+  world.mustRun({ kind: "setManager", nodeId: m2, manager: { raftId: 2, address: "m2" } });
 });
 
 function nodeOf(id: NodeId): Node {
@@ -57,7 +57,7 @@ function deploy(): readonly (NodeId | undefined)[] {
     Mode: { Replicated: { Replicas: 2 } },
     EndpointSpec: { Ports: [{ TargetPort: 80 }] },
   };
-  world.must({ kind: "createService", spec: parseServiceSpec(spec) });
+  world.mustRun({ kind: "createService", spec: parseServiceSpec(spec) });
   return [...world.state.tasks()].map(({ nodeId }) => nodeId);
 }
 
@@ -66,7 +66,7 @@ test("reports a manager as unreachable when the other manager does not respond",
 });
 
 test("does not probe the lost managers after a recovery from loss of quorum", async () => {
-  world.must({ kind: "takeOver", nodeId: m1, manager: { raftId: 3, address: "m1" }, lost: [m2] });
+  world.mustRun({ kind: "takeOver", nodeId: m1, manager: { raftId: 3, address: "m1" }, lost: [m2] });
   expect(await probeWithoutResponses()).toBe("managers");
 });
 

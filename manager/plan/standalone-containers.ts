@@ -5,15 +5,19 @@ import type { Node } from "../../model/node/node.ts";
 import { isRejoinOf } from "../../model/node/rejoin.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
-import type { PlanTurn } from "./index/plan-turn.ts";
+import type { PlanContext } from "./index/plan-turn.ts";
 
 /**
  * Removes a down node's standalone containers from DNS until the node reports them again. If the host has rejoined with
  * a new ID, that report will never come, so their addresses and networks are also released. Returns false if the next
  * cycle must continue.
  */
-export function releaseStandaloneContainers(draft: Draft, node: Node, turn: Pick<PlanTurn, "now" | "budget">): boolean {
-  const { now, budget } = turn;
+export function releaseStandaloneContainers(
+  draft: Draft,
+  node: Node,
+  cycle: Pick<PlanContext, "now" | "budget">,
+): boolean {
+  const { now, budget } = cycle;
   const tasks = draft.find("task", "standalone", node.id).filter((task) => isAssigned(task) && !isTerminal(task));
   if (tasks.length === 0) return true;
   const hasRejoined = [...draft.nodes()].some((other) => isRejoinOf(other, node));

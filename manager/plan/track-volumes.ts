@@ -20,20 +20,20 @@ import {
   volumeNamesOf,
   volumeStoreFor,
 } from "../volume/copies.ts";
-import type { Mistakes } from "./fault/mistakes.ts";
+import type { PlanErrors } from "./fault/mistakes.ts";
 
 /**
  * Updates the volume rows after this cycle's changes to tasks, services and nodes. Runs before any service is
  * reconciled.
  */
-export function trackVolumes(draft: Draft, now: Instant, mistakes: Mistakes): void {
+export function trackVolumes(draft: Draft, now: Instant, errors: PlanErrors): void {
   for (const change of draft.changes()) {
     try {
       trackChange(draft, change, now);
     } catch (error) {
-      if (change.table === "task") mistakes.add("service", change.row?.serviceId ?? "", error);
-      else if (change.table === "service") mistakes.add("service", change.id, error);
-      else mistakes.add("node", change.table === "volume" ? (change.row?.nodeId ?? "") : change.id, error);
+      if (change.table === "task") errors.add("service", change.row?.serviceId ?? "", error);
+      else if (change.table === "service") errors.add("service", change.id, error);
+      else errors.add("node", change.table === "volume" ? (change.row?.nodeId ?? "") : change.id, error);
     }
   }
 }
@@ -85,9 +85,9 @@ function trackReport(draft: Draft, id: NodeId, now: Instant): void {
   if (node === undefined) return;
   bindTasks(draft, id);
   // The same host may have left the swarm with a version that reported no volumes.
-  for (const former of [...draft.nodes()]) {
-    if (former.status.state !== "down" || getHostname(former) !== getHostname(node)) continue;
-    if (draft.volumeReport(former.id) === undefined) rememberHomes(draft, draft.services(), now, former);
+  for (const previous of [...draft.nodes()]) {
+    if (previous.status.state !== "down" || getHostname(previous) !== getHostname(node)) continue;
+    if (draft.volumeReport(previous.id) === undefined) rememberHomes(draft, draft.services(), now, previous);
   }
   for (const copy of draft.find("volume", "node", id)) followRejoin(draft, copy, now);
 }
@@ -105,21 +105,21 @@ function followRejoin(draft: Draft, { id, name, hostname }: Volume, now: Instant
   const onHost = draft.find("volume", "host", `${hostname}/${name}`);
   const hasLeft = (copy: Volume): boolean =>
     isDetached(draft, copy) || draft.node(copy.nodeId)?.status.state === "down";
-  for (const former of onHost.length < 2 ? [] : onHost.filter(hasLeft)) {
+  for (const previous of onHost.length < 2 ? [] : onHost.filter(hasLeft)) {
     const current = draft
       .find("volume", "host", `${hostname}/${name}`)
-      .find((copy) => !hasLeft(copy) && copy.storeId !== undefined && isSameCopy(former, copy));
+      .find((copy) => !hasLeft(copy) && copy.storeId !== undefined && isSameCopy(previous, copy));
     if (current === undefined) continue;
-    for (const task of tasksMounting(draft, former)) {
+    for (const task of tasksMounting(draft, previous)) {
       const message = "the node rejoined the swarm with a new ID";
       draft.put("task", { ...task, status: { ...task.status, state: "orphaned", timestamp: now, message } });
     }
-    const formerNodeIds = [former.nodeId, ...(current.formerNodeIds ?? []), ...(former.formerNodeIds ?? [])];
-    draft.drop("volume", former.id);
+    const formerNodeIds = [previous.nodeId, ...(current.formerNodeIds ?? []), ...(previous.formerNodeIds ?? [])];
+    draft.drop("volume", previous.id);
     draft.put("volume", {
       ...current,
       formerNodeIds: [...new Set(formerNodeIds)].slice(0, formerNodeIdsMax),
-      ...(former.isStale === true && { isStale: true }),
+      ...(previous.isStale === true && { isStale: true }),
     });
   }
 }
@@ -130,8 +130,8 @@ const formerNodeIdsMax = 8;
  * Both copies have the same name and hostname. Without a store ID, only the presence of data shows that the host is the
  * same.
  */
-function isSameCopy(former: Volume, current: Volume): boolean {
-  return former.storeId === undefined ? current.content === "data" : former.storeId === current.storeId;
+function isSameCopy(previous: Volume, current: Volume): boolean {
+  return previous.storeId === undefined ? current.content === "data" : previous.storeId === current.storeId;
 }
 
 /** Keeps only the copies of a removed node that a task might have to wait for. */

@@ -7,37 +7,40 @@ import type { NodeDescription } from "../../model/node/node.ts";
 import { parseNetworkSpec } from "../../model/parse/network-spec.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { peerItem } from "../assign/shared-items.ts";
-import { joining, World } from "./scenario/world.ts";
+import { joinCommand, TestLeader } from "./scenario/world.ts";
 
 const nodeId = asId<"node">("w1");
 const behindRouter = "203.0.113.7";
 
-function withWorker(): World {
-  const world = new World();
-  world.must(joining("w1", "worker"));
+function withWorker(): TestLeader {
+  const world = new TestLeader();
+  world.mustRun(joinCommand("w1", "worker"));
   return world;
 }
 
-function report(world: World, part: Partial<NodeDescription>, address?: string): void {
+function report(world: TestLeader, part: Partial<NodeDescription>, address?: string): void {
   const node = assertPresent(world.state.node(nodeId), "the node");
   const description = { ...assertPresent(node.description, "a description"), ...part };
   const status = { state: "ready", message: "", address: address ?? node.dataPathAddress } as const;
   world.observe({ kind: "nodeStatus", nodeId, ...status, description });
 }
 
-function isPlaced(world: World): boolean {
+function isPlaced(world: TestLeader): boolean {
   return [...world.state.tasks()].some((task) => task.nodeId === nodeId && task.status.state !== "pending");
 }
 
-function createService(world: World, uses: "overlay" | "ingress" | "host port"): void {
-  world.must({ kind: "createNetwork", spec: parseNetworkSpec({ Name: "app" }) });
+function createService(world: TestLeader, uses: "overlay" | "ingress" | "host port"): void {
+  world.mustRun({ kind: "createNetwork", spec: parseNetworkSpec({ Name: "app" }) });
   const TaskTemplate = {
     ContainerSpec: { Image: "x" },
     Networks: uses === "overlay" ? [{ Target: "app" }] : [],
     Placement: { Constraints: ["node.id==w1"] },
   };
   const Ports = uses === "overlay" ? [] : [{ TargetPort: 80, PublishMode: uses === "ingress" ? "ingress" : "host" }];
-  world.must({ kind: "createService", spec: parseServiceSpec({ Name: "web", TaskTemplate, EndpointSpec: { Ports } }) });
+  world.mustRun({
+    kind: "createService",
+    spec: parseServiceSpec({ Name: "web", TaskTemplate, EndpointSpec: { Ports } }),
+  });
 }
 
 test.each([

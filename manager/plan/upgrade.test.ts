@@ -4,7 +4,7 @@ import { beforeEach, expect, test } from "vitest";
 import type { Change } from "../../model/cluster/view.ts";
 import { decodeEntry } from "../store/codec.ts";
 import { stateOf } from "../store/state.ts";
-import { Script } from "./scenario/script.ts";
+import { ScenarioRunner } from "./scenario/script.ts";
 
 /**
  * A snapshot of a converged cluster, taken by the previous version. It has five nodes, services of every kind (one
@@ -13,9 +13,9 @@ import { Script } from "./scenario/script.ts";
 const file = fileURLToPath(new URL("scenario/former-version.snapshot", import.meta.url));
 const { changes } = decodeEntry(readFileSync(file));
 
-let script = new Script();
+let script = new ScenarioRunner();
 beforeEach(() => {
-  script = new Script();
+  script = new ScenarioRunner();
   script.world.now = 1_235_000; // The time at which the snapshot was taken.
   while (script.world.mint() !== "id40"); // The snapshot uses the IDs up to this value.
 });

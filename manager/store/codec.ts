@@ -36,7 +36,7 @@ export class Packer {
   readonly #changes: { table: string; id: string; row: Uint8Array; shared: number }[] = [];
   readonly #shared: Uint8Array[] = [];
   readonly #parts = new Map<TaskSpec, Part>();
-  readonly #placesByText = new Map<string, number>();
+  readonly #positionsByText = new Map<string, number>();
   #bytes = 0;
 
   get isEmpty(): boolean {
@@ -47,11 +47,11 @@ export class Packer {
   add(change: Change, bytesMax = Number.POSITIVE_INFINITY): boolean {
     const { table, id } = change;
     const part = change.table === "task" && change.row !== undefined ? this.#partOf(change.row) : nothingShared;
-    const row = change.row === undefined ? noRow : encoder.encode(textOf(change));
-    const bytes = id.length + row.length + headerBytes + (part.place === undefined ? part.text.length : 0);
+    const row = change.row === undefined ? noRow : encoder.encode(serializeRow(change));
+    const bytes = id.length + row.length + headerBytes + (part.position === undefined ? part.text.length : 0);
     if (this.#bytes + bytes > bytesMax && !this.isEmpty) return false;
     this.#bytes += bytes;
-    this.#changes.push({ table, id, row, shared: part.place ?? this.#share(part) });
+    this.#changes.push({ table, id, row, shared: part.position ?? this.#share(part) });
     return true;
   }
 
@@ -62,17 +62,17 @@ export class Packer {
   /** Returns the task's shared fields, with their position if they are already in the entry. */
   #partOf({ spec, serviceLabels }: Task): Part {
     const known = this.#parts.get(spec);
-    if (known?.place !== undefined && known.labels === serviceLabels) return known;
-    const text = JSON.stringify({ spec, serviceLabels } satisfies Shared);
-    const part: Part = { text, labels: serviceLabels, place: this.#placesByText.get(text) };
+    if (known?.position !== undefined && known.labels === serviceLabels) return known;
+    const text = JSON.stringify({ spec, serviceLabels } satisfies SharedTaskFields);
+    const part: Part = { text, labels: serviceLabels, position: this.#positionsByText.get(text) };
     this.#parts.set(spec, part);
     return part;
   }
 
   #share(part: Part): number {
-    part.place = this.#shared.push(encoder.encode(part.text));
-    this.#placesByText.set(part.text, part.place);
-    return part.place;
+    part.position = this.#shared.push(encoder.encode(part.text));
+    this.#positionsByText.set(part.text, part.position);
+    return part.position;
   }
 }
 
@@ -80,19 +80,19 @@ interface Part {
   readonly text: string;
   readonly labels?: Task["serviceLabels"];
   /** A 1-based position. 0 if nothing is shared, and undefined if the part is not in the entry yet. */
-  place: number | undefined;
+  position: number | undefined;
 }
 
-const nothingShared: Part = { text: "", place: 0 };
+const nothingShared: Part = { text: "", position: 0 };
 
 /** Returns the row as JSON, without its shared fields. */
-export function textOf({ table, row }: Change): string {
+export function serializeRow({ table, row }: Change): string {
   if (table !== "task" || row === undefined) return JSON.stringify(row);
   return JSON.stringify({ ...row, spec: undefined, serviceLabels: undefined });
 }
 
 /** The fields shared by tasks of the same service and spec. They make up most of a task's row. */
-export type Shared = Pick<Task, "spec" | "serviceLabels">;
+export type SharedTaskFields = Pick<Task, "spec" | "serviceLabels">;
 
 const noRow = new Uint8Array();
 const encoder = new TextEncoder();
@@ -100,18 +100,18 @@ const decoder = new TextDecoder();
 /** A generous estimate for field headers and the table's name. */
 const headerBytes = 32;
 
-export interface Wire {
+export interface WireChange {
   readonly table?: string | null;
   readonly id?: string | null;
   readonly row?: Uint8Array | null;
   readonly shared?: number | null;
 }
 
-export function decodeShared(bytes: Uint8Array): Shared {
-  return JSON.parse(decoder.decode(bytes)) as Shared; // The cast is safe because Skein encoded these bytes.
+export function decodeShared(bytes: Uint8Array): SharedTaskFields {
+  return JSON.parse(decoder.decode(bytes)) as SharedTaskFields; // The cast is safe because Skein encoded these bytes.
 }
 
-export function decodeChange({ table, id, row, shared }: Wire, parts: readonly Shared[]): Change {
+export function decodeChange({ table, id, row, shared }: WireChange, parts: readonly SharedTaskFields[]): Change {
   if (row === undefined || row === null || row.length === 0) return { table, id } as Change; // The cast is safe because Skein encoded these bytes.
   const own = JSON.parse(decoder.decode(row)) as object; // See above.
   const part = shared ? assertPresent(parts[shared - 1], "the shared part that a row refers to") : undefined;

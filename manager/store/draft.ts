@@ -1,7 +1,7 @@
 import type { Meta } from "../../model/cluster/meta.ts";
 import type { Change, Rows, TableName } from "../../model/cluster/view.ts";
 import { type IndexName, tableNames } from "./index.ts";
-import { emptyTables, type IndexedView, type IsHidden, Reads } from "./reads.ts";
+import { BaseView, emptyTables, type IndexedView, type IsHidden } from "./reads.ts";
 
 /** A set of uncommitted writes on top of a view. The writes are invisible elsewhere until Raft commits them. */
 export interface Draft extends IndexedView {
@@ -40,12 +40,12 @@ export type Write = {
  * Creates a draft on top of `base`. `base` may itself be a draft, and must not be modified while the new draft is in
  * use.
  */
-export function draftOf(base: IndexedView): Draft {
+export function createDraft(base: IndexedView): Draft {
   return new Overlay(base);
 }
 
 /** Writes a sub-draft's changes to `draft`. */
-export function absorb(draft: Draft, sub: Draft): void {
+export function mergeDraft(draft: Draft, sub: Draft): void {
   for (const change of sub.changes()) {
     if (change.row === undefined) draft.drop(change.table, change.id);
     else put(draft, change.table, change.row);
@@ -65,7 +65,7 @@ function withSpecIndex<Row extends { readonly meta: Meta; readonly spec?: unknow
   return row.meta.specIndex === specIndex ? row : { ...row, meta: { ...row.meta, specIndex } };
 }
 
-class Overlay extends Reads implements Draft {
+class Overlay extends BaseView implements Draft {
   readonly base: IndexedView;
   readonly #written = emptyTables("lazy");
   readonly #dropped = new Map<TableName, Set<string>>();

@@ -41,7 +41,7 @@ export const indexes = {
     address: (task: Task) =>
       task.attachments.length === 0 || isTerminal(task)
         ? undefined
-        : task.attachments.map((leg) => addressKey(leg.networkId, leg.address)),
+        : task.attachments.map((attachment) => addressKey(attachment.networkId, attachment.address)),
   },
   network: {
     name: (network) => (network.removedAt === undefined ? nameKey(network.spec.Name) : undefined),
@@ -84,13 +84,13 @@ export function portKey(port: PortConfig): string {
 /** Returns a service's networks, from either the task template or the top level of the spec. */
 export function networksOf(service: Pick<Service, "spec">): NonNullable<Service["spec"]["Networks"]> {
   const { TaskTemplate, Networks = [] } = service.spec;
-  const wanted = TaskTemplate.Networks ?? [];
-  return wanted.length > 0 ? wanted : Networks;
+  const templateNetworks = TaskTemplate.Networks ?? [];
+  return templateNetworks.length > 0 ? templateNetworks : Networks;
 }
 
 function publishedPorts(service: Service): readonly PortConfig[] {
-  const asked = service.spec.EndpointSpec?.Ports ?? [];
-  return [...asked, ...service.endpoint.ports].filter((port) => (port.PublishedPort ?? 0) > 0);
+  const requested = service.spec.EndpointSpec?.Ports ?? [];
+  return [...requested, ...service.endpoint.ports].filter((port) => (port.PublishedPort ?? 0) > 0);
 }
 
 /** Service categories that must be found quickly when a node changes, or that affect every node. */

@@ -10,7 +10,7 @@ import { portKey } from "./index.ts";
 import type { IndexedView } from "./reads.ts";
 
 /** Throws if a port that the spec publishes is used by another service, by the cluster itself or by a host process. */
-export function refuseTakenPorts(view: IndexedView, spec: ServiceSpec, own: Service | undefined): void {
+export function requireFreePorts(view: IndexedView, spec: ServiceSpec, own: Service | undefined): void {
   const ports = spec.EndpointSpec?.Ports ?? [];
   if (ports.some((port) => port.PublishMode === "ingress") && !hasIngress(view)) {
     throw new SkeinError("PRECONDITION", {
@@ -23,12 +23,12 @@ export function refuseTakenPorts(view: IndexedView, spec: ServiceSpec, own: Serv
   const fresh = published.filter((port) => !held.has(portKey(port)));
   const nodes = fresh.length === 0 ? [] : [...view.nodes()];
   for (const port of fresh) {
-    refuseClusterPort(port, nodes, view.cluster());
-    if (spec.Labels[takePortsLabel] !== "true") refuseListeners(port, nodes);
+    rejectClusterPort(port, nodes, view.cluster());
+    if (spec.Labels[takePortsLabel] !== "true") rejectHostListeners(port, nodes);
   }
   for (const port of published) {
     for (const other of view.find("service", "port", portKey(port))) {
-      if (other.id !== own?.id) refuseSharedPort(port, other);
+      if (other.id !== own?.id) rejectSharedPort(port, other);
     }
   }
 }
@@ -57,7 +57,7 @@ function hasIngress(view: IndexedView): boolean {
  * Rejects ports that the cluster itself uses. The routing mesh runs on every node, and would intercept the traffic
  * between nodes.
  */
-function refuseClusterPort(
+function rejectClusterPort(
   { Protocol, PublishedPort }: PortConfig,
   nodes: readonly Node[],
   cluster: Cluster | undefined,
@@ -73,7 +73,7 @@ function refuseClusterPort(
  * Rejects ports that host processes listen on. For example, publishing port 22 would block SSH access to all nodes at
  * once.
  */
-function refuseListeners({ Protocol, PublishMode, PublishedPort = 0 }: PortConfig, nodes: readonly Node[]): void {
+function rejectHostListeners({ Protocol, PublishMode, PublishedPort = 0 }: PortConfig, nodes: readonly Node[]): void {
   if (Protocol !== "tcp" || PublishMode !== "ingress") return;
   const names = nodes.filter((node) => isListening(node, PublishedPort)).map(getHostname);
   if (names.length === 0) return;
@@ -88,11 +88,11 @@ function refuseListeners({ Protocol, PublishMode, PublishedPort = 0 }: PortConfi
  * Rejects a port that another service publishes. Two services may share a port only in host mode, where the scheduler
  * places their tasks on different nodes.
  */
-function refuseSharedPort(port: PortConfig, other: Service): void {
-  const theirs = [...other.endpoint.ports, ...(other.spec.EndpointSpec?.Ports ?? [])].filter(
+function rejectSharedPort(port: PortConfig, other: Service): void {
+  const otherPorts = [...other.endpoint.ports, ...(other.spec.EndpointSpec?.Ports ?? [])].filter(
     (candidate) => (candidate.PublishedPort ?? 0) > 0 && portKey(candidate) === portKey(port),
   );
-  const ingress = theirs.some((candidate) => candidate.PublishMode === "ingress");
+  const ingress = otherPorts.some((candidate) => candidate.PublishMode === "ingress");
   if (!ingress && port.PublishMode === "host") return;
   const how = ingress ? "as an ingress port" : "as a host-published port";
   throw invalid(`port '${port.PublishedPort}' is already in use by service '${other.spec.Name}' (${other.id}) ${how}`);

@@ -12,7 +12,7 @@ import type { Config, Secret } from "../../model/service/secret.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { Task } from "../../model/task/task.ts";
 import { addressKey, type IndexName, indexes, nameKey } from "./index.ts";
-import { type Indexed, Table } from "./table.ts";
+import { type IndexingMode, Table } from "./table.ts";
 
 /** A view with secondary index lookups. It includes rows with `removedAt`, but name lookups do not return them. */
 export interface IndexedView extends View {
@@ -30,7 +30,7 @@ export type IsHidden<Name extends TableName> = (row: Rows[Name]) => boolean;
 
 export type Tables = { readonly [Name in TableName]: Table<Rows[Name]> };
 
-export function emptyTables(indexed: Indexed): Tables {
+export function emptyTables(indexed: IndexingMode): Tables {
   return {
     cluster: new Table(indexes.cluster, indexed),
     node: new Table(indexes.node, indexed),
@@ -52,7 +52,7 @@ export function emptyTables(indexed: Indexed): Tables {
  * Implements View on top of four generic read methods, which are all that the committed state and drafts need to
  * provide.
  */
-export abstract class Reads implements IndexedView {
+export abstract class BaseView implements IndexedView {
   abstract get<Name extends TableName>(table: Name, id: string): Rows[Name] | undefined;
   abstract all<Name extends TableName>(table: Name): Iterable<Rows[Name]>;
   abstract find<Name extends TableName>(table: Name, index: IndexName<Name>, key: string): readonly Rows[Name][];

@@ -3,16 +3,16 @@ import type { Network } from "../../model/network/network.ts";
 import type { Config, Secret } from "../../model/service/secret.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { NetworkAttachmentConfig, ServiceSpec } from "../../model/service/spec.ts";
-import { refuseTakenPorts } from "./published-ports.ts";
+import { requireFreePorts } from "./published-ports.ts";
 import type { IndexedView } from "./reads.ts";
 
 /**
  * Replaces network names in the spec with IDs. Throws Docker's error if a referenced secret, config or network does not
  * exist, or if a port is in use. `service` is the service being updated, if any.
  */
-export function resolvedSpec(view: IndexedView, spec: ServiceSpec, service: Service | undefined): ServiceSpec {
-  requirePayloads(view, spec);
-  refuseTakenPorts(view, spec, service);
+export function resolveSpec(view: IndexedView, spec: ServiceSpec, service: Service | undefined): ServiceSpec {
+  requireSecretsAndConfigs(view, spec);
+  requireFreePorts(view, spec, service);
   const { Networks, TaskTemplate } = spec;
   return {
     ...spec,
@@ -41,15 +41,15 @@ export function resolveNetwork(view: IndexedView, target: string): Network {
 }
 
 /** Throws if a secret or config does not exist, or if its name differs from the name in the spec. */
-function requirePayloads(view: IndexedView, spec: ServiceSpec): void {
+function requireSecretsAndConfigs(view: IndexedView, spec: ServiceSpec): void {
   const { Secrets = [], Configs = [] } = spec.TaskTemplate.ContainerSpec;
   const secrets = Secrets.filter(({ SecretID, SecretName }) => !isNamed(view.get("secret", SecretID), SecretName));
   const configs = Configs.filter(({ ConfigID, ConfigName }) => !isNamed(view.get("config", ConfigID), ConfigName));
-  refuseMissing(
+  rejectMissing(
     "secret",
     secrets.map(({ SecretName }) => SecretName),
   );
-  refuseMissing(
+  rejectMissing(
     "config",
     configs.map(({ ConfigName }) => ConfigName),
   );
@@ -59,7 +59,7 @@ function isNamed(row: Secret | Config | undefined, name: string): boolean {
   return row?.spec.Name === name;
 }
 
-function refuseMissing(kind: "secret" | "config", names: readonly string[]): void {
+function rejectMissing(kind: "secret" | "config", names: readonly string[]): void {
   if (names.length === 0) return;
   throw invalid(`${names.length === 1 ? kind : `${kind}s`} not found: ${names.join(", ")}`);
 }

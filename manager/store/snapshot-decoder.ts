@@ -1,6 +1,6 @@
 import type { Change } from "../../model/cluster/view.ts";
 import { v1 } from "../../proto/rpc.ts";
-import { decodeChange, decodeShared, type Shared, type Wire } from "./codec.ts";
+import { decodeChange, decodeShared, type SharedTaskFields, type WireChange } from "./codec.ts";
 
 /** The protobuf tags of `Entry.changes` and `Entry.shared`. A snapshot's chunks have no other fields. */
 const changeTag = 0x12;
@@ -20,8 +20,8 @@ export class SnapshotDecoder {
   #bufferedBytes = 0;
   #neededBytes = 0;
   /** Changes that cannot be decoded before the shared parts of their message have arrived. */
-  #waiting: Wire[] = [];
-  #parts: Shared[] = [];
+  #waiting: WireChange[] = [];
+  #parts: SharedTaskFields[] = [];
 
   constructor(onRow: (change: Change) => void) {
     this.#onRow = onRow;
@@ -32,7 +32,7 @@ export class SnapshotDecoder {
     this.#buffered.push(new Uint8Array(piece));
     this.#bufferedBytes += piece.length;
     if (this.#bufferedBytes < this.#neededBytes) return;
-    const bytes = joined(this.#buffered, this.#bufferedBytes);
+    const bytes = concatBytes(this.#buffered, this.#bufferedBytes);
     let at = 0;
     let field = fieldAt(bytes, at);
     for (; field !== undefined && field.end <= bytes.length; field = fieldAt(bytes, at)) {
@@ -92,7 +92,7 @@ function fieldAt(bytes: Uint8Array, at: number): Field | undefined {
 /** A protobuf length is a varint of at most 32 bits. */
 const lengthBytesMax = 5;
 
-function joined(pieces: readonly Uint8Array[], length: number): Uint8Array {
+function concatBytes(pieces: readonly Uint8Array[], length: number): Uint8Array {
   const bytes = new Uint8Array(length);
   let at = 0;
   for (const piece of pieces) {

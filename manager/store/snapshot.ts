@@ -1,7 +1,7 @@
 import { assert } from "../../base/assert.ts";
 import type { Change, TableName } from "../../model/cluster/view.ts";
 import type { Task } from "../../model/task/task.ts";
-import { Packer, textOf } from "./codec.ts";
+import { Packer, serializeRow } from "./codec.ts";
 import type { IndexedView } from "./reads.ts";
 import { SnapshotDecoder } from "./snapshot-decoder.ts";
 import { type State, stateOf } from "./state.ts";
@@ -57,7 +57,7 @@ function verifierOf(captured: readonly Change[]): SnapshotSink & { finish(): voi
   };
   const isSame = (decoded: Change, original: Change | undefined): boolean => {
     if (decoded.table !== original?.table || decoded.id !== original.id) return false;
-    if (textOf(decoded) !== textOf(original)) return false;
+    if (serializeRow(decoded) !== serializeRow(original)) return false;
     if (decoded.table !== "task") return true;
     const [left, right] = [decoded.row as Task, original.row as Task]; // The casts are safe because snapshots contain no deletions.
     return isSamePart(left.spec, right.spec) && isSamePart(left.serviceLabels, right.serviceLabels);

@@ -3,7 +3,7 @@ import type { Instant } from "../../base/clock.ts";
 import type { Meta } from "../../model/cluster/meta.ts";
 import type { Change, Rows, TableName } from "../../model/cluster/view.ts";
 import type { IndexName } from "./index.ts";
-import { emptyTables, type IndexedView, type IsHidden, Reads } from "./reads.ts";
+import { BaseView, emptyTables, type IndexedView, type IsHidden } from "./reads.ts";
 import { Table } from "./table.ts";
 
 /** The committed rows. */
@@ -29,7 +29,7 @@ export interface AppliedChange {
 
 /** Creates the empty state of a new cluster. */
 export function createState(): State {
-  return new Committed();
+  return new CommittedState();
 }
 
 /**
@@ -41,14 +41,14 @@ export function apply(
   state: State,
   entry: { readonly index: number; readonly nowMs: Instant; readonly changes: readonly Change[] },
 ): readonly AppliedChange[] {
-  assert(state instanceof Committed, "apply requires the committed state, not a draft");
+  assert(state instanceof CommittedState, "apply requires the committed state, not a draft");
   assert(entry.index > state.index, `entries are applied in order: ${entry.index} must be greater than ${state.index}`);
   const { index, nowMs: at } = entry;
-  const stamp = stamper(index, at);
+  const stamp = createStamper(index, at);
   const authors = authorsIn(entry.changes);
   const applied = entry.changes.map((change) => {
     const stamped = stamp(change);
-    const before = alter(state, stamped);
+    const before = applyChange(state, stamped);
     const by = authors?.get(change.id);
     if (by !== undefined)
       return before === undefined ? { change: stamped, at, by } : { change: stamped, before, at, by };
@@ -71,13 +71,13 @@ function authorsIn(changes: readonly Change[]): ReadonlyMap<string, string> | un
 
 /** Rebuilds a state from the rows of a snapshot, keeping their versions. */
 export function stateOf(rows: Iterable<Change>, index: number): State {
-  const state = new Committed();
-  for (const change of rows) alter(state, change);
+  const state = new CommittedState();
+  for (const change of rows) applyChange(state, change);
   state.index = index;
   return state;
 }
 
-class Committed extends Reads implements State {
+class CommittedState extends BaseView implements State {
   index = 0;
   readonly tables = emptyTables("always");
 
@@ -110,7 +110,7 @@ class Committed extends Reads implements State {
  * Rows with the same `createdAt` share one `meta` object. This saves memory, because it applies to most rows in an
  * entry.
  */
-function stamper(version: number, updatedAt: Instant): (change: Change) => Change {
+function createStamper(version: number, updatedAt: Instant): (change: Change) => Change {
   let meta: Meta = { version, createdAt: updatedAt, updatedAt };
   return ({ table, id, row }) => {
     if (row === undefined) return { table, id };
@@ -125,13 +125,13 @@ function stamper(version: number, updatedAt: Instant): (change: Change) => Chang
 }
 
 /** Writes one change and returns the previous row. */
-function alter(state: Committed, { table, id, row }: Change): Row | undefined {
+function applyChange(state: CommittedState, { table, id, row }: Change): Row | undefined {
   // During an upgrade, a newer leader may write to a table that this version does not support. Its rows are preserved
   // for newer versions.
   if (!Object.hasOwn(state.tables, table)) Object.assign(state.tables, { [table]: new Table({}, "always") });
   return row === undefined ? state.tables[table].drop(id) : write(state, table, row);
 }
 
-function write<Name extends TableName>(state: Committed, table: Name, row: Row): Row | undefined {
+function write<Name extends TableName>(state: CommittedState, table: Name, row: Row): Row | undefined {
   return state.tables[table].put(row as Rows[Name]); // TypeScript cannot infer that the row matches the table.
 }

@@ -9,7 +9,7 @@ import type { Service } from "../../model/service/service.ts";
 import type { Task } from "../../model/task/task.ts";
 import { sampleSpec, sampleTask } from "../../scheduler/sample.ts";
 import { decodeEntry, encodeEntry } from "./codec.ts";
-import { absorb, type Draft, draftOf } from "./draft.ts";
+import { createDraft, type Draft, mergeDraft } from "./draft.ts";
 import type { IndexedView } from "./reads.ts";
 import { captureSnapshot, restoreSnapshot } from "./snapshot.ts";
 import { apply, createState, type State } from "./state.ts";
@@ -30,7 +30,7 @@ function stateWith(write: (draft: Draft) => void): State {
 }
 
 function commit(state: State, write: (draft: Draft) => void): ReturnType<typeof apply> {
-  const draft = draftOf(state);
+  const draft = createDraft(state);
   write(draft);
   return apply(state, { index: state.index + 1, nowMs: 5_000, changes: draft.changes() });
 }
@@ -54,7 +54,7 @@ test("apply rejects an out-of-order entry, and rejects a draft", () => {
 });
 
 test.each(createState().tableNames)("includes writes to the %s table in a draft's changes", (table) => {
-  const draft = draftOf(createState());
+  const draft = createDraft(createState());
   const row = { id: "a", meta: newMeta(1) };
   draft.put(table, row as never); // No other fields of the row are read.
   expect(draft.empty).toBe(false);
@@ -66,9 +66,9 @@ test("isolates a draft's writes from its base until they are merged into the par
     draft.put("service", service("s1", "web"));
     draft.put("config", config("a"));
   });
-  const outer = draftOf(state);
+  const outer = createDraft(state);
   outer.put("service", service("s2", "db"));
-  const inner = draftOf(outer);
+  const inner = createDraft(outer);
   inner.put("service", { ...service("s1", "web"), removedAt: 1 });
   inner.drop("config", "a");
   expect([inner.serviceByName("web"), inner.serviceByName("db")?.id, inner.config(asId("a"))]).toEqual([
@@ -78,14 +78,14 @@ test("isolates a draft's writes from its base until they are merged into the par
   ]);
   expect([outer.serviceByName("web")?.id, outer.config(asId("a"))?.id]).toEqual(["s1", "a"]);
   expect([inner.touched("service", "s2"), outer.touched("service", "s1")]).toEqual([true, false]);
-  absorb(outer, inner);
+  mergeDraft(outer, inner);
   expect(outer.serviceByName("web")).toBeUndefined();
   expect(outer.changes().map(({ table, id }) => `${table} ${id}`)).toEqual(["service s2", "service s1", "config a"]);
   expect(state.serviceByName("web")?.id).toBe("s1");
 });
 
 test("records no change for a row that is created and deleted in the same draft", () => {
-  const draft = draftOf(createState());
+  const draft = createDraft(createState());
   draft.put("config", config("a"));
   expect(draft.empty).toBe(false);
   draft.drop("config", "a");
@@ -150,16 +150,16 @@ test("returns the same rows from an index as from a full scan", () => {
     // A draft builds an index on first use, which may happen before, between or after its writes.
     fc.property(fc.array(fc.tuple(fc.constantFrom(0, 1, 2), move, fc.boolean()), { maxLength: 30 }), (moves) => {
       const state = createState();
-      let outer = draftOf(state);
-      let inner = draftOf(outer);
+      let outer = createDraft(state);
+      let inner = createDraft(outer);
       for (const [depth, [id, node, serviceId, gone], isAsked] of moves) {
         const row: Task = { ...sampleTask(id, node === undefined ? {} : { node }), serviceId: asId(serviceId) };
         if (depth === 0) {
-          absorb(outer, inner);
+          mergeDraft(outer, inner);
           apply(state, { index: state.index + 1, nowMs: 0, changes: outer.changes() });
-          outer = draftOf(state);
-        } else if (depth === 1) absorb(outer, inner);
-        if (depth < 2) inner = draftOf(outer);
+          outer = createDraft(state);
+        } else if (depth === 1) mergeDraft(outer, inner);
+        if (depth < 2) inner = createDraft(outer);
         if (gone) inner.drop("task", id);
         else inner.put("task", row);
         for (const view of isAsked ? [state, outer, inner] : []) agrees(view);

@@ -5,72 +5,72 @@ export type Keys<Row> = (row: Row) => string | readonly string[] | undefined;
  * Holds the latest version of a row. Indexes point to this cell, so an update that keeps the same keys does not touch
  * them.
  */
-interface Place<Row> {
+interface Cell<Row> {
   row: Row;
 }
 
 /** Maps each key to its cells. Most keys have a single cell, which is stored without a Set at a tenth of the cost. */
-type Found<Row> = Map<string, Place<Row> | Set<Place<Row>>>;
+type IndexEntries<Row> = Map<string, Cell<Row> | Set<Cell<Row>>>;
 
 interface Index<Row> {
   readonly name: string;
   readonly keys: Keys<Row>;
-  readonly found: Found<Row>;
+  readonly found: IndexEntries<Row>;
 }
 
 /** Whether a table builds its indexes up front or on first use. A draft rarely needs most of its indexes. */
-export type Indexed = "always" | "lazy";
+export type IndexingMode = "always" | "lazy";
 
 /** Stores rows by ID, with secondary indexes. */
 export class Table<Row extends { readonly id: string }> {
-  readonly #places = new Map<string, Place<Row>>();
+  readonly #cells = new Map<string, Cell<Row>>();
   readonly #definitions: Readonly<Record<string, Keys<Row>>>;
   /** The indexes built so far. There are few, and every write updates all of them. */
   readonly #indexes: Index<Row>[] = [];
 
-  constructor(definitions: Readonly<Record<string, Keys<Row>>>, indexed: Indexed) {
+  constructor(definitions: Readonly<Record<string, Keys<Row>>>, indexed: IndexingMode) {
     this.#definitions = definitions;
     if (indexed === "always") for (const name of Object.keys(definitions)) this.#index(name);
   }
 
   get size(): number {
-    return this.#places.size;
+    return this.#cells.size;
   }
 
   get(id: string): Row | undefined {
-    return this.#places.get(id)?.row;
+    return this.#cells.get(id)?.row;
   }
 
   *all(): Generator<Row> {
-    for (const { row } of this.#places.values()) yield row;
+    for (const { row } of this.#cells.values()) yield row;
   }
 
   /** Returns the replaced row. */
   put(row: Row): Row | undefined {
-    const place = this.#places.get(row.id);
-    if (place === undefined) {
+    const cell = this.#cells.get(row.id);
+    if (cell === undefined) {
       this.#add(row);
       return undefined;
     }
-    const before = place.row;
-    place.row = row;
+    const before = cell.row;
+    cell.row = row;
     for (const { keys, found } of this.#indexes) {
-      const then = keys(before);
-      const now = keys(row);
-      if (then !== now) relink(found, listed(then), listed(now), place);
+      const oldKeys = keys(before);
+      const newKeys = keys(row);
+      if (oldKeys !== newKeys) relink(found, toKeyList(oldKeys), toKeyList(newKeys), cell);
     }
     return before;
   }
 
   /** Returns the deleted row. */
   drop(id: string): Row | undefined {
-    const place = this.#places.get(id);
-    if (place === undefined) return undefined;
-    this.#places.delete(id);
+    const cell = this.#cells.get(id);
+    if (cell === undefined) return undefined;
+    this.#cells.delete(id);
     for (const { keys, found } of this.#indexes) {
-      for (const key of listed(keys(place.row))) unlink(found, key, place);
+      for (const key of toKeyList(keys(cell.row))) unlink(found, key, cell);
     }
-    return place.row;
+    return cell.row;
   }
 
   /** Returns a copy of the rows under `key`, so the caller may write to the table while iterating. */
@@ -89,10 +89,10 @@ export class Table<Row extends { readonly id: string }> {
   }
 
   #add(row: Row): void {
-    const place = { row };
-    this.#places.set(row.id, place);
+    const cell = { row };
+    this.#cells.set(row.id, cell);
     for (const { keys, found } of this.#indexes) {
-      for (const key of listed(keys(row))) link(found, key, place);
+      for (const key of toKeyList(keys(row))) link(found, key, cell);
     }
   }
 
@@ -102,31 +102,36 @@ export class Table<Row extends { readonly id: string }> {
     const keys = this.#definitions[name];
     if (keys === undefined) return undefined;
     const index: Index<Row> = { name, keys, found: new Map() };
-    for (const place of this.#places.values()) {
-      for (const key of listed(keys(place.row))) link(index.found, key, place);
+    for (const cell of this.#cells.values()) {
+      for (const key of toKeyList(keys(cell.row))) link(index.found, key, cell);
     }
     this.#indexes.push(index);
     return index;
   }
 }
 
-function listed(keys: ReturnType<Keys<never>>): readonly string[] {
+function toKeyList(keys: ReturnType<Keys<never>>): readonly string[] {
   if (keys === undefined) return none;
   return typeof keys === "string" ? [keys] : keys;
 }
 
 const none: readonly string[] = [];
 
-function rowsOf<Row>(places: ReadonlySet<Place<Row>>): Row[] {
+function rowsOf<Row>(cells: ReadonlySet<Cell<Row>>): Row[] {
   const rows: Row[] = [];
-  for (const { row } of places) rows.push(row);
+  for (const { row } of cells) rows.push(row);
   return rows;
 }
 
-function relink<Row>(found: Found<Row>, then: readonly string[], now: readonly string[], place: Place<Row>): void {
-  const [wasKey, isKey] = [lookupIn(then), lookupIn(now)];
-  for (const key of then) if (!isKey(key)) unlink(found, key, place);
-  for (const key of now) if (!wasKey(key)) link(found, key, place);
+function relink<Row>(
+  found: IndexEntries<Row>,
+  oldKeys: readonly string[],
+  newKeys: readonly string[],
+  cell: Cell<Row>,
+): void {
+  const [wasKey, isKey] = [lookupIn(oldKeys), lookupIn(newKeys)];
+  for (const key of oldKeys) if (!isKey(key)) unlink(found, key, cell);
+  for (const key of newKeys) if (!wasKey(key)) link(found, key, cell);
 }
 
 /**
@@ -140,19 +145,19 @@ function lookupIn(keys: readonly string[]): (key: string) => boolean {
 }
 
 /** Idempotent, because a row may have the same key twice. */
-function link<Row>(found: Found<Row>, key: string, place: Place<Row>): void {
-  const there = found.get(key);
-  if (there instanceof Set) there.add(place);
-  else if (there === undefined || there === place) found.set(key, place);
-  else found.set(key, new Set([there, place]));
+function link<Row>(found: IndexEntries<Row>, key: string, cell: Cell<Row>): void {
+  const existing = found.get(key);
+  if (existing instanceof Set) existing.add(cell);
+  else if (existing === undefined || existing === cell) found.set(key, cell);
+  else found.set(key, new Set([existing, cell]));
 }
 
-function unlink<Row>(found: Found<Row>, key: string, place: Place<Row>): void {
-  const there = found.get(key);
-  if (!(there instanceof Set)) {
-    if (there === place) found.delete(key);
+function unlink<Row>(found: IndexEntries<Row>, key: string, cell: Cell<Row>): void {
+  const existing = found.get(key);
+  if (!(existing instanceof Set)) {
+    if (existing === cell) found.delete(key);
     return;
   }
-  there.delete(place);
-  if (there.size === 0) found.delete(key);
+  existing.delete(cell);
+  if (existing.size === 0) found.delete(key);
 }

@@ -7,7 +7,7 @@ import { getHostname } from "../../model/node/description.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
-import { constraintsOf, meets } from "../../scheduler/constraint.ts";
+import { constraintsOf, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import {
   abandonHint,
   availabilityOf,
@@ -67,11 +67,11 @@ export class VolumeLocator {
   }
 
   /** `home` is the node on which the slot last ran. */
-  locate(slot: number, home: NodeId | undefined): VolumeLocation {
+  locate(slot: number, lastNodeId: NodeId | undefined): VolumeLocation {
     const volumes = getNodeVolumeSources(this.#spec).map((source) => this.#mountedVolume(source, slot));
     if (volumes.length === 0) return anywhere;
-    const atHome = home === undefined ? undefined : this.#locateAtHome(volumes, slot, home);
-    if (atHome !== undefined) return atHome;
+    const onLastNode = lastNodeId === undefined ? undefined : this.#locateOnLastNode(volumes, slot, lastNodeId);
+    if (onLastNode !== undefined) return onLastNode;
     const unreported = this.#awaitReports();
     if (unreported !== undefined) return unreported;
     const exclusive = volumes.filter(({ isExclusive, withData }) => isExclusive && withData.length > 0);
@@ -87,14 +87,16 @@ export class VolumeLocator {
   }
 
   /** Returns undefined if the data is not on the node where the slot last ran. */
-  #locateAtHome(volumes: readonly MountedVolume[], slot: number, home: NodeId): VolumeLocation | undefined {
-    const isAtHome = (copy: Volume): boolean => copy.nodeId === home || copy.formerNodeIds?.includes(home) === true;
-    const found = volumes.flatMap(({ copies }) => copies.filter(isAtHome));
-    if (found.length === 0) return this.#mayHoldUnreported(home, slot) ? { kind: "node", nodeId: home } : undefined;
+  #locateOnLastNode(volumes: readonly MountedVolume[], slot: number, lastNodeId: NodeId): VolumeLocation | undefined {
+    const isOnLastNode = (copy: Volume): boolean =>
+      copy.nodeId === lastNodeId || copy.formerNodeIds?.includes(lastNodeId) === true;
+    const found = volumes.flatMap(({ copies }) => copies.filter(isOnLastNode));
+    if (found.length === 0)
+      return this.#mayHoldUnreported(lastNodeId, slot) ? { kind: "node", nodeId: lastNodeId } : undefined;
     const isElsewhere = ({ isExclusive, copies, withData }: MountedVolume): boolean => {
       if (!isExclusive || withData.length === 0) return false;
-      const copy = copies.find(isAtHome);
-      if (copy === undefined) return !this.#mayHoldUnreported(home, slot);
+      const copy = copies.find(isOnLastNode);
+      if (copy === undefined) return !this.#mayHoldUnreported(lastNodeId, slot);
       return copy.content === "empty" && !holdsData(copy) && withData.some((other) => this.#isAllowed(other.nodeId));
     };
     return volumes.some(isElsewhere) ? undefined : this.#locateCopies(found);
@@ -156,10 +158,10 @@ export class VolumeLocator {
    */
   #locateNew(volumes: readonly MountedVolume[]): VolumeLocation {
     const sources = volumes.map(({ source }) => source).filter((source) => !source.includes("{{"));
-    const others = sources
+    const otherServices = sources
       .flatMap((source) => [...this.#view.servicesMounting(source)])
       .filter((other) => other.id !== this.#service.id && followsVolumes(other));
-    const [nodeId] = others
+    const [nodeId] = otherServices
       .flatMap(({ id }) => [...this.#view.tasksOfService(id)])
       .filter((task) => isLive(task) && isAssigned(task) && task.away === undefined)
       .filter((task) => getNodeVolumeSources(task.spec).some((source) => sources.includes(source)))
@@ -181,15 +183,18 @@ export class VolumeLocator {
     if (claimed !== undefined) return this.#locateCopies(copies.filter(({ nodeId }) => nodeId === claimed.nodeId));
     const [first] = copies;
     if (first === undefined || copies.some(({ nodeId }) => this.#isAllowed(nodeId))) return anywhere;
-    const where = `volume ${first.name} has data only on nodes that the constraints exclude (${this.#hostList(copies)})`;
-    return { kind: "wait", reason: `${where}; ${abandonHint([first.name], "NODE")}` };
+    const reason = `volume ${first.name} has data only on nodes that the constraints exclude (${this.#hostList(copies)})`;
+    return { kind: "wait", reason: `${reason}; ${abandonHint([first.name], "NODE")}` };
   }
 
   #findUnclaimed(copies: readonly Volume[], slot: number): Volume[] {
-    const isOther = (number: number): boolean => number !== slot && number <= this.#slotCount;
-    const homes = Object.entries(this.#service.homes ?? {}).filter(([number]) => isOther(Number(number)));
+    const isOtherSlot = (number: number): boolean => number !== slot && number <= this.#slotCount;
+    const homes = Object.entries(this.#service.homes ?? {}).filter(([number]) => isOtherSlot(Number(number)));
     const tasks = [...this.#view.tasksOfService(this.#service.id)].filter((task) => task.slot !== slot);
-    const claimed = new Set([...homes.map(([, nodeId]) => nodeId), ...tasks.flatMap((task) => claimOf(task, isOther))]);
+    const claimed = new Set([
+      ...homes.map(([, nodeId]) => nodeId),
+      ...tasks.flatMap((task) => claimOf(task, isOtherSlot)),
+    ]);
     const unclaimed = copies.filter(
       ({ nodeId, formerNodeIds = [] }) =>
         this.#isAllowed(nodeId) && ![nodeId, ...formerNodeIds].some((id) => claimed.has(id)),
@@ -287,7 +292,7 @@ export class VolumeLocator {
   /** Whether the node meets the constraints. A removed node may have met them. */
   #isAllowed(nodeId: NodeId): boolean {
     const node = this.#view.node(nodeId);
-    return node === undefined || meets(constraintsOf(this.#spec), node);
+    return node === undefined || satisfiesConstraints(constraintsOf(this.#spec), node);
   }
 
   #isUsable(copy: Volume): boolean {

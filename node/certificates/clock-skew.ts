@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
 import { realClock } from "../../base/io/real.ts";
-import { differenceOf } from "../../manager/io/clock-difference.ts";
+import { describeClockSkew } from "../../manager/io/clock-difference.ts";
 import { JoinConnection } from "../../manager/io/join-connection.ts";
 import { authority } from "../../proto/rpc.ts";
 
@@ -17,7 +17,7 @@ const queriedManagersMax = 5;
 export async function detectClockSkew(addresses: readonly string[], signal: AbortSignal): Promise<string | undefined> {
   const responses = addresses.slice(0, queriedManagersMax).map((address) => fetchTime(address, signal));
   const time = await Promise.any(responses).catch(() => signal.throwIfAborted()); // No manager responded.
-  return differenceOf(time ?? undefined, realClock.now());
+  return describeClockSkew(time ?? undefined, realClock.now());
 }
 
 async function fetchTime(address: string, signal: AbortSignal): Promise<Instant | undefined> {

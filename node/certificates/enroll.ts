@@ -49,7 +49,7 @@ export async function enroll(request: EnrollRequest): Promise<IssuedIdentity> {
   try {
     const root = await fetchRoot(connection, digest, signal);
     // Must run before the token is sent, because the peer has not been verified yet.
-    connection.requireManagerOf(root);
+    connection.verifyManager(root);
     const key = generateKey();
     const { createRequest } = await import("../../manager/ca/io/request.ts");
     const issueRequest = {

@@ -125,7 +125,7 @@ export class Member {
   }
 
   /**
-   * Stops the components in reverse order. Containers and their traffic keep running. With `handOver`, a leader first
+   * Stops the components in reverse order. Containers and their traffic keep running. With `transferLeadership`, a leader first
    * transfers its leadership.
    */
   async stop({ handOver = false } = {}): Promise<void> {
@@ -136,7 +136,7 @@ export class Member {
     await this.#roles.idle();
     await this.#autolock.stop();
     if (this.#worker !== worker) await this.#worker?.stop(); // Autolock was restarting the worker.
-    if (handOver) await this.#manager?.handOver();
+    if (handOver) await this.#manager?.transferLeadership();
     await this.#manager?.stop();
     await this.#identity.idle(); // The caller may write or remove the identity file next.
   }

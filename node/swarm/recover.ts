@@ -84,7 +84,7 @@ export async function recover(
   await writeIdentity(options.stateDir, identity);
   const recovered = new Member(identity, options);
   await recovered.run();
-  await recovered.manager?.named(AbortSignal.timeout(recoverMs));
+  await recovered.manager?.waitUntilRegistered(AbortSignal.timeout(recoverMs));
   return recovered;
 }
 

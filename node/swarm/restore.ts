@@ -4,7 +4,7 @@ import type { RestoreRequest } from "../../manager/api/backend.ts";
 import { findPredecessor, isManager, listScheduledJobs } from "../../manager/control/cluster/restore.ts";
 import { execute } from "../../manager/control/control.ts";
 import { Store } from "../../manager/io/store.ts";
-import { draftOf } from "../../manager/store/draft.ts";
+import { createDraft } from "../../manager/store/draft.ts";
 import { apply, type State } from "../../manager/store/state.ts";
 import type { RestoreResult } from "../../model/cluster/backup.ts";
 import type { JoinCommand } from "../../model/cluster/command.ts";
@@ -56,7 +56,7 @@ export async function prepareRestore(
   };
   const { manager, ...node } = await describeFirstManager(identity, request.availability, options);
   const result = buildResult(state, { request, node, address: manager.address });
-  const draft = draftOf(state);
+  const draft = createDraft(state);
   const context = {
     now: options.clock.now(),
     mint: <Kind extends string>() => newId<Kind>(options.random),

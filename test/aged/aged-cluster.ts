@@ -204,8 +204,8 @@ export class AgedCluster {
     this.#managers.delete(name);
   }
 
-  async #run({ socket }: TestNode, ...words: string[]): Promise<string> {
-    const { exitCode, stdout, stderr } = await skein(words, {
+  async #run({ socket }: TestNode, ...args: string[]): Promise<string> {
+    const { exitCode, stdout, stderr } = await skein(args, {
       host: `unix://${socket}`,
       directory: this.#world.directory,
     });

@@ -1,6 +1,6 @@
 import { realClock } from "../../base/io/real.ts";
 import type { Lab } from "../../deploy/lab/lab.ts";
-import { benchImage, Rest } from "./rest.ts";
+import { benchImage, RestClient } from "./rest.ts";
 
 export interface BareOptions {
   readonly tasks: number;
@@ -14,54 +14,54 @@ export interface BareOptions {
  * Creates and starts containers directly on a lab's engines, with eight concurrent calls per engine, then removes them.
  * Returns the elapsed seconds.
  */
-export async function byBareEngines(lab: Lab, options: BareOptions): Promise<number> {
-  const engines = lab.nodes.map((host) => new Rest(host.engineSocket, 8));
+export async function runOnBareEngines(lab: Lab, options: BareOptions): Promise<number> {
+  const engines = lab.nodes.map((host) => new RestClient(host.engineSocket, 8));
   const { tasks, network, replace = false } = options;
   const networks = network === "bridge" ? [] : engines;
-  await Promise.all(networks.map((engine) => engine.must("POST", "/networks/create", { Name: network })));
+  await Promise.all(networks.map((engine) => engine.requestOk("POST", "/networks/create", { Name: network })));
   const containers = Array.from({ length: tasks }, (_, index) => index);
-  const start = (index: number): Promise<Started> => startOne(engines[index % engines.length], network);
+  const start = (index: number): Promise<StartedContainer> => startOne(engines[index % engines.length], network);
   let started = realClock.monotonic();
-  let made: readonly Started[] = await Promise.all(containers.map(start));
+  let created: readonly StartedContainer[] = await Promise.all(containers.map(start));
   if (replace) {
     started = realClock.monotonic();
-    made = await replaceAll(made, start);
+    created = await replaceAll(created, start);
   }
   const seconds = (realClock.monotonic() - started) / 1000;
-  await Promise.all(made.map(removeOne));
-  await Promise.all(networks.map((engine) => engine.must("DELETE", `/networks/${network}`)));
+  await Promise.all(created.map(removeOne));
+  await Promise.all(networks.map((engine) => engine.requestOk("DELETE", `/networks/${network}`)));
   await Promise.all(engines.map((engine) => engine.close()));
   return seconds;
 }
 
-interface Started {
-  readonly engine: Rest;
+interface StartedContainer {
+  readonly engine: RestClient;
   readonly id: string;
 }
 
-async function startOne(engine: Rest | undefined, network: string): Promise<Started> {
+async function startOne(engine: RestClient | undefined, network: string): Promise<StartedContainer> {
   if (engine === undefined) throw new Error("the lab has no engine");
   const body = { Image: benchImage, Cmd: ["sleep", "100000"], HostConfig: { NetworkMode: network } };
-  const { Id } = (await engine.must("POST", "/containers/create", body)) as { Id: string };
-  await engine.must("POST", `/containers/${Id}/start`);
+  const { Id } = (await engine.requestOk("POST", "/containers/create", body)) as { Id: string };
+  await engine.requestOk("POST", `/containers/${Id}/start`);
   return { engine, id: Id };
 }
 
 /** Starts each new container before removing the old container. The next replacement does not wait for the removal. */
 async function replaceAll(
-  former: readonly Started[],
-  start: (index: number) => Promise<Started>,
-): Promise<readonly Started[]> {
-  const made: Started[] = [];
+  previous: readonly StartedContainer[],
+  start: (index: number) => Promise<StartedContainer>,
+): Promise<readonly StartedContainer[]> {
+  const created: StartedContainer[] = [];
   const removed: Promise<unknown>[] = [];
-  for (const [index, old] of former.entries()) {
-    made.push(await start(index));
+  for (const [index, old] of previous.entries()) {
+    created.push(await start(index));
     removed.push(removeOne(old));
   }
   await Promise.all(removed);
-  return made;
+  return created;
 }
 
-function removeOne({ engine, id }: Started): Promise<unknown> {
-  return engine.must("DELETE", `/containers/${id}?force=1`);
+function removeOne({ engine, id }: StartedContainer): Promise<unknown> {
+  return engine.requestOk("DELETE", `/containers/${id}?force=1`);
 }

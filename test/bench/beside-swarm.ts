@@ -2,12 +2,12 @@ import { wait } from "../../base/io/wait.ts";
 import type { Lab } from "../../deploy/lab/lab.ts";
 import { findHostProcesses, readProcesses } from "../../deploy/lab/processes.ts";
 import { secondsOf } from "../e2e/world.ts";
-import { byBareEngines } from "./bare-engines.ts";
+import { runOnBareEngines } from "./bare-engines.ts";
 import { type Cluster, skeinCluster, swarmCluster } from "./cluster.ts";
 import { Deployment } from "./deployment.ts";
-import { familySeconds } from "./process-cost.ts";
+import { cpuSecondsWithChildren } from "./process-cost.ts";
 import { quantile } from "./rest.ts";
-import type { Measures, Row } from "./run.ts";
+import type { Benchmarks, Row } from "./run.ts";
 
 const restSeconds = 20;
 /**
@@ -33,11 +33,14 @@ const scenarios: readonly Scenario[] = [
 /**
  * Returns the comparisons with Docker Swarm, by name. Each alternates its rounds between Skein, Swarm and bare engines.
  */
-export function besideSwarm(rounds: number): Measures {
+export function swarmComparisons(rounds: number): Benchmarks {
   return [
     ["swarm: at rest", async () => [await atRest()]],
-    ...scenarios.map((scenario): Measures[number] => {
-      return [`swarm: ${scenario.name}`, async (say) => [await compare(scenario, { rounds, say })]];
+    ...scenarios.map((scenario): Benchmarks[number] => {
+      return [
+        `swarm: ${scenario.name}`,
+        async (reportProgress) => [await compare(scenario, { rounds, reportProgress })],
+      ];
     }),
   ];
 }
@@ -60,15 +63,15 @@ async function atRest(): Promise<Row> {
 function secondsOfAll(lab: Lab): number {
   const table = readProcesses();
   const pids = lab.nodes.flatMap((host) => findHostProcesses(table, host).all.map(({ pid }) => pid));
-  return pids.reduce((sum, pid) => sum + familySeconds(pid), 0);
+  return pids.reduce((sum, pid) => sum + cpuSecondsWithChildren(pid), 0);
 }
 
 interface CompareOptions {
   readonly rounds: number;
-  readonly say: (words: string) => void;
+  readonly reportProgress: (args: string) => void;
 }
 
-async function compare(scenario: Scenario, { rounds, say }: CompareOptions): Promise<Row> {
+async function compare(scenario: Scenario, { rounds, reportProgress }: CompareOptions): Promise<Row> {
   const times = { skein: [] as number[], swarm: [] as number[], bare: [] as number[] };
   const { isOnOverlay, ...bare } = scenario.bare;
   const network = isOnOverlay ? "bench" : "bridge";
@@ -76,7 +79,7 @@ async function compare(scenario: Scenario, { rounds, say }: CompareOptions): Pro
     async () => times.skein.push(await timeOn(skeinCluster, scenario)),
     async () => times.swarm.push(await timeOn(swarmCluster, scenario)),
     // Use Swarm's engines, because skeind reacts to changes on Skein's engines.
-    async () => times.bare.push(await byBareEngines(swarmCluster.lab, { ...bare, network })),
+    async () => times.bare.push(await runOnBareEngines(swarmCluster.lab, { ...bare, network })),
   ];
   for (let round = 0; round < rounds; round += 1) {
     // Alternate the order to avoid bias from the preceding run.
@@ -85,12 +88,12 @@ async function compare(scenario: Scenario, { rounds, say }: CompareOptions): Pro
       await run();
     }
     const [skein, swarm, engines] = [times.skein, times.swarm, times.bare].map((all) => all.at(-1)?.toFixed(2));
-    say(`Skein ${skein} s, Swarm ${swarm} s, bare engines ${engines} s`);
+    reportProgress(`Skein ${skein} s, Swarm ${swarm} s, bare engines ${engines} s`);
   }
-  const beside = (name: string, others: readonly number[]): string => {
+  const beside = (name: string, rest: readonly number[]): string => {
     // Compute the ratio per round, because background load affects all three runs of a round equally.
-    const ratios = times.skein.map((seconds, round) => seconds / (others[round] ?? Number.NaN));
-    return `${name} ${quantile(others, 0.5).toFixed(2)} s, ratio ${quantile(ratios, 0.5).toFixed(2)} (${range(ratios)})`;
+    const ratios = times.skein.map((seconds, round) => seconds / (rest[round] ?? Number.NaN));
+    return `${name} ${quantile(rest, 0.5).toFixed(2)} s, ratio ${quantile(ratios, 0.5).toFixed(2)} (${range(ratios)})`;
   };
   return {
     what: scenario.name,

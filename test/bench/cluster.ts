@@ -3,7 +3,7 @@ import type { HostPlan } from "../../deploy/lab/plan.ts";
 import { silentSteps } from "../../deploy/tools/steps.ts";
 import { until } from "../../deploy/tools/until.ts";
 import { labName, lab as skeinLab } from "../e2e/world.ts";
-import { benchImage, Rest } from "./rest.ts";
+import { benchImage, RestClient } from "./rest.ts";
 
 /** A Skein or Swarm cluster that is accessed through the Docker API. */
 export interface Cluster {
@@ -32,28 +32,28 @@ export async function startSwarm({ images, steps = silentSteps }: Pick<UpOptions
 }
 
 /** Connects to the cluster's leader, so that no request is forwarded. */
-export async function askLeader(cluster: Cluster): Promise<Rest> {
+export async function connectToLeader(cluster: Cluster): Promise<RestClient> {
   const { lab, socketOf } = cluster;
   const found = await until({ what: `a leader of ${cluster.name}`, timeoutMs: 30_000 }, async () => {
     const nodes = await nodesOf(socketOf(lab.host("m1")));
     return nodes.find((node) => node.ManagerStatus?.Leader === true);
   });
-  return new Rest(socketOf(lab.host(found.Description.Hostname)), 4);
+  return new RestClient(socketOf(lab.host(found.Description.Hostname)), 4);
 }
 
 async function formSwarm(hosts: readonly HostPlan[]): Promise<void> {
   const [first, ...others] = hosts;
   if (first === undefined) return;
   const listening = (host: HostPlan) => ({ ListenAddr: `0.0.0.0:${swarmPort}`, AdvertiseAddr: host.address });
-  await once(first, (rest) => rest.must("POST", "/swarm/init", listening(first)));
-  const { JoinTokens } = (await once(first, (rest) => rest.must("GET", "/swarm"))) as {
+  await once(first, (rest) => rest.requestOk("POST", "/swarm/init", listening(first)));
+  const { JoinTokens } = (await once(first, (rest) => rest.requestOk("GET", "/swarm"))) as {
     JoinTokens: { Manager: string; Worker: string };
   };
   // Join one at a time, because each new manager changes the quorum.
   for (const host of others) {
     const JoinToken = host.role === "manager" ? JoinTokens.Manager : JoinTokens.Worker;
     const body = { ...listening(host), RemoteAddrs: [`${first.address}:${swarmPort}`], JoinToken };
-    await once(host, (rest) => rest.must("POST", "/swarm/join", body));
+    await once(host, (rest) => rest.requestOk("POST", "/swarm/join", body));
   }
   await until({ what: `${hosts.length} nodes of the swarm to be ready`, timeoutMs: 60_000 }, async () => {
     const nodes = await nodesOf(first.engineSocket);
@@ -61,24 +61,24 @@ async function formSwarm(hosts: readonly HostPlan[]): Promise<void> {
   });
 }
 
-interface NodeAnswer {
+interface NodeResponse {
   readonly Description: { readonly Hostname: string };
   readonly Status: { readonly State: string };
   readonly ManagerStatus?: { readonly Leader?: boolean };
 }
 
-async function nodesOf(socket: string): Promise<readonly NodeAnswer[]> {
-  const rest = new Rest(socket, 1);
+async function nodesOf(socket: string): Promise<readonly NodeResponse[]> {
+  const rest = new RestClient(socket, 1);
   try {
-    const { status, body } = await rest.ask("GET", "/nodes");
-    return status === 200 ? (body as readonly NodeAnswer[]) : []; // The cast follows the Docker API's response type.
+    const { status, body } = await rest.request("GET", "/nodes");
+    return status === 200 ? (body as readonly NodeResponse[]) : []; // The cast follows the Docker API's response type.
   } finally {
     await rest.close();
   }
 }
 
-async function once<Answer>(host: HostPlan, call: (rest: Rest) => Promise<Answer>): Promise<Answer> {
-  const rest = new Rest(host.engineSocket, 1);
+async function once<Result>(host: HostPlan, call: (rest: RestClient) => Promise<Result>): Promise<Result> {
+  const rest = new RestClient(host.engineSocket, 1);
   try {
     return await call(rest);
   } finally {

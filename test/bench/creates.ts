@@ -1,6 +1,6 @@
 import { realClock } from "../../base/io/real.ts";
 import { lab, leader, managerNames } from "../e2e/world.ts";
-import { quantile, Rest, serviceSpec } from "./rest.ts";
+import { quantile, RestClient, serviceSpec } from "./rest.ts";
 import type { Row } from "./run.ts";
 
 const perRun = 600;
@@ -26,7 +26,7 @@ export async function createsPerSecond(): Promise<readonly Row[]> {
 }
 
 async function measure(host: string, clients: number): Promise<{ perSecond: number; p50: number; p99: number }> {
-  const rest = new Rest(lab.host(host).skeinSocket, clients);
+  const rest = new RestClient(lab.host(host).skeinSocket, clients);
   const count = clients === 1 ? perRun / 3 : perRun;
   const times: number[] = [];
   const ids: string[] = [];
@@ -34,18 +34,22 @@ async function measure(host: string, clients: number): Promise<{ perSecond: numb
   const client = async (): Promise<void> => {
     for (let number = next++; number < count; number = next++) {
       const started = realClock.monotonic();
-      const made = (await rest.must("POST", "/services/create", serviceSpec(`bench-${clients}-${number}`, 0))) as {
+      const created = (await rest.requestOk(
+        "POST",
+        "/services/create",
+        serviceSpec(`bench-${clients}-${number}`, 0),
+      )) as {
         ID: string;
       };
       times.push(realClock.monotonic() - started);
-      ids.push(made.ID);
+      ids.push(created.ID);
     }
   };
   const started = realClock.monotonic();
   await Promise.all(Array.from({ length: clients }, client));
   const seconds = (realClock.monotonic() - started) / 1000;
   for (let at = 0; at < ids.length; at += 32) {
-    await Promise.all(ids.slice(at, at + 32).map((id) => rest.must("DELETE", `/services/${id}`)));
+    await Promise.all(ids.slice(at, at + 32).map((id) => rest.requestOk("DELETE", `/services/${id}`)));
   }
   await rest.close();
   return { perSecond: count / seconds, p50: quantile(times, 0.5), p99: quantile(times, 0.99) };

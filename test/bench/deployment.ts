@@ -1,7 +1,7 @@
 import { until } from "../../deploy/tools/until.ts";
-import { askLeader, type Cluster } from "./cluster.ts";
+import { type Cluster, connectToLeader } from "./cluster.ts";
 import { EngineStarts } from "./engine-starts.ts";
-import { benchImage, Rest } from "./rest.ts";
+import { benchImage, RestClient } from "./rest.ts";
 
 interface ServiceOptions {
   readonly name: string;
@@ -17,12 +17,12 @@ interface ServiceOptions {
 export class Deployment {
   readonly #cluster: Cluster;
   readonly #name: string;
-  readonly #rest: Rest;
+  readonly #rest: RestClient;
   readonly #image: string;
   readonly #starts = new EngineStarts();
   #network: string | undefined;
 
-  private constructor(cluster: Cluster, { name, rest, image }: { name: string; rest: Rest; image: string }) {
+  private constructor(cluster: Cluster, { name, rest, image }: { name: string; rest: RestClient; image: string }) {
     this.#cluster = cluster;
     this.#name = name;
     this.#rest = rest;
@@ -30,7 +30,7 @@ export class Deployment {
   }
 
   static async on(cluster: Cluster, name: string): Promise<Deployment> {
-    const rest = await askLeader(cluster);
+    const rest = await connectToLeader(cluster);
     const deployment = new Deployment(cluster, { name, rest, image: await imageIdOn(cluster) });
     await deployment.#starts.watch(cluster.lab);
     return deployment;
@@ -38,17 +38,21 @@ export class Deployment {
 
   /** Creates the overlay network for the services created afterwards. */
   async createNetwork(Options: Readonly<Record<string, string>> = {}): Promise<void> {
-    const made = await this.#rest.must("POST", "/networks/create", { Name: this.#name, Driver: "overlay", Options });
-    this.#network = (made as { Id: string }).Id;
+    const created = await this.#rest.requestOk("POST", "/networks/create", {
+      Name: this.#name,
+      Driver: "overlay",
+      Options,
+    });
+    this.#network = (created as { Id: string }).Id;
   }
 
   async createService(options: ServiceOptions): Promise<string> {
-    return ((await this.#rest.must("POST", "/services/create", this.#spec(options))) as { ID: string }).ID;
+    return ((await this.#rest.requestOk("POST", "/services/create", this.#spec(options))) as { ID: string }).ID;
   }
 
   async updateService(id: string, options: ServiceOptions): Promise<void> {
-    const { Version } = (await this.#rest.must("GET", `/services/${id}`)) as { Version: { Index: number } };
-    await this.#rest.must("POST", `/services/${id}/update?version=${Version.Index}`, this.#spec(options));
+    const { Version } = (await this.#rest.requestOk("GET", `/services/${id}`)) as { Version: { Index: number } };
+    await this.#rest.requestOk("POST", `/services/${id}/update?version=${Version.Index}`, this.#spec(options));
   }
 
   /** Waits until the given number of tasks is running across all services. */
@@ -56,7 +60,7 @@ export class Deployment {
     await until({ what: `${count} running tasks`, timeoutMs: 180_000, everyMs: 20 }, async () => {
       // Polling takes CPU time from the engines, which would bias the comparison with bare engines.
       if (this.#starts.count < count) return false;
-      const services = (await this.#rest.must("GET", `/services?status=true&filters=${this.#filter}`)) as {
+      const services = (await this.#rest.requestOk("GET", `/services?status=true&filters=${this.#filter}`)) as {
         ServiceStatus: { RunningTasks: number };
       }[];
       return services.reduce((sum, { ServiceStatus }) => sum + ServiceStatus.RunningTasks, 0) === count;
@@ -67,14 +71,14 @@ export class Deployment {
   async updated(id: string, { replicas, version }: { replicas: number; version: number }): Promise<void> {
     const about = { timeoutMs: 180_000, everyMs: 20 };
     await until({ ...about, what: "the update to complete" }, async () => {
-      const { UpdateStatus } = (await this.#rest.must("GET", `/services/${id}`)) as {
+      const { UpdateStatus } = (await this.#rest.requestOk("GET", `/services/${id}`)) as {
         UpdateStatus?: { State: string };
       };
       return UpdateStatus?.State === "completed";
     });
     const filter = encodeURIComponent(JSON.stringify({ service: { [id]: true } }));
     await until({ ...about, what: "the replaced tasks to stop" }, async () => {
-      const tasks = (await this.#rest.must("GET", `/tasks?filters=${filter}`)) as {
+      const tasks = (await this.#rest.requestOk("GET", `/tasks?filters=${filter}`)) as {
         Spec: { ForceUpdate?: number };
         Status: { State: string };
       }[];
@@ -86,19 +90,19 @@ export class Deployment {
   /** Removes everything, and waits until all engines have cleaned up. */
   async remove(): Promise<void> {
     this.#starts.close();
-    const services = (await this.#rest.must("GET", `/services?filters=${this.#filter}`)) as { ID: string }[];
-    for (const { ID } of services) await this.#rest.must("DELETE", `/services/${ID}`);
+    const services = (await this.#rest.requestOk("GET", `/services?filters=${this.#filter}`)) as { ID: string }[];
+    for (const { ID } of services) await this.#rest.requestOk("DELETE", `/services/${ID}`);
     const about = { timeoutMs: 180_000, everyMs: 200 };
     const network = this.#network;
     if (network !== undefined) {
       // The network counts as in use until the last task is gone.
       await until({ ...about, what: `network ${this.#name} to be removed` }, async () => {
-        const { status } = await this.#rest.ask("DELETE", `/networks/${network}`);
+        const { status } = await this.#rest.request("DELETE", `/networks/${network}`);
         return status < 300 || status === 404;
       });
     }
     await this.#rest.close();
-    const engines = this.#cluster.lab.nodes.map((host) => new Rest(host.engineSocket, 1));
+    const engines = this.#cluster.lab.nodes.map((host) => new RestClient(host.engineSocket, 1));
     await until({ ...about, what: "the engines to be empty" }, async () => {
       const left = await Promise.all(engines.map((engine) => this.#leftOn(engine)));
       return left.every((count) => count === 0);
@@ -106,12 +110,12 @@ export class Deployment {
     await Promise.all(engines.map((engine) => engine.close()));
   }
 
-  async #leftOn(engine: Rest): Promise<number> {
+  async #leftOn(engine: RestClient): Promise<number> {
     const tasks = encodeURIComponent(JSON.stringify({ label: ["com.docker.swarm.service.name"] }));
     const networks = encodeURIComponent(JSON.stringify({ name: [this.#name] }));
     const lists = await Promise.all([
-      engine.must("GET", `/containers/json?all=1&filters=${tasks}`),
-      engine.must("GET", `/networks?filters=${networks}`),
+      engine.requestOk("GET", `/containers/json?all=1&filters=${tasks}`),
+      engine.requestOk("GET", `/networks?filters=${networks}`),
     ]);
     return lists.reduce<number>((sum, list) => sum + (list as unknown[]).length, 0);
   }
@@ -146,8 +150,8 @@ export class Deployment {
 }
 
 async function imageIdOn({ lab }: Cluster): Promise<string> {
-  const engine = new Rest(lab.host("m1").engineSocket, 1);
-  const { Id } = (await engine.must("GET", `/images/${benchImage}/json`)) as { Id: string };
+  const engine = new RestClient(lab.host("m1").engineSocket, 1);
+  const { Id } = (await engine.requestOk("GET", `/images/${benchImage}/json`)) as { Id: string };
   await engine.close();
   return Id;
 }

@@ -2,7 +2,7 @@ import { wait } from "../../base/io/wait.ts";
 import { lab, leader } from "../e2e/world.ts";
 import { skeinCluster } from "./cluster.ts";
 import { Deployment } from "./deployment.ts";
-import { familySeconds, residentMb } from "./process-cost.ts";
+import { cpuSecondsWithChildren, residentMb } from "./process-cost.ts";
 import type { Row } from "./run.ts";
 
 /** V8 keeps compiling and collecting garbage for a while after the last activity. */
@@ -25,14 +25,14 @@ export async function idleCost(): Promise<readonly Row[]> {
   );
   const { signal } = new AbortController();
   await wait(settleSeconds * 1000, signal);
-  const started = daemons.map((daemon) => ({ ...daemon, before: familySeconds(daemon.pid) }));
+  const started = daemons.map((daemon) => ({ ...daemon, before: cpuSecondsWithChildren(daemon.pid) }));
   await wait(seconds * 1000, signal);
   const rows = started.map(({ name, pid, before }): Row => {
     const role = name === leading ? "leader" : name in tasksOn ? `worker with ${tasksOn[name]} tasks` : "follower";
     return {
       what: `idle skeind, ${role}`,
       result: `${residentMb(pid).toFixed(0)} MB`,
-      beside: `${(((familySeconds(pid) - before) / seconds) * 100).toFixed(2)} % of one core`,
+      beside: `${(((cpuSecondsWithChildren(pid) - before) / seconds) * 100).toFixed(2)} % of one core`,
     };
   });
   await deployment.remove();

@@ -1,7 +1,7 @@
 import { realClock } from "../../base/io/real.ts";
 import { until } from "../../deploy/tools/until.ts";
-import { docker, healthy, lab, leader, linesOf, managerNames, sleeper } from "../e2e/world.ts";
-import { quantile, Rest, serviceSpec } from "./rest.ts";
+import { docker, lab, leader, linesOf, managerNames, sleeper, waitUntilHealthy } from "../e2e/world.ts";
+import { quantile, RestClient, serviceSpec } from "./rest.ts";
 import type { Row } from "./run.ts";
 
 const leaderRounds = 7;
@@ -13,19 +13,19 @@ export async function leaderLoss(): Promise<readonly Row[]> {
   for (let round = 0; round < leaderRounds; round += 1) {
     const leading = await leader();
     const other = managerNames.find((host) => host !== leading) ?? leading;
-    const rest = new Rest(lab.host(other).skeinSocket, 1);
+    const rest = new RestClient(lab.host(other).skeinSocket, 1);
     await lab.kill(leading);
     const started = realClock.monotonic();
     await until({ what: "a write", timeoutMs: 60_000, everyMs: 20 }, async () => {
       const reply = await rest
-        .ask("POST", "/services/create", serviceSpec(`loss-${round}`, 0), 3_000)
+        .request("POST", "/services/create", serviceSpec(`loss-${round}`, 0), 3_000)
         .catch(() => undefined);
       return reply?.status === 201 || reply?.status === 409; // 409 means that an earlier attempt was committed, but its response was lost.
     });
     times.push((realClock.monotonic() - started) / 1000);
     await rest.close();
     await lab.start(leading);
-    await healthy();
+    await waitUntilHealthy();
     await docker("m1", "service", "rm", `loss-${round}`);
   }
   return [row("leader lost → next write succeeds", times)];
@@ -53,7 +53,7 @@ export async function workerLoss(): Promise<readonly Row[]> {
     });
     times.push((realClock.monotonic() - started) / 1000);
     await lab.start("w1");
-    await healthy();
+    await waitUntilHealthy();
   }
   await docker("m1", "service", "rm", "survivor");
   return [row("worker lost → replacement running", times)];

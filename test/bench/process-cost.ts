@@ -3,13 +3,13 @@ import { readFileSync } from "node:fs";
 const ticksPerSecond = 100;
 
 /** Returns the CPU seconds that a process has used. */
-export function processorSeconds(pid: number): number {
+export function cpuSeconds(pid: number): number {
   const [user = 0, system = 0] = timesOf(pid);
   return (user + system) / ticksPerSecond;
 }
 
 /** Returns the CPU seconds of a process, including its exited child processes. */
-export function familySeconds(pid: number): number {
+export function cpuSecondsWithChildren(pid: number): number {
   return timesOf(pid).reduce((sum, ticks) => sum + ticks, 0) / ticksPerSecond;
 }
 

@@ -8,9 +8,9 @@ import { until } from "../../deploy/tools/until.ts";
 import { lab } from "../e2e/world.ts";
 import { skeinCluster } from "./cluster.ts";
 import { Deployment } from "./deployment.ts";
-import { familySeconds, processorSeconds } from "./process-cost.ts";
+import { cpuSeconds, cpuSecondsWithChildren } from "./process-cost.ts";
 import type { Row } from "./run.ts";
-import { startedPrograms } from "./traced.ts";
+import { countStartedProcesses } from "./traced.ts";
 
 const host = "w1";
 const idleTasks = 20;
@@ -48,11 +48,11 @@ async function whileIdle(): Promise<readonly Row[]> {
   await pause(afterwardsMs);
   const { pid } = skeind();
   // Measure the CPU time first, because strace slows everything down.
-  const before = { own: processorSeconds(pid), all: familySeconds(pid) };
+  const before = { own: cpuSeconds(pid), all: cpuSecondsWithChildren(pid) };
   await pause(idleSeconds * 1_000);
   const percent = (seconds: number): string => `${((seconds / idleSeconds) * 100).toFixed(2)} %`;
-  const own = percent(processorSeconds(pid) - before.own);
-  const all = percent(familySeconds(pid) - before.all);
+  const own = percent(cpuSeconds(pid) - before.own);
+  const all = percent(cpuSecondsWithChildren(pid) - before.all);
   const trace = await traceOf("skeind", pid);
   await pause(idleSeconds * 1_000);
   const started = trace.end(`processes started by skeind in ${idleSeconds} idle seconds, ${idleTasks} tasks`);
@@ -73,18 +73,18 @@ async function traceOf(name: string, pid: number): Promise<Trace> {
   const file = `${lab.host(host).stateDirectory}/strace-${name}`;
   const flags = ["-f", "-z", "-s", "200", "-e", "trace=execve", "-o", file, "-p", String(pid)];
   const child = spawn("strace", flags, { stdio: ["ignore", "ignore", "pipe"] });
-  let said = "";
+  let output = "";
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
-    said += text;
+    output += text;
   });
   const ended = new Promise<void>((resolve) => child.on("close", () => resolve()));
-  await until({ what: `strace to attach to ${name}`, timeoutMs: 10_000 }, async () => said.includes("attached"));
+  await until({ what: `strace to attach to ${name}`, timeoutMs: 10_000 }, async () => output.includes("attached"));
   return {
     name,
     async end(what) {
       child.kill("SIGINT"); // Detaches strace. The traced process keeps running.
       await ended;
-      const counts = startedPrograms(readFileSync(file, "utf8"));
+      const counts = countStartedProcesses(readFileSync(file, "utf8"));
       rmSync(file);
       const total = counts.reduce((sum, [, count]) => sum + count, 0);
       return { what, result: `${total}`, beside: counts.map(([program, count]) => `${program} ${count}`).join(", ") };

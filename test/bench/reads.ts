@@ -1,5 +1,5 @@
 import { lab, leader, managerNames, secondsOf } from "../e2e/world.ts";
-import { quantile, Rest, serviceSpec } from "./rest.ts";
+import { quantile, RestClient, serviceSpec } from "./rest.ts";
 import type { Row } from "./run.ts";
 
 const rounds = 5;
@@ -9,8 +9,8 @@ const readsPerClient = 300;
 export async function readsPerSecond(): Promise<readonly Row[]> {
   const leading = await leader();
   const following = managerNames.find((host) => host !== leading) ?? leading;
-  const rest = new Rest(lab.host(leading).skeinSocket, 1);
-  await rest.must("POST", "/services/create", serviceSpec("read", 0));
+  const rest = new RestClient(lab.host(leading).skeinSocket, 1);
+  await rest.requestOk("POST", "/services/create", serviceSpec("read", 0));
   const rows: Row[] = [];
   for (const clients of [1, 8, 32]) {
     const rates: (readonly [leader: number, follower: number])[] = [];
@@ -23,15 +23,15 @@ export async function readsPerSecond(): Promise<readonly Row[]> {
       beside: `through a follower ${median(([, onFollower]) => onFollower).toFixed(0)}/s, ratio ${ratio.toFixed(2)}`,
     });
   }
-  await rest.must("DELETE", "/services/read");
+  await rest.requestOk("DELETE", "/services/read");
   await rest.close();
   return rows;
 }
 
 async function rate(host: string, clients: number): Promise<number> {
-  const rest = new Rest(lab.host(host).skeinSocket, clients);
+  const rest = new RestClient(lab.host(host).skeinSocket, clients);
   const client = async (): Promise<void> => {
-    for (let read = 0; read < readsPerClient; read += 1) await rest.must("GET", "/services/read");
+    for (let read = 0; read < readsPerClient; read += 1) await rest.requestOk("GET", "/services/read");
   };
   const seconds = await secondsOf(() => Promise.all(Array.from({ length: clients }, client)));
   await rest.close();

@@ -4,7 +4,7 @@ import { Pool } from "undici";
  * An HTTP client with persistent connections, so that connection setup is not measured. Clients share the host with the
  * cluster, and this client uses less than half the CPU time of Node's built-in client.
  */
-export class Rest {
+export class RestClient {
   readonly #pool: Pool;
 
   constructor(socketPath: string, connections: number) {
@@ -12,7 +12,7 @@ export class Rest {
   }
 
   /** Returns the status and the parsed body. Rejects if the connection fails or the request exceeds `timeoutMs`. */
-  async ask(
+  async request(
     method: "GET" | "POST" | "DELETE",
     path: string,
     body?: object,
@@ -20,14 +20,14 @@ export class Rest {
   ): Promise<{ status: number; body: unknown }> {
     const sent =
       body === undefined ? {} : { headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
-    const answer = await this.#pool.request({ method, path, ...sent, signal: AbortSignal.timeout(timeoutMs) });
-    const text = await answer.body.text();
-    return { status: answer.statusCode, body: text === "" ? undefined : JSON.parse(text) };
+    const response = await this.#pool.request({ method, path, ...sent, signal: AbortSignal.timeout(timeoutMs) });
+    const text = await response.body.text();
+    return { status: response.statusCode, body: text === "" ? undefined : JSON.parse(text) };
   }
 
   /** Like `request`, but throws unless the status indicates success. */
-  async must(method: "GET" | "POST" | "DELETE", path: string, body?: object): Promise<unknown> {
-    const reply = await this.ask(method, path, body);
+  async requestOk(method: "GET" | "POST" | "DELETE", path: string, body?: object): Promise<unknown> {
+    const reply = await this.request(method, path, body);
     if (reply.status >= 300) throw new Error(`${method} ${path}: ${reply.status} ${JSON.stringify(reply.body)}`);
     return reply.body;
   }

@@ -5,7 +5,7 @@ import { setUp } from "../../deploy/setup/setup.ts";
 import { run } from "../../deploy/tools/command.ts";
 import { createStepPrinter } from "../../deploy/tools/steps.ts";
 import { lab, root } from "../e2e/world.ts";
-import { besideSwarm } from "./beside-swarm.ts";
+import { swarmComparisons } from "./beside-swarm.ts";
 import { startSwarm, swarmCluster } from "./cluster.ts";
 import { createsPerSecond } from "./creates.ts";
 import { idleCost } from "./idle.ts";
@@ -29,14 +29,14 @@ export interface Row {
 }
 
 /** A benchmark that returns its table rows. It can report progress through the callback. */
-export type Measure = (say: (words: string) => void) => Promise<readonly Row[]>;
-export type Measures = readonly (readonly [string, Measure])[];
+export type Benchmark = (reportProgress: (args: string) => void) => Promise<readonly Row[]>;
+export type Benchmarks = readonly (readonly [string, Benchmark])[];
 
 const steps = createStepPrinter(process.stdout);
 const words = process.argv.slice(2);
-const wanted = words.filter((word) => !word.startsWith("rounds="));
-const rounds = Number(words.find((word) => word.startsWith("rounds="))?.slice("rounds=".length) ?? 3);
-const own: Measures = [
+const selected = words.filter((arg) => !arg.startsWith("rounds="));
+const rounds = Number(words.find((arg) => arg.startsWith("rounds="))?.slice("rounds=".length) ?? 3);
+const own: Benchmarks = [
   ["idle cost", idleCost],
   ["creates per second", createsPerSecond],
   ["reads per second", readsPerSecond],
@@ -45,12 +45,12 @@ const own: Measures = [
   ["worker loss", workerLoss],
   ["programs", programs],
 ];
-const besides: Measures = [...besideSwarm(rounds), ["swarm: throughput", throughput(rounds)]];
-if (!Number.isInteger(rounds) || rounds < 1) refuse("rounds must be a positive integer, for example rounds=3");
-for (const word of wanted) {
-  const names = [...own, ...besides].map(([name]) => name);
-  if (!names.some((name) => name.includes(word)))
-    refuse(`no benchmark name contains "${word}"; available: ${names.join("; ")}`);
+const comparisonBenchmarks: Benchmarks = [...swarmComparisons(rounds), ["swarm: throughput", throughput(rounds)]];
+if (!Number.isInteger(rounds) || rounds < 1) exitWithError("rounds must be a positive integer, for example rounds=3");
+for (const arg of selected) {
+  const names = [...own, ...comparisonBenchmarks].map(([name]) => name);
+  if (!names.some((name) => name.includes(arg)))
+    exitWithError(`no benchmark name contains "${arg}"; available: ${names.join("; ")}`);
 }
 await setUp(steps, [requirements.wg, requirements.wireguard]);
 const images = await steps.step("demo images", buildDemoImages);
@@ -61,26 +61,26 @@ const downAll = (): Promise<void> => swarmCluster.lab.down().finally(() => lab.d
 await downAll();
 try {
   await lab.up({ managers: 3, workers: 2, agents: true, images, steps });
-  const rows = [...(await taken(own.filter(isWanted)))];
-  const comparisons = besides.filter(isWanted);
+  const rows = [...(await runAll(own.filter(isWanted)))];
+  const comparisons = comparisonBenchmarks.filter(isWanted);
   // Start the second lab only now, so that it does not affect the benchmarks above.
   if (comparisons.length > 0) await startSwarm({ images, steps });
-  rows.push(...(await taken(comparisons)));
+  rows.push(...(await runAll(comparisons)));
   print(rows);
 } finally {
   await downAll();
 }
 
-function isWanted([name]: Measures[number]): boolean {
-  return wanted.length === 0 || wanted.some((word) => name.includes(word));
+function isWanted([name]: Benchmarks[number]): boolean {
+  return selected.length === 0 || selected.some((arg) => name.includes(arg));
 }
 
-function refuse(why: string): never {
-  console.error(`skein: ${why}`);
+function exitWithError(reason: string): never {
+  console.error(`skein: ${reason}`);
   process.exit(1);
 }
 
-async function taken(measures: Measures): Promise<readonly Row[]> {
+async function runAll(measures: Benchmarks): Promise<readonly Row[]> {
   const rows: Row[] = [];
   for (const [name, measure] of measures) {
     // A failed benchmark is reported in the table, and the remaining benchmarks still run.

@@ -1,8 +1,8 @@
 import { realClock } from "../../base/io/real.ts";
 import { until } from "../../deploy/tools/until.ts";
 import { lab, leader, nodeNames } from "../e2e/world.ts";
-import { byBareEngines } from "./bare-engines.ts";
-import { Rest, serviceSpec } from "./rest.ts";
+import { runOnBareEngines } from "./bare-engines.ts";
+import { RestClient, serviceSpec } from "./rest.ts";
 import type { Row } from "./run.ts";
 
 const rounds = 3;
@@ -18,7 +18,7 @@ export async function timeToRunning(): Promise<readonly Row[]> {
     const raw: number[] = [];
     for (let round = 0; round < rounds; round += 1) {
       ours.push(await bySkein(tasks, round));
-      raw.push(await byBareEngines(lab, { tasks, network: "bridge" }));
+      raw.push(await runOnBareEngines(lab, { tasks, network: "bridge" }));
     }
     const median = (values: number[]): number => values.sort((left, right) => left - right)[rounds >> 1] ?? Number.NaN;
     const ratio = median(ours) / median(raw);
@@ -32,20 +32,20 @@ export async function timeToRunning(): Promise<readonly Row[]> {
 }
 
 async function bySkein(tasks: number, round: number): Promise<number> {
-  const rest = new Rest(lab.host(await leader()).skeinSocket, 4);
+  const rest = new RestClient(lab.host(await leader()).skeinSocket, 4);
   const started = realClock.monotonic();
-  const made = (await rest.must("POST", "/services/create", serviceSpec(`run-${tasks}-${round}`, tasks))) as {
+  const created = (await rest.requestOk("POST", "/services/create", serviceSpec(`run-${tasks}-${round}`, tasks))) as {
     ID: string;
   };
-  const filter = encodeURIComponent(JSON.stringify({ id: { [made.ID]: true } }));
+  const filter = encodeURIComponent(JSON.stringify({ id: { [created.ID]: true } }));
   await until({ what: `${tasks} running tasks`, timeoutMs: 120_000, everyMs: 20 }, async () => {
-    const [service] = (await rest.must("GET", `/services?status=true&filters=${filter}`)) as {
+    const [service] = (await rest.requestOk("GET", `/services?status=true&filters=${filter}`)) as {
       ServiceStatus: { RunningTasks: number };
     }[];
     return service?.ServiceStatus.RunningTasks === tasks;
   });
   const seconds = (realClock.monotonic() - started) / 1000;
-  await rest.must("DELETE", `/services/${made.ID}`);
+  await rest.requestOk("DELETE", `/services/${created.ID}`);
   await until({ what: "the engines to be empty", timeoutMs: 120_000, everyMs: 200 }, async () => {
     const counts = await Promise.all(nodeNames.map(taskContainers));
     return counts.every((count) => count === 0);
@@ -55,9 +55,9 @@ async function bySkein(tasks: number, round: number): Promise<number> {
 }
 
 async function taskContainers(host: string): Promise<number> {
-  const rest = new Rest(lab.host(host).engineSocket, 1);
+  const rest = new RestClient(lab.host(host).engineSocket, 1);
   const filter = encodeURIComponent(JSON.stringify({ label: ["com.docker.swarm.service.name"] }));
-  const list = (await rest.must("GET", `/containers/json?all=1&filters=${filter}`)) as unknown[];
+  const list = (await rest.requestOk("GET", `/containers/json?all=1&filters=${filter}`)) as unknown[];
   await rest.close();
   return list.length;
 }

@@ -1,17 +1,16 @@
 import { measurePlacing, placingCases } from "./scheduler/placing.ts";
 import { measurePure } from "./scheduler/pure.ts";
 import { printTable } from "./scheduler/table.ts";
-import { Bench, large, operations, small as smallest, type TurnsRow } from "./scheduler/turns.ts";
+import { Bench, type CycleCost, large, operations, small as smallest } from "./scheduler/turns.ts";
 
 /*
  * `npm run bench:scheduler [-- place|turn] [-- small]` measures the cost of the leader's planning cycles, without Raft
  * or sockets.
  */
 
-const words = process.argv.slice(2);
-const wants = (part: string): boolean =>
-  words.every((word) => !["place", "turn"].includes(word)) || words.includes(part);
-const small = words.includes("small");
+const args = process.argv.slice(2);
+const wants = (part: string): boolean => args.every((arg) => !["place", "turn"].includes(arg)) || args.includes(part);
+const small = args.includes("small");
 
 if (wants("place")) {
   console.log(`
@@ -19,9 +18,9 @@ placement: all tasks start as pending rows in the store, and end up assigned to 
   scheduled: planned and applied, as in swarmkit's scheduler benchmark (its results are reference values, not measured here)
   turns: the same, but each planning cycle is also encoded as an entry, which is all of a leader's work except Raft
   times are wall clock seconds and this thread's CPU seconds; wall clock time is inflated on a busy host`);
-  measurePlacing({ nodes: 1_000, tasks: 10_000, picky: true }); // Warm up the JIT compiler, as on a long-running leader.
+  measurePlacing({ nodes: 1_000, tasks: 10_000, isConstrained: true }); // Warm up the JIT compiler, as on a long-running leader.
   const cases = placingCases.filter(({ nodes }) => !small || nodes <= 1_000);
-  const rows = cases.map(measurePlacing).map(({ what, tasks, scheduling, turns, known, verdict }) => ({
+  const rows = cases.map(measurePlacing).map(({ what, tasks, scheduling, turns, known, outcome: verdict }) => ({
     what,
     scheduled: scheduling.seconds.toFixed(2),
     cpu: scheduling.cpuSeconds.toFixed(2),
@@ -37,7 +36,7 @@ placement: all tasks start as pending rows in the store, and end up assigned to 
   printTable(rows);
   console.log(`peak memory: ${Math.round(process.resourceUsage().maxRSS / 1_024)} MB`);
   console.log("\nnode selection only, without rows or entries");
-  const pure = cases.filter(({ picky, tasks, nodes }) => !picky && tasks / nodes <= 100);
+  const pure = cases.filter(({ isConstrained: picky, tasks, nodes }) => !picky && tasks / nodes <= 100);
   const alone = pure.map(({ nodes, tasks }) => ({ nodes, tasks, ...measurePure(nodes, tasks) }));
   printTable(
     alone.map(({ nodes, tasks, ms, cpuMs }) => ({
@@ -58,7 +57,7 @@ if (wants("turn")) {
   for (const [what, operation] of Object.entries(operations)) {
     const inLarge = await operation(benches.large);
     const inSmall = await operation(benches.small);
-    const beside = (key: keyof TurnsRow, digits: number): string =>
+    const beside = (key: keyof CycleCost, digits: number): string =>
       `${inLarge[key].toFixed(digits)} | ${inSmall[key].toFixed(digits)}`;
     rows.push({
       "large | small": what,

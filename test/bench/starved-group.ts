@@ -9,16 +9,16 @@ const emptyWithinMs = 10_000;
 
 /** A cgroup that limits its processes to a total of `cores` CPUs. */
 export class StarvedGroup {
-  readonly #folder: string;
+  readonly #directory: string;
 
   /** Throws if this process is not allowed to create cgroups. */
   constructor(name: string, cores: number) {
     const root = "/sys/fs/cgroup";
     const isOld = existsSync(join(root, "cpu/cpu.shares"));
-    this.#folder = join(root, isOld ? "cpu" : "", name);
+    this.#directory = join(root, isOld ? "cpu" : "", name);
     // In cgroup v2 a group has a controller only if its parent enables it for its children.
     if (!isOld) writeFileSync(join(root, "cgroup.subtree_control"), "+cpu");
-    mkdirSync(this.#folder);
+    mkdirSync(this.#directory);
     const quotaUs = Math.round(cores * periodUs);
     if (isOld) {
       this.#write("cpu.cfs_period_us", periodUs);
@@ -42,17 +42,17 @@ export class StarvedGroup {
   remove(): void {
     for (const end = performance.now() + emptyWithinMs; ; Atomics.wait(still, 0, 0, 20)) {
       try {
-        rmdirSync(this.#folder);
+        rmdirSync(this.#directory);
         return;
       } catch (error) {
-        if (!existsSync(this.#folder)) return;
+        if (!existsSync(this.#directory)) return;
         if (performance.now() > end) throw error;
       }
     }
   }
 
   #write(file: string, value: string | number): void {
-    writeFileSync(join(this.#folder, file), String(value));
+    writeFileSync(join(this.#directory, file), String(value));
   }
 }
 

@@ -15,8 +15,8 @@ import { Worker } from "../../raft/bench/ipc.ts";
 import { exitOnSignals, RunScope } from "../../raft/test/run-scope.ts";
 import { freePort } from "../cluster/harness/cluster.ts";
 import type { ManagerCalls, ManagerSetup } from "./control/manager.ts";
-import { processorSeconds } from "./process-cost.ts";
-import { quantile, Rest } from "./rest.ts";
+import { cpuSeconds } from "./process-cost.ts";
+import { quantile, RestClient } from "./rest.ts";
 import { StarvedGroup } from "./starved-group.ts";
 
 /*
@@ -30,7 +30,7 @@ interface Manager {
   readonly name: string;
   readonly address: string;
   readonly process: Worker<ManagerCalls>;
-  readonly rest: Rest;
+  readonly rest: RestClient;
   readonly logFile: string;
 }
 
@@ -44,7 +44,7 @@ interface LogLine {
 const managersCount = 5;
 const writeEveryMs = 2_000;
 const payloadEveryMs = 3_000;
-const answerMs = 60_000;
+const responseTimeoutMs = 60_000;
 /** Writes slower than this are counted. A user would hardly notice a shorter delay. */
 const slowMs = 2_000;
 
@@ -72,7 +72,7 @@ let payloads = 0;
 process.stdout.write(`${describeMachine(workshop)}\n`);
 const managers = await startManagers();
 const from = new Date().toISOString();
-const before = managers.map(({ process: { pid } }) => processorSeconds(pid));
+const before = managers.map(({ process: { pid } }) => cpuSeconds(pid));
 for (const { process: child } of managers) group.add(child.pid);
 for (let count = 0; count < busy; count += 1) keepBusy();
 const over = AbortSignal.timeout(minutes * 60_000);
@@ -80,11 +80,11 @@ const progress = setInterval(() => process.stderr.write(`  ${told()}\n`), 30_000
 const clients = managers.map((manager) => repeat(writeEveryMs, () => write(manager, smallConfig())));
 await Promise.all(values.payloads ? [...clients, repeat(payloadEveryMs, writePayload)] : clients);
 clearInterval(progress);
-const used = managers.map(({ process: { pid } }, at) => processorSeconds(pid) - (before[at] ?? 0));
+const used = managers.map(({ process: { pid } }, at) => cpuSeconds(pid) - (before[at] ?? 0));
 process.stdout.write(`${minutes} minutes, ${busy} busy processes, ${cores} cores: ${told()}
 manager CPU time: ${used.map((seconds) => `${seconds.toFixed(0)} s`).join(", ")}
 `);
-for (const [why, count] of failures) process.stdout.write(`  ${count} × ${why}\n`);
+for (const [reason, count] of failures) process.stdout.write(`  ${count} × ${reason}\n`);
 process.exit();
 
 function told(): string {
@@ -109,29 +109,29 @@ async function startManagers(): Promise<readonly Manager[]> {
   const started: Manager[] = [];
   for (let number = 1; number <= managersCount; number += 1) started.push(await startManager(`m${number}`));
   const first = assertPresent(started[0], "the first manager");
-  await first.rest.must("POST", "/swarm/init", {});
+  await first.rest.requestOk("POST", "/swarm/init", {});
   // The cast follows the API's response type.
-  const { JoinTokens } = (await first.rest.must("GET", "/swarm")) as { JoinTokens: { Manager: string } };
+  const { JoinTokens } = (await first.rest.requestOk("GET", "/swarm")) as { JoinTokens: { Manager: string } };
   for (const { rest } of started.slice(1)) {
-    await rest.must("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: JoinTokens.Manager });
+    await rest.requestOk("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: JoinTokens.Manager });
   }
   await until({ what: "all managers to be ready", timeoutMs: 60_000 }, async () => {
-    const { body } = await first.rest.ask("GET", "/nodes");
+    const { body } = await first.rest.request("GET", "/nodes");
     return Array.isArray(body) && body.filter((row) => row.Status?.State === "ready").length === managersCount;
   });
   return started;
 }
 
 async function startManager(name: string): Promise<Manager> {
-  const folder = join(workshop.directory, name);
-  mkdirSync(folder);
+  const directory = join(workshop.directory, name);
+  mkdirSync(directory);
   const address = `127.0.0.1:${await freePort()}`;
-  const [socket, logFile] = [join(folder, "skein.sock"), join(folder, "skeind.log")];
+  const [socket, logFile] = [join(directory, "skein.sock"), join(directory, "skeind.log")];
   const file = fileURLToPath(new URL("./control/manager.ts", import.meta.url));
-  const setup: ManagerSetup = { folder, address, socket, logFile };
+  const setup: ManagerSetup = { directory, address, socket, logFile };
   const child = new Worker<ManagerCalls>(workshop, file, setup);
   await child.call("ready", undefined);
-  return { name, address, process: child, rest: new Rest(socket, 8), logFile };
+  return { name, address, process: child, rest: new RestClient(socket, 8), logFile };
 }
 
 /** Starts a process that keeps a CPU busy. It exits when this process exits, for any reason. */
@@ -153,7 +153,7 @@ async function repeat(everyMs: number, work: () => Promise<unknown>): Promise<vo
 async function write({ rest }: Manager, config: object, path = "/configs/create"): Promise<string | undefined> {
   const begun = performance.now();
   try {
-    const { status, body } = await rest.ask("POST", path, config, answerMs);
+    const { status, body } = await rest.request("POST", path, config, responseTimeoutMs);
     // The cast follows the API's response type.
     const { ID, message } = body as { ID?: string; message?: string };
     if (status >= 300) count(`${status} ${message}`);
@@ -175,7 +175,7 @@ async function writePayload(): Promise<void> {
   if (id === undefined) return;
   payloads += 1;
   // The removal is not measured and may fail. A leftover object only costs memory.
-  await manager.rest.ask("DELETE", `/${kind}/${id}`, undefined, answerMs).catch(() => undefined);
+  await manager.rest.request("DELETE", `/${kind}/${id}`, undefined, responseTimeoutMs).catch(() => undefined);
 }
 
 function smallConfig(): object {
@@ -186,8 +186,8 @@ function payload(bytes: number): object {
   return { Name: `c-${randomBytes(8).toString("hex")}`, Data: randomBytes(bytes).toString("base64") };
 }
 
-function count(why: string): void {
-  failures.set(why, (failures.get(why) ?? 0) + 1);
+function count(reason: string): void {
+  failures.set(reason, (failures.get(reason) ?? 0) + 1);
 }
 
 function linesOf(file: string): readonly LogLine[] {

@@ -11,7 +11,7 @@ export interface StreamReport {
   readonly bytes: number;
   readonly seconds: number;
   /** The CPU time of the whole host, because the kernel does most of the work outside any process. */
-  readonly processorSeconds: number;
+  readonly cpuSeconds: number;
 }
 
 const port = 5_201;
@@ -43,7 +43,7 @@ async function receive(host: string, seconds: number): Promise<void> {
     const report: StreamReport = {
       bytes,
       seconds: (performance.now() - began) / 1_000,
-      processorSeconds: busySeconds() - busy,
+      cpuSeconds: busySeconds() - busy,
     };
     console.log(JSON.stringify(report));
     socket.resetAndDestroy();

@@ -4,8 +4,8 @@ import { existsSync } from "node:fs";
 import { run } from "../../deploy/tools/command.ts";
 import { type Cluster, skeinCluster, swarmCluster } from "./cluster.ts";
 import { Deployment } from "./deployment.ts";
-import { quantile, Rest } from "./rest.ts";
-import type { Measure, Row } from "./run.ts";
+import { quantile, RestClient } from "./rest.ts";
+import type { Benchmark, Row } from "./run.ts";
 import type { StreamReport } from "./stream.ts";
 
 const streamSeconds = 5;
@@ -21,8 +21,8 @@ interface End {
  * Measures TCP throughput from w1 to w2 over each kind of overlay network, compared with a plain VXLAN between the
  * hosts.
  */
-export function throughput(rounds: number): Measure {
-  return async (say) => {
+export function throughput(rounds: number): Benchmark {
+  return async (reportProgress) => {
     const [bare, plain, encrypted, swarm]: [StreamReport[], StreamReport[], StreamReport[], StreamReport[]] = [
       [],
       [],
@@ -30,7 +30,7 @@ export function throughput(rounds: number): Measure {
       [],
     ];
     for (let round = 1; round <= rounds; round += 1) {
-      say(`round ${round}`);
+      reportProgress(`round ${round}`);
       bare.push(await overBareVxlan());
       plain.push(await overOverlay(skeinCluster));
       swarm.push(await overOverlay(swarmCluster));
@@ -48,11 +48,11 @@ export function throughput(rounds: number): Measure {
 
 type Reports = readonly StreamReport[];
 const gigabits = ({ bytes, seconds }: StreamReport): number => (bytes * 8) / 1e9 / seconds;
-const cost = ({ bytes, processorSeconds }: StreamReport): number => processorSeconds / (bytes / 1e9);
+const cost = ({ bytes, cpuSeconds }: StreamReport): number => cpuSeconds / (bytes / 1e9);
 
-function rowOf(what: string, own: Reports, others: Readonly<Record<string, Reports>>): Row {
+function rowOf(what: string, own: Reports, rest: Readonly<Record<string, Reports>>): Row {
   const median = (values: readonly number[]): string => quantile(values, 0.5).toPrecision(3);
-  const ratios = Object.entries(others).map(([name, reports]) => {
+  const ratios = Object.entries(rest).map(([name, reports]) => {
     const ratio = (figure: typeof cost): string =>
       median(own.map((report, round) => figure(report) / (reports.map(figure)[round] ?? Number.NaN)));
     return `relative to ${name}: throughput ${ratio(gigabits)}, CPU ${ratio(cost)}`;
@@ -74,11 +74,11 @@ async function overOverlay(cluster: Cluster, options: Readonly<Record<string, st
 }
 
 async function taskOn({ lab }: Cluster, host: string): Promise<End> {
-  const engine = new Rest(lab.host(host).engineSocket, 1);
+  const engine = new RestClient(lab.host(host).engineSocket, 1);
   try {
     const filters = encodeURIComponent(JSON.stringify({ name: [`stream-${host}`] }));
-    const [{ Id }] = (await engine.must("GET", `/containers/json?filters=${filters}`)) as [{ Id: string }];
-    const { State, NetworkSettings } = (await engine.must("GET", `/containers/${Id}/json`)) as {
+    const [{ Id }] = (await engine.requestOk("GET", `/containers/json?filters=${filters}`)) as [{ Id: string }];
+    const { State, NetworkSettings } = (await engine.requestOk("GET", `/containers/${Id}/json`)) as {
       State: { Pid: number };
       NetworkSettings: { Networks: { stream: { IPAddress: string } } };
     };
@@ -105,8 +105,8 @@ async function overBareVxlan(): Promise<StreamReport> {
 }
 
 async function measure(from: End, to: End): Promise<StreamReport> {
-  const [program = "", ...words] = [...from.enter, ...stream];
-  const sender = spawn(program, words, { stdio: ["ignore", "pipe", "inherit"] });
+  const [program = "", ...args] = [...from.enter, ...stream];
+  const sender = spawn(program, args, { stdio: ["ignore", "pipe", "inherit"] });
   try {
     await once(sender.stdout, "readable");
     const { stdout } = await run([...to.enter, ...stream, from.address, `${streamSeconds}`]);

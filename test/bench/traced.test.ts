@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { startedPrograms } from "./traced.ts";
+import { countStartedProcesses } from "./traced.ts";
 
 test("counts started processes by name, and ignores other trace lines", () => {
   const trace = `
@@ -9,10 +9,10 @@ test("counts started processes by name, and ignores other trace lines", () => {
 4023  execve("/usr/sbin/ip", ["ip", "-batch", "-"], 0x7ffd /* 9 vars */) = 0
 4020  --- SIGCHLD {si_signo=SIGCHLD, si_code=CLD_EXITED, si_pid=4021} ---
 4024  execve("/proc/self/exe", ["set-ipv6", "/run/docker/netns/1"], 0x7ffd /* 9 vars */) = 0`;
-  expect(startedPrograms(trace)).toEqual([
+  expect(countStartedProcesses(trace)).toEqual([
     ["ip", 2],
     ["nft", 1],
     ["set-ipv6", 1],
   ]);
-  expect(startedPrograms("")).toEqual([]);
+  expect(countStartedProcesses("")).toEqual([]);
 });

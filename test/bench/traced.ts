@@ -1,5 +1,5 @@
 /** Counts how often each command was started in the output of `strace -f -z -e trace=execve`, most frequent first. */
-export function startedPrograms(trace: string): readonly (readonly [string, number])[] {
+export function countStartedProcesses(trace: string): readonly (readonly [string, number])[] {
   const counts = new Map<string, number>();
   // Use argv[0], because daemons re-execute /proc/self/exe under other names.
   for (const [, path = ""] of trace.matchAll(/\bexecve\("[^"]*", \["([^"]*)"/g)) {

@@ -31,7 +31,7 @@ import { getRegistry, isImageReference, withoutDigest, withTag } from "../../cli
 import { alignColumns } from "../../cli/text/table.ts";
 import { escapeControls, escapeLine, escapeLogText, indentContinuationLines } from "../../cli/text/visible.ts";
 import { findClosestWord, splitCsvFields, splitShellWords } from "../../cli/text/words.ts";
-import type { HardCase } from "./hard-case.ts";
+import type { StressCase } from "./hard-case.ts";
 
 /**
  * Linux rejects an argument of 131,072 characters. Inputs are also tried at ten times this length, which is about four
@@ -50,7 +50,7 @@ const flags: Rows = Object.fromEntries(
     ratio: floatFlag,
     text: stringFlag,
     whole: uintFlag,
-  }).map(([name, flag]): [string, HardCase["parse"]] => [
+  }).map(([name, flag]): [string, StressCase["parse"]] => [
     `a ${name} flag`,
     (given) => flag("", "f").read(given, undefined),
   ]),
@@ -89,7 +89,7 @@ const files: Rows = {
 };
 
 /** Parsers for daemon responses. */
-const answers: Rows = {
+const responseParsers: Rows = {
   "log frames": (given) => frameReader()(Buffer.from(given)),
   "a log message": (given) => [parseLogLine(given, false), parseLogLine(given, true)],
   "terminal output": (given) => [
@@ -101,7 +101,7 @@ const answers: Rows = {
   "a table": (given) => alignColumns(given.split("\n")),
 };
 
-function rowsOf(parsers: Rows, length: number): readonly HardCase[] {
+function rowsOf(parsers: Rows, length: number): readonly StressCase[] {
   return Object.entries(parsers).map(([name, parse]) => ({ name, length, parse, refusal: CliError }));
 }
 
@@ -132,16 +132,16 @@ const services: typeof lines = {
  * Creates a case that passes the input length to `make` as a line count. It ignores the common patterns, which do not
  * apply.
  */
-function built(name: string, make: (count: number) => unknown): HardCase {
+function built(name: string, make: (count: number) => unknown): StressCase {
   const parse = (given: string): unknown => (given.startsWith("built") ? make(given.length) : undefined);
-  return { name, length: 1_500, shapes: [["built", " ", ""]], parse, refusal: CliError };
+  return { name, length: 1_500, patterns: [["built", " ", ""]], parse, expectedError: CliError };
 }
 
 function repeated(count: number, line: (at: number) => string, indent = ""): string {
   return Array.from({ length: count }, (_, at) => `${indent}${line(at + 1)}\n`).join("");
 }
 
-const few: readonly HardCase[] = [
+const few: readonly StressCase[] = [
   ...Object.entries(lines).map(([name, line]) =>
     built(name, (count) => compose(`x-0: &a0 { a: 1, b: 2 }\n${repeated(count, line)}`)),
   ),
@@ -179,12 +179,12 @@ const few: readonly HardCase[] = [
 ];
 
 /** The CLI's parsers for untrusted or oversized input. */
-export const hardCases: readonly HardCase[] = [
+export const hardCases: readonly StressCase[] = [
   ...rowsOf(argumentsOf, argumentLength),
   ...rowsOf(files, 100_000),
-  ...rowsOf(answers, 100_000),
+  ...rowsOf(responseParsers, 100_000),
   // Ten times this length is a tenth of the size limit. The YAML parser needs seconds for a million of certain
   // characters.
-  { name: "a compose file", length: 10_000, parse: (given) => compose(given), refusal: CliError },
+  { name: "a compose file", length: 10_000, parse: (given) => compose(given), expectedError: CliError },
   ...few,
 ];

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
-import { overruns } from "./overruns.ts";
+import { findOverruns } from "./overruns.ts";
 
 test("kills and reports a parser that hangs, then continues with the remaining parsers", async () => {
   const table = `export const hardCases = [
     { name: "endless", length: 1, parse: () => { for (;;); } },
     { name: "strict", length: 1, parse: (text) => { if (text === "\\t") throw new Error("no tabs"); } },
   ];`;
-  const found = await overruns(new URL(`data:text/javascript,${encodeURIComponent(table)}`), {
-    processorMs: 500,
+  const found = await findOverruns(new URL(`data:text/javascript,${encodeURIComponent(table)}`), {
+    cpuMs: 500,
     memoryMb: 512,
   });
   expect(found).toEqual([

@@ -3,12 +3,12 @@ import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 
-export interface Cap {
+export interface ResourceLimits {
   /**
    * The CPU time limit per input. Wall clock time would depend on host load. A runaway parser takes minutes or never
    * finishes.
    */
-  readonly processorMs: number;
+  readonly cpuMs: number;
   readonly memoryMb: number;
 }
 
@@ -16,9 +16,9 @@ export interface Cap {
  * Runs a module's `stressCases` in child processes, which are killed if an input takes too long. Returns a line for
  * each attempt that exceeded the limits or threw an unexpected error. After a kill, the rest of that case is skipped.
  */
-export async function overruns(
+export async function findOverruns(
   table: URL,
-  cap: Cap = { processorMs: 10_000, memoryMb: 512 },
+  cap: ResourceLimits = { cpuMs: 10_000, memoryMb: 512 },
 ): Promise<readonly string[]> {
   const found: string[] = [];
   for (let next: number | undefined = 0; next !== undefined; ) {
@@ -36,39 +36,42 @@ interface Run {
 }
 
 /** A message from the child process: the start of an attempt, a case's failures, or completion. */
-type News = { readonly at: number; readonly attempt: string } | { readonly wrong: readonly string[] } | { over: true };
+type ChildMessage =
+  | { readonly at: number; readonly attempt: string }
+  | { readonly wrong: readonly string[] }
+  | { over: true };
 
-async function tryFrom(table: URL, first: number, { processorMs, memoryMb }: Cap): Promise<Run> {
+async function tryFrom(table: URL, first: number, { cpuMs, memoryMb }: ResourceLimits): Promise<Run> {
   const program = fileURLToPath(new URL("./child.ts", import.meta.url));
   const args = [`--max-old-space-size=${memoryMb}`, program, table.href, `${first}`];
   const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
   const closed = new Promise<string>((resolve) => child.on("close", (code, signal) => resolve(`${signal ?? code}`)));
-  let complaint = "";
+  let stderr = "";
   child.stderr.on("data", (bytes: Buffer) => {
-    complaint = `${complaint}${bytes}`.slice(-2_000);
+    stderr = `${stderr}${bytes}`.slice(-2_000);
   });
   let before = 0;
   const watch = setInterval(() => {
-    if (processorMsOf(child.pid) - before > processorMs) child.kill("SIGKILL");
+    if (readCpuMs(child.pid) - before > cpuMs) child.kill("SIGKILL");
   }, 100);
   const found: string[] = [];
   let latest = { at: first - 1, attempt: "loading the module" };
   for await (const line of createInterface(child.stdout)) {
-    before = processorMsOf(child.pid);
-    const news = JSON.parse(line) as News; // The cast follows the output of child.ts.
-    if ("over" in news) latest = { at: Number.POSITIVE_INFINITY, attempt: "" };
-    else if ("wrong" in news) found.push(...news.wrong);
-    else latest = news;
+    before = readCpuMs(child.pid);
+    const message = JSON.parse(line) as ChildMessage; // The cast follows the output of child.ts.
+    if ("over" in message) latest = { at: Number.POSITIVE_INFINITY, attempt: "" };
+    else if ("wrong" in message) found.push(...message.wrong);
+    else latest = message;
   }
   clearInterval(watch);
   const end = await closed;
   if (latest.at === Number.POSITIVE_INFINITY) return { found, next: undefined };
-  if (latest.at < first) throw new Error(`failed to run ${table.href}: ${complaint}`);
+  if (latest.at < first) throw new Error(`failed to run ${table.href}: ${stderr}`);
   return { found: [...found, `${latest.attempt} ended the process (${end})`], next: latest.at + 1 };
 }
 
 /** Returns the CPU time of a process across all its threads, or 0 if it has exited. */
-function processorMsOf(pid: number | undefined): number {
+function readCpuMs(pid: number | undefined): number {
   try {
     const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ").at(-1)?.split(" ") ?? [];
     const [user, system] = fields.slice(11, 13).map(Number);

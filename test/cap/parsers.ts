@@ -43,20 +43,20 @@ import { parseConstraints } from "../../scheduler/constraint.ts";
 import { pullQuery } from "../../worker/engine/docker/image-reference.ts";
 import { jsonLines } from "../../worker/engine/docker/json-lines.ts";
 import { LogFrames } from "../../worker/engine/docker/log-frames.ts";
-import type { HardCase } from "./hard-case.ts";
+import type { StressCase } from "./hard-case.ts";
 
 /** For inputs that are limited only by the request size, or are unlimited streams. */
 const longLength = 100_000;
 
 /** The parsers for untrusted input in managers, workers and skeind. Add an entry here for every new parser. */
-export const hardCases: readonly HardCase[] = [
+export const hardCases: readonly StressCase[] = [
   { name: "duration", length: limits.quantityLengthMax, parse: parseDurationNanos },
   { name: "size", length: limits.quantityLengthMax, parse: parseSize },
   {
     name: "template",
     length: limits.templateLengthMax,
     parse: (text) => expandText("Env A", text, known),
-    shapes: [
+    patterns: [
       ["", " ", "a{{- 1}}"],
       ["{{", " ", "}}"],
       ["{{/*", "*/", ""],
@@ -74,7 +74,7 @@ export const hardCases: readonly HardCase[] = [
     name: "template's work",
     length: 2_000,
     parse: (text) => expandText("Env A", text, known),
-    shapes: [
+    patterns: [
       ["", "{{range $.Labels}}", "{{end}}".repeat(20)],
       ["{{range $.Labels}}".repeat(20), "{{$x := 1}}", "{{end}}".repeat(20)],
       ['{{$x := "12345678"}}', "{{$x = print $x $x}}", "{{$x}}"],
@@ -136,7 +136,7 @@ export const hardCases: readonly HardCase[] = [
     name: "certificate request",
     length: limits.certificateRequestLengthMax,
     parse: readRequestKey,
-    shapes: [
+    patterns: [
       ["-----BEGIN CERTIFICATE REQUEST-----", " ", ""],
       ["-----BEGIN CERTIFICATE REQUEST-----\n", "MIAw", "\n-----END CERTIFICATE REQUEST-----"],
     ],
@@ -158,7 +158,10 @@ export const hardCases: readonly HardCase[] = [
       const members = Object.fromEntries([...text].map((_, at) => [`${at}/tcp`, [{ HostPort: text.slice(0, 9) }]]));
       const EndpointsConfig = { a: { Aliases: [text], IPAMConfig: { IPv4Address: text } } };
       const body = { HostConfig: { NetworkMode: text, PortBindings: members }, NetworkingConfig: { EndpointsConfig } };
-      return [parseBindings(body.HostConfig), getRequestedEndpoints(body).map((leg) => toAttachmentRequest(leg, text))];
+      return [
+        parseBindings(body.HostConfig),
+        getRequestedEndpoints(body).map((endpoint) => toAttachmentRequest(endpoint, text)),
+      ];
     },
   },
   { name: "filters", length: longLength, parse: (filters) => readFilters(new URLSearchParams({ filters }), []) },
@@ -188,12 +191,12 @@ export const hardCases: readonly HardCase[] = [
     name: "engine's events",
     length: longLength,
     parse: countLines,
-    refusal: EngineError,
+    expectedError: EngineError,
   },
   {
     name: "container's log",
     length: longLength,
-    refusal: EngineError,
+    expectedError: EngineError,
     parse(text) {
       for (const isTerminal of [true, false]) {
         const frames = new LogFrames(isTerminal);
@@ -217,12 +220,12 @@ function service(container: object): void {
   validateServiceSpec(serviceSpec(container));
 }
 
-function ofField(field: string, wordsOf: (text: string) => unknown): HardCase {
-  const parse = (text: string): void => service({ [field]: wordsOf(text) });
+function ofField(field: string, toValue: (text: string) => unknown): StressCase {
+  const parse = (text: string): void => service({ [field]: toValue(text) });
   return { name: `container's ${field}`, length: limits.textLengthMax, parse };
 }
 
-function ofService(label: string): HardCase {
+function ofService(label: string): StressCase {
   return {
     name: `label ${label}`,
     length: limits.labelLengthMax,
@@ -236,7 +239,7 @@ function ofService(label: string): HardCase {
   };
 }
 
-function ofContainer(label: string): HardCase {
+function ofContainer(label: string): StressCase {
   const parse = (text: string): void => service({ Labels: { [label]: text } });
   return { name: `container label ${label}`, length: limits.labelLengthMax, parse };
 }

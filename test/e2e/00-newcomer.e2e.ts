@@ -1,7 +1,17 @@
 import { readFileSync } from "node:fs";
 import { afterAll, describe, expect, test } from "vitest";
 import { attempt } from "../../deploy/tools/command.ts";
-import { converged, docker, eventually, healthy, lab, linesOf, nodeNames, root, runningContainers } from "./world.ts";
+import {
+  docker,
+  eventually,
+  lab,
+  linesOf,
+  nodeNames,
+  root,
+  runningContainers,
+  waitForContainers,
+  waitUntilHealthy,
+} from "./world.ts";
 
 /** Returns the commands in a document's ```sh blocks, in order. */
 function commandsIn(path: string): string[] {
@@ -10,7 +20,7 @@ function commandsIn(path: string): string[] {
 }
 
 /** Runs a command line in the project directory, as a user would. */
-function typed(line: string): Promise<{ code: number; stdout: string; stderr: string }> {
+function runAsUser(line: string): Promise<{ code: number; stdout: string; stderr: string }> {
   return attempt(["sh", "-c", line], { directory: root });
 }
 
@@ -21,10 +31,10 @@ afterAll(async () => {
 
 describe("the quick start", () => {
   test("npm start creates a cluster with the demo stack, and a second npm start changes nothing", async () => {
-    await healthy();
+    await waitUntilHealthy();
     const before = (await runningContainers()).map(({ id }) => id).sort();
     expect(before).toHaveLength(9);
-    const again = await typed("npm start --silent");
+    const again = await runAsUser("npm start --silent");
     expect(again.code).toBe(0);
     for (const host of nodeNames) expect(again.stdout).toContain(`http://${lab.host(host).address}:8080`);
     expect(again.stdout).toContain(`export DOCKER_HOST=unix://${lab.host("m1").skeinSocket}`);
@@ -37,30 +47,32 @@ describe("the quick start", () => {
   test("runs every command in the README with the documented output", async () => {
     const [list, page, kill, tasks, start, ...more] = commandsIn("README.md");
     expect(more).toEqual([]);
-    const nodes = await typed(list ?? "");
+    const nodes = await runAsUser(list ?? "");
     expect(nodes.stdout.match(/Ready/g)).toHaveLength(5);
     expect(nodes.stdout.match(/Leader/g)).toHaveLength(1);
-    const first = await typed(page ?? "");
+    const first = await runAsUser(page ?? "");
     expect(first.stdout).toContain(`client: ${lab.host("client").address}`);
-    const counts = [first, await typed(page ?? "")].map(({ stdout }) => Number(/^count: (\d+)$/m.exec(stdout)?.[1]));
+    const counts = [first, await runAsUser(page ?? "")].map(({ stdout }) =>
+      Number(/^count: (\d+)$/m.exec(stdout)?.[1]),
+    );
     expect(counts[1]).toBeGreaterThan(counts[0] ?? Number.NaN);
-    expect((await typed(kill ?? "")).code).toBe(0);
+    expect((await runAsUser(kill ?? "")).code).toBe(0);
     await eventually("web tasks elsewhere", async () => {
-      const { code, stdout } = await typed(tasks ?? "");
+      const { code, stdout } = await runAsUser(tasks ?? "");
       const running = linesOf(stdout.trim()).filter((line) => / Running +Running /.test(line));
       return code === 0 && running.length === 3 && running.every((line) => !line.includes(" w1 "));
     });
-    expect((await typed(start ?? "")).code).toBe(0);
-    await healthy();
-    await converged("counter_agent", 5);
-    await converged("counter_web", 3);
+    expect((await runAsUser(start ?? "")).code).toBe(0);
+    await waitUntilHealthy();
+    await waitForContainers("counter_agent", 5);
+    await waitForContainers("counter_web", 3);
   });
 
   test("restores the same cluster with npm start after all processes are killed", async () => {
     const before = linesOf(await docker("m1", "node", "ls", "-q")).sort();
     await Promise.all(nodeNames.map((host) => lab.kill(host)));
-    expect((await typed("npm start --silent")).code).toBe(0);
+    expect((await runAsUser("npm start --silent")).code).toBe(0);
     expect(linesOf(await docker("m1", "node", "ls", "-q")).sort()).toEqual(before);
-    await converged("counter_web", 3);
+    await waitForContainers("counter_web", 3);
   });
 });

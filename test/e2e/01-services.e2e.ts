@@ -1,24 +1,24 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import {
-  converged,
   docker,
-  emptied,
   engine,
   eventually,
   fetchFromClient,
-  healthy,
   lab,
   linesOf,
   managerNames,
+  removeAllServices,
   runningContainers,
   sleeper,
+  waitForContainers,
+  waitUntilHealthy,
 } from "./world.ts";
 
 beforeAll(async () => {
-  await healthy();
+  await waitUntilHealthy();
   await docker("m1", "stack", "rm", "counter"); // The demo stack exists if this file runs alone.
 });
-afterAll(emptied);
+afterAll(removeAllServices);
 
 describe("the stock docker CLI", () => {
   test.each(managerNames)("lists five nodes and one leader with node ls on %s", async (host) => {
@@ -49,21 +49,21 @@ describe("the stock docker CLI", () => {
 
   test("spreads tasks on create, adds and removes tasks on scale, and cleans up on rm", async () => {
     await docker("m1", "service", "create", "--quiet", "--name", "s", "--replicas", "6", ...sleeper);
-    const six = await converged("s", 6);
+    const six = await waitForContainers("s", 6);
     const nodes = linesOf(
       await docker("m2", "service", "ps", "s", "--filter", "desired-state=running", "--format", "{{.Node}}"),
     );
     expect(nodes).toHaveLength(6);
-    for (const node of new Set(nodes)) expect(nodes.filter((one) => one === node).length).toBeLessThanOrEqual(2);
+    for (const node of new Set(nodes)) expect(nodes.filter((item) => item === node).length).toBeLessThanOrEqual(2);
     expect(new Set(six.map(({ host }) => host)).size).toBe(5);
 
     await docker("m3", "service", "scale", "s=10");
-    const ten = await converged("s", 10);
+    const ten = await waitForContainers("s", 10);
     expect(ten.map(({ id }) => id)).toEqual(expect.arrayContaining(six.map(({ id }) => id)));
     expect(await docker("m1", "service", "ls", "--filter", "name=s", "--format", "{{.Replicas}}")).toBe("10/10");
 
     await docker("m2", "service", "scale", "s=2");
-    const two = await converged("s", 2);
+    const two = await waitForContainers("s", 2);
     expect(ten.map(({ id }) => id)).toEqual(expect.arrayContaining(two.map(({ id }) => id)));
 
     await docker("m1", "service", "rm", "s");
@@ -74,8 +74,8 @@ describe("the stock docker CLI", () => {
   test("runs a global service on every node, and moves tasks off a drained node", async () => {
     await docker("m1", "service", "create", "--quiet", "--name", "everywhere", "--mode", "global", ...sleeper);
     await docker("m1", "service", "create", "--quiet", "--name", "spread", "--replicas", "5", ...sleeper);
-    expect(new Set((await converged("everywhere", 5)).map(({ host }) => host)).size).toBe(5);
-    await converged("spread", 5);
+    expect(new Set((await waitForContainers("everywhere", 5)).map(({ host }) => host)).size).toBe(5);
+    await waitForContainers("spread", 5);
     await docker("m1", "node", "update", "--availability", "drain", "w2");
     await eventually("w2 to be empty and the rest complete", async () => {
       const spread = await runningContainers("spread");
@@ -84,22 +84,22 @@ describe("the stock docker CLI", () => {
       return onDrained.length === 0 && spread.length === 5 && everywhere.length === 4;
     });
     await docker("m1", "node", "update", "--availability", "active", "w2");
-    await converged("everywhere", 5);
+    await waitForContainers("everywhere", 5);
     await docker("m1", "service", "rm", "everywhere", "spread");
     await eventually("nothing left", async () => (await runningContainers()).length === 0);
   });
 
   test("starts a global task on a new node without affecting other nodes", async () => {
     await docker("m1", "service", "create", "--quiet", "--name", "g", "--mode", "global", ...sleeper);
-    const before = await converged("g", 5);
+    const before = await waitForContainers("g", 5);
     const former = await docker("m1", "node", "ls", "--quiet", "--filter", "name=w1");
     await docker("w1", "swarm", "leave");
-    const without = await converged("g", 4);
+    const without = await waitForContainers("g", 4);
     await eventually("w1 to be missed", async () => (await docker("m1", "node", "ls")).includes("Down"));
     await docker("m1", "node", "rm", former);
     const token = await docker("m1", "swarm", "join-token", "--quiet", "worker");
     await docker("w1", "swarm", "join", "--token", token, `${lab.host("m1").address}:2377`);
-    const joined = await converged("g", 5);
+    const joined = await waitForContainers("g", 5);
     expect(joined.filter(({ host }) => host !== "w1")).toEqual(before.filter(({ host }) => host !== "w1"));
     expect(without).toEqual(before.filter(({ host }) => host !== "w1"));
     expect(await docker("m1", "node", "ls", "--quiet", "--filter", "name=w1")).not.toBe(former);
@@ -123,9 +123,9 @@ describe("the stock docker CLI", () => {
       "V=1",
       ...sleeper,
     );
-    const before = await converged("rolling", 3);
+    const before = await waitForContainers("rolling", 3);
     await docker("m1", "service", "update", "--quiet", "--env-add", "V=2", "rolling");
-    const after = await converged("rolling", 3);
+    const after = await waitForContainers("rolling", 3);
     expect(after.filter(({ id }) => before.some((old) => old.id === id))).toEqual([]);
     expect(await docker("m1", "service", "inspect", "rolling", "--format", "{{.UpdateStatus.State}}")).toBe(
       "completed",
@@ -142,7 +142,7 @@ describe("the stock docker CLI", () => {
     const mount = ["--mount", "type=bind,source=/var/run/docker.sock,target=/docker.sock"];
     const place = ["--constraint", "node.hostname==m2"];
     await docker("m1", "service", "create", "--quiet", "--name", "tool", ...place, ...mount, ...sleeper);
-    const [container] = await converged("tool", 1);
+    const [container] = await waitForContainers("tool", 1);
     const process = await engine("m2", "inspect", "--format", "{{.State.Pid}}", container?.id ?? "");
     const mounted = `unix:///proc/${process}/root/docker.sock`;
     const list = ["service", "ls", "--filter", "name=tool", "--format", "{{.Replicas}}"];
@@ -214,7 +214,7 @@ describe("the stock docker CLI", () => {
       "-c",
       script,
     );
-    const container = await converged("gated", 1);
+    const container = await waitForContainers("gated", 1);
     const state = async (): Promise<string> => docker("m1", "service", "ps", "gated", "--format", "{{.CurrentState}}");
     // The managers learn about the container shortly after the engine starts it.
     await eventually("starting while unhealthy", async () => (await state()).startsWith("Starting"));

@@ -4,26 +4,26 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import {
   composeFile,
-  converged,
   docker,
   dockerTry,
-  emptied,
   engine,
   eventually,
   fetchFromClient,
-  healthy,
   lab,
   linesOf,
   nodeNames,
+  removeAllServices,
   runningContainers,
   skein,
   skeinTry,
+  waitForContainers,
+  waitUntilHealthy,
 } from "./world.ts";
 
-beforeAll(healthy);
+beforeAll(waitUntilHealthy);
 afterAll(async () => {
   await docker("m1", "stack", "rm", "counter");
-  await emptied();
+  await removeAllServices();
 });
 
 const clientAddress = (): string => lab.host("client").address;
@@ -47,9 +47,9 @@ describe("the counter stack", () => {
     await skein("m1", "stack", "deploy", "-c", composeFile, "counter");
     expect(await specsOf("counter")).toEqual(byDocker);
     expect(Object.keys(byDocker)).toEqual(["counter_agent", "counter_redis", "counter_web"]);
-    await converged("counter_web", 3);
-    await converged("counter_redis", 1);
-    await converged("counter_agent", 5);
+    await waitForContainers("counter_web", 3);
+    await waitForContainers("counter_redis", 1);
+    await waitForContainers("counter_agent", 5);
   });
 
   test("restarts nothing when the same file is deployed again", async () => {
@@ -87,8 +87,8 @@ describe("the counter stack", () => {
     const others = (await runningContainers("counter_web")).filter(({ host }) => host !== redis?.host);
     expect(others.length).toBeGreaterThan(0);
     for (const { host, id } of others) {
-      const answer = await engine(host, "exec", id, "sh", "-c", "printf 'PING\\r\\nQUIT\\r\\n' | nc -w 2 redis 6379");
-      expect(answer).toContain("+PONG");
+      const response = await engine(host, "exec", id, "sh", "-c", "printf 'PING\\r\\nQUIT\\r\\n' | nc -w 2 redis 6379");
+      expect(response).toContain("+PONG");
       const service = await engine(host, "exec", id, "nslookup", "redis");
       const tasks = await engine(host, "exec", id, "nslookup", "tasks.redis");
       expect(addressIn(service)).not.toBe(addressIn(tasks));
@@ -179,7 +179,7 @@ describe("the counter stack", () => {
     const name = linesOf(tasks)
       .find((line) => line.endsWith(" w2"))
       ?.split(" ")[0];
-    const ask = async (...words: string[]): Promise<string> => await docker("m3", ...words);
+    const ask = async (...args: string[]): Promise<string> => await docker("m3", ...args);
     expect(await ask("inspect", "--format", "{{.Id}}", name ?? "")).toBe(far?.id);
     expect(await ask("exec", name ?? "", "hostname")).toBe(await engine("w2", "exec", far?.id ?? "", "hostname"));
     const shell = (command: string) => lab.exec("m1", ["sh", "-c", command]);
@@ -227,7 +227,7 @@ describe("the counter stack", () => {
       "-h",
       "/bin",
     );
-    const peers = await converged("peer", 5);
+    const peers = await waitForContainers("peer", 5);
     for (const { host, id } of peers) {
       await eventually(`VIP of peer from ${host}`, async () => {
         const output = await engine(
@@ -257,9 +257,9 @@ test("attaches a standalone container on a worker to an overlay network, with se
   const page = "mkdir -p /www; hostname > /www/index.html; httpd -f -p 80 -h /www";
   const serve = ["busybox", "sh", "-c", page];
   await docker("m1", "service", "create", "--quiet", "--name", "shop", "--network", "lent", ...serve);
-  const [task] = await converged("shop", 1);
-  const words = ["--network", "lent", "--ip", "10.77.0.77", "--publish", "8097:80", "--hostname", "by-hand", ...serve];
-  await docker("w1", "run", "--detach", "--name", "guest", ...words);
+  const [task] = await waitForContainers("shop", 1);
+  const args = ["--network", "lent", "--ip", "10.77.0.77", "--publish", "8097:80", "--hostname", "by-hand", ...serve];
+  await docker("w1", "run", "--detach", "--name", "guest", ...args);
   const addressOf = async (host: string, id: string, name: string): Promise<string> =>
     addressIn(await engine(host, "exec", id, "nslookup", name)) ?? "";
   await eventually("the service to find it", async () => {
@@ -301,7 +301,7 @@ test("attaches a standalone container on a worker to an overlay network, with se
 });
 
 test("starts a stack in depends_on order, and does not update the dependents of a failed migration", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "skein-order-"));
+  const directory = mkdtempSync(join(tmpdir(), "skein-order-"));
   const deploy = (code: number) => {
     const text = `services:
   app:
@@ -319,22 +319,22 @@ test("starts a stack in depends_on order, and does not update the dependents of 
     command: sh -c 'sleep 2; touch /ready; sleep 100000'
     stop_grace_period: 1s
     healthcheck: { test: test -f /ready, interval: 500ms, retries: 20 }`;
-    writeFileSync(join(folder, "compose.yml"), text);
-    return skeinTry("m1", "stack", "deploy", "--resolve-image", "never", "-c", join(folder, "compose.yml"), "order");
+    writeFileSync(join(directory, "compose.yml"), text);
+    return skeinTry("m1", "stack", "deploy", "--resolve-image", "never", "-c", join(directory, "compose.yml"), "order");
   };
   try {
     expect((await deploy(0)).code).toBe(0);
-    const [app] = await converged("order_app", 1);
-    const [db] = await converged("order_db", 1);
+    const [app] = await waitForContainers("order_app", 1);
+    const [db] = await waitForContainers("order_db", 1);
     expect((app?.startedAt ?? "") > (db?.startedAt ?? "")).toBe(true);
     const failed = await deploy(3);
     expect(failed.code).toBe(1);
     expect(failed.stderr).toContain("order_migrate did not converge");
     expect(failed.stderr).toContain("services not deployed: order_app");
-    expect(await converged("order_app", 1)).toEqual([app]);
+    expect(await waitForContainers("order_app", 1)).toEqual([app]);
   } finally {
     await docker("m1", "stack", "rm", "order");
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 });
 

@@ -1,47 +1,47 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import {
   composeFile,
-  converged,
   docker,
   dockerTry,
-  emptied,
   engine,
   eventually,
   fetchFromClient,
-  healthy,
   lab,
   leader,
   linesOf,
   managerNames,
   nodeNames,
+  removeAllServices,
   runningContainers,
   skein,
   sleeper,
   startLoad,
+  waitForContainers,
+  waitUntilHealthy,
 } from "./world.ts";
 
 beforeAll(async () => {
-  await healthy();
+  await waitUntilHealthy();
   await skein("m1", "stack", "deploy", "-c", composeFile, "counter");
-  await settled();
+  await waitUntilSettled();
 });
 beforeEach(async () => {
   for (const host of nodeNames) await lab.start(host); // A failed test may have left a host powered off.
-  await settled();
+  await waitUntilSettled();
 });
 afterAll(async () => {
   await docker("m1", "stack", "rm", "counter");
-  await emptied();
+  await removeAllServices();
 });
 
 const pageOf = (host: string): string => `http://${lab.host(host).address}:8080/`;
 
 /** Waits until the stack has converged, every node is up, and the page responds on all nodes. */
-async function settled(): Promise<void> {
-  await healthy();
-  await converged("counter_web", 3);
-  await converged("counter_redis", 1);
-  await converged("counter_agent", 5);
+async function waitUntilSettled(): Promise<void> {
+  await waitUntilHealthy();
+  await waitForContainers("counter_web", 3);
+  await waitForContainers("counter_redis", 1);
+  await waitForContainers("counter_agent", 5);
   for (const host of nodeNames) await eventually(`the page on ${host}`, () => fetchFromClient(pageOf(host)));
 }
 
@@ -53,9 +53,9 @@ describe("faults", () => {
   test("reschedules tasks and keeps serving when a worker loses power, with no duplicates after it returns", async () => {
     const urls = nodeNames.filter((host) => host !== "w1").map(pageOf);
     await docker("m1", "service", "create", "--quiet", "--name", "witness", "--replicas", "5", ...sleeper);
-    expect((await converged("witness", 5)).filter(({ host }) => host === "w1")).toHaveLength(1);
+    expect((await waitForContainers("witness", 5)).filter(({ host }) => host === "w1")).toHaveLength(1);
     await lab.kill("w1");
-    await converged("witness", 5);
+    await waitForContainers("witness", 5);
     await eventually("three web tasks elsewhere", async () => {
       const rows = linesOf(
         await docker(
@@ -72,14 +72,14 @@ describe("faults", () => {
       return rows.length === 3 && rows.every((row) => /^(m1|m2|m3|w2) Running/.test(row));
     });
     const load = startLoad(urls);
-    await converged("counter_web", 3);
+    await waitForContainers("counter_web", 3);
     expect((await runningContainers("counter_web")).every(({ host }) => host !== "w1")).toBe(true);
     expect(await docker("m1", "node", "ls", "--filter", "name=w1", "--format", "{{.Status}}")).toBe("Down");
     await docker("m1", "service", "rm", "witness");
     await lab.start("w1");
-    await healthy();
-    await converged("counter_agent", 5);
-    await converged("counter_web", 3);
+    await waitUntilHealthy();
+    await waitForContainers("counter_agent", 5);
+    await waitForContainers("counter_web", 3);
     const report = await load.stop();
     expect(report.answered).toBeGreaterThan(10);
     expect(report.failures).toEqual([]);
@@ -89,14 +89,25 @@ describe("faults", () => {
   test("keeps 100 acknowledged creates, accepts writes and restarts no other containers when the leader loses power", async () => {
     const old = await leader();
     const others = managerNames.filter((host) => host !== old);
-    const asked = others[0] ?? "";
+    const managerHost = others[0] ?? "";
     const names = Array.from({ length: 100 }, (_, index) => `config-${index}`);
     for (let start = 0; start < names.length; start += 20) {
       await Promise.all(
         names
           .slice(start, start + 20)
           .map((name) =>
-            docker(asked, "service", "create", "--detach", "--quiet", "--name", name, "--replicas", "0", "busybox"),
+            docker(
+              managerHost,
+              "service",
+              "create",
+              "--detach",
+              "--quiet",
+              "--name",
+              name,
+              "--replicas",
+              "0",
+              "busybox",
+            ),
           ),
       );
     }
@@ -104,7 +115,7 @@ describe("faults", () => {
     await lab.kill(old);
     await eventually("a write through a remaining manager", async () => {
       const made = await dockerTry(
-        asked,
+        managerHost,
         "service",
         "create",
         "--detach",
@@ -116,12 +127,12 @@ describe("faults", () => {
       );
       return made.code === 0 || made.stderr.includes("already exists");
     });
-    const listed = linesOf(await docker(asked, "service", "ls", "--format", "{{.Name}}"));
+    const listed = linesOf(await docker(managerHost, "service", "ls", "--format", "{{.Name}}"));
     expect(names.filter((name) => !listed.includes(name))).toEqual([]);
     const after = (await runningContainers()).map(({ id }) => id);
     expect(before.filter((id) => !after.includes(id))).toEqual([]);
     await lab.start(old);
-    await healthy();
+    await waitUntilHealthy();
     const everywhere = linesOf(await docker(old, "service", "ls", "--format", "{{.Name}}"));
     expect(names.filter((name) => !everywhere.includes(name))).toEqual([]);
     await docker("m1", "service", "rm", "after-the-loss", ...names);
@@ -133,8 +144,8 @@ describe("faults", () => {
     for (const host of nodeNames) {
       await lab.killAgent(host);
       await lab.start(host);
-      await healthy();
-      await load.answers(12);
+      await waitUntilHealthy();
+      await load.waitForResponses(12);
     }
     const report = await load.stop();
     expect(report.answered).toBeGreaterThan(50);
@@ -154,7 +165,7 @@ describe("faults", () => {
     await Promise.all(nodeNames.map((host) => lab.kill(host)));
     expect(await runningContainers()).toEqual([]);
     await Promise.all(nodeNames.map((host) => lab.start(host)));
-    await settled();
+    await waitUntilSettled();
     expect(linesOf(await docker("m1", "node", "ls", "-q")).sort()).toEqual(nodesBefore);
     expect(linesOf(await docker("m2", "service", "ls", "--format", "{{.ID}} {{.Name}}")).sort()).toEqual(
       servicesBefore,

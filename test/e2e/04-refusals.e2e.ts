@@ -1,10 +1,21 @@
 import { readdirSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { call } from "../../deploy/tools/unix-http.ts";
-import { docker, dockerTry, emptied, engine, eventually, healthy, lab, linesOf, skeinTry, sleeper } from "./world.ts";
+import {
+  docker,
+  dockerTry,
+  engine,
+  eventually,
+  lab,
+  linesOf,
+  removeAllServices,
+  skeinTry,
+  sleeper,
+  waitUntilHealthy,
+} from "./world.ts";
 
 test("rejects publishing the port that managers listen on", async () => {
-  await healthy();
+  await waitUntilHealthy();
   const refused = await dockerTry("m1", "service", "create", "--detach", "--publish", "2377:80", "busybox");
   expect(refused.code).toBe(1);
   expect(refused.stderr).toContain("port '2377' is reserved for cluster communication");
@@ -18,14 +29,14 @@ describe("an invalid join is rejected with the reason, and leaves no state", () 
   let afterwards: Traces;
 
   beforeAll(async () => {
-    await healthy();
+    await waitUntilHealthy();
     good = await docker("m1", "swarm", "join-token", "-q", "worker");
     const id = await docker("w2", "info", "--format", "{{.Swarm.NodeID}}");
     await runEverything();
     atWork = await tracesOn("w2");
     await docker("w2", "swarm", "leave");
     afterwards = await tracesOn("w2");
-    await emptied();
+    await removeAllServices();
     await docker("m1", "secret", "rm", "left");
     await docker("m1", "network", "rm", "left");
     await eventually(
@@ -38,7 +49,7 @@ describe("an invalid join is rejected with the reason, and leaves no state", () 
 
   afterAll(async () => {
     await docker("w2", "swarm", "join", "--token", good, leaderAddress());
-    await healthy();
+    await waitUntilHealthy();
   });
 
   test("leaves no container, network or secret on the node", () => {
@@ -92,7 +103,7 @@ describe("an invalid spec is rejected with Docker's status and the field name, a
   });
 
   beforeAll(async () => {
-    await healthy();
+    await waitUntilHealthy();
     await docker(
       "m1",
       "service",
@@ -107,7 +118,7 @@ describe("an invalid spec is rejected with Docker's status and the field name, a
       "busybox",
     );
   });
-  afterAll(emptied);
+  afterAll(removeAllServices);
 
   const cases: readonly (readonly [string, object, number, string])[] = [
     ["name with a dot", { ...good, Name: "a.b" }, 400, "name must be valid as a DNS name component"],
@@ -187,8 +198,8 @@ type Traces = Readonly<Record<"containers" | "networks" | "links" | "secrets", r
 
 /** Returns the resources that the swarm has created on a host, excluding its state files. */
 async function tracesOn(host: string): Promise<Traces> {
-  const inside = async (...words: readonly string[]): Promise<string[]> =>
-    linesOf((await lab.exec(host, words)).stdout.trim());
+  const inside = async (...args: readonly string[]): Promise<string[]> =>
+    linesOf((await lab.exec(host, args)).stdout.trim());
   const links = await inside("ip", "-brief", "link");
   return {
     containers: linesOf(await engine(host, "ps", "--all", "--quiet")),

@@ -4,19 +4,19 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { attempt } from "../../deploy/tools/command.ts";
 import {
-  converged,
   docker,
   dockerTry,
-  emptied,
   engine,
   eventually,
   fetchFromClient,
-  healthy,
   lab,
   linesOf,
   nodeNames,
+  removeAllServices,
   runningContainers,
   sleeper,
+  waitForContainers,
+  waitUntilHealthy,
 } from "./world.ts";
 
 /* Tests service features with the stock docker CLI, and verifies the results on the engines. */
@@ -25,12 +25,12 @@ let directory = "";
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "skein-orchestration-"));
-  await healthy();
+  await waitUntilHealthy();
 });
 afterAll(async () => {
   rmSync(directory, { recursive: true });
   await docker("m1", "node", "update", "--availability", "active", "w1");
-  await emptied();
+  await removeAllServices();
 });
 
 /** A task's container as its engine reports it, running or not. */
@@ -71,8 +71,8 @@ async function containerIds(host: string, service: string): Promise<string[]> {
   return linesOf(await engine(host, "ps", "--all", "--quiet", "--no-trunc", "--filter", filter));
 }
 
-function create(name: string, ...words: readonly string[]): Promise<string> {
-  return docker("m1", "service", "create", "--detach", "--name", name, ...words);
+function create(name: string, ...args: readonly string[]): Promise<string> {
+  return docker("m1", "service", "create", "--detach", "--name", name, ...args);
 }
 
 async function removed(...services: readonly string[]): Promise<void> {
@@ -128,11 +128,11 @@ const onWorkers = ["--constraint", "node.role==worker"] as const;
 test("rolls back a failed update, and keeps the tasks that it had not reached", async () => {
   const update = ["--update-failure-action", "rollback", "--update-monitor", "2s", "--update-delay", "1s"];
   await create("back", "--replicas", "3", "--restart-delay", "1s", ...update, ...sleeper);
-  const before = await converged("back", 3);
+  const before = await waitForContainers("back", 3);
   const shell = ["--args", 'sh -c "exit 3"'];
   await docker("m1", "service", "update", "--detach", ...shell, "back");
   await eventually("the rollback", async () => (await updateState("back")) === "rollback_completed");
-  const after = await converged("back", 3);
+  const after = await waitForContainers("back", 3);
   expect(after.filter(({ id }) => before.some((old) => old.id === id))).toHaveLength(2);
   const containers = await inspected("back");
   const running = containers.filter(({ State }) => State.Running);
@@ -143,7 +143,7 @@ test("rolls back a failed update, and keeps the tasks that it had not reached", 
 
 test("keeps all old tasks running and reports the error when the new image does not exist", async () => {
   await create("absent", "--replicas", "3", ...sleeper);
-  const before = await converged("absent", 3);
+  const before = await waitForContainers("absent", 3);
   const image = ["--no-resolve-image", "--image", "127.0.0.1:1/absent:1"]; // No registry listens on this address.
   await docker("m1", "service", "update", "--detach", ...image, "absent");
   await eventually("the update to pause", async () => (await updateState("absent")) === "paused");
@@ -158,7 +158,7 @@ test("keeps all old tasks running and reports the error when the new image does 
   const cure = ["--no-resolve-image", "--image", "busybox:latest", "--force"];
   await docker("m1", "service", "update", "--detach", ...cure, "absent");
   await eventually("the update", async () => (await updateState("absent")) === "completed");
-  const after = await converged("absent", 3);
+  const after = await waitForContainers("absent", 3);
   expect(after.filter(({ id }) => before.some((old) => old.id === id))).toEqual([]);
   await removed("absent");
 });
@@ -166,9 +166,9 @@ test("keeps all old tasks running and reports the error when the new image does 
 test("stops the old task only after the new task is healthy with start-first", async () => {
   const health = ["--health-cmd", "test -e /tmp/well", "--health-interval", "200ms", "--health-retries", "1000"];
   const script = "until [ -e /tmp/go ]; do sleep 0.1; done; touch /tmp/well; exec sleep 100000";
-  const words = ["--update-order", "start-first", "--update-monitor", "500ms", "--stop-grace-period", "100ms"];
-  await create("first", ...words, ...health, ...onWorkers, "busybox", "sh", "-c", script);
-  const [old] = await converged("first", 1);
+  const args = ["--update-order", "start-first", "--update-monitor", "500ms", "--stop-grace-period", "100ms"];
+  await create("first", ...args, ...health, ...onWorkers, "busybox", "sh", "-c", script);
+  const [old] = await waitForContainers("first", 1);
   expect(old).toBeDefined();
   const go = (container: { readonly host: string; readonly id: string } | undefined): Promise<string> =>
     engine(container?.host ?? "", "exec", container?.id ?? "", "touch", "/tmp/go");
@@ -179,13 +179,13 @@ test("stops the old task only after the new task is healthy with start-first", a
   await eventually("the first task to run", async () => (await states())[0]?.startsWith("Running Running"));
 
   await docker("m1", "service", "update", "--detach", "--env-add", "V=2", "first");
-  const both = await converged("first", 2);
+  const both = await waitForContainers("first", 2);
   expect(both.map(({ id }) => id)).toContain(old?.id);
   expect(await updateState("first")).toBe("updating");
   const fresh = both.find(({ id }) => id !== old?.id);
   await go(fresh);
   await eventually("the update", async () => (await updateState("first")) === "completed");
-  expect((await converged("first", 1))[0]?.id).toBe(fresh?.id);
+  expect((await waitForContainers("first", 1))[0]?.id).toBe(fresh?.id);
   const containers = await inspected("first");
   const started = containers.find(({ Id }) => Id === fresh?.id)?.State.StartedAt ?? "";
   const finished = containers.find(({ Id }) => Id === old?.id)?.State.FinishedAt ?? "";
@@ -212,12 +212,12 @@ test("runs a job to twenty completions with at most five concurrent tasks", asyn
 
 test("stops and restarts a global task on a drained node without restarting other tasks", async () => {
   await create("global", "--mode", "global", ...sleeper);
-  const before = await converged("global", 5);
+  const before = await waitForContainers("global", 5);
   await docker("m1", "node", "update", "--availability", "drain", "w1");
-  const drained = await converged("global", 4);
+  const drained = await waitForContainers("global", 4);
   expect(drained.map(({ host }) => host)).not.toContain("w1");
   await docker("m1", "node", "update", "--availability", "active", "w1");
-  const back = await converged("global", 5);
+  const back = await waitForContainers("global", 5);
   expect(back.filter(({ id }) => before.some((old) => old.id === id))).toHaveLength(4);
   expect(back.map(({ host }) => host).sort()).toEqual([...nodeNames].sort());
   await removed("global");
@@ -226,7 +226,7 @@ test("stops and restarts a global task on a drained node without restarting othe
 test("keeps the desired number of replicas running throughout a start-first drain", async () => {
   await create("moved", "--replicas", "4", "--update-order", "start-first", ...onWorkers, ...sleeper);
   await create("waves", "--replicas", "4", "--label", "skein.min-available=3", ...onWorkers, ...sleeper);
-  const before = [...(await converged("moved", 4)), ...(await converged("waves", 4))];
+  const before = [...(await waitForContainers("moved", 4)), ...(await waitForContainers("waves", 4))];
   expect(before.filter(({ host }) => host === "w1")).toHaveLength(4);
   const listed = async (): Promise<readonly (readonly [string, number])[]> => {
     const rows = linesOf(await docker("m1", "service", "ls", "--format", "{{.Name}} {{.Replicas}}"));
@@ -266,14 +266,14 @@ test("keeps the desired number of replicas running throughout a start-first drai
 });
 
 test("mounts secrets and configs with owner, mode and expanded templates, and never writes secrets to disk", async () => {
-  const word = `opensesame-${process.pid}-orchestration`;
+  const arg = `opensesame-${process.pid}-orchestration`;
   const plain = `plain-${process.pid}-orchestration {{.Task.ID}}`;
   const stored = async (kind: string, name: string, text: string, ...more: readonly string[]): Promise<void> => {
     writeFileSync(join(directory, name), text, { mode: 0o600 });
     await docker("m1", kind, "create", ...more, name, join(directory, name));
     rmSync(join(directory, name));
   };
-  await stored("secret", "word", word);
+  await stored("secret", "word", arg);
   const template = '{{.Service.Name}} {{.Node.Hostname}} {{env "ZONE"}} {{config "/etc/plain"}} {{secret "key"}}';
   await stored("config", "filled", template, "--template-driver", "golang");
   await stored("config", "plain", plain);
@@ -284,24 +284,24 @@ test("mounts secrets and configs with owner, mode and expanded templates, and ne
   ];
   const where = ["--env", "ZONE=eu", "--constraint", "node.hostname==w2"];
   await create("reader", ...where, ...references, ...sleeper);
-  const [reader] = await converged("reader", 1);
-  const inside = (...words: readonly string[]): Promise<string> => engine("w2", "exec", reader?.id ?? "", ...words);
+  const [reader] = await waitForContainers("reader", 1);
+  const inside = (...args: readonly string[]): Promise<string> => engine("w2", "exec", reader?.id ?? "", ...args);
   const files = ["/run/secrets/key", "/etc/filled", "/etc/plain"];
   expect(linesOf(await inside("stat", "-c", "%u:%g %a %n", ...files))).toEqual([
     ...["1000:100 400 /run/secrets/key", "5:6 440 /etc/filled", "0:0 444 /etc/plain"],
   ]);
-  expect(await inside("cat", "/run/secrets/key")).toBe(word);
-  expect(await inside("cat", "/etc/filled")).toBe(`reader w2 eu ${plain} ${word}`);
+  expect(await inside("cat", "/run/secrets/key")).toBe(arg);
+  expect(await inside("cat", "/etc/filled")).toBe(`reader w2 eu ${plain} ${arg}`);
   expect(linesOf(await inside("stat", "-f", "-c", "%T", "/run/secrets/key", "/etc/filled"))).toEqual([
     "tmpfs",
     "tmpfs",
   ]);
-  expect(await engine("w2", "inspect", reader?.id ?? "")).not.toContain(word);
+  expect(await engine("w2", "inspect", reader?.id ?? "")).not.toContain(arg);
   const disks = nodeNames.map((host) => lab.host(host).stateDirectory);
   const filesWith = async (text: string): Promise<string[]> =>
     linesOf((await attempt(["grep", "-rlF", "--exclude-dir=overlay2", text, ...disks])).stdout.trim());
   expect(await filesWith(plain)).not.toEqual([]);
-  expect(await filesWith(word)).toEqual([]);
+  expect(await filesWith(arg)).toEqual([]);
   await removed("reader");
   await docker("m1", "secret", "rm", "word");
   await docker("m1", "config", "rm", "filled", "plain");
@@ -313,8 +313,8 @@ test("explains tasks blocked by max replicas or host-mode ports, and rejects a c
   await create("port", "--replicas", "3", ...port, ...onWorkers, ...sleeper);
   expect(await explanation("most")).toMatch(/max replicas per node limit exceed/);
   expect(await explanation("port")).toMatch(/host-mode port already in use on 2 nodes/);
-  expect((await converged("most", 2)).map(({ host }) => host).sort()).toEqual(["w1", "w2"]);
-  expect((await converged("port", 2)).map(({ host }) => host).sort()).toEqual(["w1", "w2"]);
+  expect((await waitForContainers("most", 2)).map(({ host }) => host).sort()).toEqual(["w1", "w2"]);
+  expect((await waitForContainers("port", 2)).map(({ host }) => host).sort()).toEqual(["w1", "w2"]);
   const claim = ["--detach", "--name", "claim", "--publish", "target=80,published=18080", ...sleeper];
   const refused = await dockerTry("m1", "service", "create", ...claim);
   expect(refused.stderr).toMatch(/port '18080' is already in use by service 'port' \(\w+\) as a host-published port/);
@@ -324,10 +324,10 @@ test("explains tasks blocked by max replicas or host-mode ports, and rejects a c
 test("updates a start-first service that uses a host port on every node", async () => {
   const order = ["--update-order", "start-first", "--update-parallelism", "0", "--update-monitor", "1s"];
   await create("proxy", "--mode", "global", "--publish", "mode=host,target=80,published=18081", ...order, ...sleeper);
-  const before = await converged("proxy", nodeNames.length);
+  const before = await waitForContainers("proxy", nodeNames.length);
   await docker("m1", "service", "update", "--detach", "--env-add", "A=1", "proxy");
   await eventually("the update", async () => (await updateState("proxy")) === "completed");
-  const after = await converged("proxy", nodeNames.length);
+  const after = await waitForContainers("proxy", nodeNames.length);
   expect(after.filter(({ id }) => before.some((old) => old.id === id))).toEqual([]);
   expect(after.map(({ host }) => host).sort()).toEqual([...nodeNames]);
   await removed("proxy");
@@ -336,7 +336,7 @@ test("updates a start-first service that uses a host port on every node", async 
 test("publishes a port, restricts it to the nodes, and opens it again without a restart", async () => {
   const server = ["busybox", "httpd", "-f", "-p", "80", "-h", "/etc"];
   await create("site", "--stop-grace-period", "1s", ...server);
-  const before = await converged("site", 1);
+  const before = await waitForContainers("site", 1);
   const url = `http://${lab.host("w2").address}:18082/hostname`;
   const update = (...change: readonly string[]) => docker("m1", "service", "update", "--detach", ...change, "site");
   const answers = async () => (await fetchFromClient(url)) !== undefined;
@@ -344,8 +344,8 @@ test("publishes a port, restricts it to the nodes, and opens it again without a 
   await eventually("the port to answer", answers);
   await update("--label-add", "skein.publish-on=127.0.0.1");
   await eventually("the port to be closed to others", async () => !(await answers()));
-  const asked = ["sh", "-c", "printf 'GET /hostname HTTP/1.0\\r\\n\\r\\n' | busybox nc -w 3 127.0.0.1 18082"];
-  expect((await lab.exec("w2", asked)).stdout).toContain("200 OK");
+  const managerHost = ["sh", "-c", "printf 'GET /hostname HTTP/1.0\\r\\n\\r\\n' | busybox nc -w 3 127.0.0.1 18082"];
+  expect((await lab.exec("w2", managerHost)).stdout).toContain("200 OK");
   await update("--label-rm", "skein.publish-on");
   await eventually("the port to answer again", answers);
   expect(await runningContainers("site")).toEqual(before);
@@ -353,13 +353,13 @@ test("publishes a port, restricts it to the nodes, and opens it again without a 
 });
 
 test("expands templates for each task, and rejects an invalid template on create", async () => {
-  const words = [
+  const args = [
     ...["--replicas", "2", "--hostname", "{{.Service.Name}}-{{.Task.Slot}}", "--label", "tier=front"],
     ...["--env", 'AT={{.Node.Hostname}}/{{index .Service.Labels "tier"}}'],
     ...["--mount", "type=volume,source=filled-{{.Task.Slot}},target=/data/{{.Task.Slot}}"],
   ];
-  await create("filled", ...words, ...sleeper);
-  await converged("filled", 2);
+  await create("filled", ...args, ...sleeper);
+  await waitForContainers("filled", 2);
   const containers = (await inspected("filled")).sort((left, right) =>
     left.Config.Hostname < right.Config.Hostname ? -1 : 1,
   );

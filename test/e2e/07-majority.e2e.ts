@@ -1,23 +1,23 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import {
-  converged,
   docker,
   dockerTry,
-  emptied,
   eventually,
   fetchFromClient,
-  healthy,
   lab,
   linesOf,
+  removeAllServices,
   runningContainers,
+  waitForContainers,
+  waitUntilHealthy,
 } from "./world.ts";
 
 beforeAll(async () => {
-  await healthy();
-  await emptied();
+  await waitUntilHealthy();
+  await removeAllServices();
 });
 afterAll(async () => {
-  await emptied();
+  await removeAllServices();
 });
 
 const lost = ["m2", "m3"] as const;
@@ -25,19 +25,9 @@ const page = ["busybox", "sh", "-c", "mkdir -p /www; hostname > /www/index.html;
 
 test("recovers from the loss of two of three managers with one command, and promotes them again", async () => {
   const onWorkers = ["--constraint", "node.hostname!=m2", "--constraint", "node.hostname!=m3"];
-  const words = [
-    "--name",
-    "shop",
-    "--replicas",
-    "3",
-    "--publish",
-    "8090:80",
-    "--stop-grace-period",
-    "1s",
-    ...onWorkers,
-  ];
-  await docker("m1", "service", "create", "--quiet", ...words, ...page);
-  const before = await converged("shop", 3);
+  const args = ["--name", "shop", "--replicas", "3", "--publish", "8090:80", "--stop-grace-period", "1s", ...onWorkers];
+  await docker("m1", "service", "create", "--quiet", ...args, ...page);
+  const before = await waitForContainers("shop", 3);
   const early = await dockerTry("m1", "swarm", "init", "--force-new-cluster");
   expect(early.stderr).toContain("cannot force a new cluster while the swarm has a leader");
 
@@ -58,7 +48,7 @@ test("recovers from the loss of two of three managers with one command, and prom
     return lost.every((host) => rows.includes(`${host} Ready/`));
   });
   await docker("m1", "node", "promote", ...lost);
-  await healthy();
+  await waitUntilHealthy();
   expect(linesOf(await docker("m2", "service", "ls", "--format", "{{.Name}}")).sort()).toEqual(["later", "shop"]);
   expect((await runningContainers("shop")).sort(byId)).toEqual([...before].sort(byId));
 });

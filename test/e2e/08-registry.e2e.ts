@@ -6,39 +6,39 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { skein as skeinInProcess } from "../../cli/test/session.ts";
 import {
-  converged,
   docker,
   dockerTry,
-  emptied,
   engine,
   eventually,
   fetchFromClient,
-  healthy,
   lab,
   linesOf,
   nodeNames,
+  removeAllServices,
   root,
   skeinTry,
+  waitForContainers,
+  waitUntilHealthy,
 } from "./world.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "skein-registry-"));
+const directory = mkdtempSync(join(tmpdir(), "skein-registry-"));
 const registries: ChildProcess[] = [];
 
 beforeAll(async () => {
-  await healthy();
-  await emptied();
+  await waitUntilHealthy();
+  await removeAllServices();
 });
 afterAll(async () => {
-  await emptied();
+  await removeAllServices();
   for (const { stdin } of registries) stdin?.end();
   await Promise.all(nodeNames.map((host) => forget(host)));
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 /** Starts a registry on the client host. Returns its address as seen by the engines. */
 async function registry(port: number, ...credentials: readonly string[]): Promise<string> {
-  const words = [process.execPath, `${root}/test/e2e/registry.ts`, String(port), ...credentials];
-  const [program = "", ...rest] = lab.wrapCommand("client", words);
+  const args = [process.execPath, `${root}/test/e2e/registry.ts`, String(port), ...credentials];
+  const [program = "", ...rest] = lab.wrapCommand("client", args);
   const started = spawn(program, rest, { stdio: ["pipe", "pipe", "inherit"] });
   registries.push(started);
   await once(started.stdout, "data");
@@ -63,7 +63,7 @@ async function forget(host: string): Promise<void> {
 
 /** Returns the image versions that the tasks' containers are actually running. */
 async function versions(service: string, count = 5): Promise<readonly string[]> {
-  const containers = await converged(service, count);
+  const containers = await waitForContainers(service, count);
   return await Promise.all(
     containers.map(async ({ host, id }) => {
       const env = await engine(host, "inspect", "--format", "{{range .Config.Env}}{{println .}}{{end}}", id);
@@ -78,8 +78,8 @@ const five = (value: string): readonly string[] => Array.from({ length: 5 }, () 
 test("rolls out a moved tag to every node on update, and changes nothing if the tag has not moved", async () => {
   const image = `${await registry(5000)}/team/app:1`;
   await push(image, 1);
-  const words = ["--quiet", "--name", "app", "--mode", "global", ...asleep];
-  await docker("m1", "service", "create", ...words, image, "sleep", "100000");
+  const args = ["--quiet", "--name", "app", "--mode", "global", ...asleep];
+  await docker("m1", "service", "create", ...args, image, "sleep", "100000");
   expect(await versions("app")).toEqual(five("VERSION=1"));
   const pinned = await docker(
     "m1",
@@ -95,9 +95,9 @@ test("rolls out a moved tag to every node on update, and changes nothing if the 
   const update = ["service", "update", "--quiet", "--update-parallelism", "5", "--update-monitor", "1s"] as const;
   await docker("m1", ...update, "--image", image, "app");
   await eventually("the new version everywhere", async () => `${await versions("app")}` === `${five("VERSION=2")}`);
-  const before = (await converged("app", 5)).map(({ id }) => id).sort();
+  const before = (await waitForContainers("app", 5)).map(({ id }) => id).sort();
   await docker("m1", ...update, "--image", image, "app");
-  expect((await converged("app", 5)).map(({ id }) => id).sort()).toEqual(before);
+  expect((await waitForContainers("app", 5)).map(({ id }) => id).sort()).toEqual(before);
 
   // With a limit of 1%, this node's disk counts as full, so unused images are removed.
   await docker("m1", "service", "rm", "app");
@@ -110,15 +110,15 @@ test("rolls out a moved tag to every node on update, and changes nothing if the 
 
 test("detects a moved tag when the client sends no digest, as Docker 29 and Dokploy do", async () => {
   const image = `${await registry(5002)}/team/web:1`;
-  const words = ["--quiet", "--mode", "global", "--update-parallelism", "5", "--update-monitor", "1s", ...asleep];
+  const args = ["--quiet", "--mode", "global", "--update-parallelism", "5", "--update-monitor", "1s", ...asleep];
   const update = ["service", "update", "--quiet"] as const;
   const everywhere = async (service: string, version: number): Promise<void> => {
     const isThere = async () => `${await versions(service)}` === `${five(`VERSION=${version}`)}`;
     await eventually(`version ${version} of ${service} everywhere`, isThere);
   };
   await push(image, 1);
-  await docker("m1", "service", "create", ...words, "--name", "pinned", image, "sleep", "100000");
-  await docker("m1", "service", "create", ...words, "--no-resolve-image", "--name", "bare", image, "sleep", "100000");
+  await docker("m1", "service", "create", ...args, "--name", "pinned", image, "sleep", "100000");
+  await docker("m1", "service", "create", ...args, "--no-resolve-image", "--name", "bare", image, "sleep", "100000");
   await push(image, 2);
   await docker("m1", ...update, "--no-resolve-image", "--image", image, "pinned");
   await everywhere("pinned", 2);
@@ -147,7 +147,7 @@ test("detects a moved tag when the client sends no digest, as Docker 29 and Dokp
 
 test("pulls with the service's registry credentials, and explains how to supply them", async () => {
   const address = await registry(5001, "joe:secret");
-  const config = join(folder, "docker");
+  const config = join(directory, "docker");
   mkdirSync(config);
   writeFileSync(join(config, "config.json"), JSON.stringify({ auths: { [address]: { auth: btoa("joe:secret") } } }));
   const login = ["--config", config] as const;
@@ -161,8 +161,8 @@ test("pulls with the service's registry credentials, and explains how to supply 
     return errors.includes("create or update the service with --with-registry-auth");
   });
 
-  const words = ["--quiet", "--with-registry-auth", "--name", "private", "--mode", "global", ...asleep];
-  await docker("m1", ...login, "service", "create", ...words, image, "sleep", "100000");
+  const args = ["--quiet", "--with-registry-auth", "--name", "private", "--mode", "global", ...asleep];
+  await docker("m1", ...login, "service", "create", ...args, image, "sleep", "100000");
   expect(await versions("private")).toEqual(five("VERSION=3"));
 });
 
@@ -176,7 +176,7 @@ test.each([
   "follows a moved private tag with supplied and stored credentials (port %d, password %s)",
   async (port, password) => {
     const address = await registry(port, `joe:${password}`);
-    const [image, name, config] = [`${address}/moved:1`, `moved-${port}`, join(folder, `docker-${port}`)];
+    const [image, name, config] = [`${address}/moved:1`, `moved-${port}`, join(directory, `docker-${port}`)];
     mkdirSync(config);
     writeFileSync(
       join(config, "config.json"),

@@ -1,19 +1,19 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { converged, docker, emptied, healthy, linesOf, skein } from "./world.ts";
+import { docker, linesOf, removeAllServices, skein, waitForContainers, waitUntilHealthy } from "./world.ts";
 
 beforeAll(async () => {
-  await healthy();
-  await emptied();
+  await waitUntilHealthy();
+  await removeAllServices();
 });
-afterAll(emptied);
+afterAll(removeAllServices);
 
 test("autoscales a service with its load, and keeps the replica count across an update", async () => {
   const scaled = ["skein.autoscale=1..3", "skein.autoscale.cpu=20%", "skein.autoscale.settle=10s"];
   const labels = scaled.flatMap((label) => ["--label", label]);
   const work = "trap 'exit 0' TERM; until test -f /calm; do :; done; while :; do sleep 1; done";
-  const words = ["--quiet", "--name", "busy", ...labels, "--limit-cpu", "0.2", "busybox", "sh", "-c", work];
-  await docker("m1", "service", "create", ...words);
-  await converged("busy", 3);
+  const args = ["--quiet", "--name", "busy", ...labels, "--limit-cpu", "0.2", "busybox", "sh", "-c", work];
+  await docker("m1", "service", "create", ...args);
+  await waitForContainers("busy", 3);
   const replicas = async (): Promise<string> =>
     await docker("m1", "service", "ls", "--format", "{{.Name}} {{.Replicas}}");
   expect(await replicas()).toBe("busy 3/3");
@@ -22,8 +22,8 @@ test("autoscales a service with its load, and keeps the replica count across an 
     [1, 2, 3].map((slot) => expect.stringMatching(`^busy.${slot} (1\\d|2\\d)%$`)),
   );
   await docker("m2", "service", "update", "--quiet", "--env-add", "MODE=calm", "busy");
-  const updated = await converged("busy", 3);
+  const updated = await waitForContainers("busy", 3);
   for (const { id } of updated) await docker("m1", "exec", id, "touch", "/calm");
-  await converged("busy", 1);
+  await waitForContainers("busy", 1);
   expect(await replicas()).toBe("busy 1/1");
 });

@@ -5,20 +5,20 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { run } from "../../deploy/tools/command.ts";
 import { tryGetJson } from "../../deploy/tools/unix-http.ts";
 import {
-  converged,
   docker,
   dockerTry,
-  emptied,
   engine,
   eventually,
-  healthy,
   isLocked,
   lab,
   leader,
   nodeNames,
+  removeAllServices,
   root,
   skein,
   unlock,
+  waitForContainers,
+  waitUntilHealthy,
 } from "./world.ts";
 
 /*
@@ -38,23 +38,23 @@ async function exchange(take: (host: string) => void): Promise<void> {
 }
 
 beforeAll(async () => {
-  await emptied();
+  await removeAllServices();
   await run(["tar", "-C", kept, "-xzf", archive]);
   await exchange((host) => {
     renameSync(stateOf(host), `${stateOf(host)}.today`);
     renameSync(join(kept, host), stateOf(host));
   });
-  await healthy();
+  await waitUntilHealthy();
 });
 
 afterAll(async () => {
-  await emptied();
+  await removeAllServices();
   await exchange((host) => {
     rmSync(stateOf(host), { recursive: true });
     renameSync(`${stateOf(host)}.today`, stateOf(host));
   });
   rmSync(kept, { recursive: true });
-  await healthy();
+  await waitUntilHealthy();
 });
 
 interface Row {
@@ -85,10 +85,10 @@ test("preserves the join tokens", async () => {
 });
 
 test("runs the services again with their secrets and configs", async () => {
-  await converged("shop_web", 2);
-  await converged("shop_redis", 1);
-  await converged("shop_agent", 4);
-  const [sealed] = await converged("sealed", 1);
+  await waitForContainers("shop_web", 2);
+  await waitForContainers("shop_redis", 1);
+  await waitForContainers("shop_agent", 4);
+  const [sealed] = await waitForContainers("sealed", 1);
   const files = await engine(sealed?.host ?? "", "exec", sealed?.id ?? "", "cat", "/run/secrets/password", "/greeting");
   expect(files).toBe(`s3cret\nuser ann on ${sealed?.host}`);
   // Tasks that had already completed do not run again.
@@ -97,7 +97,7 @@ test("runs the services again with their secrets and configs", async () => {
 
 test("accepts new changes, and keeps them across a leader change", async () => {
   await docker("m1", "service", "scale", "--detach", "shop_web=3");
-  await converged("shop_web", 3);
+  await waitForContainers("shop_web", 3);
   const first = await leader();
   await lab.killAgent(first);
   const next = nodeNames.slice(0, 3).find((host) => host !== first) ?? "";
@@ -105,17 +105,17 @@ test("accepts new changes, and keeps them across a leader change", async () => {
     return (await dockerTry(next, "service", "update", "--detach", "--label-add", "a=b", "shop_web")).code === 0;
   });
   await lab.start(first);
-  await healthy();
+  await waitUntilHealthy();
 });
 
 test("treats a former manager as a worker, regardless of its certificate", async () => {
   const identity = join(kept, "w1-as-manager.json");
-  const said = (file: string) => {
-    const words = [process.execPath, `${root}/test/e2e/call-as.ts`, file, `${lab.host("m1").address}:2377`];
-    return lab.exec("client", words);
+  const output = (file: string) => {
+    const args = [process.execPath, `${root}/test/e2e/call-as.ts`, file, `${lab.host("m1").address}:2377`];
+    return lab.exec("client", args);
   };
-  expect((await said(identity)).stdout).toContain("is no longer a manager");
-  expect((await said(`${stateOf("m2")}/identity.json`)).stdout).toContain("admitted");
+  expect((await output(identity)).stdout).toContain("is no longer a manager");
+  expect((await output(`${stateOf("m2")}/identity.json`)).stdout).toContain("admitted");
 });
 
 test("rotates the root CA on the upgraded nodes", async () => {
@@ -123,7 +123,7 @@ test("rotates the root CA on the upgraded nodes", async () => {
   expect(printed).toContain(await docker("m2", "swarm", "ca"));
   const format = "{{.Status}} {{.TLSStatus}}";
   expect(new Set((await docker("m1", "node", "ls", "--format", format)).split("\n"))).toEqual(new Set(["Ready Ready"]));
-  await healthy();
+  await waitUntilHealthy();
 });
 
 test("accepts a new access grant on the upgraded nodes", async () => {
@@ -146,5 +146,5 @@ test("supports autolock and unlock on the upgraded nodes", async () => {
   await lab.start("m3");
   expect(await docker("m3", "info", "--format", "{{.Swarm.LocalNodeState}}")).toBe("locked");
   expect(await unlock("m3", key)).toMatchObject({ code: 0 });
-  await healthy();
+  await waitUntilHealthy();
 });

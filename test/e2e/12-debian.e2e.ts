@@ -28,13 +28,13 @@ beforeAll(async () => {
 afterAll(() => machine.stop());
 
 test("passes lintian", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "skein-lintian-"));
+  const directory = mkdtempSync(join(tmpdir(), "skein-lintian-"));
   try {
     // lintian leaves a file in the temporary directory.
-    const found = await run(["lintian", `${root}/${await debianPackage()}`], { env: { TMPDIR: folder } });
+    const found = await run(["lintian", `${root}/${await debianPackage()}`], { env: { TMPDIR: directory } });
     expect(found.stdout).toBe("");
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 });
 

@@ -1,26 +1,26 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import {
-  converged,
   docker,
-  emptied,
   eventually,
   fetchFromClient,
-  healthy,
   lab,
   nodeNames,
+  removeAllServices,
   startLoad,
+  waitForContainers,
+  waitUntilHealthy,
 } from "./world.ts";
 
 /* No request may be routed to a task that cannot respond. */
 
 beforeAll(async () => {
-  await healthy();
-  await emptied();
+  await waitUntilHealthy();
+  await removeAllServices();
 });
 afterAll(async () => {
   await Promise.all(nodeNames.map((host) => lab.heal(host)));
-  await healthy();
-  await emptied();
+  await waitUntilHealthy();
+  await removeAllServices();
 });
 
 const port = 8_092;
@@ -29,32 +29,32 @@ const urlOf = (host: string): string => `http://${lab.host(host).address}:${port
 const slow = ["--entrypoint", "sh", "skein/counter", "-c", "sleep 1; exec counter"] as const;
 const check = ["--health-cmd", "wget -q -O /dev/null http://127.0.0.1/healthz", "--health-interval", "500ms"] as const;
 
-async function create(replicas: number, ...words: readonly string[]): Promise<void> {
+async function create(replicas: number, ...args: readonly string[]): Promise<void> {
   const common = ["--quiet", "--name", "web", "--replicas", `${replicas}`, "--publish", `${port}:80`];
-  await docker("m1", "service", "create", ...common, ...words, ...slow);
+  await docker("m1", "service", "create", ...common, ...args, ...slow);
 }
 
 test.each([
   ["the only task, started before the old one stops", 1, ["--update-order", "start-first"]],
   ["one of two tasks after the other", 2, []],
   ["one of two tasks after the other, with a health check", 2, check],
-])("drops no requests on any node while an update replaces %s", async (_, replicas, words) => {
-  await create(replicas, "--update-monitor", "500ms", ...words);
+])("drops no requests on any node while an update replaces %s", async (_, replicas, args) => {
+  await create(replicas, "--update-monitor", "500ms", ...args);
   const loads = nodeNames.map((host) => startLoad([urlOf(host)]));
-  await Promise.all(loads.map((load) => load.answers(10)));
+  await Promise.all(loads.map((load) => load.waitForResponses(10)));
   await docker("m1", "service", "update", "--quiet", "--detach", "--env-add", "V=2", "web");
   await eventually("the update", async () => {
     return (await docker("m1", "service", "inspect", "--format", "{{.UpdateStatus.State}}", "web")) === "completed";
   });
-  await Promise.all(loads.map((load) => load.answers(10)));
+  await Promise.all(loads.map((load) => load.waitForResponses(10)));
   const reports = await Promise.all(loads.map((load) => load.stop()));
   expect(reports.flatMap(({ failures }) => failures)).toEqual([]);
-  await emptied();
+  await removeAllServices();
 });
 
 test("routes requests to reachable tasks during a loss of quorum", async () => {
   await create(5);
-  const hosts = (await converged("web", 5)).map(({ host }) => host);
+  const hosts = (await waitForContainers("web", 5)).map(({ host }) => host);
   expect(hosts.sort()).toEqual([...nodeNames]);
   await Promise.all(["m2", "m3"].map((host) => lab.cut(host)));
   for (const host of ["m1", "w1"]) {
@@ -64,5 +64,5 @@ test("routes requests to reachable tasks during a loss of quorum", async () => {
     });
   }
   await Promise.all(["m2", "m3"].map((host) => lab.heal(host)));
-  await healthy();
+  await waitUntilHealthy();
 });

@@ -1,15 +1,15 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { converged, docker, emptied, engine, eventually, healthy } from "./world.ts";
+import { docker, engine, eventually, removeAllServices, waitForContainers, waitUntilHealthy } from "./world.ts";
 
 /* Tests the addresses that a container sees for itself, and applications that advertise them. */
 
 beforeAll(async () => {
-  await healthy();
+  await waitUntilHealthy();
   for (const name of ["first", "second"]) await docker("m1", "network", "create", "-d", "overlay", name);
   await docker("m1", "network", "create", "-d", "overlay", "--internal", "inner");
 });
 afterAll(async () => {
-  await emptied();
+  await removeAllServices();
   await docker("m1", "network", "rm", "first", "second", "inner");
 });
 
@@ -37,7 +37,7 @@ test.each([
     "sleep",
     "9999",
   );
-  const containers = await converged(service, 5);
+  const containers = await waitForContainers(service, 5);
   // The engines report a container before the managers do.
   await eventually("five running tasks", async () => {
     return (await docker("m1", "service", "ls", "--filter", `name=${service}`, "--format", "{{.Replicas}}")).startsWith(
@@ -77,12 +77,12 @@ test("lets Redis cluster members reach each other at their advertised addresses"
   ];
   const on = ["--network", "first", "--network", "second"];
   await docker("m1", "service", "create", "-d", "--mode", "global", "--name", "members", ...on, "redis:7", ...command);
-  const [one, ...others] = await converged("members", 5);
-  if (one === undefined) return;
+  const [item, ...others] = await waitForContainers("members", 5);
+  if (item === undefined) return;
   const addresses = await Promise.all(
-    [one, ...others].map(({ host, id }) => engine(host, "exec", id, "hostname", "-i")),
+    [item, ...others].map(({ host, id }) => engine(host, "exec", id, "hostname", "-i")),
   );
-  const inOne = (...words: string[]): Promise<string> => engine(one.host, "exec", one.id, "redis-cli", ...words);
+  const inOne = (...args: string[]): Promise<string> => engine(item.host, "exec", item.id, "redis-cli", ...args);
   const ends = addresses.map((address) => `${address}:6379`);
   await eventually("the cluster to form", async () =>
     (await inOne("--cluster", "create", ...ends, "--cluster-yes").catch(() => "")).includes("All 16384 slots covered"),

@@ -1,8 +1,8 @@
 import { beforeAll, expect, test } from "vitest";
 import { meshVni } from "../../overlay-net/ipam/vni.ts";
-import { docker, eventually, healthy, lab } from "./world.ts";
+import { docker, eventually, lab, waitUntilHealthy } from "./world.ts";
 
-beforeAll(healthy);
+beforeAll(waitUntilHealthy);
 
 test("a node whose mesh cannot be put right is not ready, says why, and comes back with its mesh", async () => {
   const take = `ip link delete mesh0 && ip link add thief type vxlan id ${meshVni} dstport 4789`;
@@ -15,5 +15,5 @@ test("a node whose mesh cannot be put right is not ready, says why, and comes ba
   await eventually("w2 to be missed", async () => (await stateOfW2()).startsWith("down"));
   expect(await stateOfW2()).toContain("the node cannot run tasks");
   await lab.exec("w2", ["ip", "link", "delete", "thief"]);
-  await healthy();
+  await waitUntilHealthy();
 });

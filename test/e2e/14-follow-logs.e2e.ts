@@ -3,22 +3,22 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import {
   docker,
-  emptied,
   environment,
   eventually,
-  healthy,
   lab,
   leader,
   managerNames,
   nodeNames,
+  removeAllServices,
   root,
+  waitUntilHealthy,
 } from "./world.ts";
 
-beforeAll(() => healthy());
+beforeAll(() => waitUntilHealthy());
 afterAll(async () => {
   await Promise.all(nodeNames.map((host) => lab.heal(host)));
-  await healthy();
-  await emptied();
+  await waitUntilHealthy();
+  await removeAllServices();
 });
 
 interface Output {

@@ -2,14 +2,14 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { docker, emptied, healthy, linesOf, skein } from "./world.ts";
+import { docker, linesOf, removeAllServices, skein, waitUntilHealthy } from "./world.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "skein-redeploy-"));
 
-beforeAll(() => healthy());
+beforeAll(() => waitUntilHealthy());
 afterAll(async () => {
   await docker("m1", "stack", "rm", "--detach=false", "again");
-  await emptied();
+  await removeAllServices();
   rmSync(directory, { recursive: true });
 });
 
@@ -29,10 +29,10 @@ test("redeploys a stack with a fixed subnet and VXLAN ID while its old tasks are
   };
   const file = join(directory, "compose.yml");
   writeFileSync(file, JSON.stringify({ services, networks: { default: network } }));
-  const words = ["stack", "deploy", "--resolve-image=never", "--timeout=60s", "-c", file, "again"];
-  await skein("m1", ...words);
+  const args = ["stack", "deploy", "--resolve-image=never", "--timeout=60s", "-c", file, "again"];
+  await skein("m1", ...args);
   await docker("m1", "stack", "rm", "again");
-  await skein("m1", ...words);
+  await skein("m1", ...args);
   const states = linesOf(await docker("m1", "service", "ps", "--format={{.CurrentState}}", "again_probe", "again_web"));
   expect(states.map((state) => state.split(" ")[0]).sort()).toEqual(["Complete", "Running"]);
 });

@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { docker, dockerTry, emptied, healthy, linesOf, skein, sleeper } from "./world.ts";
+import { docker, dockerTry, linesOf, removeAllServices, skein, sleeper, waitUntilHealthy } from "./world.ts";
 
 /* Tests the author of a change in events, in a service's history, and in the audit log. */
 
 beforeAll(async () => {
-  await healthy();
-  await emptied();
+  await waitUntilHealthy();
+  await removeAllServices();
 });
-afterAll(() => emptied());
+afterAll(() => removeAllServices());
 
 test("attributes a docker CLI change to the Unix user on every manager", async () => {
   const since = String(Date.now() / 1_000);

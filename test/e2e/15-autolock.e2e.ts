@@ -2,36 +2,36 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { attempt } from "../../deploy/tools/command.ts";
 import {
   composeFile,
-  converged,
   docker,
   dockerTry,
-  emptied,
   engine,
   eventually,
-  healthy,
   isLocked,
   lab,
   managerNames,
   nodeNames,
+  removeAllServices,
   runningContainers,
   skein,
   sleeper,
   startLoad,
   unlock,
+  waitForContainers,
+  waitUntilHealthy,
 } from "./world.ts";
 
 /* Tests autolock with the stock docker CLI and a service under load. */
 
 beforeAll(async () => {
-  await healthy();
+  await waitUntilHealthy();
   await skein("m1", "stack", "deploy", "-c", composeFile, "counter");
-  await converged("counter_web", 3);
+  await waitForContainers("counter_web", 3);
 });
 afterAll(async () => {
   await docker("m1", "swarm", "update", "--autolock=false");
   await eventually("open disks", async () => managerNames.every((host) => !isLocked(host)));
   await docker("m1", "stack", "rm", "counter");
-  await emptied();
+  await removeAllServices();
 });
 
 const stateOf = (host: string): Promise<string> => docker(host, "info", "--format", "{{.Swarm.LocalNodeState}}");
@@ -51,8 +51,8 @@ test("removes task data from a manager's disk when autolock is enabled, without 
   const [host] = managerNames;
   const texts = ["the greeting of the day", "the launch codes"];
   const onDisk = async (): Promise<readonly string[]> => {
-    const folder = `${lab.host(host).stateDirectory}/skein`;
-    const found = await Promise.all(texts.map((text) => attempt(["grep", "-rqF", text, folder])));
+    const directory = `${lab.host(host).stateDirectory}/skein`;
+    const found = await Promise.all(texts.map((text) => attempt(["grep", "-rqF", text, directory])));
     return texts.filter((_, at) => found[at]?.code === 0);
   };
   await lab.exec(host, ["docker", "config", "create", "greeting", "-"], texts[0]);
@@ -60,7 +60,7 @@ test("removes task data from a manager's disk when autolock is enabled, without 
   const uses = ["--config", "greeting", "--secret", "codes", "--constraint", `node.hostname==${host}`];
   const create = async (name: string): Promise<string> => {
     await docker(host, "service", "create", "--detach", "--name", name, ...uses, ...sleeper);
-    const [container] = await converged(name, 1);
+    const [container] = await waitForContainers(name, 1);
     return container?.id ?? "";
   };
   const early = await create("early");
@@ -82,21 +82,21 @@ test("fails no requests while managers are killed, restart locked and are unlock
   const agent = (await runningContainers("counter_agent")).find(({ host }) => host === first)?.id ?? "";
   const key = await docker(first, "swarm", "unlock-key", "-q");
   const load = startLoad(nodeNames.map((host) => `http://${lab.host(host).address}:8080/`));
-  await load.answers(20);
+  await load.waitForResponses(20);
 
   await restarted(first);
   expect((await dockerTry(first, "node", "ls")).stderr).toContain('Please use "docker swarm unlock" to unlock it.');
   await eventually("the locked manager's session", () => isDisconnected(first, second));
-  const said = await docker(second, "node", "inspect", "--format", "{{.Status.Message}}", first);
-  expect(said).toContain("run `docker swarm unlock` on it");
+  const output = await docker(second, "node", "inspect", "--format", "{{.Status.Message}}", first);
+  expect(output).toContain("run `docker swarm unlock` on it");
   // The locked manager's containers can still resolve and reach other services.
   const ping = "echo PING | nc -w 5 redis 6379";
   expect(await engine(first, "exec", agent, "sh", "-c", ping)).toContain("PONG");
-  await load.answers(50);
+  await load.waitForResponses(50);
   const wrong = await unlock(first, `SWMKEY-1-${"A".repeat(43)}`);
   expect(wrong.stderr).toContain("swarm could not be unlocked: invalid key provided");
   expect(await unlock(first, key)).toMatchObject({ code: 0 });
-  await healthy();
+  await waitUntilHealthy();
   expect((await runningContainers("counter_agent")).map(({ id }) => id)).toContain(agent);
 
   let rotated = "";
@@ -105,8 +105,8 @@ test("fails no requests while managers are killed, restart locked and are unlock
   });
   expect(rotated).not.toBe(key);
   expect(await unlock(second, rotated)).toMatchObject({ code: 0 });
-  await healthy();
-  await load.answers(20);
+  await waitUntilHealthy();
+  await load.waitForResponses(20);
   expect((await load.stop()).failures).toEqual([]);
 });
 
@@ -117,21 +117,21 @@ test("keeps a locked manager's task reachable on its published port and from tas
   const server = ["busybox:latest", "sh", "-c", "echo ok >/data/index.html; exec httpd -f -h /data"];
   await docker(first, "network", "create", "--driver", "overlay", "locked");
   await docker(first, ...create, "--name", "db", ...on(third), "--mount", "dst=/data", "-p", "18091:80", ...server);
-  const [task] = await converged("db", 1);
+  const [task] = await waitForContainers("db", 1);
   const key = await docker(first, "swarm", "unlock-key", "-q");
   await restarted(third);
   try {
     await eventually("the locked manager's session", () => isDisconnected(third, first));
     await docker(first, ...create, "--name", "app", ...on(first), "busybox:latest", "sleep", "1d");
-    const [app] = await converged("app", 1);
+    const [app] = await waitForContainers("app", 1);
     expect(await engine(first, "exec", app?.id ?? "", "timeout", "20", "wget", "-qO-", "http://db/")).toBe("ok");
     const load = startLoad(nodeNames.map((host) => `http://${lab.host(host).address}:18091/`));
-    await load.answers(20);
+    await load.waitForResponses(20);
     expect((await load.stop()).failures).toEqual([]);
   } finally {
     expect(await unlock(third, key)).toMatchObject({ code: 0 });
   }
-  await healthy();
+  await waitUntilHealthy();
   expect((await runningContainers("db")).map(({ id }) => id)).toEqual([task?.id]);
   await docker(first, "service", "rm", "db", "app");
   await eventually("the network's removal", async () => (await dockerTry(first, "network", "rm", "locked")).code === 0);

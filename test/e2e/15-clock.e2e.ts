@@ -13,8 +13,8 @@ import { eventually, labName, sleeper } from "./world.ts";
 const lab = new Lab(`${labName}clock`);
 const dayMs = 86_400_000;
 
-async function docker(host: string, ...words: readonly string[]): Promise<string> {
-  const { stdout, stderr } = await lab.exec(host, ["docker", ...words]);
+async function docker(host: string, ...args: readonly string[]): Promise<string> {
+  const { stdout, stderr } = await lab.exec(host, ["docker", ...args]);
   return (stdout + stderr).trim();
 }
 

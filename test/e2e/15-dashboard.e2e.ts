@@ -4,18 +4,18 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { startBrowser } from "../../web/test/browser.ts";
 import { DashboardUser } from "../../web/test/user.ts";
 import {
-  converged,
   docker,
   dockerTry,
-  emptied,
   engine,
   environment,
-  healthy,
   lab,
   leader,
   managerNames,
+  removeAllServices,
   root,
   runningContainers,
+  waitForContainers,
+  waitUntilHealthy,
 } from "./world.ts";
 
 /* Tests the dashboard with the real CLI, a real browser and a real cluster. */
@@ -29,13 +29,15 @@ let lost: string;
 const problems: string[] = [];
 
 beforeAll(async () => {
-  await healthy();
-  await emptied();
+  await waitUntilHealthy();
+  await removeAllServices();
   const flags = ["--name", "web", "--replicas", "2", "--stop-grace-period", "0s"];
   await docker("m1", "service", "create", "-d", ...flags, "busybox", "sh", "-c", script);
   lost = await leader();
-  const asked = managerNames.find((name) => name !== lost) ?? "m1";
-  served = spawn(`${root}/bin/skein`, ["dashboard", "--no-open"], { env: environment(lab.host(asked).skeinSocket) });
+  const managerHost = managerNames.find((name) => name !== lost) ?? "m1";
+  served = spawn(`${root}/bin/skein`, ["dashboard", "--no-open"], {
+    env: environment(lab.host(managerHost).skeinSocket),
+  });
   const link = await new Promise<string>((resolve, reject) => {
     served.stdout?.on("data", (text) => resolve(/http:\S+/.exec(String(text))?.[0] ?? ""));
     served.once("exit", (code) => reject(new Error(`skein dashboard ended with ${code}`)));
@@ -51,11 +53,11 @@ afterAll(async () => {
   await browser?.close();
   served?.kill("SIGINT");
   await lab.start(lost); // A failed test may have left the host powered off.
-  await healthy();
+  await waitUntilHealthy();
   await docker("m1", "stack", "rm", "pasted");
   await docker("m1", "node", "update", "--availability", "active", "w1");
   for (const node of ["w1", "w2"]) await dockerTry("m1", "node", "update", "--label-rm", "pasted", node);
-  await emptied();
+  await removeAllServices();
 });
 
 /** Output that would run as a script if a page failed to escape it. */
@@ -105,11 +107,11 @@ test("opens a terminal in a container on any node", async () => {
 });
 
 test("shows the simulated impact of an outage on a node's page", async () => {
-  const [task] = await converged("web", 3);
+  const [task] = await waitForContainers("web", 3);
   await user.open("Nodes", task?.host ?? "");
   await page.getByText(`What if ${task?.host} fails?`).click();
   await page.getByText(/web: \d tasks? would start on /).waitFor();
-  expect((await converged("web", 3)).map(({ id }) => id)).toContain(task?.id);
+  expect((await waitForContainers("web", 3)).map(({ id }) => id)).toContain(task?.id);
 });
 
 /** `page` is created only once `store` is running, and `store` waits for a node label. */
@@ -138,7 +140,7 @@ configs:
 
 /** Returns the environment variable of each `page` container, read from the engines. */
 async function versions() {
-  const containers = await converged("pasted_page", 2);
+  const containers = await waitForContainers("pasted_page", 2);
   return (
     await Promise.all(containers.map(({ host, id }) => engine(host, "exec", id, "sh", "-c", "echo $VERSION")))
   ).sort();
@@ -160,7 +162,7 @@ test("plans and deploys a pasted compose file while the leader fails", async () 
   await user.open("Deploy");
   await user.waitForText("pasted is deployed");
   await lab.start(lost);
-  const [store] = await converged("pasted_store", 1);
+  const [store] = await waitForContainers("pasted_store", 1);
   expect(await engine("w1", "exec", store.id, "cat", "/run/secrets/key")).toBe("sesame");
   await user.open("Overview");
   await user.waitForText("No problems detected.");
@@ -229,7 +231,7 @@ test("restarts, rolls back, stops, starts and removes a service, and removes the
   await user.confirmAction("Restart", "skein service restart web");
   await user.confirmAction("Roll back to this revision", "skein service rollback --to");
   await user.confirmAction("Stop", "skein service stop web");
-  await converged("web", 0);
+  await waitForContainers("web", 0);
   await user.confirmAction("Start", "skein service start web");
   await user.confirmAction("Remove", "skein service rm web");
   await user.open("pasted");

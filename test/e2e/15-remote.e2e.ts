@@ -5,27 +5,27 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Output } from "../../deploy/tools/command.ts";
-import { converged, emptied, healthy, lab, secondsOf, skein } from "./world.ts";
+import { lab, removeAllServices, secondsOf, skein, waitForContainers, waitUntilHealthy } from "./world.ts";
 
 /* Tests the stock docker CLI on a host without Skein, over TLS with the files of an access grant. */
 
-let folder: string;
+let directory: string;
 beforeAll(async () => {
-  await healthy();
-  folder = await mkdtemp(join(tmpdir(), "skein-remote-"));
-  await skein("m1", "access", "grant", "alice", "--role", "admin", "--output", `${folder}/alice`);
+  await waitUntilHealthy();
+  directory = await mkdtemp(join(tmpdir(), "skein-remote-"));
+  await skein("m1", "access", "grant", "alice", "--role", "admin", "--output", `${directory}/alice`);
 });
 afterAll(async () => {
-  await emptied();
-  await rm(folder, { recursive: true, force: true });
+  await removeAllServices();
+  await rm(directory, { recursive: true, force: true });
 });
 
 /** Returns the command that runs docker on the client host against a manager. */
 function words(manager: string, ...args: readonly string[]): string[] {
   const to = `tcp://${lab.host(manager).address}:2376`;
   const files = ["--tlscacert", "ca.pem", "--tlscert", "cert.pem", "--tlskey", "key.pem"];
-  const named = files.map((word) => (word.startsWith("--") ? word : `${folder}/alice/${word}`));
-  return ["env", `HOME=${folder}`, "docker", "--host", to, "--tlsverify", ...named, ...args];
+  const named = files.map((arg) => (arg.startsWith("--") ? arg : `${directory}/alice/${arg}`));
+  return ["env", `HOME=${directory}`, "docker", "--host", to, "--tlsverify", ...named, ...args];
 }
 
 function remotely(manager: string, args: readonly string[], input = ""): Promise<Output> {
@@ -46,7 +46,7 @@ test("serves remote clients on every manager, including containers on other node
   ];
   const created = await remotely("m1", [...service, "busybox", "sh", "-c", "while sleep 0.1; do echo tick; done"]);
   expect(created).toMatchObject({ code: 0 });
-  const containers = await converged("ticking", 5);
+  const containers = await waitForContainers("ticking", 5);
   const id = containers.find(({ host }) => host === "w2")?.id ?? "";
   for (const manager of ["m1", "m2", "m3"]) {
     const copied = await remotely(manager, ["exec", "--interactive", id, "cat"], "to the end\n");

@@ -1,44 +1,44 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import {
   composeFile,
-  converged,
   docker,
-  emptied,
   eventually,
   fetchFromClient,
-  healthy,
   lab,
   linesOf,
   nodeNames,
+  removeAllServices,
   runningContainers,
   skein,
   startLoad,
+  waitForContainers,
+  waitUntilHealthy,
 } from "./world.ts";
 
 /* Tests a CA rotation under load while one node is powered off. */
 
-let away = "w2";
-let others: readonly string[] = [];
+let offlineNode = "w2";
+let onlineNodes: readonly string[] = [];
 const pageOf = (host: string): string => `http://${lab.host(host).address}:8080/`;
 
 beforeAll(async () => {
-  await healthy();
+  await waitUntilHealthy();
   await skein("m1", "stack", "deploy", "-c", composeFile, "counter");
-  const [redis] = await converged("counter_redis", 1);
-  away = redis?.host === "w2" ? "w1" : "w2"; // The page needs redis, which is pinned to the node with its data.
-  others = nodeNames.filter((host) => host !== away);
-  await docker("m1", "node", "update", "--availability", "drain", away);
-  await converged("counter_agent", others.length);
-  await converged("counter_web", 3);
+  const [redis] = await waitForContainers("counter_redis", 1);
+  offlineNode = redis?.host === "w2" ? "w1" : "w2"; // The page needs redis, which is pinned to the node with its data.
+  onlineNodes = nodeNames.filter((host) => host !== offlineNode);
+  await docker("m1", "node", "update", "--availability", "drain", offlineNode);
+  await waitForContainers("counter_agent", onlineNodes.length);
+  await waitForContainers("counter_web", 3);
   await eventually("pages", () => fetchFromClient(pageOf("m1")));
 });
 
 afterAll(async () => {
-  await lab.start(away); // A failed test may have left the host powered off.
-  await docker("m1", "node", "update", "--availability", "active", away);
+  await lab.start(offlineNode); // A failed test may have left the host powered off.
+  await docker("m1", "node", "update", "--availability", "active", offlineNode);
   await docker("m1", "stack", "rm", "counter");
-  await emptied();
-  await healthy();
+  await removeAllServices();
+  await waitUntilHealthy();
 });
 
 async function nodes(): Promise<readonly string[]> {
@@ -48,12 +48,12 @@ async function nodes(): Promise<readonly string[]> {
 test("rotates the root CA without losing a request, a container or a node", async () => {
   const root = await docker("m1", "swarm", "ca");
   const before = await runningContainers();
-  await lab.kill(away);
-  await eventually("the node to be down", async () => (await nodes()).includes(`${away} Down Ready`));
-  const load = startLoad(others.map(pageOf));
-  await load.answers(20);
+  await lab.kill(offlineNode);
+  await eventually("the node to be down", async () => (await nodes()).includes(`${offlineNode} Down Ready`));
+  const load = startLoad(onlineNodes.map(pageOf));
+  await load.waitForResponses(20);
   const printed = await docker("m2", "swarm", "ca", "--rotate");
-  await load.answers(20);
+  await load.waitForResponses(20);
   const report = await load.stop();
   expect(report.failures).toEqual([]);
   expect(report.uncounted).toBe(0);
@@ -61,9 +61,9 @@ test("rotates the root CA without losing a request, a container or a node", asyn
   const next = await docker("m1", "swarm", "ca");
   expect(next).not.toBe(root);
   expect(printed).toContain(next);
-  await lab.start(away);
+  await lab.start(offlineNode);
   await eventually("all to be ready", async () => (await nodes()).every((line) => line.endsWith(" Ready Ready")));
   expect(await nodes()).toHaveLength(nodeNames.length);
-  await docker("m1", "node", "update", "--availability", "active", away);
-  await converged("counter_agent", nodeNames.length);
+  await docker("m1", "node", "update", "--availability", "active", offlineNode);
+  await waitForContainers("counter_agent", nodeNames.length);
 });

@@ -1,17 +1,17 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { call } from "../../deploy/tools/unix-http.ts";
-import { converged, docker, emptied, engine, healthy } from "./world.ts";
+import { docker, engine, removeAllServices, waitForContainers, waitUntilHealthy } from "./world.ts";
 
 /* Tests what a proxy or dashboard in a container can do with the read-only Docker socket. */
 
-beforeAll(healthy);
-afterAll(emptied);
+beforeAll(waitUntilHealthy);
+afterAll(removeAllServices);
 
 test("lets a container with skein.docker-socket=view list services on any node, but not modify them", async () => {
   const mount = "type=bind,src=/var/run/docker.sock,dst=/var/run/docker.sock,readonly";
   const options = ["--mode", "global", "--container-label", "skein.docker-socket=view", "--mount", mount];
   await docker("m1", "service", "create", "-d", "--name", "proxy", ...options, "busybox", "sleep", "9999");
-  for (const { host, id } of await converged("proxy", 5)) {
+  for (const { host, id } of await waitForContainers("proxy", 5)) {
     await engine(host, "exec", id, "test", "-S", "/var/run/docker.sock");
     const socket = await engine(host, "inspect", "--format", "{{(index .Mounts 0).Source}}", id);
     const ask = (path: string, method: "GET" | "DELETE" = "GET") =>

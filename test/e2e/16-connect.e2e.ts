@@ -1,6 +1,16 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { answers, dockerLine as on, refusal, shell } from "./shell.ts";
-import { converged, docker, dockerTry, emptied, engine, eventually, fetchFromClient, healthy, lab } from "./world.ts";
+import { expectFailure, dockerLine as on, shell, waitForOutput } from "./shell.ts";
+import {
+  docker,
+  dockerTry,
+  engine,
+  eventually,
+  fetchFromClient,
+  lab,
+  removeAllServices,
+  waitForContainers,
+  waitUntilHealthy,
+} from "./world.ts";
 
 /* Tests `docker network connect` and `disconnect` on attachable networks, and overlay network options. */
 
@@ -12,11 +22,11 @@ const serve = (page: string) => [
 ];
 const outside = "ping -c 1 -W 2 10.99.0.250";
 const plain = { host: "w1", id: "plain" };
-const born = { host: "m2", id: "born" };
+const overlayContainer = { host: "m2", id: "born" };
 let web = plain;
 
 beforeAll(async () => {
-  await healthy();
+  await waitUntilHealthy();
   const options = "-o com.docker.network.driver.mtu=1300 -o com.docker.network.driver.overlay.vxlanid_list=77";
   await on("m1", `network create -d overlay --attachable --subnet 10.61.0.0/24 ${options} front`);
   await on("m1", "network create -d overlay --attachable --subnet 10.62.0.0/24 --ip-range 10.62.0.8/30 --ipv6 back");
@@ -25,26 +35,26 @@ beforeAll(async () => {
   await on("m1", `service create -d --name web ${where}`, ...serve("web"));
   await on("w1", "run -d --name plain -p 8061:80", ...serve("plain"));
   await on("m2", "run -d --name born --network front -p 8062:80", ...serve("born"));
-  [web = plain] = await converged("web", 1);
+  [web = plain] = await waitForContainers("web", 1);
 });
 
 afterAll(async () => {
   await dockerTry("w1", "rm", "-f", "plain", "other", "hosted");
   await dockerTry("w1", "network", "rm", "own");
   await dockerTry("m2", "rm", "-f", "born");
-  await emptied();
+  await removeAllServices();
   for (const name of ["front", "back", "closed"])
     await eventually(`${name} to be unused`, async () => (await dockerTry("m1", "network", "rm", name)).code === 0);
 });
 
-const unknown = (name: string) => answers(web, `nslookup -type=a ${name} | grep -c 'Address: 10.6' || :`, "0");
+const unknown = (name: string) => waitForOutput(web, `nslookup -type=a ${name} | grep -c 'Address: 10.6' || :`, "0");
 
 test("gives a running container on a worker an address, DNS and virtual IPs, and keeps its existing networks", async () => {
   await on("w1", "network connect --alias nick --ip 10.61.0.77 front plain");
   expect(await shell(plain, "ip -4 address")).toMatch(/mtu 1300.*\n +inet 10.61.0.77\/24/);
   expect((await lab.exec("w1", ["ls", "/sys/class/net"])).stdout).toContain("sku77\n");
-  await answers(plain, "wget -qO- web", "web");
-  for (const name of ["plain", "nick", "10.61.0.77"]) await answers(web, `wget -qO- ${name}`, "plain");
+  await waitForOutput(plain, "wget -qO- web", "web");
+  for (const name of ["plain", "nick", "10.61.0.77"]) await waitForOutput(web, `wget -qO- ${name}`, "plain");
   expect(await fetchFromClient("http://w1:8061")).toBe("plain\n");
   await shell(plain, outside);
 });
@@ -62,18 +72,20 @@ test("resolves both Docker Engine names and swarm names, also over TCP", async (
 
 test("rejects an invalid connect without leaking an address", async () => {
   await on("w1", "create --name hosted --network host busybox true");
-  expect(await refusal("w1", "network connect front plain")).toContain("already exists in network front");
-  expect(await refusal("w1", "network connect closed plain")).toContain("not manually attachable");
-  expect(await refusal("w1", "network connect nowhere plain")).toContain("network nowhere not found");
-  expect(await refusal("w1", "network connect front nobody")).toContain("No such container");
-  expect(await refusal("w1", "network connect --ip 10.61.0.77 front other")).toContain("already in use");
-  expect(await refusal("w1", "network connect --ip 10.1.1.1 back plain")).toContain("--ip");
-  expect(await refusal("w1", "network connect --ip 10.61.0.78 front hosted")).toContain("sharing network namespace");
-  expect(await refusal("w2", `network connect closed ${web.id}`)).toContain("--network-add");
+  expect(await expectFailure("w1", "network connect front plain")).toContain("already exists in network front");
+  expect(await expectFailure("w1", "network connect closed plain")).toContain("not manually attachable");
+  expect(await expectFailure("w1", "network connect nowhere plain")).toContain("network nowhere not found");
+  expect(await expectFailure("w1", "network connect front nobody")).toContain("No such container");
+  expect(await expectFailure("w1", "network connect --ip 10.61.0.77 front other")).toContain("already in use");
+  expect(await expectFailure("w1", "network connect --ip 10.1.1.1 back plain")).toContain("--ip");
+  expect(await expectFailure("w1", "network connect --ip 10.61.0.78 front hosted")).toContain(
+    "sharing network namespace",
+  );
+  expect(await expectFailure("w2", `network connect closed ${web.id}`)).toContain("--network-add");
   await Promise.all([on("w1", "network connect --ip 10.61.0.78 front other"), on("w1", "network connect back other")]);
   await on("w1", "network connect back plain");
-  expect(await refusal("m2", "network connect back born")).toContain("no free address on network back");
-  await answers(web, "wget -qO- other.front other.back | xargs", "other other");
+  expect(await expectFailure("m2", "network connect back born")).toContain("no free address on network back");
+  await waitForOutput(web, "wget -qO- other.front other.back | xargs", "other other");
   await on("w1", "rm -f other");
   await unknown("other");
 });
@@ -82,12 +94,12 @@ test("keeps network connections after skeind is killed and the container restart
   await lab.killAgent("w1");
   expect(await shell(web, "wget -qO- 10.61.0.77")).toBe("plain");
   await lab.start("w1");
-  await answers(plain, "wget -qO- web", "web");
+  await waitForOutput(plain, "wget -qO- web", "web");
   await on("w1", "restart -t 0 plain");
-  await answers(plain, "wget -qO- web.back", "web");
-  await answers(plain, "ping -6 -c 1 tasks.web.back | grep -c from", "1");
-  await answers(web, "wget -qO- nick", "plain");
-  await healthy();
+  await waitForOutput(plain, "wget -qO- web.back", "web");
+  await waitForOutput(plain, "ping -6 -c 1 tasks.web.back | grep -c from", "1");
+  await waitForOutput(web, "wget -qO- nick", "plain");
+  await waitUntilHealthy();
 });
 
 test("moves the default route to a remaining network on disconnect, and removes that network's DNS names", async () => {
@@ -96,7 +108,7 @@ test("moves the default route to a remaining network on disconnect, and removes 
     await shell(plain, outside);
   }
   await unknown("nick");
-  await answers(plain, "wget -qO- web", "web");
+  await waitForOutput(plain, "wget -qO- web", "web");
   await on("w1", "network disconnect back plain");
   expect(await shell(plain, "ip -4 -o address | wc -l")).toBe("1");
   await unknown("plain");
@@ -113,9 +125,9 @@ test("moves a container between overlay networks and keeps its published port", 
   ]) {
     await on("m2", `network ${change} born`);
     expect([change, await fetchFromClient("http://m2:8062")]).toEqual([change, "born\n"]);
-    await shell(born, outside);
+    await shell(overlayContainer, outside);
   }
-  await answers(born, "wget -qO- web", "web");
+  await waitForOutput(overlayContainer, "wget -qO- web", "web");
   await unknown("born.back");
 });
 
@@ -124,7 +136,7 @@ test("accepts a network name that is a prefix of another network's ID", async ()
   await on("m2", `network create -d overlay --attachable --subnet 10.66.0.0/24 ${name}`);
   expect(await on("m2", `network inspect -f {{.Name}} ${name}`)).toBe(name);
   await on("m2", `network connect ${name} born`);
-  expect(await shell(born, "ip -4 address")).toContain("10.66.0.");
+  expect(await shell(overlayContainer, "ip -4 address")).toContain("10.66.0.");
   await on("m2", `network disconnect ${name} born`);
   await on("m2", `network rm ${name}`);
 });

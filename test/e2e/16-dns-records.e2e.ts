@@ -1,5 +1,13 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { converged, docker, dockerTry, emptied, engine, eventually, healthy } from "./world.ts";
+import {
+  docker,
+  dockerTry,
+  engine,
+  eventually,
+  removeAllServices,
+  waitForContainers,
+  waitUntilHealthy,
+} from "./world.ts";
 
 /* The containers run on w1, and a standalone client on w2 resolves their names. */
 
@@ -7,14 +15,14 @@ const network = "records";
 const container = ["--init", "--stop-signal", "KILL", "--network", network];
 
 beforeAll(async () => {
-  await healthy();
+  await waitUntilHealthy();
   await docker("m1", "network", "create", "-d", "overlay", "--attachable", network);
   await docker("w2", "run", "-d", "--name", "records-client", ...container, "busybox", "sleep", "600");
 });
 afterAll(async () => {
   await dockerTry("w2", "rm", "-f", "records-client");
   await dockerTry("w1", "rm", "-f", "records-box");
-  await emptied();
+  await removeAllServices();
   await eventually("the network's removal", async () => (await dockerTry("m1", "network", "rm", network)).code === 0);
 });
 
@@ -43,7 +51,7 @@ test("resolves a task locally at once, and from other nodes before it opens its 
 
 test("resolves a task's templated hostname, short ID and reverse record from another node", async () => {
   await create("peers", ["--hostname", "peer{{.Task.Slot}}"], "sleep 600");
-  const [{ id, name } = { id: "", name: "" }] = await converged("peers", 1);
+  const [{ id, name } = { id: "", name: "" }] = await waitForContainers("peers", 1);
   const address = await untilResolved("tasks.peers");
   expect(await resolve("peer1")).toEqual([address]);
   expect(await resolve(`${id.slice(0, 12)}.${network}`)).toEqual([address]);
@@ -82,5 +90,5 @@ test("resolves a standalone container's hostname and short ID from another node 
   } finally {
     await docker("m1", "node", "rm", "--force", previous);
   }
-  await healthy();
+  await waitUntilHealthy();
 });

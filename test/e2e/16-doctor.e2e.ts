@@ -15,8 +15,8 @@ async function sh(host: string, line: string): Promise<string> {
   return (await run(lab.wrapCommand(host, ["sh", "-ec", line]))).stdout.trim();
 }
 
-async function report(...words: readonly string[]): Promise<DoctorReport> {
-  const { code, stdout, stderr } = await lab.exec("m2", ["skein", "doctor", "--format", "json", ...words]);
+async function report(...args: readonly string[]): Promise<DoctorReport> {
+  const { code, stdout, stderr } = await lab.exec("m2", ["skein", "doctor", "--format", "json", ...args]);
   expect(stderr).toBe("");
   const found = JSON.parse(stdout) as DoctorReport;
   expect(code).toBe(found.Findings.some(({ Severity }) => Severity === "error") ? 2 : 0);
@@ -24,8 +24,8 @@ async function report(...words: readonly string[]): Promise<DoctorReport> {
   return { ...found, Findings: found.Findings.filter(({ Check }) => Check !== "neighbour-table") };
 }
 
-async function expectFindings(wanted: readonly (string | RegExp)[], ...words: readonly string[]): Promise<void> {
-  const { Findings } = await report(...words);
+async function expectFindings(wanted: readonly (string | RegExp)[], ...args: readonly string[]): Promise<void> {
+  const { Findings } = await report(...args);
   const lines = Findings.map(({ Check, Node, To, Cause }) => `${Check} ${Node}${To ? ` → ${To}` : ""}: ${Cause}`);
   expect(lines).toEqual(wanted.map((line) => (typeof line === "string" ? line : expect.stringMatching(line))));
 }
@@ -43,7 +43,7 @@ async function dropBefore(host: string, match: string): Promise<void> {
   onTestFinished(async () => void (await nft("delete table netdev provider")));
 }
 
-const settled = () => vi.waitFor(() => expectFindings([]), { timeout: 60_000, interval: 200 });
+const waitUntilSettled = () => vi.waitFor(() => expectFindings([]), { timeout: 60_000, interval: 200 });
 const untested = ({ Checks }: DoctorReport) =>
   Checks.filter(({ Passed, Warnings }) => Passed + Warnings === 0).map(({ Check }) => Check);
 const passed = async (check: string) => (await report()).Checks.find(({ Check }) => Check === check)?.Passed;
@@ -58,7 +58,7 @@ beforeAll(async () => {
   await startSmallLab(lab, 2);
   await sh("client", `setsid ${process.execPath} -e '${outside}' </dev/null >/dev/null 2>&1 &`);
   for (const { name } of lab.nodes) await sh(name, `echo nameserver ${addressOf("client")} >/etc/resolv.conf`);
-  await settled();
+  await waitUntilSettled();
 });
 afterAll(() => lab.down());
 
@@ -119,7 +119,7 @@ test("detects a container without DNS and virtual IPs, and a network whose MTU i
     mtu,
   ]);
   await sh("m1", "docker service rm web");
-  await settled();
+  await waitUntilSettled();
 });
 
 test("detects a blocked WireGuard port", async () => {

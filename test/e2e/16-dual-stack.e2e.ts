@@ -1,34 +1,34 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import {
   type Container,
-  converged,
   docker,
   dockerTry,
-  emptied,
   engine,
   eventually,
-  healthy,
   lab,
   linesOf,
   nodeNames,
+  removeAllServices,
+  waitForContainers,
+  waitUntilHealthy,
 } from "./world.ts";
 
 /* Dual-stack networks and published ports over IPv6. The tests share their services, and the last one removes them. */
 
 const page = `#!/bin/sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\n%s %s' "$(hostname)" "$REMOTE_ADDR"`;
 /** A web server that returns its hostname and the client's address, and also serves a large file. */
-const serve = (folder: string, flags: string): string[] => [
+const serve = (directory: string, flags: string): string[] => [
   "sh",
   "-c",
-  `mkdir -p ${folder}/cgi-bin; cd ${folder}; printf %s "$0" >cgi-bin/index.cgi; chmod +x cgi-bin/*; head -c 300000 /dev/zero >large; exec httpd ${flags}`,
+  `mkdir -p ${directory}/cgi-bin; cd ${directory}; printf %s "$0" >cgi-bin/index.cgi; chmod +x cgi-bin/*; head -c 300000 /dev/zero >large; exec httpd ${flags}`,
   page,
 ];
-const words = (line: string): string[] => line.split(" ");
-const run = (line: string): Promise<string> => docker("m1", ...words(line));
+const args = (line: string): string[] => line.split(" ");
+const run = (line: string): Promise<string> => docker("m1", ...args(line));
 const create = (flags: string, listen = "80"): Promise<string> =>
   docker(
     "m1",
-    ...words(`service create -d --stop-signal KILL --hostname {{.Node.Hostname}} ${flags} busybox`),
+    ...args(`service create -d --stop-signal KILL --hostname {{.Node.Hostname}} ${flags} busybox`),
     ...serve("/www", `-f -p ${listen}`),
   );
 const at = (host: string, port = 8060): string => `http://[${lab.host(host).address6}]:${port}/`;
@@ -46,7 +46,7 @@ async function on(host: string, line: string): Promise<string> {
 }
 
 function inWeb(host: string, line: string): Promise<string> {
-  return engine(host, "exec", web.find((one) => one.host === host)?.id ?? "", "sh", "-c", line);
+  return engine(host, "exec", web.find((item) => item.host === host)?.id ?? "", "sh", "-c", line);
 }
 
 /** Waits until requests to the node are served by tasks on exactly these hosts, which see the client's address. */
@@ -70,7 +70,7 @@ async function serveUdp({ host, id }: Container, type: "udp4" | "udp6"): Promise
 }
 
 /** Always uses the same source port, so that all packets to a node form one UDP flow. */
-function askUdp(node: string, port = 8061): Promise<string> {
+function queryUdp(node: string, port = 8061): Promise<string> {
   const script = `const socket = require("dgram").createSocket("udp6").bind(5555);
     socket.connect(${port}, "${lab.host(node).address6}", () => socket.send("?"));
     socket.on("message", (text) => { console.log(String(text)); process.exit(); });
@@ -83,23 +83,23 @@ function askUdp(node: string, port = 8061): Promise<string> {
 }
 
 beforeAll(async () => {
-  await healthy();
+  await waitUntilHealthy();
   await run("network create -d overlay --attachable --ipv6 --subnet 10.44.0.0/24 --subnet fd60::/64 dual");
   await run("network create -d overlay plain");
   await run("network create -d overlay --internal --ipv6 --subnet 10.45.0.0/29 --subnet 10.46.0.0/29 small");
   await create("--name web --network dual --mode global --constraint node.role==worker -p 8060:80 -p 8061:90/udp");
-  web = await converged("web", 2);
+  web = await waitForContainers("web", 2);
   for (const container of web) await serveUdp(container, "udp6");
 });
 afterAll(async () => {
-  await emptied();
+  await removeAllServices();
   await run("network rm dual plain small");
 });
 
 test("serves TCP and UDP on every node's IPv6 address, and preserves the client address", async () => {
   for (const node of nodeNames) {
     await served(node, ["w1", "w2"]);
-    expect(await askUdp(node)).toMatch(/^w[12] \[fd99::250\]$/);
+    expect(await queryUdp(node)).toMatch(/^w[12] \[fd99::250\]$/);
   }
   expect(await on("client", `${get(`${at("m1")}large`)} | wc -c`)).toBe("300000");
   expect(await on("client", get(`http://${lab.host("m1").address}:8060/`))).toContain("10.99.0.250");
@@ -149,7 +149,7 @@ test("masquerades outbound task traffic with the node's address, and forwards no
 });
 
 test("assigns a standalone container the address from --ip6", async () => {
-  const flags = words("run --rm --network dual --ip6");
+  const flags = args("run --rm --network dual --ip6");
   // Other nodes learn about the container at roughly the time that it starts.
   const fetch = ["busybox", "timeout", "20", "wget", "-qO-", "http://[fd60::3]/"];
   expect(await docker("m1", ...flags, "fd60::99", ...fetch)).toMatch(/^w[12] \[fd60::99\]$/);
@@ -160,7 +160,7 @@ test("assigns a standalone container the address from --ip6", async () => {
 
 test("connects tasks in two subnets of an internal network over IPv4 and IPv6, and blocks all other traffic", async () => {
   await create("--name many --network small --mode global");
-  const containers = await converged("many", 5);
+  const containers = await waitForContainers("many", 5);
   const lookUp = "nslookup tasks.many. | awk '/^Address: / { print $2 }'";
   for (const { host, id } of containers) {
     const inside = (line: string): Promise<string> => engine(host, "exec", id, "sh", "-c", line);
@@ -182,7 +182,7 @@ test("publishes a host-mode port on the label's addresses when the task's first 
 
 test("relays IPv6 clients to IPv4-only tasks if the service requests it", async () => {
   await create("--name old --constraint node.hostname==m3 -p 8062:80 -p 8063:90/udp", "0.0.0.0:80");
-  for (const container of await converged("old", 1)) await serveUdp(container, "udp4");
+  for (const container of await waitForContainers("old", 1)) await serveUdp(container, "udp4");
   await expect
     .poll(() => on("client", get(`http://${lab.host("m1").address}:8062/`)), { timeout: 60_000 })
     .toMatch(/^m3/);
@@ -190,7 +190,7 @@ test("relays IPv6 clients to IPv4-only tasks if the service requests it", async 
   await run("service update -d --label-add skein.publish-ipv6=relay old");
   for (const node of ["m1", "m3"]) {
     await expect.poll(() => on("client", get(at(node, 8062))), { timeout: 30_000 }).toMatch(/^m3 10\.[\d.]+$/);
-    expect(await askUdp(node, 8063)).toMatch(/^m3 /);
+    expect(await queryUdp(node, 8063)).toMatch(/^m3 /);
   }
   await run("service rm old");
 });
@@ -227,33 +227,33 @@ test("keeps forwarding traffic while skeind is down and after it restarts", asyn
   await lab.killAgent("w2");
   await served("w2", ["w1", "w2"]);
   await lab.start("w2");
-  await healthy();
+  await waitUntilHealthy();
   await served("w2", ["w1", "w2"]);
 });
 
 test("moves clients and a UDP flow away from a partitioned or powered-off node, and uses it again when it returns", async () => {
   // A task may have been replaced while its skeind was down. If the UDP server is still running, the second instance
   // exits immediately.
-  for (const container of await converged("web", 2)) await serveUdp(container, "udp6");
-  const [lost = ""] = (await askUdp("m1")).split(" ");
+  for (const container of await waitForContainers("web", 2)) await serveUdp(container, "udp6");
+  const [lost = ""] = (await queryUdp("m1")).split(" ");
   const left = lost === "w1" ? "w2" : "w1";
   await lab.cut(lost);
   try {
     await served("m1", [left]);
-    expect(await askUdp("m1")).toBe(`${left} ${client}`);
+    expect(await queryUdp("m1")).toBe(`${left} ${client}`);
   } finally {
     await lab.heal(lost);
   }
   await served("m1", ["w1", "w2"]);
   await lab.kill(lost);
   await served("m1", [left]).finally(() => lab.start(lost));
-  await healthy();
+  await waitUntilHealthy();
   for (const node of ["m1", lost]) await served(node, ["w1", "w2"]);
 });
 
 test("disables IPv6 forwarding and cleans up when nothing needs IPv6", async () => {
   expect(await on("m1", forwarding)).toBe("1");
-  await emptied();
+  await removeAllServices();
   const remains = `${forwarding}; (nft list tables; ip -6 route; ip -6 rule; ip6tables -S) 2>&1 | grep -E 'skein-mesh|fd73|fwmark|SKEIN-FORWARD'`;
   for (const node of nodeNames) await expect.poll(() => on(node, remains), { timeout: 30_000 }).toBe("0");
 });

@@ -3,19 +3,19 @@ import { assertPresent } from "../../base/assert.ts";
 import { router } from "../../deploy/lab/plan.ts";
 import { run } from "../../deploy/tools/command.ts";
 import { parseDump, type WireguardConfig } from "../../overlay-net/wireguard/config.ts";
-import { onCable } from "./cable.ts";
+import { capturePackets } from "./cable.ts";
 import {
-  converged,
   docker,
-  emptied,
   engine,
   eventually,
   fetchFromClient,
-  healthy,
   lab,
   nodeNames,
+  removeAllServices,
   skein,
   skeinTry,
+  waitForContainers,
+  waitUntilHealthy,
 } from "./world.ts";
 
 /*
@@ -50,9 +50,9 @@ async function sh(host: string, script: string): Promise<string> {
 
 const inTask = (host: string, command: string): Promise<string> =>
   sh(host, `nsenter -n -t ${taskOn(host).pid} ${command}`);
-const folderOf = (host: string): string => `${lab.host(host).stateDirectory}/skein/network`;
+const directoryOf = (host: string): string => `${lab.host(host).stateDirectory}/skein/network`;
 const inTunnel = (host: string, command: string): Promise<string> =>
-  sh(host, `nsenter --net=${folderOf(host)}/wireguard/tunnel ${command}`);
+  sh(host, `nsenter --net=${directoryOf(host)}/wireguard/tunnel ${command}`);
 const deviceOf = async (host: string): Promise<WireguardConfig> =>
   parseDump(await inTunnel(host, "wg show skein-wg dump"));
 const isPage = (text: string | undefined): boolean => text?.trim().split("\n").length === pageLines;
@@ -64,7 +64,7 @@ async function reaches(from: string, to: string, network: Network = "closed"): P
 
 async function allReachEachOther(): Promise<void> {
   const address = (network: Network): string => `{{.NetworkSettings.Networks.safe_${network}.IPAddress}}`;
-  for (const { host, id } of await converged("safe_web", 5)) {
+  for (const { host, id } of await waitForContainers("safe_web", 5)) {
     const found = await engine(host, "inspect", "-f", `{{.State.Pid}} ${address("closed")} ${address("open")}`, id);
     const [pid = "", closed = "", open = ""] = found.split(" ");
     tasks.set(host, { id, pid, closed, open });
@@ -76,7 +76,7 @@ async function allReachEachOther(): Promise<void> {
 function pageOverMesh(): Promise<string> {
   const url = `http://${lab.host("w1").address}:8074`;
   const received = async (): Promise<number> => Number(await sh("w1", "cat /sys/class/net/mesh0/statistics/rx_bytes"));
-  return onCable("w1", () =>
+  return capturePackets("w1", () =>
     eventually("a page from another node", async () => {
       const before = await received();
       return isPage(await fetchFromClient(url)) && (await received()) - before > pageLines * secret.length;
@@ -85,7 +85,7 @@ function pageOverMesh(): Promise<string> {
 }
 
 beforeAll(async () => {
-  await healthy();
+  await waitUntilHealthy();
   await run(lab.wrapCommand("m1", ["docker", "stack", "deploy", "--resolve-image=never", "-c", "-", "safe"]), {
     input: `version: "3.8"${stack}`,
   });
@@ -94,18 +94,18 @@ beforeAll(async () => {
 
 afterAll(async () => {
   for (const host of ["w1", "w2"]) await lab.start(host).then(() => lab.heal(host));
-  await healthy();
+  await waitUntilHealthy();
   await skein("m1", "swarm", "update", "--encrypt=false");
   await docker("m1", "stack", "rm", "safe");
-  await emptied();
+  await removeAllServices();
   const remains = "ls -d /run/skein/wireguard-* /run/wireguard/*.sock 2>/dev/null || true";
   for (const host of nodeNames)
     await eventually(`${host} to end WireGuard`, async () => (await sh(host, remains)) === "");
 });
 
 test("shows plaintext in a packet capture only for the unencrypted network", async () => {
-  expect(await onCable("w1", () => reaches("w1", "w2", "open"))).toContain(secret);
-  const cable = await onCable("w1", () => reaches("w1", "w2"));
+  expect(await capturePackets("w1", () => reaches("w1", "w2", "open"))).toContain(secret);
+  const cable = await capturePackets("w1", () => reaches("w1", "w2"));
   expect(cable).toContain(`${lab.host("w2").address}.4790 > ${lab.host("w1").address}.4790`);
   expect(cable).not.toContain(secret);
 });
@@ -155,23 +155,23 @@ test("keeps traffic flowing without skeind, and blocks plaintext without firewal
   await lab.killAgent("w1");
   await reaches("w1", "w2");
   await sh("w1", "nft delete table ip skein");
-  expect([await takesClearText("open"), await takesClearText("closed")]).toEqual([true, false]);
+  expect([await acceptsPlaintext("open"), await acceptsPlaintext("closed")]).toEqual([true, false]);
   for (const fault of ["set skein-wg down", "delete skein-wg"]) {
     await inTunnel("w1", `ip link ${fault}`);
     const send = (network: Network) =>
       inTask("w1", `bash --norc -c "echo over-${network} >/dev/udp/${taskOn("w2")[network]}/9"`);
-    const cable = await onCable("w1", () => send("closed").then(() => send("open")));
+    const cable = await capturePackets("w1", () => send("closed").then(() => send("open")));
     expect(cable).toContain("over-open");
     expect(cable).not.toContain("over-closed");
   }
   await lab.start("w1");
-  await healthy();
+  await waitUntilHealthy();
   await allReachEachOther();
   expect((await deviceOf("w1")).privateKey).toBe(privateKey);
 });
 
 /** Whether the task on w1 receives a ping that the client sends over unencrypted VXLAN with the network's VNI. */
-async function takesClearText(network: Network): Promise<boolean> {
+async function acceptsPlaintext(network: Network): Promise<boolean> {
   const format = '{{index .Options "com.docker.network.driver.overlay.vxlanid_list"}}';
   const vni = await docker("m1", "network", "inspect", "-f", format, `safe_${network}`);
   const address = taskOn("w1")[network];
@@ -195,7 +195,7 @@ test("recovers traffic after a deleted device, a network partition and a power c
   await reaches("m3", "m1");
   await eventually("two nodes to be down", async () => (await docker("m1", "node", "ls")).match(/Down/g)?.length === 2);
   await Promise.all([lab.heal("w1"), lab.start("w2")]);
-  await healthy();
+  await waitUntilHealthy();
   await allReachEachOther();
 });
 
@@ -205,7 +205,7 @@ test("moves the task off a node that cannot encrypt and reports why, until the n
   try {
     await eventually("the port to be taken", async () => (await sh("w2", "ss -Hlun sport 4795")) !== "");
     await skein("m1", "swarm", "update", "--encryption-port", "4795");
-    await converged("safe_web", 4);
+    await waitForContainers("safe_web", 4);
     const reason = "UDP port 4795 is in use by another process";
     expect((await skeinTry("m1", "service", "explain", "safe_web")).stdout).toContain(`cannot encrypt: ${reason}`);
     expect((await skeinTry("m1", "swarm", "update", "--encrypt")).stderr).toContain(`node w2 cannot: ${reason}`);
@@ -228,7 +228,7 @@ test("toggles routing mesh encryption with swarm update --encrypt without restar
   await encryptMesh(false);
   expect(await pageOverMesh()).toContain(secret);
   expect(await requestWithoutMeshRoutes()).toContain(".80: Flags");
-  for (const { host, id } of await converged("safe_web", 5)) expect(id).toBe(taskOn(host).id);
+  for (const { host, id } of await waitForContainers("safe_web", 5)) expect(id).toBe(taskOn(host).id);
 });
 
 /**
@@ -240,7 +240,7 @@ async function requestWithoutMeshRoutes(): Promise<string> {
   await sh("w1", `ip route add default via ${router.address} table 99; ip rule add ${rule}`);
   const request = `timeout 1 busybox wget -qO- ${lab.host("w1").address}:8074 &`;
   try {
-    return await onCable("w1", () => sh("w1", `${request.repeat(10)} wait`));
+    return await capturePackets("w1", () => sh("w1", `${request.repeat(10)} wait`));
   } finally {
     await sh("w1", `ip rule del ${rule}; ip route flush table 99`);
   }

@@ -1,18 +1,18 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { answers, dockerLine as on, refusal, shell } from "./shell.ts";
+import { expectFailure, dockerLine as on, shell, waitForOutput } from "./shell.ts";
 import {
   type Container,
-  converged,
   dockerTry,
-  emptied,
   engine,
   eventually,
   fetchFromClient,
-  healthy,
   lab,
   linesOf,
   nodeNames,
+  removeAllServices,
   skein,
+  waitForContainers,
+  waitUntilHealthy,
 } from "./world.ts";
 
 /* Tests services on macvlan, ipvlan and bridge networks, alone and together with overlay networks. */
@@ -23,16 +23,16 @@ const served = (url: string) =>
   eventually(url, async () => (await fetchFromClient(`http://${url}`)) === "here\n", 40_000);
 const addressOf = (container: Container) =>
   shell(container, "ip -4 -o address show eth0 | awk -F '[ /]+' '{ print $4 }'");
-const says = (service: string, error: string) =>
+const waitForTaskError = (service: string, error: string) =>
   expect.poll(() => on("m1", `service ps --no-trunc ${service}`), { timeout: 40_000, interval: 200 }).toContain(error);
 
 beforeAll(async () => {
-  await healthy();
+  await waitUntilHealthy();
   await on("m1", "network create -d overlay --subnet 10.64.0.0/24 across");
 });
 
 afterAll(async () => {
-  await emptied();
+  await removeAllServices();
   await dockerTry("m1", "network", "rm", "across", "lan", "near", "slim", "astray", "home_lan");
   for (const host of ["m2", "m3"]) await dockerTry(host, "network", "rm", "lan-config");
   const left = () =>
@@ -50,19 +50,19 @@ test("assigns local network addresses from each node's configuration, alongside 
   );
   const where = "--mode global --constraint node.role==manager --constraint node.hostname!=m1";
   await create(`--name both --network across --network lan -p 8064:80 --restart-delay 1s ${where}`);
-  await says("both", "config-only network lan-config does not exist on this node");
+  await waitForTaskError("both", "config-only network lan-config does not exist on this node");
   await skein("m3", ...`${config} 10.99.0.204/30`.split(" "));
-  for (const container of await converged("both", 2)) {
+  for (const container of await waitForContainers("both", 2)) {
     const address = await addressOf(container);
     expect(address).toMatch(container.host === "m2" ? /^10.99.0.20[0-3]$/ : /^10.99.0.20[4-7]$/);
     await served(address);
     expect(await shell(container, "hostname -i; ip route")).toMatch(/^10.64.0.\d+\ndefault via 10.99.0.1 /);
-    await answers(container, "nslookup -type=a tasks.both | grep -c 10.64", "2");
-    await answers(container, "wget -qO- both", "here");
+    await waitForOutput(container, "nslookup -type=a tasks.both | grep -c 10.64", "2");
+    await waitForOutput(container, "wget -qO- both", "here");
   }
   for (const host of nodeNames) await served(`${host}:8064`);
   expect(await on("m2", "run --rm --network lan busybox ip -4 -o address")).toMatch(/^.* lo .*\n.* 10.99.0.20.*$/);
-  expect(await refusal("m1", "network rm lan")).toContain("in use");
+  expect(await expectFailure("m1", "network rm lan")).toContain("in use");
   await on("m1", "service rm both");
 });
 
@@ -72,7 +72,8 @@ test("supports a bridge network alongside an overlay, and publishes a port that 
   await create(
     "--name mixed --network bridge --network near --network across -p 8065:80 --constraint node.hostname==m1",
   );
-  for (const mixed of await converged("mixed", 1)) await answers(mixed, "wget -qO- lonely mixed | xargs", "here here");
+  for (const mixed of await waitForContainers("mixed", 1))
+    await waitForOutput(mixed, "wget -qO- lonely mixed | xargs", "here here");
   await served("w1:8065");
   await on("m1", "service update -d --publish-add 8066:80 alone");
   await served("w1:8066");
@@ -83,15 +84,18 @@ test("runs a task on ipvlan, or reports that the kernel does not support it", as
   await on("m1", "network create -d ipvlan --scope swarm -o parent=eth0 --subnet 10.65.0.0/24 slim");
   const probe = await lab.exec("m1", ["sh", "-c", "ip link add probe link eth0 type ipvlan && ip link delete probe"]);
   await create("--name slim --network slim --constraint node.hostname==m1");
-  if (probe.code !== 0) await says("slim", "the ipvlan kernel module is missing on this node");
-  else for (const task of await converged("slim", 1)) expect(await addressOf(task)).toMatch(/^10.65.0/);
+  if (probe.code !== 0) await waitForTaskError("slim", "the ipvlan kernel module is missing on this node");
+  else for (const task of await waitForContainers("slim", 1)) expect(await addressOf(task)).toMatch(/^10.65.0/);
   await on("m1", "service rm slim");
 });
 
 test("reports the missing parent interface in the task's error", async () => {
   await on("m1", "network create -d macvlan --scope swarm -o parent=eth9 --subnet 10.67.0.0/24 astray");
   await create("--name astray --network astray");
-  await says("astray", "failed to create macvlan network astray on this node: interface eth9 does not exist");
+  await waitForTaskError(
+    "astray",
+    "failed to create macvlan network astray on this node: interface eth9 does not exist",
+  );
   await on("m1", "service rm astray");
 });
 
@@ -108,18 +112,18 @@ test("keeps a single-address range with its task through an update and a node fa
     await lab.exec("m1", ["skein", "stack", "deploy", "--detach", "-c", "-", "home"], JSON.stringify(file)),
   ).toMatchObject({ code: 0 });
   await served("10.99.0.210");
-  const [first] = await converged("home_dns", 1);
+  const [first] = await waitForContainers("home_dns", 1);
   await on("m1", "service update -d --force home_dns");
   const { host } = await eventually("the next task", async () =>
-    (await converged("home_dns", 1)).find(({ id }) => id !== first?.id),
+    (await waitForContainers("home_dns", 1)).find(({ id }) => id !== first?.id),
   );
   await served("10.99.0.210");
   await lab.kill(host);
   try {
-    await converged("home_dns", 1);
+    await waitForContainers("home_dns", 1);
     await served("10.99.0.210");
   } finally {
     await lab.start(host);
-    await healthy();
+    await waitUntilHealthy();
   }
 });

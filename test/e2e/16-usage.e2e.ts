@@ -9,7 +9,17 @@ import { findUiDirectory } from "../../dashboard/pages.ts";
 import { createEngine } from "../../manager/api/engine/engine.ts";
 import type { TaskUsageSummary, UsageChart } from "../../model/usage/usage.ts";
 import { startBrowser } from "../../web/test/browser.ts";
-import { converged, docker, emptied, eventually, healthy, lab, leader, linesOf, managerNames } from "./world.ts";
+import {
+  docker,
+  eventually,
+  lab,
+  leader,
+  linesOf,
+  managerNames,
+  removeAllServices,
+  waitForContainers,
+  waitUntilHealthy,
+} from "./world.ts";
 
 /* Tests the kernel's resource usage metrics for real containers, and the file browser in a real web browser. */
 
@@ -21,17 +31,17 @@ const work = `
 let page: Page;
 let task: string;
 /** A follower that stays up when the leader is killed. */
-let asked: string;
+let managerHost: string;
 
 beforeAll(async () => {
-  await healthy();
-  await emptied();
+  await waitUntilHealthy();
+  await removeAllServices();
   const where = ["--constraint", "node.hostname==w1", "--limit-cpu", "0.1"];
   await docker("m1", "service", "create", "-d", "--name", "used", ...where, "busybox", "sh", "-c", work);
-  await converged("used", 1);
+  await waitForContainers("used", 1);
   task = await docker("m1", "service", "ps", "-q", "--no-trunc", "used");
   const leads = await leader();
-  asked = managerNames.find((name) => name !== leads) ?? "";
+  managerHost = managerNames.find((name) => name !== leads) ?? "";
   const api = { connect: connectApi, headers: {} };
   const dashboard = await openDashboard({
     uiDirectory: assertPresent(findUiDirectory(), "built pages"),
@@ -47,15 +57,15 @@ beforeAll(async () => {
     await dashboard.close();
   };
 });
-afterAll(emptied);
+afterAll(removeAllServices);
 
-const connectApi = () => connect(lab.host(asked).skeinSocket);
+const connectApi = () => connect(lab.host(managerHost).skeinSocket);
 const open = (tab: string) => page.goto(new URL(`/tasks/${task}/${tab}`, page.url()).href);
 const click = (name: string) => page.getByRole("link", { name, exact: true }).click();
 
-async function get<Answer>(path: string): Promise<Answer | undefined> {
+async function get<Result>(path: string): Promise<Result | undefined> {
   const { status, value } = await createEngine(connectApi).get(`/skein/v1/${path}`, AbortSignal.timeout(30_000));
-  return status === 200 ? (value as Answer) : undefined; // The cast follows the API's response type.
+  return status === 200 ? (value as Result) : undefined; // The cast follows the API's response type.
 }
 
 test("reports a task's CPU usage at its limit, and its memory usage", async () => {
@@ -66,14 +76,14 @@ test("reports a task's CPU usage at its limit, and its memory usage", async () =
 });
 
 test("shows a worker's task in docker stats on a manager, but not in docker ps", async () => {
-  const [container] = await converged("used", 1);
-  const shown = linesOf(await docker(asked, "stats", "--no-stream", "--format", "{{.Container}}"));
+  const [container] = await waitForContainers("used", 1);
+  const shown = linesOf(await docker(managerHost, "stats", "--no-stream", "--format", "{{.Container}}"));
   expect(shown.map((id) => id.slice(0, 12))).toContain(container?.id.slice(0, 12));
-  expect(await docker(asked, "ps")).not.toContain("used.1");
+  expect(await docker(managerHost, "ps")).not.toContain("used.1");
 });
 
 test.each(["with", "without"])("lists, displays and downloads files %s binaries in the container", async (how) => {
-  if (how === "without") await docker(asked, "exec", "used.1", "rm", "/bin/find");
+  if (how === "without") await docker(managerHost, "exec", "used.1", "rm", "/bin/find");
   await open("files");
   await click("data/");
   await page.getByRole("link", { name: "long" }).waitFor();
@@ -111,7 +121,7 @@ test("keeps the usage history across a leader change", async () => {
   };
   const before = await eventually("a measured minute", firstPoint, 150_000);
   const lost = await leader();
-  asked = managerNames.find((name) => name !== lost) ?? "";
+  managerHost = managerNames.find((name) => name !== lost) ?? "";
   await lab.killAgent(lost);
   try {
     expect(await eventually("the history at the next leader", firstPoint)).toEqual(before);
@@ -119,6 +129,6 @@ test("keeps the usage history across a leader change", async () => {
     await page.getByRole("figure", { name: "Memory" }).locator("canvas").waitFor();
   } finally {
     await lab.start(lost);
-    await healthy();
+    await waitUntilHealthy();
   }
 }, 300_000);

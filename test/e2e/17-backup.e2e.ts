@@ -11,12 +11,12 @@ const lab = new Lab(`${labName}backup`);
 const directory = mkdtempSync(`${tmpdir()}/skein-backup-`);
 const skein = [process.execPath, `${root}/cli/main.ts`];
 
-async function on(host: string, words: readonly string[], input = ""): Promise<string> {
-  const { code, stdout, stderr } = await lab.exec(host, words, input);
-  if (code !== 0) throw new Error(`${words.join(" ")} on ${host}: ${stderr}`);
+async function on(host: string, args: readonly string[], input = ""): Promise<string> {
+  const { code, stdout, stderr } = await lab.exec(host, args, input);
+  if (code !== 0) throw new Error(`${args.join(" ")} on ${host}: ${stderr}`);
   return stdout.trim();
 }
-const docker = (host: string, ...words: string[]) => on(host, ["docker", ...words]);
+const docker = (host: string, ...args: string[]) => on(host, ["docker", ...args]);
 const create = ["service", "create", "--quiet", "--no-resolve-image", "--init"];
 
 async function page(host: string): Promise<string | false> {

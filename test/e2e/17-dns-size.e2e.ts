@@ -1,21 +1,21 @@
 import { afterAll, expect, test } from "vitest";
-import { converged, docker, emptied, engine, eventually, healthy } from "./world.ts";
+import { docker, engine, eventually, removeAllServices, waitForContainers, waitUntilHealthy } from "./world.ts";
 
 /* A long name leaves room for only 15 records in 512 bytes, so 16 tasks are enough to truncate the response. */
 
 const alias = [63, 63, 63, 52].map((length) => "a".repeat(length)).join(".");
 
 afterAll(async () => {
-  await emptied();
+  await removeAllServices();
   await docker("m1", "network", "rm", "dns-size");
 });
 
 test("returns the addresses that fit to a UDP-only client, and all addresses over several queries", async () => {
-  await healthy();
+  await waitUntilHealthy();
   await docker("m1", "network", "create", "-d", "overlay", "dns-size");
   const options = `--network name=dns-size,alias=${alias} --endpoint-mode dnsrr --replicas 16 --stop-signal KILL`;
   await docker("m1", ..."service create -d --name many".split(" "), ...options.split(" "), "busybox", "sleep", "600");
-  const [{ host, id } = { host: "", id: "" }] = await converged("many", 16);
+  const [{ host, id } = { host: "", id: "" }] = await waitForContainers("many", 16);
   const seen = new Set<string>();
   let most = 0;
   await eventually("all 16 addresses", async () => {

@@ -1,6 +1,14 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { answers, dockerLine as on, refusal } from "./shell.ts";
-import { converged, dockerTry, emptied, engine, fetchFromClient, healthy, lab } from "./world.ts";
+import { expectFailure, dockerLine as on, waitForOutput } from "./shell.ts";
+import {
+  dockerTry,
+  engine,
+  fetchFromClient,
+  lab,
+  removeAllServices,
+  waitForContainers,
+  waitUntilHealthy,
+} from "./world.ts";
 
 /* Tests the DNS records, addresses and published ports of standalone containers on overlay networks. */
 
@@ -13,14 +21,14 @@ const server = (page: string) => [
 const common = "--label standalone-test --stop-signal KILL";
 const client = { host: "w2", id: "dns-client" };
 const resolves = (name: string, addresses: string) =>
-  answers(client, `nslookup -type=a ${name} | awk '/^Address: 10.6/ { print $2 }' | sort | xargs`, addresses);
+  waitForOutput(client, `nslookup -type=a ${name} | awk '/^Address: 10.6/ { print $2 }' | sort | xargs`, addresses);
 const serves = (url: string, page: string) =>
   expect.poll(() => fetchFromClient(url), { timeout: 30_000, message: url }).toBe(`${page}\n`);
 const fetchOn = async (host: string, url: string) =>
   (await lab.exec(host, ["busybox", "timeout", "3", "busybox", "wget", "-qO-", url])).stdout.trim();
 
 beforeAll(async () => {
-  await healthy();
+  await waitUntilHealthy();
   await on("m1", "network create -d overlay --attachable --subnet 10.63.0.0/24 apps");
   await on("w2", `run -d ${common} --name dns-client --network apps busybox sleep 9999`);
 });
@@ -30,7 +38,7 @@ afterAll(async () => {
     const ids = await on(host, "ps -aq --filter label=standalone-test");
     if (ids !== "") await on(host, "rm -f", ...ids.split("\n"));
   }
-  await emptied();
+  await removeAllServices();
   for (const name of ["temporary", "tiny"]) await dockerTry("m1", "network", "rm", name);
   await on("m1", "network rm apps");
 });
@@ -67,11 +75,11 @@ test("lets a replacement take over the static address and port in docker compose
   const options = `${common} --network apps --ip 10.63.0.104 --network-alias shop -p 8070:80`;
   await on("w1", `run -d --name old ${options}`, ...server("old"));
   await on("w1", `create --name new ${options}`, ...server("new"));
-  expect(await refusal("w1", "start new")).toContain("address 10.63.0.104 of network apps is already in use");
+  expect(await expectFailure("w1", "start new")).toContain("address 10.63.0.104 of network apps is already in use");
   await on("w1", "stop old");
   await on("w1", "start new");
   await serves("http://w1:8070", "new");
-  await answers(client, "wget -qO- shop", "new");
+  await waitForOutput(client, "wget -qO- shop", "new");
   await resolves("shop", "10.63.0.104");
   await on("w1", "stop new");
   await on("w1", "start old");
@@ -89,12 +97,12 @@ test("shows published ports in docker port, ps and inspect while the container r
     PublishAllPorts: true,
   });
   const second = `run -d ${common} --network apps -p 8071:80 busybox true`;
-  expect(await refusal("w1", second)).toContain("Bind for 0.0.0.0:8071 failed: port is already allocated");
+  expect(await expectFailure("w1", second)).toContain("Bind for 0.0.0.0:8071 failed: port is already allocated");
   await on("w1", "stop ports");
   expect(await on("w1", "port ports")).toBe("");
   await on("w1", `run -d ${common} --name bridged -p 8071:80`, ...server("bridged"));
   await serves("http://w1:8071", "bridged");
-  expect(await refusal("w1", "start ports")).toContain("0.0.0.0:8071/tcp: address already in use");
+  expect(await expectFailure("w1", "start ports")).toContain("0.0.0.0:8071/tcp: address already in use");
   await on("w1", "rm -f bridged");
   await engine("w1", "start", "ports");
   await serves("http://w1:8071", "ports");
@@ -112,7 +120,7 @@ test("makes host-mode ports of containers and tasks reachable over IPv6", async 
   await on("w1", `run -d ${common} --network apps -p 8073:80`, ...server("container"));
   const port = "--publish mode=host,published=8074,target=80 --constraint node.hostname==w1";
   await on("m1", `service create -d --name direct --stop-signal KILL ${port}`, ...server("task"));
-  await converged("direct", 1);
+  await waitForContainers("direct", 1);
   const overIpv6 = (published: number) =>
     expect.poll(() => fetchOn("client", `http://[${lab.host("w1").address6}]:${published}`), { timeout: 30_000 });
   await overIpv6(8073).toBe("container");
@@ -123,14 +131,14 @@ test("makes host-mode ports of containers and tasks reachable over IPv6", async 
 test("allows network rm with a stopped container, which starts again once the network exists", async () => {
   await on("m1", "network create -d overlay --attachable temporary");
   await on("w1", `run -d ${common} --name orphan --network temporary -p 8075:80`, ...server("orphan"));
-  expect(await refusal("m1", "network rm temporary")).toContain("in use by container orphan");
+  expect(await expectFailure("m1", "network rm temporary")).toContain("in use by container orphan");
   await on("w1", "stop orphan");
   await on("m1", "network rm temporary");
-  expect(await refusal("w1", "start orphan")).toContain("network temporary not found");
+  expect(await expectFailure("w1", "start orphan")).toContain("network temporary not found");
   await on("m1", "network create -d overlay --attachable --subnet 10.64.0.0/24 temporary");
   await on("w1", "start orphan");
   await serves("http://w1:8075", "orphan");
-  await answers({ host: "w1", id: "orphan" }, "nslookup -type=a dns-client | grep -c 10.63 || :", "0");
+  await waitForOutput({ host: "w1", id: "orphan" }, "nslookup -type=a dns-client | grep -c 10.63 || :", "0");
   expect(await on("w1", "exec orphan hostname -i")).toMatch(/^10\.64\.0\./);
   await on("w1", "rm -f orphan");
   await on("m1", "network rm temporary");
@@ -145,7 +153,7 @@ test("does not let stopped containers exhaust a subnet", async () => {
     "service create -d --name needy --network tiny --endpoint-mode dnsrr --stop-signal KILL",
     ...server("needy"),
   );
-  await converged("needy", 1);
+  await waitForContainers("needy", 1);
   await on("w1", "start first");
-  expect(await refusal("w1", "start second")).toContain("no free address on network tiny");
+  expect(await expectFailure("w1", "start second")).toContain("no free address on network tiny");
 });

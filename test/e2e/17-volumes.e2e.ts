@@ -3,18 +3,18 @@ import { tmpdir } from "node:os";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import type { VolumeDetails } from "../../model/api/volume-responses.ts";
 import {
-  converged,
   docker,
   dockerTry,
-  emptied,
   engine,
   eventually,
-  healthy,
   linesOf,
   nodeNames,
+  removeAllServices,
   skein,
   skeinTry,
   sleeper,
+  waitForContainers,
+  waitUntilHealthy,
 } from "./world.ts";
 
 /* Tests that placement follows the volumes on real engines. */
@@ -22,11 +22,11 @@ import {
 const directory = mkdtempSync(`${tmpdir()}/skein-volumes-`);
 
 beforeAll(async () => {
-  await healthy();
-  await emptied();
+  await waitUntilHealthy();
+  await removeAllServices();
 });
 afterEach(async () => {
-  await emptied();
+  await removeAllServices();
   await eventually("the removal of the volumes", async () => {
     for (const host of nodeNames) {
       const names = linesOf(await engine(host, "volume", "ls", "-q", "--filter", "name=follow_"));
@@ -43,7 +43,7 @@ function write(host: string, volume: string, text: string): Promise<string> {
 
 /** Returns the host of the service's only task, and the content of its file. */
 async function read(service: string): Promise<string> {
-  const [{ host, id } = { host: "", id: "" }] = await converged(service, 1);
+  const [{ host, id } = { host: "", id: "" }] = await waitForContainers(service, 1);
   return `${host} ${await engine(host, "exec", id, "cat", "/data/file")}`;
 }
 
@@ -62,7 +62,7 @@ test("finds the data after stack rm and deploy, even on the busiest node", async
   const db = 'image: busybox, command: [sleep, "9999"], stop_grace_period: 1s, volumes: ["data:/data"]';
   writeFileSync(file, `services:\n  db: { ${db} }\nvolumes:\n  data:\n`);
   await skein("m1", "stack", "deploy", "-c", file, "follow");
-  const [{ host } = { host: "" }] = await converged("follow_db", 1);
+  const [{ host } = { host: "" }] = await waitForContainers("follow_db", 1);
   await write(host, "follow_data", "precious");
   await skein("m1", "stack", "rm", "follow");
   const there = ["--replicas", "2", "--constraint", `node.hostname==${host}`];
@@ -111,5 +111,5 @@ test("finds the data after the node leaves and rejoins, with or without node rm 
   await waitsWith("rejoin", "skein volume forget follow_rejoin --node w1");
   await docker("w1", "swarm", "join", "--token", token, manager);
   expect(await read("rejoin")).toBe("w1 precious");
-  await healthy();
+  await waitUntilHealthy();
 });

@@ -4,9 +4,9 @@ import { getLabPaths } from "../../deploy/lab/plan.ts";
 import { eventually, lab } from "./world.ts";
 
 /** Captures a host's packets while `work` runs. Returns tcpdump's output with addresses, ports and ASCII payloads. */
-export async function onCable(host: string, work: () => Promise<unknown>): Promise<string> {
-  const words = ["tcpdump", "-Z", "root", "--immediate-mode", "-s", "2000", "-lnAi", host, "udp or port 80"];
-  const dump = spawn("nsenter", [`--net=/run/netns/${getLabPaths(lab.name).underlay}`, ...words]);
+export async function capturePackets(host: string, work: () => Promise<unknown>): Promise<string> {
+  const args = ["tcpdump", "-Z", "root", "--immediate-mode", "-s", "2000", "-lnAi", host, "udp or port 80"];
+  const dump = spawn("nsenter", [`--net=/run/netns/${getLabPaths(lab.name).underlay}`, ...args]);
   const ended = once(dump, "close");
   let printed = "";
   dump.stdout.on("data", (text) => {

@@ -29,7 +29,7 @@ export class DebianMachine {
   /** Boots the host. `imageCommand` runs before the boot, as when building a machine image. */
   async start(imageCommand: string): Promise<void> {
     await this.stop();
-    mkdirSync(this.#folder, { recursive: true });
+    mkdirSync(this.#directory, { recursive: true });
     await run(["ip", "netns", "add", this.#netns]);
     const links = [
       "link set lo up",
@@ -39,8 +39,8 @@ export class DebianMachine {
     ];
     const addresses = ["address add 10.98.0.11/24 dev eth0", "route add default via 10.98.0.1"];
     await run(["ip", "-n", this.#netns, "-batch", "-"], { input: `${[...links, ...addresses].join("\n")}\n` });
-    const said = await this.#switchOn({ MACHINE_ROOT: this.#folder, IMAGE_COMMAND: imageCommand });
-    if (!said.endsWith("ready\n")) throw new Error(`the Debian host failed to boot: ${said}`);
+    const output = await this.#switchOn({ MACHINE_ROOT: this.#directory, IMAGE_COMMAND: imageCommand });
+    if (!output.endsWith("ready\n")) throw new Error(`the Debian host failed to boot: ${output}`);
     const isUp = async (): Promise<boolean> => {
       if (this.#init() === undefined) return false; // PID 1 has not started systemd yet.
       return /^(running|degraded)/.test((await this.try("systemctl is-system-running")).stdout);
@@ -55,7 +55,7 @@ export class DebianMachine {
     await until({ what: "the machine to be off", timeoutMs: 20_000 }, async () => this.#init() === undefined);
     await removeNetns(this.#netns);
     await removeCgroups(this.#controlGroup);
-    rmSync(this.#folder, { recursive: true, force: true });
+    rmSync(this.#directory, { recursive: true, force: true });
   }
 
   /** Runs a shell command as root. Returns its trimmed standard output, and throws if it fails. */
@@ -77,7 +77,7 @@ export class DebianMachine {
     return await attempt([...inside, "timeout", "120", "sh", "-c", line]);
   }
 
-  get #folder(): string {
+  get #directory(): string {
     return `${getLabPaths(this.#lab).runDirectory}/debian`;
   }
 
@@ -93,25 +93,25 @@ export class DebianMachine {
   async #switchOn(settings: Readonly<Record<string, string>>): Promise<string> {
     const names = { [labMarkerVariable]: this.#mark, MACHINE_MARK: this.#mark, CONTROL_GROUP: this.#controlGroup };
     const env = { PATH: path, REPOSITORY: repositoryRoot, ...names };
-    const words = [`--net=/run/netns/${this.#netns}`, "setsid", "sh", script];
-    const child = spawn("nsenter", words, {
+    const args = [`--net=/run/netns/${this.#netns}`, "setsid", "sh", script];
+    const child = spawn("nsenter", args, {
       cwd: "/",
       stdio: ["ignore", "pipe", "pipe"],
       env: { ...env, ...settings },
     });
-    let said = "";
+    let output = "";
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     for (const stream of [child.stderr, child.stdout]) {
       stream.setEncoding("utf8").on("data", (text: string) => {
-        said += text;
-        if (said.endsWith("ready\n")) resolve();
+        output += text;
+        if (output.endsWith("ready\n")) resolve();
       });
     }
     child.on("error", reject);
     child.on("exit", resolve);
     await promise;
     child.unref();
-    return said;
+    return output;
   }
 }
 

@@ -16,11 +16,11 @@ const manifests = new Map<string, { readonly type: string; readonly digest: stri
 const faults = { manifestDelayMs: 0, blobDelayMs: 0, isRateLimited: 0 };
 
 createServer((request, response) => {
-  answer(request, response).catch((error: unknown) => response.writeHead(500).end(String(error)));
+  handleRequest(request, response).catch((error: unknown) => response.writeHead(500).end(String(error)));
 }).listen(Number(port), "0.0.0.0", () => console.log("ready"));
 process.stdin.on("end", () => process.exit(0)).resume();
 
-async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function handleRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
   const reply = (status: number, headers: Record<string, string | number> = {}, body?: Buffer): void => {
     response.writeHead(status, { "content-length": body?.length ?? 0, ...headers });
     response.end(request.method === "HEAD" ? undefined : body);

@@ -10,17 +10,17 @@ import { lab, labName, root } from "./world.ts";
 export async function setup(): Promise<() => Promise<void>> {
   process.env["SKEIN_LAB"] = labName; // Makes every command that the tests start use this lab.
   const keep = process.env["SKEIN_E2E_KEEP"] === "1";
-  if (!keep) await must("stop");
+  if (!keep) await runScript("stop");
   if (process.env["SKEIN_E2E_EMPTY"] === "1") {
     const engine = process.env["SKEIN_E2E_STORE"] === "containerd" ? await downloadContainerdEngine() : undefined;
     await lab.up({ managers: 3, workers: 2, agents: true, engine, images: await buildDemoImages(() => undefined) });
-  } else await must("start");
+  } else await runScript("start");
   return async () => {
-    if (!keep) await must("stop");
+    if (!keep) await runScript("stop");
   };
 }
 
-async function must(command: string): Promise<void> {
+async function runScript(command: string): Promise<void> {
   const code = await attach(["sh", `${root}/deploy/run`, command]);
   if (code !== 0) throw new Error(`npm ${command}: exit code ${code}`);
 }

@@ -2,7 +2,7 @@ import { globSync, readFileSync } from "node:fs";
 import { getErrorMessage } from "../../base/error.ts";
 import { downloadContainerdEngine, downloadNewerEngine } from "../../deploy/setup/newer-engine.ts";
 import { needsRoot, type Outcome, root, runSteps, type Step } from "../runner/step.ts";
-import { formerCommit, formerSkeind, hasFormerCommit } from "./upgrade/former-version.ts";
+import { hasPreviousCommit, previousCommit, previousSkeind } from "./upgrade/former-version.ts";
 
 /** End-to-end test files that run in sequence. No two suites share a lab, so suites can run in parallel. */
 export interface Suite extends Step {
@@ -50,12 +50,13 @@ export const suites: readonly Suite[] = [
     config: "test/differential/vitest.config.ts",
     files: find("test/differential/*.e2e.ts"),
   }),
-  suite("upgrade", `upgrade from version ${formerCommit}, and downgrade`, {
+  suite("upgrade", `upgrade from version ${previousCommit}, and downgrade`, {
     config: "test/e2e/upgrade.config.ts",
     files: find("test/e2e/upgrade/*.e2e.ts"),
     download: async () => {
-      if (!(await hasFormerCommit())) throw new Error(`this clone lacks ${formerCommit}: run git fetch --unshallow`);
-      await formerSkeind();
+      if (!(await hasPreviousCommit()))
+        throw new Error(`this clone lacks ${previousCommit}: run git fetch --unshallow`);
+      await previousSkeind();
     },
   }),
   suite("newer", "clusters on newer engines, with both image stores", {
@@ -122,14 +123,14 @@ export async function runSuites(chosen: readonly Suite[]): Promise<readonly Outc
     skipReason: needsRoot,
   };
   const shared = { SKEIN_E2E_PREPARED: "1", SKEIN_LAB_PRIORITY: "1" };
-  const steps = chosen.map((one) => ({ ...one, env: { ...one.env, ...shared } }));
+  const steps = chosen.map((item) => ({ ...item, env: { ...item.env, ...shared } }));
   return [...(await runSteps([prepare])), ...(await runSteps(steps, lanes))];
 }
 
 /** Returns the suite with only the given files. */
-export function withFiles(whole: Suite, files: readonly string[]): Suite {
-  const command = whole.command.filter((word) => !whole.files.includes(word));
-  return { ...whole, files, command: [...command, ...files] };
+export function withFiles(waitUntilConverged: Suite, files: readonly string[]): Suite {
+  const command = waitUntilConverged.command.filter((arg) => !waitUntilConverged.files.includes(arg));
+  return { ...waitUntilConverged, files, command: [...command, ...files] };
 }
 
 interface SuiteOptions {

@@ -33,11 +33,11 @@ export function dockerTry(host: string, ...args: readonly string[]): Promise<Out
 
 /** Like `docker`, but runs the skein CLI. */
 export async function skein(host: string, ...args: readonly string[]): Promise<string> {
-  return (await run(skeinWords(args), { env: environment(lab.host(host).skeinSocket) })).stdout.trim();
+  return (await run(skeinCommand(args), { env: environment(lab.host(host).skeinSocket) })).stdout.trim();
 }
 
 export function skeinTry(host: string, ...args: readonly string[]): Promise<Output> {
-  return attempt(skeinWords(args), { env: environment(lab.host(host).skeinSocket) });
+  return attempt(skeinCommand(args), { env: environment(lab.host(host).skeinSocket) });
 }
 
 /** Runs docker directly against a host's engine, bypassing Skein, to see what is actually running. */
@@ -53,12 +53,12 @@ export function linesOf(text: string): string[] {
 }
 
 /** Waits for a condition on the cluster. */
-export function eventually<Answer>(
+export function eventually<Result>(
   what: string,
-  question: () => Promise<Answer | undefined | false>,
+  probe: () => Promise<Result | undefined | false>,
   timeoutMs = 90_000,
-): Promise<Answer> {
-  return until({ what, timeoutMs, everyMs: 200 }, question);
+): Promise<Result> {
+  return until({ what, timeoutMs, everyMs: 200 }, probe);
 }
 
 export interface Container {
@@ -108,7 +108,7 @@ async function countContainers(service?: string): Promise<number> {
 }
 
 /** Waits until exactly `count` containers of the service run, counted on the engines. */
-export async function converged(service: string, count: number, timeoutMs = 90_000): Promise<Container[]> {
+export async function waitForContainers(service: string, count: number, timeoutMs = 90_000): Promise<Container[]> {
   return eventually(
     `${count} containers of ${service}`,
     async () => {
@@ -124,26 +124,26 @@ export async function converged(service: string, count: number, timeoutMs = 90_0
 export async function leader(hosts: readonly string[] = managerNames): Promise<string> {
   return eventually("a leader", async () => {
     for (const host of hosts) {
-      const answer = await dockerTry(host, "node", "ls", "--format", "{{.Hostname}} {{.ManagerStatus}}");
-      const line = linesOf(answer.stdout.trim()).find((row) => row.endsWith("Leader"));
-      if (answer.code === 0 && line !== undefined) return line.split(" ")[0];
+      const response = await dockerTry(host, "node", "ls", "--format", "{{.Hostname}} {{.ManagerStatus}}");
+      const line = linesOf(response.stdout.trim()).find((row) => row.endsWith("Leader"));
+      if (response.code === 0 && line !== undefined) return line.split(" ")[0];
     }
     return undefined;
   });
 }
 
 /** Waits until all five nodes are ready, and every manager is reachable. */
-export async function healthy(): Promise<void> {
+export async function waitUntilHealthy(): Promise<void> {
   await eventually("five ready nodes", async () => {
-    const answer = await dockerTry("m1", "node", "ls", "--format", "{{.Status}} {{.ManagerStatus}}");
-    const rows = linesOf(answer.stdout.trim());
+    const response = await dockerTry("m1", "node", "ls", "--format", "{{.Status}} {{.ManagerStatus}}");
+    const rows = linesOf(response.stdout.trim());
     const managersUp = rows.filter((row) => /^Ready (Leader|Reachable)$/.test(row)).length;
     return rows.length === 5 && rows.every((row) => row.startsWith("Ready")) && managersUp === 3;
   });
 }
 
 /** Removes every service and waits until no task container is left on any engine. */
-export async function emptied(): Promise<void> {
+export async function removeAllServices(): Promise<void> {
   const services = linesOf(await docker("m1", "service", "ls", "-q"));
   if (services.length > 0) await docker("m1", "service", "rm", ...services);
   await eventually(
@@ -168,23 +168,23 @@ export interface LoadReport {
 }
 
 /** A running load generator (see load.ts). */
-interface Load {
+interface LoadGenerator {
   /** Resolves once the load generator has received `count` more responses. */
-  answers(count: number): Promise<void>;
+  waitForResponses(count: number): Promise<void>;
   /** Stops the load generator and returns its report. */
   stop(): Promise<LoadReport>;
 }
 
 /** Starts a load generator on the client host. */
-export function startLoad(urls: readonly string[], pauseMs = 20): Load {
-  const words = lab.wrapCommand("client", [
+export function startLoad(urls: readonly string[], pauseMs = 20): LoadGenerator {
+  const args = lab.wrapCommand("client", [
     process.execPath,
     `${root}/test/e2e/load.ts`,
     String(pauseMs),
     "5000",
     ...urls,
   ]);
-  const [program = "", ...rest] = words;
+  const [program = "", ...rest] = args;
   const child: ChildProcess = spawn(program, rest, { stdio: ["pipe", "pipe", "inherit"] });
   let printed = "";
   child.stdout?.setEncoding("utf8").on("data", (text: string) => {
@@ -193,7 +193,7 @@ export function startLoad(urls: readonly string[], pauseMs = 20): Load {
   const ended = new Promise<void>((resolve) => child.on("close", () => resolve()));
   const answered = (): number => printed.split("\n").length - 1;
   return {
-    async answers(count) {
+    async waitForResponses(count) {
       const goal = answered() + count;
       await eventually(`${count} more responses`, () => Promise.resolve(answered() >= goal));
     },
@@ -226,7 +226,7 @@ function dockerCommand(): string {
   return ["/usr/local/bin/docker", "/usr/bin/docker"].find((path) => existsSync(path)) ?? "docker";
 }
 
-function skeinWords(args: readonly string[]): string[] {
+function skeinCommand(args: readonly string[]): string[] {
   return [process.execPath, `${root}/cli/main.ts`, ...args];
 }
 

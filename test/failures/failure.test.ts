@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type Failure, linesOf } from "./failure.ts";
+import { type Failure, formatFailures } from "./failure.ts";
 
 const failures = (count: number): readonly Failure[] =>
   Array.from({ length: count }, (_, at) => ({
@@ -8,7 +8,7 @@ const failures = (count: number): readonly Failure[] =>
   }));
 
 test("prints the first lines of a single failure, and truncates long lines", () => {
-  expect(linesOf([{ title: "a test", details: ["Error: no", "x".repeat(100_000)] }], 44)).toEqual([
+  expect(formatFailures([{ title: "a test", details: ["Error: no", "x".repeat(100_000)] }], 44)).toEqual([
     "a test",
     "    Error: no",
     `    ${"x".repeat(396)}…`,
@@ -18,7 +18,7 @@ test("prints the first lines of a single failure, and truncates long lines", () 
 test.each([1, 5, 22, 30, 44, 45, 5_000])(
   "fits %i failures into the line limit, and counts the omitted failures",
   (count) => {
-    const lines = linesOf(failures(count), 44);
+    const lines = formatFailures(failures(count), 44);
     expect(lines.length).toBeLessThanOrEqual(44);
     const named = lines.filter((line) => line.startsWith("test ")).length;
     const more = Number(/^and (\d+) more$/.exec(lines.at(-1) ?? "")?.[1] ?? 0);

@@ -9,7 +9,7 @@ const widthMax = 400;
 const detailsMax = 12;
 
 /** Formats the failures in at most `linesMax` lines. The more failures there are, the fewer lines each gets. */
-export function linesOf(failures: readonly Failure[], linesMax: number): readonly string[] {
+export function formatFailures(failures: readonly Failure[], linesMax: number): readonly string[] {
   const told = failures.length > linesMax ? failures.slice(0, linesMax - 1) : failures;
   const detailsEach = Math.min(detailsMax, Math.floor(linesMax / Math.max(1, failures.length)) - 1);
   const lines = told.flatMap(({ title, details }) => [

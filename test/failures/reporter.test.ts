@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { collectReports } from "../runner/reports.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "skein-reporter-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), "skein-reporter-"));
+afterAll(() => rmSync(directory, { recursive: true }));
 
 const planted = `
 describe("planted", () => {
@@ -20,10 +20,10 @@ describe("planted", () => {
 test("reports only failed tests and unhandled errors", async () => {
   const config = `import { FailureReporter } from ${JSON.stringify(new URL("./reporter.ts", import.meta.url).href)};
     export default { test: { globals: true, reporters: [new FailureReporter()] } };`;
-  writeFileSync(join(folder, "vitest.config.mjs"), config);
-  writeFileSync(join(folder, "planted.test.mjs"), planted);
-  writeFileSync(join(folder, "broken.test.mjs"), 'throw new Error("not loaded");');
-  const { result, failures } = await collectReports((env) => spawnSync("vitest", ["run"], { cwd: folder, env }));
+  writeFileSync(join(directory, "vitest.config.mjs"), config);
+  writeFileSync(join(directory, "planted.test.mjs"), planted);
+  writeFileSync(join(directory, "broken.test.mjs"), 'throw new Error("not loaded");');
+  const { result, failures } = await collectReports((env) => spawnSync("vitest", ["run"], { cwd: directory, env }));
   expect(result.status).toBe(1);
   expect(failures.map(({ title, details }) => [title, details[0]]).sort()).toEqual([
     ["Uncaught Exception during planted.test.mjs > is there when that happens", "Error: left behind"],

@@ -4,7 +4,7 @@ import { isStopped } from "../../model/labels/stopped.ts";
 import { isImmediateDrain } from "../../model/node/node.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isAvailable, isTerminal, type Task } from "../../model/task/task.ts";
-import { holds } from "./broken.ts";
+import { assertInvariant } from "./broken.ts";
 
 /**
  * Checks that an entry which voluntarily stops a task leaves at least the service's minimum number of tasks running.
@@ -17,7 +17,7 @@ export function checkAvailable(state: State, changes: readonly AppliedChange[]):
     if (service === undefined || !isAvailable(old) || !isStoppedOnPurpose(state, service, task)) continue;
     const running = state.tasksOfService(service.id).filter(isAvailable).length;
     const needed = getMinAvailable(service.spec);
-    holds(
+    assertInvariant(
       running >= needed,
       `${task.id} of ${service.spec.Name} was stopped with only ${running} of ${needed} required tasks running`,
     );

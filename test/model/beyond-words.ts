@@ -1,6 +1,6 @@
 /* Operation arguments for features that Swarm lacks: affinity, volume affinity and scheduled jobs. */
 
-export const beyondWords = [
+export const extensionOptions = [
   "label=skein.affinity=service==a",
   "label=skein.affinity=service!=a",
   "label=skein.affinity=service!=b",
@@ -15,7 +15,7 @@ export const beyondWords = [
 ];
 
 /** Only jobs accept these labels. Other services are rejected. */
-export const scheduleWords = [
+export const scheduleOptions = [
   "label=skein.schedule=*~*~*~*~*",
   "label=skein.schedule=*/7~*~*~*~*",
   "label=skein.schedule.overlap=queue",
@@ -26,4 +26,4 @@ export const scheduleWords = [
 ];
 
 /** The possible durations without a leader, in milliseconds. */
-export const absences = ["1000", "59000", "130000", "4000000"];
+export const leaderlessDurations = ["1000", "59000", "130000", "4000000"];

@@ -1,6 +1,6 @@
 import type { NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import { times } from "../../base/limit.ts";
-import type { World } from "../../manager/plan/scenario/world.ts";
+import type { TestLeader } from "../../manager/plan/scenario/world.ts";
 import type { AppliedChange, State } from "../../manager/store/state.ts";
 import { type AffinityTerm, parseAffinity } from "../../model/labels/affinity.ts";
 import { getNextRun, parseSchedule, type Schedule } from "../../model/labels/schedule.ts";
@@ -9,19 +9,19 @@ import { keepsVolumes } from "../../model/labels/volume-affinity.ts";
 import type { JobRuns } from "../../model/service/job-run.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import { compareStates, isLive, type Task } from "../../model/task/task.ts";
-import { holds } from "./broken.ts";
+import { assertInvariant } from "./broken.ts";
 
 /**
  * Checks the invariants of Skein's extensions after every entry. It keeps history that the rows do not: where slots
  * ran, and which job runs happened.
  */
-export class Beyond {
+export class ExtensionInvariants {
   /** The node of the newest task that ran, by service and slot, while a volume pins the slot to that node. */
   readonly #homes = new Map<ServiceId, Map<number, Home>>();
   /** The due time and iteration of every run, by service. */
   readonly #runs = new Map<ServiceId, Map<number, number>>();
 
-  check({ state, now }: World, changes: readonly AppliedChange[]): void {
+  check({ state, now }: TestLeader, changes: readonly AppliedChange[]): void {
     for (const { change } of changes) if (change.table === "node" && change.row === undefined) this.#leave(change.id);
     for (const { change, before } of changes) {
       if (change.table === "service") {
@@ -35,16 +35,16 @@ export class Beyond {
       }
     }
     for (const { change } of changes) if (change.table === "task" && change.row) this.#noteHome(state, change.row);
-    for (const service of state.services()) if (service.runs !== undefined) nothingIsDue(service, now);
+    for (const service of state.services()) if (service.runs !== undefined) checkNothingDue(service, now);
   }
 
   #checkPlace(state: State, task: Task): void {
     const service = state.service(task.serviceId);
     if (service === undefined || service.removedAt !== undefined || task.nodeId === undefined) return;
-    besideRight(state, service, task, task.nodeId);
+    checkAffinity(state, service, task, task.nodeId);
     const home = isNumbered(service) ? this.#homes.get(service.id)?.get(task.slot) : undefined;
-    const isThere = home === undefined || home.nodeId === task.nodeId;
-    holds(isThere, `${task.id} was placed on ${task.nodeId}, but its volume is on ${home?.nodeId}`);
+    const exists = home === undefined || home.nodeId === task.nodeId;
+    assertInvariant(exists, `${task.id} was placed on ${task.nodeId}, but its volume is on ${home?.nodeId}`);
   }
 
   #noteHome(state: State, { id, meta, serviceId, slot, nodeId, status }: Task): void {
@@ -70,14 +70,14 @@ export class Beyond {
     const begun = this.#runs.get(service.id) ?? new Map<number, number>();
     for (const { due, iteration } of service.runs.history) {
       if (iteration === undefined) continue;
-      holds([undefined, iteration].includes(begun.get(due)), `${service.spec.Name} ran twice for ${due}`);
+      assertInvariant([undefined, iteration].includes(begun.get(due)), `${service.spec.Name} ran twice for ${due}`);
       begun.set(due, iteration);
     }
     this.#runs.set(service.id, begun);
     const schedule = parseSchedule(service.spec.Labels);
     if (schedule === undefined || old?.runs === undefined) return;
     if (JSON.stringify(old.spec) !== JSON.stringify(service.spec)) return; // A new spec may have different due times.
-    isAnswered(service, { before: old.runs, after: service.runs, schedule, now });
+    checkDueTimeHandled(service, { before: old.runs, after: service.runs, schedule, now });
   }
 }
 
@@ -97,24 +97,26 @@ function isNumbered({ spec }: Service): boolean {
 }
 
 /** Checks that a task's placement satisfies its own affinity rules and those of the other services on the node. */
-function besideRight(state: State, service: Service, task: Task, node: NodeId): void {
-  const others = [...state.tasksOfNode(node)].filter(
+function checkAffinity(state: State, service: Service, task: Task, node: NodeId): void {
+  const otherTasks = [...state.tasksOfNode(node)].filter(
     (other) => other.id !== task.id && isLive(other) && isPlaced(other),
   );
-  const isThere = (id: ServiceId | undefined): boolean => others.some(({ serviceId }) => serviceId === id);
+  const exists = (id: ServiceId | undefined): boolean => otherTasks.some(({ serviceId }) => serviceId === id);
   // The task that it replaces will not run at the same time.
-  const staying = others.filter(({ id }) => id !== task.startAfterTask);
+  const staying = otherTasks.filter(({ id }) => id !== task.startAfterTask);
   const isFree = (id: ServiceId): boolean => !staying.some(({ serviceId }) => serviceId === id);
   for (const term of needsOf(service)) {
-    const found = meant(state, term);
-    const isMet = term.isTogether ? isThere(found?.id) : found === undefined || isFree(found.id);
-    holds(isMet, `${task.id} of ${service.spec.Name} violates its affinity rule on ${node}`);
+    const found = resolveService(state, term);
+    const isMet = term.isTogether ? exists(found?.id) : found === undefined || isFree(found.id);
+    assertInvariant(isMet, `${task.id} of ${service.spec.Name} violates its affinity rule on ${node}`);
   }
   for (const other of staying) {
     const neighbour = state.service(other.serviceId);
     if (neighbour === undefined || neighbour.removedAt !== undefined) continue;
-    const isRepelled = needsOf(neighbour).some((term) => !term.isTogether && meant(state, term)?.id === service.id);
-    holds(!isRepelled, `${task.id} violates the anti-affinity rule of ${neighbour.spec.Name}`);
+    const isRepelled = needsOf(neighbour).some(
+      (term) => !term.isTogether && resolveService(state, term)?.id === service.id,
+    );
+    assertInvariant(!isRepelled, `${task.id} violates the anti-affinity rule of ${neighbour.spec.Name}`);
   }
 }
 
@@ -122,18 +124,18 @@ function needsOf({ spec }: Service): readonly AffinityTerm[] {
   return parseAffinity(spec.Labels)?.needs ?? [];
 }
 
-function meant(state: State, { names }: AffinityTerm): Service | undefined {
+function resolveService(state: State, { names }: AffinityTerm): Service | undefined {
   return names.flatMap((name) => state.serviceByName(name) ?? [])[0];
 }
 
-function nothingIsDue({ spec, runs, removedAt }: Service, now: number): void {
+function checkNothingDue({ spec, runs, removedAt }: Service, now: number): void {
   const schedule = parseSchedule(spec.Labels);
   if (removedAt !== undefined || schedule === undefined || schedule.suspend || isStopped(spec)) return;
-  holds((runs?.due ?? now + 1) > now, `${spec.Name} has been due since ${runs?.due} but has not run`);
+  assertInvariant((runs?.due ?? now + 1) > now, `${spec.Name} has been due since ${runs?.due} but has not run`);
 }
 
 /** Checks how a passed due time, or a run that left the queue, was handled. */
-function isAnswered(
+function checkDueTimeHandled(
   { spec: { Name: name } }: Service,
   runs: { readonly before: JobRuns; readonly after: JobRuns; readonly schedule: Schedule; readonly now: number },
 ): void {
@@ -142,14 +144,17 @@ function isAnswered(
   const has = (due: number) => after.history.some((run) => run.due === due) || after.queued === due;
   const hasRun = (due: number) => after.history.some((run) => run.due === due && run.iteration !== undefined);
   if (queued !== undefined && after.queued !== queued)
-    holds(hasRun(queued), `${name} lost the queued run for ${queued}`);
+    assertInvariant(hasRun(queued), `${name} lost the queued run for ${queued}`);
   if (first === undefined || first === after.due) return;
-  holds(has(first), `${name} has no record for the due time ${first}`);
-  holds(after.due === getNextRun(schedule, now), `${name} is due at ${after.due}, not at the next time after ${now}`);
+  assertInvariant(has(first), `${name} has no record for the due time ${first}`);
+  assertInvariant(
+    after.due === getNextRun(schedule, now),
+    `${name} is due at ${after.due}, not at the next time after ${now}`,
+  );
   const last = lastOf(schedule, first, now);
   const isLate = now - last > (schedule.misfire === "skip" ? times.misfireMs : times.misfireMaxMs);
   const isMissed = after.history.some((run) => run.due === last && run.outcome === "missed");
-  holds(isLate || (has(last) && !isMissed), `${name} missed the run of ${last} at ${now}`);
+  assertInvariant(isLate || (has(last) && !isMissed), `${name} missed the run of ${last} at ${now}`);
 }
 
 /** Returns the latest due time between `first` and now. */

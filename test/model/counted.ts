@@ -1,15 +1,18 @@
 import { ClusterIndex } from "../../manager/plan/index/cluster-index.ts";
 import { slotOf } from "../../manager/plan/index/slot-index.ts";
-import type { World } from "../../manager/plan/scenario/world.ts";
+import type { TestLeader } from "../../manager/plan/scenario/world.ts";
 import type { State } from "../../manager/store/state.ts";
-import { holds } from "./broken.ts";
+import { assertInvariant } from "./broken.ts";
 
 /** Checks that the leader's incrementally maintained index matches a freshly built index. */
-export function checkCounts({ clusterIndex, state }: World): void {
-  const [kept, anew] = [countOf(clusterIndex, state), countOf(new ClusterIndex(state), state)];
+export function checkCounts({ clusterIndex, state }: TestLeader): void {
+  const [kept, recomputed] = [countOf(clusterIndex, state), countOf(new ClusterIndex(state), state)];
   for (const [what, value] of Object.entries(kept)) {
-    const other = Object.entries(anew).find(([name]) => name === what)?.[1];
-    holds(asText(value) === asText(other), `${what} is cached as ${asText(value)}, but recomputed as ${asText(other)}`);
+    const other = Object.entries(recomputed).find(([name]) => name === what)?.[1];
+    assertInvariant(
+      asText(value) === asText(other),
+      `${what} is cached as ${asText(value)}, but recomputed as ${asText(other)}`,
+    );
   }
 }
 
@@ -31,9 +34,9 @@ function countOf(clusterIndex: ClusterIndex, state: State) {
     failures: services.map(({ id, specVersion }) =>
       [...clusterIndex.serviceLoad(state, id).recentFailures(specVersion, 0)].sort(),
     ),
-    crowds: [...clusterIndex.crowds].sort(),
+    crowds: [...clusterIndex.overcommitted].sort(),
     waiting: clusterIndex.queue.waiting(),
-    unaddressed: clusterIndex.unaddressed.inOrder(),
+    unaddressed: clusterIndex.missingVirtualIps.inOrder(),
     rosters: services.map(({ id }) => {
       const slotIndex = clusterIndex.slotIndex(state, id);
       return [...state.tasksOfService(id)].map((task) => [slotIndex.has(slotOf(task)), slotIndex.size]);

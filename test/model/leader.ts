@@ -2,23 +2,23 @@ import { type Instant, never } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import { asId, type Id } from "../../base/id.ts";
 import { Assigner } from "../../manager/assign/assigner.ts";
-import { Planning } from "../../manager/io/planning.ts";
-import { decideTurn, type Input } from "../../manager/io/turn.ts";
-import type { World } from "../../manager/plan/scenario/world.ts";
+import { IncrementalPlanner } from "../../manager/io/planning.ts";
+import { type Input, runPlanningCycle } from "../../manager/io/turn.ts";
+import type { TestLeader } from "../../manager/plan/scenario/world.ts";
 import { type AppliedChange, apply, type State, stateOf } from "../../manager/store/state.ts";
 import type { Command } from "../../model/cluster/command.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import type { Change, TableName } from "../../model/cluster/view.ts";
 
 /** Returns all rows of a test cluster, as an older version might have left them. */
-export function rowsOf({ state }: Pick<World, "state">): Change[] {
+export function rowsOf({ state }: Pick<TestLeader, "state">): Change[] {
   return state.tableNames.flatMap((table) =>
     [...state.all(table)].map((row) => ({ table, id: row.id, row }) as Change),
   ); // The cast is safe because the row comes from this table.
 }
 
 /** Overwrites fields of one row, ignoring their types. */
-export function spoilt(rows: readonly Change[], table: TableName, id: string, part: object): readonly Change[] {
+export function withCorruptRow(rows: readonly Change[], table: TableName, id: string, part: object): readonly Change[] {
   return rows.map((change) =>
     change.table === table && change.id === id ? ({ ...change, row: merged(change.row, part) } as Change) : change,
   );
@@ -27,7 +27,7 @@ export function spoilt(rows: readonly Change[], table: TableName, id: string, pa
 function merged(value: unknown, part: unknown): unknown {
   if (typeof part !== "object" || part === null || Array.isArray(part)) return part;
   const old = typeof value === "object" && value !== null ? value : {};
-  const changed = Object.entries(part).map(([key, one]) => [key, merged(Reflect.get(old, key), one)]);
+  const changed = Object.entries(part).map(([key, item]) => [key, merged(Reflect.get(old, key), item)]);
   return { ...old, ...Object.fromEntries(changed) };
 }
 
@@ -38,7 +38,7 @@ export class Leader {
   wakeAt: Instant = 0;
   readonly log: string[] = [];
   readonly assigner: Assigner;
-  readonly #planning = new Planning();
+  readonly #planning = new IncrementalPlanner();
   #minted = 0;
 
   constructor(rows: readonly Change[], now: Instant) {
@@ -51,12 +51,12 @@ export class Leader {
   }
 
   /** Runs a command, and throws if it is rejected. */
-  must(command: Command): void {
+  mustRun(command: Command): void {
     const [outcome] = this.turn([{ kind: "command", command }]);
     if (outcome?.kind === "refused") throw outcome.error;
   }
 
-  refusal(command: Command): string | undefined {
+  getRejection(command: Command): string | undefined {
     const [outcome] = this.turn([{ kind: "command", command }]);
     return outcome?.kind === "refused"
       ? new SkeinError("UNKNOWN", { reason: outcome.error.message }).message
@@ -70,20 +70,20 @@ export class Leader {
   turn(inputs: readonly Input[] = []) {
     this.now += 1;
     const context = { now: this.now, mint: this.#mint, voters: [] };
-    const { outcomes, entry, wakeAt } = decideTurn(this.state, inputs, {
+    const { outcomes, entry, wakeAt } = runPlanningCycle(this.state, inputs, {
       context,
       plan: (draft) => this.#planning.plan(draft, context),
       setAside: (error) => this.log.push(...this.#planning.setAside(error, this.now)),
       onMistake: ({ message }) => this.log.push(message),
     });
-    this.#planning.committed();
+    this.#planning.markCommitted();
     this.wakeAt = wakeAt;
-    if (entry !== undefined) this.#tell(apply(this.state, { index: this.state.index + 1, ...entry }));
+    if (entry !== undefined) this.#updateAssignments(apply(this.state, { index: this.state.index + 1, ...entry }));
     return outcomes;
   }
 
   /** Runs all cycles that the plan requests within `untilMs`, and returns their number. */
-  rest(untilMs = 0): number {
+  runUntilIdle(untilMs = 0): number {
     const until = this.now + untilMs;
     let turns = 0;
     for (; this.wakeAt !== never && this.wakeAt <= until && turns < 1_000; turns += 1) {
@@ -93,8 +93,8 @@ export class Leader {
     return turns;
   }
 
-  #tell(changes: readonly AppliedChange[]): void {
-    this.assigner.committed(changes);
+  #updateAssignments(changes: readonly AppliedChange[]): void {
+    this.assigner.onCommit(changes);
     for (const { id } of this.state.nodes()) this.assigner.wantedOf(id);
   }
 

@@ -1,16 +1,16 @@
 import { asId, type NodeId } from "../../base/id.ts";
 import { Assigner } from "../../manager/assign/assigner.ts";
-import { flat, itemsFor } from "../../manager/plan/scenario/items.ts";
-import { Script } from "../../manager/plan/scenario/script.ts";
-import { nodeStatus, type World, type WorldOptions } from "../../manager/plan/scenario/world.ts";
+import { flattenAssignments, itemsFor } from "../../manager/plan/scenario/items.ts";
+import { ScenarioRunner } from "../../manager/plan/scenario/script.ts";
+import { nodeStatus, type TestLeader, type TestLeaderOptions } from "../../manager/plan/scenario/world.ts";
 import type { AppliedChange } from "../../manager/store/state.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import { Random } from "../../raft/test/random.ts";
 import { checkAvailable } from "./available.ts";
-import { Beyond } from "./beyond.ts";
-import { holds } from "./broken.ts";
+import { ExtensionInvariants } from "./beyond.ts";
+import { assertInvariant } from "./broken.ts";
 import { checkCounts } from "./counted.ts";
-import { checkRest } from "./rest.ts";
+import { checkConverged } from "./rest.ts";
 import { checkEntry } from "./rules.ts";
 import { textOf, Worker } from "./worker.ts";
 import { checkWriters } from "./writers.ts";
@@ -18,49 +18,49 @@ import { checkWriters } from "./writers.ts";
 /**
  * Simulates a cluster from its first node until it converges, with real planning cycles and workers without engines.
  */
-export class Life {
-  readonly #script: Script;
-  readonly #world: World;
+export class ClusterSimulation {
+  readonly #script: ScenarioRunner;
+  readonly #world: TestLeader;
   readonly #assigner: Assigner;
   readonly #workers = new Map<NodeId, Worker>();
-  readonly #beyond = new Beyond();
+  readonly #extensions = new ExtensionInvariants();
   #entries = 0;
 
-  constructor(options: WorldOptions) {
-    this.#script = new Script(options);
+  constructor(options: TestLeaderOptions) {
+    this.#script = new ScenarioRunner(options);
     this.#world = this.#script.world;
     this.#assigner = new Assigner(() => this.#world.state);
-    this.#world.onApplied = (changes) => this.#look(changes);
+    this.#world.onApplied = (changes) => this.#checkEntry(changes);
     this.#workers.set(asId("m1"), new Worker(asId("m1")));
   }
 
   /** Applies one operation if it is valid in the current state. */
   take(line: string): void {
-    const [verb = "", name = "", word = ""] = line.split(" ");
-    const random = new Random(Number(word || name) || 0);
+    const [verb = "", name = "", option = ""] = line.split(" ");
+    const random = new Random(Number(option || name) || 0);
     this.#world.now += 1;
     const own = this.#own[verb];
     if (own !== undefined) own(name, random);
-    else if (this.#makesSense(verb, name, line)) this.#script.run(line);
+    else if (this.#isApplicable(verb, name, line)) this.#script.run(line);
   }
 
   /**
    * Suspends all schedules and lets the reachable nodes run until nothing changes. Then checks the invariants of a
    * converged cluster.
    */
-  comeToRest(): void {
+  converge(): void {
     const scheduled = [...this.#world.state.services()].filter(
       ({ runs, removedAt }) => runs && removedAt === undefined,
     );
     for (const { spec } of scheduled) this.#script.run(`update ${spec.Name} label=skein.schedule.suspend=true`);
     for (const node of [...this.#world.state.nodes()]) if (node.status.state === "unknown") this.#revive(node.id);
     for (let round = 0; this.#work() + this.#wait(61_000) > 0; round += 1)
-      holds(round < 100, "the cluster never converges");
-    holds(this.#world.turn([]).changes.length === 0, "a cycle without inputs changed the state");
-    this.#agree();
+      assertInvariant(round < 100, "the cluster never converges");
+    assertInvariant(this.#world.turn([]).changes.length === 0, "a cycle without inputs changed the state");
+    this.#checkFullPlan();
     this.#world.changeLeader();
-    holds(this.#world.changeLeader().changes.length === 0, "a new leader changed the state");
-    checkRest(this.#world.state);
+    assertInvariant(this.#world.changeLeader().changes.length === 0, "a new leader changed the state");
+    checkConverged(this.#world.state);
     checkCounts(this.#world);
     for (const worker of this.#workers.values()) this.#compare(worker);
   }
@@ -80,12 +80,12 @@ export class Life {
     busy: (_, random) => this.#busy(random),
     fault: (_, random) => {
       for (const worker of this.#workers.values()) if (random.chance(0.4)) worker.fault(random);
-      this.#observe(this.#answering().map((worker) => this.#reports(worker, random)));
+      this.#observe(this.#reachableWorkers().map((worker) => this.#reports(worker, random)));
     },
     work: () => void this.#work(),
     wait: (ms) => void this.#wait(Number(ms)),
     heal: () => this.#heal(),
-    away: (ms) => this.#lead(Number(ms)),
+    away: (ms) => this.#changeLeader(Number(ms)),
   };
 
   #join(name: string): void {
@@ -96,8 +96,8 @@ export class Life {
   }
 
   #kill(name: string): void {
-    const isThere = this.#world.state.node(asId(name)) !== undefined;
-    if (isThere) this.#world.observe(nodeStatus(asId(name), "down", "heartbeat failure"));
+    const exists = this.#world.state.node(asId(name)) !== undefined;
+    if (exists) this.#world.observe(nodeStatus(asId(name), "down", "heartbeat failure"));
   }
 
   #revive(id: NodeId): void {
@@ -108,7 +108,7 @@ export class Life {
   }
 
   /** Elects a new leader after a leaderless period. */
-  #lead(afterMs: number): void {
+  #changeLeader(afterMs: number): void {
     this.#world.now += afterMs;
     this.#world.changeLeader();
   }
@@ -126,18 +126,18 @@ export class Life {
    */
   #busy(random: Random): void {
     for (let rounds = 1 + random.below(4); rounds > 0; rounds -= 1) {
-      for (const worker of this.#answering()) {
+      for (const worker of this.#reachableWorkers()) {
         if (random.chance(0.8)) this.#sync(worker);
         worker.move(random);
       }
-      this.#observe(this.#answering().map((worker) => this.#reports(worker, random)));
+      this.#observe(this.#reachableWorkers().map((worker) => this.#reports(worker, random)));
     }
   }
 
   /** Lets all workers catch up. Returns the number of rounds in which any worker reported. */
   #work(): number {
     for (let round = 0; round < 40; round += 1) {
-      const workers = this.#answering();
+      const workers = this.#reachableWorkers();
       for (const worker of workers) {
         this.#sync(worker);
         worker.finish();
@@ -154,7 +154,7 @@ export class Life {
     const until = world.now + ms;
     let entries = 0;
     for (let turns = 0; world.wakeAt <= until; turns += 1) {
-      holds(turns < 300, "the planner requests cycles endlessly while time passes");
+      assertInvariant(turns < 300, "the planner requests cycles endlessly while time passes");
       world.now = Math.max(world.now, world.wakeAt);
       if (world.turn([]).changes.length > 0) entries += 1;
     }
@@ -170,19 +170,19 @@ export class Life {
   }
 
   #on(name: string, act: (worker: Worker) => void): void {
-    const worker = this.#answering().find(({ id }) => id === name);
+    const worker = this.#reachableWorkers().find(({ id }) => id === name);
     if (worker !== undefined) act(worker);
   }
 
-  #answering(): readonly Worker[] {
+  #reachableWorkers(): readonly Worker[] {
     return [...this.#workers.values()].filter(({ id }) => this.#world.state.node(id)?.status.state === "ready");
   }
 
   #sync(worker: Worker): void {
-    const wanted = this.#assigner.wantedOf(worker.id);
-    if (wanted === undefined) return;
-    worker.take(wanted);
-    holds(worker.text === textOf(flat(wanted)), `${worker.id} has the wrong assignments`);
+    const desired = this.#assigner.wantedOf(worker.id);
+    if (desired === undefined) return;
+    worker.take(desired);
+    assertInvariant(worker.text === textOf(flattenAssignments(desired)), `${worker.id} has the wrong assignments`);
   }
 
   #reports(worker: Worker, random: Random | undefined): Observation & { kind: "reports" } {
@@ -200,27 +200,27 @@ export class Life {
   #compare(worker: Worker): void {
     if (this.#world.state.node(worker.id)?.status.state !== "ready") return;
     this.#sync(worker);
-    holds(
+    assertInvariant(
       worker.text === textOf(itemsFor(this.#world.state, worker.id)),
       `the assignments of ${worker.id} differ from a full recomputation`,
     );
   }
 
-  #look(changes: readonly AppliedChange[]): void {
-    this.#assigner.committed(changes);
+  #checkEntry(changes: readonly AppliedChange[]): void {
+    this.#assigner.onCommit(changes);
     checkEntry(this.#world, changes);
     checkAvailable(this.#world.state, changes);
-    this.#beyond.check(this.#world, changes);
+    this.#extensions.check(this.#world, changes);
     checkWriters(this.#world.state, this.#workers.values());
     this.#entries += 1;
     if (this.#entries % 7 !== 0) return;
     checkCounts(this.#world);
-    if (this.#world.wakeAt > this.#world.now) this.#nearlyAgree();
+    if (this.#world.wakeAt > this.#world.now) this.#checkFullPlanExceptRebalance();
   }
 
   /** Checks that a full plan with an empty cache changes no rows. */
-  #agree(more = this.#world.replan()): void {
-    holds(
+  #checkFullPlan(more = this.#world.replan()): void {
+    assertInvariant(
       more.length === 0,
       `a full plan found further changes: ${more.map(({ table, id }) => `${table} ${id}`).join(", ")}`,
     );
@@ -230,14 +230,14 @@ export class Life {
    * The same check while operations are in progress. It allows for automatic rebalancing, which may start up to a
    * minute after other services free capacity.
    */
-  #nearlyAgree(): void {
+  #checkFullPlanExceptRebalance(): void {
     const more = this.#world.replan();
     const isMoved = more.some(({ table, row }) => table === "service" && row?.rebalance?.state === "running");
-    if (!isMoved) this.#agree(more);
+    if (!isMoved) this.#checkFullPlan(more);
   }
 
   /** Skips operations on nonexistent objects, which the scenario files cover. */
-  #makesSense(verb: string, name: string, line: string): boolean {
+  #isApplicable(verb: string, name: string, line: string): boolean {
     const { state } = this.#world;
     const networks = ["front", "back"].filter((network) => line.includes(network));
     const areThere = networks.every((network) => state.networkByName(network) !== undefined);

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { soakSize } from "../../raft/test/soak.ts";
-import { tellOf } from "./run.ts";
+import { runSeed } from "./run.ts";
 
 /*
  * Simulates random cluster histories. The per-entry invariants must hold after every cycle, and the convergence
@@ -14,5 +14,6 @@ const perTest = 25;
 const starts = Array.from({ length: Math.ceil(runs / perTest) }, (_, index) => first + index * perTest);
 
 test.each(starts)("keeps all invariants in random histories from seed %i", (start) => {
-  for (let one = start; one < Math.min(start + perTest, first + runs); one += 1) expect(tellOf(one)).toBe(undefined);
+  for (let item = start; item < Math.min(start + perTest, first + runs); item += 1)
+    expect(runSeed(item)).toBe(undefined);
 });

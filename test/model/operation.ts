@@ -1,5 +1,5 @@
 import type { Random } from "../../raft/test/random.ts";
-import { absences, beyondWords, scheduleWords } from "./beyond-words.ts";
+import { extensionOptions, leaderlessDurations, scheduleOptions } from "./beyond-words.ts";
 
 /*
  * Generates random cluster operations as lines of text. In any state, a line either has an effect or is ignored, so any
@@ -36,7 +36,7 @@ const extras = [
   "restart=on-failure:0:1",
   "restart=any:200:2:5000",
 ];
-const updateWords = [
+const updateOptions = [
   "order=start-first",
   "order=stop-first",
   "parallel=0",
@@ -49,7 +49,9 @@ const updateWords = [
   "onfail=continue",
   "onfail=rollback",
 ];
-const rollbackWords = updateWords.filter((word) => word !== "onfail=rollback").map((word) => `rollback.${word}`);
+const rollbackOptions = updateOptions
+  .filter((option) => option !== "onfail=rollback")
+  .map((option) => `rollback.${option}`);
 const changes = ["image=x:1", "image=x:2", "image=x:3", "force", "constraint=none", "network="];
 const losses = [
   "skein.lost-after=2s",
@@ -74,8 +76,8 @@ type Line = (random: Random, node: string) => string;
 const kinds: readonly (readonly [number, Line])[] = [
   [3, create],
   [2, createScheduled],
-  [1, (random) => `update ${any(random, services)} ${any(random, scheduleWords)}`],
-  [1, (random) => `away ${any(random, absences)}`],
+  [1, (random) => `update ${any(random, services)} ${any(random, scheduleOptions)}`],
+  [1, (random) => `away ${any(random, leaderlessDurations)}`],
   [8, (random) => `update ${any(random, services)} ${any(random, changes)} ${some(random, all(), 2)}`.trim()],
   [3, (random) => `update ${any(random, services)} ${some(random, all(), 1)}`.trim()],
   [3, (random) => `scale ${any(random, services)} ${random.below(8)}`],
@@ -129,8 +131,8 @@ function create(random: Random): string {
 
 /** Creates a scheduled job under one of two fixed names, so that such a job usually exists. */
 function createScheduled(random: Random): string {
-  const extra = some(random, [...scheduleWords, ...beyondWords], 2);
-  return `create ${any(random, ["a", "d"])} ${any(random, jobs)} ${scheduleWords[random.below(2)]} ${extra}`.trim();
+  const extra = some(random, [...scheduleOptions, ...extensionOptions], 2);
+  return `create ${any(random, ["a", "d"])} ${any(random, jobs)} ${scheduleOptions[random.below(2)]} ${extra}`.trim();
 }
 
 /** Usually few nodes, so that tasks compete for them, and occasionally many. */
@@ -140,17 +142,17 @@ function nodesCount(random: Random): number {
 }
 
 function all(): readonly string[] {
-  return [...extras, ...beyondWords, ...updateWords, ...updateWords, ...rollbackWords];
+  return [...extras, ...extensionOptions, ...updateOptions, ...updateOptions, ...rollbackOptions];
 }
 
-function any(random: Random, words: readonly string[]): string {
-  return words[random.below(words.length)] ?? "";
+function any(random: Random, options: readonly string[]): string {
+  return options[random.below(options.length)] ?? "";
 }
 
 function some(random: Random, from: readonly string[], most: number): string {
   const chosen = Array.from({ length: random.below(most + 1) }, () => any(random, from));
-  const words = new Set(chosen);
+  const options = new Set(chosen);
   // `port=none` first removes the previous ports, because a spec with a duplicate port would be rejected before
   // planning.
-  return [...(chosen.some((word) => word.startsWith("port=")) ? ["port=none"] : []), ...words].join(" ");
+  return [...(chosen.some((option) => option.startsWith("port=")) ? ["port=none"] : []), ...options].join(" ");
 }

@@ -7,58 +7,61 @@ import { isStopped } from "../../model/labels/stopped.ts";
 import { findActiveRun } from "../../model/service/job-run.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import { isAvailable, isDesiredAlive, isLive, isSuccessor, isTerminal, type Task } from "../../model/task/task.ts";
-import { meets, parseConstraints } from "../../scheduler/constraint.ts";
-import { suitsPlatform } from "../../scheduler/filter.ts";
-import { holds } from "./broken.ts";
+import { parseConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
+import { matchesPlatform } from "../../scheduler/filter.ts";
+import { assertInvariant } from "./broken.ts";
 import { slotName } from "./rules.ts";
 
 /**
  * Checks the invariants of a converged cluster, in which all containers on reachable nodes are in their desired state.
  */
-export function checkRest(state: State): void {
-  for (const task of state.tasks()) asWanted(state, task);
+export function checkConverged(state: State): void {
+  for (const task of state.tasks()) checkDesiredState(state, task);
   for (const service of state.services()) {
     const tasks = [...state.tasksOfService(service.id)];
     if (service.removedAt === undefined) {
-      isFilled(state, service, tasks);
-      isUpdated(state, service, tasks);
-      hasShortHistory(state, service, tasks);
+      checkSlotsFilled(state, service, tasks);
+      checkUpdateFinished(state, service, tasks);
+      checkHistoryLimit(state, service, tasks);
     } else {
-      holds(tasks.length > 0, `${service.spec.Name} was removed and has no tasks, but still exists`);
-      holds(
-        tasks.every((task) => isOutOfReach(state, task)),
+      assertInvariant(tasks.length > 0, `${service.spec.Name} was removed and has no tasks, but still exists`);
+      assertInvariant(
+        tasks.every((task) => isUnreachable(state, task)),
         `${service.spec.Name} was removed but still has reachable tasks`,
       );
     }
   }
 }
 
-function asWanted(state: State, task: Task): void {
+function checkDesiredState(state: State, task: Task): void {
   const { id, desiredState, status } = task;
   if (isLive(task)) {
     if (task.status.error !== undefined) return; // The task is pending with a reason.
-    if (isOutOfReach(state, task) || waitsForWriter(state, task)) return;
-    if (isSuccessor(task) && isShort(state, task.serviceId)) return; // Its predecessor must keep running.
-    holds(
+    if (isUnreachable(state, task) || waitsForWriter(state, task)) return;
+    if (isSuccessor(task) && isAtMinimum(state, task.serviceId)) return; // Its predecessor must keep running.
+    assertInvariant(
       task.nodeId !== undefined && status.state === "running",
       `${id} is ${status.state}, but its desired state is ${desiredState}`,
     );
-    holds(desiredState === "running", `${id} is running, but its desired state is ${desiredState}`);
+    assertInvariant(desiredState === "running", `${id} is running, but its desired state is ${desiredState}`);
     const node = task.nodeId === undefined ? undefined : state.node(task.nodeId);
     const constraints = parseConstraints(task.spec.Placement?.Constraints ?? []);
     const availability = node?.spec.Availability;
-    const isFit = node !== undefined && (availability === "pause" || meets(constraints, node));
-    holds(
+    const isFit = node !== undefined && (availability === "pause" || satisfiesConstraints(constraints, node));
+    assertInvariant(
       (isFit && availability !== "drain") || isHeldBack(state, task),
       `${id} is still running on an ineligible node`,
     );
     return;
   }
-  holds(
-    isTerminal(task) || isOutOfReach(state, task),
+  assertInvariant(
+    isTerminal(task) || isUnreachable(state, task),
     `${id} is ${status.state}, but its desired state is ${desiredState}`,
   );
-  holds(desiredState !== "remove" || isOutOfReach(state, task), `${id} is marked for removal but still exists`);
+  assertInvariant(
+    desiredState !== "remove" || isUnreachable(state, task),
+    `${id} is marked for removal but still exists`,
+  );
 }
 
 /**
@@ -66,15 +69,15 @@ function asWanted(state: State, task: Task): void {
  * other tasks are running.
  */
 function isHeldBack(state: State, task: Task): boolean {
-  if (isShort(state, task.serviceId)) return true;
-  const others = state
+  if (isAtMinimum(state, task.serviceId)) return true;
+  const otherTasks = state
     .tasksOfService(task.serviceId)
-    .filter((one) => one.slot === task.slot && one.id !== task.id && isDesiredAlive(one));
-  return others.some((one) => isTerminal(one) || !isAtWork(state, one));
+    .filter((item) => item.slot === task.slot && item.id !== task.id && isDesiredAlive(item));
+  return otherTasks.some((item) => isTerminal(item) || !isActive(state, item));
 }
 
 /** Whether the service is at or below its minimum availability, so that no task may be stopped. */
-function isShort(state: State, serviceId: ServiceId): boolean {
+function isAtMinimum(state: State, serviceId: ServiceId): boolean {
   const service = state.service(serviceId);
   const needed = service === undefined ? 0 : getMinAvailable(service.spec);
   return needed > 0 && state.tasksOfService(serviceId).filter(isAvailable).length <= needed;
@@ -84,17 +87,19 @@ function isShort(state: State, serviceId: ServiceId): boolean {
 function waitsForWriter(state: State, task: Task): boolean {
   const service = state.service(task.serviceId);
   if (service === undefined || !isFenced(service)) return false;
-  const brothers = state.tasksOfService(service.id).filter((one) => slotName(service, one) === slotName(service, task));
-  return task.desiredState === "ready" && brothers.some((one) => isOutOfReach(state, one));
+  const siblings = state
+    .tasksOfService(service.id)
+    .filter((item) => slotName(service, item) === slotName(service, task));
+  return task.desiredState === "ready" && siblings.some((item) => isUnreachable(state, item));
 }
 
 /** Whether the task's node is down, so that the task's real state is unknown. */
-function isOutOfReach(state: State, task: Task): boolean {
+function isUnreachable(state: State, task: Task): boolean {
   return !isTerminal(task) && task.nodeId !== undefined && state.node(task.nodeId)?.status.state === "down";
 }
 
 /** Checks that every slot has a task, or that its last task terminated and must not be restarted. */
-function isFilled(state: State, service: Service, tasks: readonly Task[]): void {
+function checkSlotsFilled(state: State, service: Service, tasks: readonly Task[]): void {
   // A scheduled job has no desired tasks between runs.
   if (isStopped(service.spec) || (service.runs !== undefined && findActiveRun(service.runs) === undefined)) return;
   const mode = getMode(service.spec.Mode);
@@ -104,16 +109,16 @@ function isFilled(state: State, service: Service, tasks: readonly Task[]): void 
   const filled = [...slots].filter(([, members]) => isSettled(members)).map(([slot]) => slot);
   const name = service.spec.Name;
   if (mode.kind === "replicated") {
-    holds(filled.length === mode.replicas, `${name} has ${filled.length} of ${mode.replicas} slots filled`);
+    assertInvariant(filled.length === mode.replicas, `${name} has ${filled.length} of ${mode.replicas} slots filled`);
   } else if (mode.kind === "replicated-job") {
-    const isWaiting = current.some((task) => isLive(task) && !isAtWork(state, task));
-    holds(
+    const isWaiting = current.some((task) => isLive(task) && !isActive(state, task));
+    assertInvariant(
       isWaiting || filled.length === mode.completions,
       `${name} has finished ${filled.length} of ${mode.completions} slots`,
     );
   } else {
     const empty = suitable(state, service).filter((id) => !filled.includes(id));
-    holds(empty.length === 0, `${name} has no task on ${empty.join(" ")}`);
+    assertInvariant(empty.length === 0, `${name} has no task on ${empty.join(" ")}`);
   }
 }
 
@@ -129,12 +134,12 @@ function suitable(state: State, { spec: { TaskTemplate: spec } }: Service): read
   const constraints = parseConstraints(spec.Placement?.Constraints ?? []);
   return [...state.nodes()]
     .filter((node) => node.status.state !== "down" && node.spec.Availability === "active")
-    .filter((node) => meets(constraints, node) && suitsPlatform(spec, node))
+    .filter((node) => satisfiesConstraints(constraints, node) && matchesPlatform(spec, node))
     .map(({ id }) => id);
 }
 
 /** Checks that an update has finished, successfully or not, unless one of its tasks is unschedulable. */
-function isUpdated(state: State, service: Service, tasks: readonly Task[]): void {
+function checkUpdateFinished(state: State, service: Service, tasks: readonly Task[]): void {
   const { updateStatus: { state: step = "" } = {}, spec } = service;
   const isOver = !["updating", "rollback_started", "paused", "rollback_paused"].includes(step);
   const left = tasks.find(
@@ -142,28 +147,28 @@ function isUpdated(state: State, service: Service, tasks: readonly Task[]): void
   );
   // A scheduled job's run keeps the spec that it started with.
   const isKept = !isOver || service.runs !== undefined;
-  holds(isKept || left === undefined, `${left?.id} of ${spec.Name} is still pending with an old spec`);
-  if (tasks.some((task) => isLive(task) && !isAtWork(state, task))) return;
+  assertInvariant(isKept || left === undefined, `${left?.id} of ${spec.Name} is still pending with an old spec`);
+  if (tasks.some((task) => isLive(task) && !isActive(state, task))) return;
   if (isStopped(spec)) return;
   // Some tasks have exhausted their restart attempts, so all other tasks must keep running.
-  if (isShort(state, service.id)) return;
-  holds(step !== "updating" && step !== "rollback_started", `${spec.Name} is stuck in the state ${step}`);
+  if (isAtMinimum(state, service.id)) return;
+  assertInvariant(step !== "updating" && step !== "rollback_started", `${spec.Name} is stuck in the state ${step}`);
   if (step.endsWith("paused")) return;
   const old = tasks.filter((task) => isLive(task) && task.specVersion !== service.specVersion);
-  const wanted = JSON.stringify(spec.TaskTemplate.ContainerSpec);
+  const desired = JSON.stringify(spec.TaskTemplate.ContainerSpec);
   for (const task of old) {
     const isPaused = task.nodeId !== undefined && state.node(task.nodeId)?.spec.Availability === "pause";
-    const isSame = JSON.stringify(task.spec.ContainerSpec) === wanted;
-    holds(isSame || isPaused, `${task.id} of ${spec.Name} has an old spec`);
+    const isSame = JSON.stringify(task.spec.ContainerSpec) === desired;
+    assertInvariant(isSame || isPaused, `${task.id} of ${spec.Name} has an old spec`);
   }
 }
 
 /** Whether a task is on a reachable node and is not waiting for another task. */
-function isAtWork(state: State, task: Task): boolean {
-  return task.status.error === undefined && !isOutOfReach(state, task) && !waitsForWriter(state, task);
+function isActive(state: State, task: Task): boolean {
+  return task.status.error === undefined && !isUnreachable(state, task) && !waitsForWriter(state, task);
 }
 
-function hasShortHistory(state: State, service: Service, tasks: readonly Task[]): void {
+function checkHistoryLimit(state: State, service: Service, tasks: readonly Task[]): void {
   const attempts = service.spec.TaskTemplate.RestartPolicy?.MaxAttempts ?? 0;
   const limit = attempts > 0 ? attempts + 1 : (state.cluster()?.spec.Orchestration.TaskHistoryRetentionLimit ?? 5);
   const dead = tasks.filter((task) => task.desiredState === "shutdown" && isTerminal(task));
@@ -174,7 +179,7 @@ function hasShortHistory(state: State, service: Service, tasks: readonly Task[])
     const isDone = history.some((task) => isOfThisRun(task) && task.status.state === "complete");
     const witness = Number(isUpdating || isDone);
     const isEmpty = !tasks.some((task) => isDesiredAlive(task) && slotName(service, task) === slot);
-    holds(
+    assertInvariant(
       history.length <= Math.max(limit, Number(isEmpty)) + witness,
       `${service.spec.Name} slot ${slot} keeps ${history.length} terminated tasks`,
     );

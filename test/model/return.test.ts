@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
-import type { Wanted } from "../../manager/assign/assigner.ts";
+import type { DesiredAssignments } from "../../manager/assign/assigner.ts";
 import { SharedPart } from "../../manager/assign/shared-part.ts";
 import { type AssignmentPart, AssignmentStream } from "../../manager/io/assignment-stream.ts";
-import { flat } from "../../manager/plan/scenario/items.ts";
+import { flattenAssignments } from "../../manager/plan/scenario/items.ts";
 import { type AssignmentItem, type Assignments, getItemKey } from "../../model/task/assignment.ts";
 import { Random } from "../../raft/test/random.ts";
 import { AssignmentReader } from "../../worker/assignment-set.ts";
@@ -20,24 +20,24 @@ const seed = process.env["SEED"];
 const seeds = seed === undefined ? Array.from({ length: 1_500 }, (_, at) => at) : [Number(seed)];
 
 test("converges a worker to exactly its assignments despite dropped, lost or duplicated messages", () => {
-  for (const one of seeds) {
-    const random = new Random(one);
-    const story = new Story(random);
+  for (const item of seeds) {
+    const random = new Random(item);
+    const story = new SyncSimulation(random);
     for (let steps = 0; steps < 60; steps += 1) {
       story.step();
-      if (random.chance(0.2)) expect(story.settled(), `SEED=${one}, step ${steps}`).toBe(story.wanted());
+      if (random.chance(0.2)) expect(story.settled(), `SEED=${item}, step ${steps}`).toBe(story.desired());
     }
   }
 });
 
-interface Talk {
+interface Connection {
   readonly stream: AssignmentStream;
   readonly reader: AssignmentReader;
   /** The messages in flight to the worker. */
   readonly messages: AssignmentPart[];
 }
 
-class Story {
+class SyncSimulation {
   readonly #random: Random;
   /** The rows of each part. All managers have the same rows, but each builds its own parts from them. */
   readonly #rows = new Map(partNames.map((name) => [name, new Map<string, AssignmentItem>()]));
@@ -47,22 +47,22 @@ class Story {
   /** Reverts the last change. */
   #undo: () => void = () => undefined;
   #held: Assignments = new Map();
-  #talk: Talk;
+  #connection: Connection;
   /** The previous leader, whose messages still arrive until the new leader's first message. */
-  #former: Talk | undefined;
+  #previous: Connection | undefined;
 
   constructor(random: Random) {
     this.#random = random;
-    this.#lead();
-    this.#talk = this.#greet();
+    this.#changeLeader();
+    this.#connection = this.#greet();
   }
 
   step(): void {
     const happenings = [
       ...Array.from({ length: 6 }, () => () => this.#change()),
-      ...Array.from({ length: 3 }, () => () => this.#tell()),
+      ...Array.from({ length: 3 }, () => () => this.#updateAssignments()),
       ...Array.from({ length: 4 }, () => () => void this.#deliver()),
-      ...Array.from({ length: 3 }, () => () => this.#lead()),
+      ...Array.from({ length: 3 }, () => () => this.#changeLeader()),
       () => this.#cut(),
       () => this.#restart(),
       () => this.#move(),
@@ -72,13 +72,13 @@ class Story {
 
   /** Delivers all in-flight messages, and returns the worker's assignments. */
   settled(): string {
-    this.#tell();
+    this.#updateAssignments();
     while (this.#deliver());
     return textOf(this.#held);
   }
 
-  wanted(): string {
-    return textOf(flat(this.#wanted()));
+  desired(): string {
+    return textOf(flattenAssignments(this.#wanted()));
   }
 
   #change(): void {
@@ -110,25 +110,25 @@ class Story {
   }
 
   /** Switches to another leader, which built its parts from the same rows in a different order. */
-  #lead(): void {
+  #changeLeader(): void {
     this.#parts = new Map(partNames.map((name) => [name, new SharedPart()]));
     for (const [name, rows] of this.#rows)
       for (const item of [...rows.values()].reverse()) this.#parts.get(name)?.put(item);
-    if (this.#talk === undefined) return;
-    this.#former = this.#talk;
-    this.#talk = this.#greet();
+    if (this.#connection === undefined) return;
+    this.#previous = this.#connection;
+    this.#connection = this.#greet();
   }
 
-  #greet({ isRestart = false } = {}): Talk {
+  #greet({ isRestart = false } = {}): Connection {
     // A restart discards the items of an incomplete set.
-    const held = (isRestart ? undefined : this.#talk?.reader.withPartialSet(this.#held)) ?? this.#held;
+    const held = (isRestart ? undefined : this.#connection?.reader.withPartialSet(this.#held)) ?? this.#held;
     const stream = new AssignmentStream(buildInventory(held), { isIncremental: this.#random.chance(0.8) });
     return { stream, reader: new AssignmentReader(held), messages: [] };
   }
 
   #cut(): void {
-    this.#former = undefined;
-    this.#talk = this.#greet();
+    this.#previous = undefined;
+    this.#connection = this.#greet();
   }
 
   #restart(): void {
@@ -138,12 +138,12 @@ class Story {
         AssignmentItem,
       ][],
     ); // The cast is safe because the items survive the JSON round trip unchanged.
-    this.#former = undefined;
-    this.#talk = this.#greet({ isRestart: true });
+    this.#previous = undefined;
+    this.#connection = this.#greet({ isRestart: true });
   }
 
-  #tell(): void {
-    const { stream, messages } = this.#talk;
+  #updateAssignments(): void {
+    const { stream, messages } = this.#connection;
     // Split each message in two, as a large message would be.
     for (const { put, drop, ...shared } of stream.next(this.#wanted())) {
       messages.push({ ...shared, put: [], drop: [], last: false }, { ...shared, put, drop, shared: [], kept: [] });
@@ -155,15 +155,15 @@ class Story {
    * leader's messages are dropped.
    */
   #deliver(): boolean {
-    const former = this.#random.chance(0.7) ? this.#former : undefined;
-    const talk = (former?.messages.length ?? 0) > 0 && former !== undefined ? former : this.#talk;
-    if (talk === this.#talk && talk.messages.length > 0) this.#former = undefined;
+    const previous = this.#random.chance(0.7) ? this.#previous : undefined;
+    const talk = (previous?.messages.length ?? 0) > 0 && previous !== undefined ? previous : this.#connection;
+    if (talk === this.#connection && talk.messages.length > 0) this.#previous = undefined;
     const message = talk.messages.shift();
     if (message !== undefined) this.#held = talk.reader.read(this.#held, parseAssignmentPart(message)) ?? this.#held;
     return message !== undefined;
   }
 
-  #wanted(): Wanted {
+  #wanted(): DesiredAssignments {
     const names = ["peer", "port", ...this.#networks];
     return { own: new Map(this.#own), shared: names.flatMap((name) => this.#parts.get(name) ?? []) };
   }

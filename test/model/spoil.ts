@@ -5,17 +5,17 @@ import type { Random } from "../../raft/test/random.ts";
 /**
  * Corrupts random rows by removing fields or changing their values. Returns all rows and a description of each change.
  */
-export function spoil(
+export function corruptRows(
   rows: readonly Change[],
   random: Random,
-  mayBeSpoilt: (change: Change) => boolean,
-): { readonly rows: readonly Change[]; readonly spoilt: readonly string[] } {
+  mayBeCorrupted: (change: Change) => boolean,
+): { readonly rows: readonly Change[]; readonly corruptions: readonly string[] } {
   let result = rows;
-  const spoilt: string[] = [];
+  const corruptions: string[] = [];
   for (let left = 1 + random.below(4); left > 0; left -= 1) {
     // Pick the table first, because there are many more tasks than nodes.
     const table = random.pick(["node", "service", "task", "network"]);
-    const victim = random.pick(result.filter((change) => change.table === table && mayBeSpoilt(change)));
+    const victim = random.pick(result.filter((change) => change.table === table && mayBeCorrupted(change)));
     if (victim?.row === undefined) continue;
     const path: string[] = [];
     const row = changed(victim.row, random, path);
@@ -23,9 +23,9 @@ export function spoil(
     const next = result.map((change) => (change === victim ? ({ ...victim, row } as Change) : change));
     if (!canBeStored(next)) continue;
     result = next;
-    spoilt.push(`${victim.table} ${victim.id} ${path.join(".")}: ${JSON.stringify(valueAt(row, path))}`);
+    corruptions.push(`${victim.table} ${victim.id} ${path.join(".")}: ${JSON.stringify(valueAt(row, path))}`);
   }
-  return { rows: result, spoilt };
+  return { rows: result, corruptions };
 }
 
 /** Changes one field, at any depth. */
@@ -37,7 +37,7 @@ function changed(value: object, random: Random, path: string[]): unknown {
   const old: unknown = Reflect.get(value, key);
   const isDeeper = typeof old === "object" && old !== null && random.chance(0.7);
   const next = isDeeper ? changed(old, random, path) : random.chance(0.2) ? undefined : random.pick(values);
-  if (Array.isArray(value)) return value.map((one: unknown, at) => (String(at) === key ? next : one));
+  if (Array.isArray(value)) return value.map((item: unknown, at) => (String(at) === key ? next : item));
   const { [key]: _, ...rest } = value as Record<string, unknown>; // The cast is safe because the value is an object with this key.
   return next === undefined ? rest : { ...rest, [key]: next };
 }

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { explainService } from "../../manager/plan/explain.ts";
-import { Script } from "../../manager/plan/scenario/script.ts";
+import { ScenarioRunner } from "../../manager/plan/scenario/script.ts";
 import { networkSpec, serviceSpec } from "../../manager/plan/scenario/spec.ts";
 import { nodeStatus } from "../../manager/plan/scenario/world.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
 import { Random } from "../../raft/test/random.ts";
 import { soakSize } from "../../raft/test/soak.ts";
 import { Leader, rowsOf } from "./leader.ts";
-import { spoil } from "./spoil.ts";
+import { corruptRows } from "./spoil.ts";
 
 /*
  * A leader takes over a state with corrupt rows. It must keep running, and all unrelated objects must work normally.
@@ -22,7 +22,7 @@ const perTest = 25;
 const starts = Array.from({ length: Math.ceil(runs / perTest) }, (_, at) => first + at * perTest);
 
 /** A cluster with tasks that are running, pending, failing, moving and being updated. */
-const script = new Script();
+const script = new ScenarioRunner();
 for (const line of [
   "nodes w1 w2 w3 w4",
   "describe w2 named=gpu:u1,u2",
@@ -49,17 +49,17 @@ for (const line of [
 const rows = rowsOf(script.world);
 const calm = script.world.state.serviceByName("calm")?.id ?? asId("");
 /** Returns false for the rows of the service that must keep working, and of the node that can always run it. */
-const mayBeSpoilt = (change: (typeof rows)[number]): boolean =>
+const mayBeCorrupted = (change: (typeof rows)[number]): boolean =>
   change.id !== "m1" && change.id !== calm && (change.table !== "task" || change.row?.serviceId !== calm);
 
 test.each(starts)("keeps planning healthy objects despite corrupt rows, from seed %i", (start) => {
-  for (let one = start; one < Math.min(start + perTest, first + runs); one += 1) checkOthers(one);
+  for (let item = start; item < Math.min(start + perTest, first + runs); item += 1) checkOthers(item);
 });
 
-function checkOthers(one: number): void {
-  const random = new Random(one);
-  const { rows: stored, spoilt } = spoil(rows, random, mayBeSpoilt);
-  const story = `SEED=${one}\n${spoilt.join("\n")}`;
+function checkOthers(item: number): void {
+  const random = new Random(item);
+  const { rows: stored, corruptions: spoilt } = corruptRows(rows, random, mayBeCorrupted);
+  const story = `SEED=${item}\n${spoilt.join("\n")}`;
   const leader = new Leader(stored, script.world.now);
   try {
     live(leader, random);
@@ -88,17 +88,17 @@ const turnsMax = 300;
 
 /** Simulates an ordinary hour: a service and a network are created, a service is updated, and a node fails. */
 function live(leader: Leader, random: Random): void {
-  leader.rest();
-  leader.must({ kind: "createService", spec: serviceSpec("new", ["replicas=2", "cpus=0.1"]) });
-  leader.must({ kind: "createNetwork", spec: networkSpec("another", []) });
-  leader.refusal({
+  leader.runUntilIdle();
+  leader.mustRun({ kind: "createService", spec: serviceSpec("new", ["replicas=2", "cpus=0.1"]) });
+  leader.mustRun({ kind: "createNetwork", spec: networkSpec("another", []) });
+  leader.getRejection({
     kind: "createService",
     spec: serviceSpec("asking", ["constraint=node.hostname==w1", "network=front"]),
   });
   work(leader);
   const { spec, meta } = leader.state.service(calm) ?? expect.fail("it is there");
   const next = serviceSpec("calm", ["replicas=4"], spec);
-  leader.must({
+  leader.mustRun({
     kind: "updateService",
     id: calm,
     version: meta.version,
@@ -109,7 +109,7 @@ function live(leader: Leader, random: Random): void {
   const lost = random.pick(["w1", "w2", "w3", "w4"]) ?? "w1";
   leader.observe(nodeStatus(asId(lost), "down"));
   work(leader);
-  expect(leader.rest(3_600_000)).toBeLessThan(turnsMax);
+  expect(leader.runUntilIdle(3_600_000)).toBeLessThan(turnsMax);
   work(leader);
   for (const service of leader.state.services()) explainService(leader.state, service);
 }
@@ -123,6 +123,6 @@ function work(leader: Leader): void {
       return [{ kind: "reports", nodeId, reports: [{ taskId: id, state, timestamp: 0, message: "" }] } as const];
     });
     leader.observe(...reports);
-    leader.rest();
+    leader.runUntilIdle();
   }
 }

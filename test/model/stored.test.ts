@@ -3,9 +3,9 @@ import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { explainService } from "../../manager/plan/explain.ts";
 import { networkSpec, serviceSpec } from "../../manager/plan/scenario/spec.ts";
-import { joining, nodeStatus, World } from "../../manager/plan/scenario/world.ts";
+import { joinCommand, nodeStatus, TestLeader } from "../../manager/plan/scenario/world.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
-import { Leader, rowsOf, spoilt } from "./leader.ts";
+import { Leader, rowsOf, withCorruptRow } from "./leader.ts";
 
 /*
  * Rows stored by older versions may not match the current types. They must neither crash the leader nor block other
@@ -13,17 +13,17 @@ import { Leader, rowsOf, spoilt } from "./leader.ts";
  */
 
 /** Creates a cluster with three ready workers. */
-function cluster(): World {
-  const world = new World();
+function cluster(): TestLeader {
+  const world = new TestLeader();
   for (const name of ["w1", "w2", "w3"]) {
-    world.turn([joining(name, "worker")]);
+    world.turn([joinCommand(name, "worker")]);
     world.observe(nodeStatus(asId(name), "ready"));
   }
   return world;
 }
 
 function leaderWith(description: object, world = cluster()): Leader {
-  return new Leader(spoilt(rowsOf(world), "node", "w1", { description }), world.now);
+  return new Leader(withCorruptRow(rowsOf(world), "node", "w1", { description }), world.now);
 }
 
 function placesOf({ state }: Leader, name: string): readonly string[] {
@@ -37,81 +37,86 @@ const onWorkers = ["constraint=node.role==worker"];
 
 test("quarantines a node with unreadable resources, keeps its tasks and reports the reason", () => {
   const world = cluster();
-  world.must({ kind: "createService", spec: serviceSpec("old", ["global", ...onWorkers]) });
+  world.mustRun({ kind: "createService", spec: serviceSpec("old", ["global", ...onWorkers]) });
   const leader = leaderWith({ genericResources: 5 }, world);
   const before = placesOf(leader, "old");
-  leader.rest();
-  leader.must({ kind: "createService", spec: serviceSpec("web", ["replicas=4", ...onWorkers]) });
-  leader.must({ kind: "createService", spec: serviceSpec("gpu", ["generic=gpu:1", ...onWorkers]) });
+  leader.runUntilIdle();
+  leader.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=4", ...onWorkers]) });
+  leader.mustRun({ kind: "createService", spec: serviceSpec("gpu", ["generic=gpu:1", ...onWorkers]) });
   expect(placesOf(leader, "old")).toEqual(before);
   expect(placesOf(leader, "web")).toEqual(["w2 assigned", "w2 assigned", "w3 assigned", "w3 assigned"]);
-  const why = "node w1 is set aside: description.genericResources is not a list";
-  expect(leader.state.node(asId("w1"))?.status).toMatchObject({ state: "ready", message: why });
+  const reason = "node w1 is set aside: description.genericResources is not a list";
+  expect(leader.state.node(asId("w1"))?.status).toMatchObject({ state: "ready", message: reason });
   expect(explainService(leader.state, assertPresent(leader.state.serviceByName("web"), "web"))).toMatchObject([
     { hostname: "m1" },
-    { hostname: "w1", reasons: [why] },
+    { hostname: "w1", reasons: [reason] },
     { hostname: "w2", reasons: [] },
     { hostname: "w3", reasons: [] },
   ]);
-  expect(leader.log).toEqual([why]);
+  expect(leader.log).toEqual([reason]);
 });
 
 test("quarantines a node with an unreadable hostname, and places hostname-constrained tasks on other nodes", () => {
   const leader = leaderWith({ hostname: 5 });
-  leader.rest();
+  leader.runUntilIdle();
   expect(leader.log).toEqual([]);
-  leader.must({ kind: "createService", spec: serviceSpec("named", ["constraint=node.hostname==w3"]) });
-  leader.must({ kind: "createService", spec: serviceSpec("lost", ["constraint=node.hostname==w1"]) });
+  leader.mustRun({ kind: "createService", spec: serviceSpec("named", ["constraint=node.hostname==w3"]) });
+  leader.mustRun({ kind: "createService", spec: serviceSpec("lost", ["constraint=node.hostname==w1"]) });
   expect(placesOf(leader, "named")).toEqual(["w3 assigned"]);
-  const others = "scheduling constraints not satisfied on 3 nodes";
+  const otherTasks = "scheduling constraints not satisfied on 3 nodes";
   expect(placesOf(leader, "lost")).toEqual([
-    `undefined pending (no suitable node (${others}; 1 node not available for new tasks))`,
+    `undefined pending (no suitable node (${otherTasks}; 1 node not available for new tasks))`,
   ]);
   expect(leader.log).toEqual(["node w1 is set aside: description.hostname is not a string"]);
 });
 
 test("uses a quarantined node again as soon as it sends a new description", () => {
   const leader = leaderWith({ hostname: 5 });
-  leader.must({ kind: "createService", spec: serviceSpec("lost", ["constraint=node.hostname==w1"]) });
-  const { description } = joining("w1", "worker");
+  leader.mustRun({ kind: "createService", spec: serviceSpec("lost", ["constraint=node.hostname==w1"]) });
+  const { description } = joinCommand("w1", "worker");
   leader.observe({ ...nodeStatus(asId("w1"), "ready"), description } as Observation);
   expect(placesOf(leader, "lost")).toEqual(["w1 assigned"]);
-  leader.rest(3_600_000);
+  leader.runUntilIdle(3_600_000);
   expect(leader.state.node(asId("w1"))?.status.message).toBe("");
 });
 
 test("creates networks despite a node's corrupt network list, and honors its readable entries", () => {
   const leader = leaderWith({ networks: ["x", 5, "10.0.0.0/24"] });
-  leader.must({ kind: "createNetwork", spec: networkSpec("front", []) });
+  leader.mustRun({ kind: "createNetwork", spec: networkSpec("front", []) });
   expect(leader.state.networkByName("front")?.subnet).toBe("10.1.0.0/24");
   expect(leader.log).toEqual([]);
 });
 
 test("publishes ports despite a node's corrupt port list", () => {
   const leader = leaderWith({ listening: 7 });
-  leader.must({ kind: "createService", spec: serviceSpec("web", ["port=8080:80"]) });
+  leader.mustRun({ kind: "createService", spec: serviceSpec("web", ["port=8080:80"]) });
   expect(placesOf(leader, "web")).toHaveLength(1);
   expect(leader.log).toEqual([]);
 });
 
 test("leaves a quarantined service unchanged and reports the reason until the service is updated", () => {
   const world = cluster();
-  for (const name of ["bad", "good"]) world.must({ kind: "createService", spec: serviceSpec(name, ["replicas=2"]) });
+  for (const name of ["bad", "good"]) world.mustRun({ kind: "createService", spec: serviceSpec(name, ["replicas=2"]) });
   const { id } = assertPresent(world.state.serviceByName("bad"), "bad");
   const spec = { TaskTemplate: { Placement: { Constraints: 5 } } };
-  const leader = new Leader(spoilt(rowsOf(world), "service", id, { spec, specVersion: 2 }), world.now);
+  const leader = new Leader(withCorruptRow(rowsOf(world), "service", id, { spec, specVersion: 2 }), world.now);
   const before = placesOf(leader, "bad");
-  leader.rest(3_600_000);
+  leader.runUntilIdle(3_600_000);
   expect(leader.log).toHaveLength(1);
-  const [why = ""] = leader.log;
-  expect(why).toMatch(/^service bad is set aside: /);
-  expect(placesOf(leader, "bad")).toEqual(before.map((place) => `${place} (${why})`));
+  const [reason = ""] = leader.log;
+  expect(reason).toMatch(/^service bad is set aside: /);
+  expect(placesOf(leader, "bad")).toEqual(before.map((place) => `${place} (${reason})`));
   const service = assertPresent(leader.state.service(id), "bad");
-  expect(explainService(leader.state, service).map(({ reasons }) => reasons)).toEqual([[why], [why], [why], [why]]);
-  leader.must({ kind: "createService", spec: serviceSpec("another", ["replicas=2"]) });
+  expect(explainService(leader.state, service).map(({ reasons }) => reasons)).toEqual([
+    [reason],
+    [reason],
+    [reason],
+    [reason],
+  ]);
+  leader.mustRun({ kind: "createService", spec: serviceSpec("another", ["replicas=2"]) });
   expect(placesOf(leader, "another")).toHaveLength(2);
   const { version } = service.meta;
-  leader.must({
+  leader.mustRun({
     kind: "updateService",
     id,
     version,

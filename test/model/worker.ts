@@ -1,5 +1,5 @@
 import type { NodeId, TaskId } from "../../base/id.ts";
-import type { Wanted } from "../../manager/assign/assigner.ts";
+import type { DesiredAssignments } from "../../manager/assign/assigner.ts";
 import { AssignmentStream } from "../../manager/io/assignment-stream.ts";
 import type { Assignments, TaskReport } from "../../model/task/assignment.ts";
 import { compareStates, type DesiredState, type TaskState } from "../../model/task/task.ts";
@@ -33,20 +33,20 @@ export class Worker {
    * leader.
    */
   reconnect(): void {
-    const manner = this.#returns++ % 3;
-    if (manner === 1) this.#items = fromDisk(this.#items);
-    const held = manner === 2 ? this.#earlier : this.#items;
+    const mode = this.#returns++ % 3;
+    if (mode === 1) this.#items = fromDisk(this.#items);
+    const held = mode === 2 ? this.#earlier : this.#items;
     this.#stream = new AssignmentStream(digestSharedBuckets(held));
     this.#reader = new AssignmentReader(held);
     for (const [id, state] of this.#containers) this.#report(id, state);
   }
 
-  take(wanted: Wanted): void {
-    for (const part of this.#stream.next(wanted)) {
+  take(desired: DesiredAssignments): void {
+    for (const part of this.#stream.next(desired)) {
       this.#earlier = this.#items;
       this.#items = this.#reader.read(this.#items, parseAssignmentPart(part)) ?? this.#items;
     }
-    const told = new Set(this.#told().map(({ id }) => id));
+    const told = new Set(this.#assignedTasks().map(({ id }) => id));
     for (const id of this.#containers.keys()) if (!told.has(id)) this.#containers.delete(id);
   }
 
@@ -56,13 +56,13 @@ export class Worker {
   }
 
   /** Returns the tasks with starting or running containers, whether or not they have been reported. */
-  atWork(): readonly TaskId[] {
+  activeTasks(): readonly TaskId[] {
     return [...this.#containers].flatMap(([id, state]) => (state === "starting" || state === "running" ? [id] : []));
   }
 
   /** Advances most containers by one step. Some of the steps fail. */
   move(random: Random): void {
-    for (const { id, desiredState } of this.#told()) {
+    for (const { id, desiredState } of this.#assignedTasks()) {
       if (random.chance(0.7)) this.#step(id, desiredState, random.chance(0.08) ? random : undefined);
     }
   }
@@ -72,7 +72,7 @@ export class Worker {
    */
   finish(): boolean {
     let moved = false;
-    for (const { id, desiredState } of this.#told()) {
+    for (const { id, desiredState } of this.#assignedTasks()) {
       while (this.#step(id, desiredState, undefined)) moved = true;
       if (desiredState === "complete" && this.#containers.get(id) === "running") this.#report(id, "complete");
     }
@@ -100,12 +100,12 @@ export class Worker {
     return random.chance(0.3) ? now.reverse() : now;
   }
 
-  #told() {
+  #assignedTasks() {
     return [...this.#items.values()].filter((item) => item.kind === "task");
   }
 
-  #step(id: TaskId, desired: DesiredState, fate: Random | undefined): boolean {
-    const next = nextOf(this.#containers.get(id) ?? "assigned", desired, fate);
+  #step(id: TaskId, desired: DesiredState, faultSource: Random | undefined): boolean {
+    const next = nextOf(this.#containers.get(id) ?? "assigned", desired, faultSource);
     if (next !== undefined) this.#report(id, next);
     return next !== undefined;
   }
@@ -129,18 +129,18 @@ function fromDisk(items: Assignments): Assignments {
 
 const path: readonly TaskState[] = ["assigned", "accepted", "preparing", "ready", "starting", "running"];
 
-function nextOf(state: TaskState, desired: DesiredState, fate: Random | undefined): TaskState | undefined {
+function nextOf(state: TaskState, desired: DesiredState, faultSource: Random | undefined): TaskState | undefined {
   if (!isAlive(state)) return undefined;
-  if (desired === "shutdown" || desired === "remove") return fate === undefined ? "shutdown" : undefined;
-  if (fate !== undefined && state !== "assigned") return wrong(state, fate);
+  if (desired === "shutdown" || desired === "remove") return faultSource === undefined ? "shutdown" : undefined;
+  if (faultSource !== undefined && state !== "assigned") return pickFailure(state, faultSource);
   if (state === "ready" && desired === "ready") return undefined;
   return path[path.indexOf(state) + 1];
 }
 
 /** Picks a failure: a missing image, or a container that fails to start, becomes unhealthy or exits. */
-function wrong(state: TaskState, fate: Random): TaskState {
+function pickFailure(state: TaskState, faultSource: Random): TaskState {
   if (compareStates(state, "starting") < 0) return "rejected";
-  return state === "running" && fate.chance(0.3) ? "complete" : "failed";
+  return state === "running" && faultSource.chance(0.3) ? "complete" : "failed";
 }
 
 function isAlive(state: TaskState): boolean {

@@ -1,6 +1,6 @@
 import { isFenced } from "../../manager/plan/reconcile/away.ts";
 import type { State } from "../../manager/store/state.ts";
-import { distinct } from "./broken.ts";
+import { assertDistinct } from "./broken.ts";
 import { slotName } from "./rules.ts";
 import type { Worker } from "./worker.ts";
 
@@ -12,12 +12,12 @@ export function checkWriters(state: State, workers: Iterable<Worker>): void {
   const places: string[] = [];
   for (const worker of workers) {
     if (state.node(worker.id) === undefined) continue;
-    for (const id of worker.atWork()) {
+    for (const id of worker.activeTasks()) {
       const task = state.task(id);
       const service = task === undefined ? undefined : state.service(task.serviceId);
       if (task === undefined || service === undefined || !isFenced(service)) continue;
       places.push(`${service.spec.Name} slot ${slotName(service, task)}`);
     }
   }
-  distinct(places, "fenced slot");
+  assertDistinct(places, "fenced slot");
 }

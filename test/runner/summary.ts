@@ -1,4 +1,4 @@
-import { linesOf } from "../failures/failure.ts";
+import { formatFailures } from "../failures/failure.ts";
 import type { Outcome } from "./step.ts";
 
 interface Summary {
@@ -38,7 +38,7 @@ export function summarise(all: readonly Outcome[], run: { readonly isCi: boolean
     ...section(`summary (${(run.seconds / 60).toFixed(1)} min)`, table),
     "",
     `${count("passed")} passed, ${count("failed")} failed, ${count("not run")} skipped`,
-    ...section("failures", linesOf(failures, failureLinesMax)),
+    ...section("failures", formatFailures(failures, failureLinesMax)),
   ];
   return { text: lines.join("\n"), exitCode: count("failed") === 0 ? 0 : 1 };
 }

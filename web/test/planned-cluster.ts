@@ -4,14 +4,14 @@ import { skein } from "../../cli/test/session.ts";
 import { convertEvent } from "../../manager/api/convert/event.ts";
 import { isUpToDate } from "../../manager/io/up-to-date.ts";
 import { explainService } from "../../manager/plan/explain.ts";
-import { outageOf } from "../../manager/plan/outage.ts";
-import { Script } from "../../manager/plan/scenario/script.ts";
+import { simulateOutage } from "../../manager/plan/outage.ts";
+import { ScenarioRunner } from "../../manager/plan/scenario/script.ts";
 import type { OutageCause } from "../../model/node/outage.ts";
 import type { MemoryCluster } from "./memory-cluster.ts";
 
 /** Adds the real planner and the nodes m1, w1 and w2 to an in-memory cluster. Tasks advance only through `play`. */
 export class PlannedCluster {
-  readonly #script = new Script();
+  readonly #script = new ScenarioRunner();
   readonly rows = this.#script.world.state;
   readonly #cluster: MemoryCluster;
 
@@ -24,7 +24,7 @@ export class PlannedCluster {
     manager.view = () => this.rows;
     manager.isUpToDate = (task) => isUpToDate(this.rows, task);
     manager.explain = (service) => explainService(this.rows, service);
-    manager.outage = (id, cause?: OutageCause) => outageOf(this.rows, id, world.now, cause);
+    manager.outage = (id, cause?: OutageCause) => simulateOutage(this.rows, id, world.now, cause);
     manager.submit = async (command) => {
       const [result = { warnings: [] }] = world.turn([command]).results;
       if (result instanceof SkeinError) throw result;

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { Script } from "../../plan/scenario/script.ts";
+import { ScenarioRunner } from "../../plan/scenario/script.ts";
 import { findProblems } from "./problem.ts";
 
 test("reports a job while it is unschedulable, and after a failure until a retry completes", () => {
-  const script = new Script();
+  const script = new ScenarioRunner();
   const after = (...lines) => {
     for (const line of lines) script.run(line);
     return findProblems(script.world.state, script.world.now).map(({ title }) => title);
@@ -15,7 +15,7 @@ test("reports a job while it is unschedulable, and after a failure until a retry
 });
 
 test("keeps reporting a failed run after the next run is skipped, until the job is stopped", () => {
-  const script = new Script();
+  const script = new ScenarioRunner();
   const after = (...lines) => {
     for (const line of lines) script.run(line);
     return findProblems(script.world.state, script.world.now).map(({ title }) => title);

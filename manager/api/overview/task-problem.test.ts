@@ -1,12 +1,12 @@
 import { beforeEach, expect, test } from "vitest";
-import { Script } from "../../plan/scenario/script.ts";
+import { ScenarioRunner } from "../../plan/scenario/script.ts";
 import { findProblems } from "./problem.ts";
 
 /* Uses the real planner to produce the cluster state after task failures. */
 
-let script: Script;
+let script: ScenarioRunner;
 beforeEach(() => {
-  script = new Script();
+  script = new ScenarioRunner();
 });
 
 function problemsAfter(...lines) {

@@ -1,17 +1,17 @@
 import { expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
-import { World } from "../../plan/scenario/world.ts";
+import { TestLeader } from "../../plan/scenario/world.ts";
 import { VisibleView } from "./visible-view.ts";
 
 test("shows only the volumes of a user's stacks, by label or else by name", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   const volumes = [
     { name: "renamed", content: "data", stack: "shop" },
     { name: "shop_unlabelled", content: "data" },
     { name: "shop_foreign", content: "data", stack: "bank" },
     { name: "loose", content: "data" },
   ] as const;
-  harness.must({ kind: "reportVolumes", nodeId: asId("m1"), inventory: { storeId: "store", volumes } });
+  harness.mustRun({ kind: "reportVolumes", nodeId: asId("m1"), inventory: { storeId: "store", volumes } });
   const limited = new VisibleView({ role: "view", stacks: ["shop"] }, harness.state);
   expect([...limited.volumes()].map(({ name }) => name)).toEqual(["renamed", "shop_unlabelled"]);
   expect([...limited.volumesNamed("shop_foreign")]).toEqual([]);

@@ -5,12 +5,12 @@ import type { Command } from "../../../model/cluster/command.ts";
 import { listRevisions } from "../../../model/service/revision.ts";
 import { convertEvent } from "../../api/convert/event.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
-import { World } from "../../plan/scenario/world.ts";
+import { TestLeader } from "../../plan/scenario/world.ts";
 
 const author = { by: "alice", askedFrom: "10.0.0.7" };
 const create: Command = { kind: "createService", spec: serviceSpec("shop_web", ["image=web:1"]), ...author };
 
-function update(harness: World, args: readonly string[], more: Partial<Command> = author): Command {
+function update(harness: TestLeader, args: readonly string[], more: Partial<Command> = author): Command {
   const { id, spec, meta } = serviceIn(harness);
   const requested = {
     version: meta.version,
@@ -21,18 +21,19 @@ function update(harness: World, args: readonly string[], more: Partial<Command> 
   return { kind: "updateService", id, ...requested, ...more } as Command;
 }
 
-function serviceIn({ state }: World) {
+function serviceIn({ state }: TestLeader) {
   const service = state.serviceByName("shop_web");
   if (service === undefined) throw new Error("there is no such service");
   return service;
 }
 
-const audited = ({ state }: World) => [...state.auditBatches()].flatMap(({ changes }) => changes);
-const listed = (harness: World) => audited(harness).map(({ asked: requested, details }) => `${requested}: ${details}`);
+const audited = ({ state }: TestLeader) => [...state.auditBatches()].flatMap(({ changes }) => changes);
+const listed = (harness: TestLeader) =>
+  audited(harness).map(({ asked: requested, details }) => `${requested}: ${details}`);
 
 test("records the author, source address and command of a change", () => {
-  const harness = new World();
-  const { changes } = harness.must(create);
+  const harness = new TestLeader();
+  const { changes } = harness.mustRun(create);
   expect(audited(harness)).toMatchObject([
     { by: "alice", from: "10.0.0.7", asked: "service create shop_web", details: "image web:1" },
   ]);
@@ -41,12 +42,12 @@ test("records the author, source address and command of a change", () => {
 });
 
 test("does not record environment variable values or the contents of secrets and configs", () => {
-  const harness = new World();
-  harness.must(create);
-  harness.must(update(harness, ["env=TOKEN=hush,MODE=hush"]));
+  const harness = new TestLeader();
+  harness.mustRun(create);
+  harness.mustRun(update(harness, ["env=TOKEN=hush,MODE=hush"]));
   const spec = { Name: "key", Labels: {}, Data: "aHVzaA==" };
-  harness.must({ kind: "createSecret", spec, ...author });
-  harness.must({ kind: "createConfig", spec, ...author });
+  harness.mustRun({ kind: "createSecret", spec, ...author });
+  harness.mustRun({ kind: "createConfig", spec, ...author });
   expect(listed(harness).slice(1)).toEqual([
     "service update shop_web: env MODE TOKEN",
     "secret create key: ",
@@ -56,25 +57,25 @@ test("does not record environment variable values or the contents of secrets and
 });
 
 test("names a command after its effect", () => {
-  const harness = new World();
-  harness.must(create);
+  const harness = new TestLeader();
+  harness.mustRun(create);
   const { id } = serviceIn(harness);
-  harness.must(update(harness, ["image=web:2", "replicas=3"]));
-  harness.must(update(harness, [], { ...author, rollback: true } as Partial<Command>));
-  harness.must({ kind: "stopService", id, stopped: true, ...author });
-  harness.must({ kind: "stopService", id, stopped: false, ...author });
-  harness.must({ kind: "rollBackService", id, revision: 2, ...author });
-  harness.must({ kind: "removeService", id, ...author });
+  harness.mustRun(update(harness, ["image=web:2", "replicas=3"]));
+  harness.mustRun(update(harness, [], { ...author, rollback: true } as Partial<Command>));
+  harness.mustRun({ kind: "stopService", id, stopped: true, ...author });
+  harness.mustRun({ kind: "stopService", id, stopped: false, ...author });
+  harness.mustRun({ kind: "rollBackService", id, revision: 2, ...author });
+  harness.mustRun({ kind: "removeService", id, ...author });
   const node = harness.state.node(asId("m1"));
   const cluster = harness.state.cluster();
   if (node === undefined || cluster === undefined) throw new Error("the world has a node");
   const drained = { ...node.spec, Availability: "drain", Labels: { a: "b" } } as const;
-  harness.must({ kind: "updateNode", id: node.id, version: node.meta.version, spec: drained, ...author });
+  harness.mustRun({ kind: "updateNode", id: node.id, version: node.meta.version, spec: drained, ...author });
   const settings = { ...cluster.spec, Dispatcher: { HeartbeatPeriod: 2e9 } };
   const tokens = { newTokens: { worker: "SWMTKN-hush" } };
-  harness.must({ kind: "updateCluster", version: cluster.meta.version, spec: settings, ...tokens, ...author });
+  harness.mustRun({ kind: "updateCluster", version: cluster.meta.version, spec: settings, ...tokens, ...author });
   const grant = { name: "ci", role: "deploy", stacks: ["shop"], credential: { kind: "token", digest: "00" } } as const;
-  harness.must({ kind: "putGrant", grant, ...author });
+  harness.mustRun({ kind: "putGrant", grant, ...author });
   expect(listed(harness).slice(1)).toEqual([
     "service update shop_web: image web:1 → web:2, replicas 1 → 3",
     "service rollback shop_web: image web:2 → web:1, replicas 3 → 1",
@@ -89,11 +90,11 @@ test("names a command after its effect", () => {
 });
 
 test("records an encryption change by name even though it is stored in labels", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   for (const Labels of [{ "skein.encryption-port": "5000" }, { "skein.encrypt": "false", team: "a" }, { team: "b" }]) {
     const cluster = harness.state.cluster();
     if (cluster === undefined) throw new Error("the world has a cluster");
-    harness.must({
+    harness.mustRun({
       kind: "updateCluster",
       version: cluster.meta.version,
       spec: { ...cluster.spec, Labels },
@@ -108,17 +109,17 @@ test("records an encryption change by name even though it is stored in labels", 
 });
 
 test("does not record no-op commands, internal commands or idempotent retries", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   const keyed = { ...create, key: { id: "k", digest: "d" } };
   harness.turn([keyed, keyed]);
-  harness.must(keyed);
-  harness.must(update(harness, []));
-  harness.must(update(harness, ["image=web:2"], {}));
+  harness.mustRun(keyed);
+  harness.mustRun(update(harness, []));
+  harness.mustRun(update(harness, ["image=web:2"], {}));
   expect(listed(harness)).toEqual(["service create shop_web: image web:1"]);
 });
 
 describe("events", () => {
-  const eventsOf = (harness: World, ...commands: readonly Command[]): readonly string[] => {
+  const eventsOf = (harness: TestLeader, ...commands: readonly Command[]): readonly string[] => {
     const { changes, results } = harness.turn(commands);
     expect(results.filter((result) => result instanceof SkeinError)).toEqual([]);
     return changes
@@ -127,7 +128,7 @@ describe("events", () => {
   };
 
   test("include the author's name, also for removals", () => {
-    const harness = new World();
+    const harness = new TestLeader();
     expect(eventsOf(harness, create)).toEqual(["service create shop_web by alice"]);
     expect(eventsOf(harness, update(harness, ["image=web:2"], { by: "bob" }))).toEqual([
       "service update shop_web by bob",
@@ -139,8 +140,8 @@ describe("events", () => {
   });
 
   test("have no author when managers or nodes made the change", () => {
-    const harness = new World();
-    harness.must(create);
+    const harness = new TestLeader();
+    harness.mustRun(create);
     expect(eventsOf(harness, update(harness, ["image=web:2"], {}))).toEqual(["service update shop_web by undefined"]);
     const message = "heartbeat failure";
     const { changes } = harness.observe({ kind: "nodeStatus", nodeId: asId("m1"), state: "down", message });
@@ -148,7 +149,7 @@ describe("events", () => {
   });
 
   test("are emitted for settings and grants, including a replaced grant", () => {
-    const harness = new World();
+    const harness = new TestLeader();
     const grant = { name: "ci", role: "view", credential: { kind: "token", digest: "00" } } as const;
     expect(eventsOf(harness, { kind: "putGrant", grant, by: "alice" })).toEqual(["grant create ci by alice"]);
     expect(eventsOf(harness, { kind: "putGrant", grant, by: "bob" }).toSorted()).toEqual([
@@ -164,11 +165,11 @@ describe("events", () => {
 });
 
 test("keeps a revision's author when a rollback returns to it", () => {
-  const harness = new World();
-  harness.must(create);
-  harness.must(update(harness, ["image=web:2"], { by: "bob" }));
-  harness.must(update(harness, ["image=web:3"], {}));
-  harness.must({ kind: "rollBackService", id: serviceIn(harness).id, revision: 1, by: "carol" });
+  const harness = new TestLeader();
+  harness.mustRun(create);
+  harness.mustRun(update(harness, ["image=web:2"], { by: "bob" }));
+  harness.mustRun(update(harness, ["image=web:3"], {}));
+  harness.mustRun({ kind: "rollBackService", id: serviceIn(harness).id, revision: 1, by: "carol" });
   expect(listRevisions(serviceIn(harness)).map(({ number, by }) => [number, by])).toEqual([
     [1, "alice"],
     [2, "bob"],
@@ -177,14 +178,14 @@ test("keeps a revision's author when a rollback returns to it", () => {
 });
 
 test("denied requests evict neither successful changes nor other users' denials", () => {
-  const harness = new World();
-  harness.must(create);
+  const harness = new TestLeader();
+  harness.mustRun(create);
   const refused = (by: string, count: number): Command => ({
     kind: "noteRefusedRequests",
     requests: Array.from({ length: count }, (_, at) => ({ by, asked: `DELETE /nodes/${at}`, reason: "no", count: 1 })),
   });
-  harness.must(refused("bob", 1));
-  harness.must(refused("carol", 2_000));
+  harness.mustRun(refused("bob", 1));
+  harness.mustRun(refused("carol", 2_000));
   const lines = (name: string): number => audited(harness).filter(({ by }) => by === name).length;
   expect(["alice", "bob", "carol"].map(lines)).toEqual([1, 1, 199]);
 });

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { SkeinError } from "../../../base/error.ts";
 import { limits } from "../../../base/limit.ts";
 import type { Grant } from "../../../model/cluster/access.ts";
-import { World } from "../../plan/scenario/world.ts";
+import { TestLeader } from "../../plan/scenario/world.ts";
 
 const dayMs = 24 * 3_600_000;
 
@@ -11,15 +11,15 @@ function grant(name: string, more: Partial<Grant> = {}): Omit<Grant, "id" | "met
 }
 
 /** Returns the warnings. */
-function put(harness: World, name: string, more: Partial<Grant> = {}): readonly string[] | undefined {
-  const [result] = harness.must({ kind: "putGrant", grant: grant(name, more) }).results;
+function put(harness: TestLeader, name: string, more: Partial<Grant> = {}): readonly string[] | undefined {
+  const [result] = harness.mustRun({ kind: "putGrant", grant: grant(name, more) }).results;
   return result instanceof SkeinError ? undefined : result?.warnings;
 }
 
-const namesIn = (harness: World): readonly string[] => [...harness.state.grants()].map(({ name }) => name);
+const namesIn = (harness: TestLeader): readonly string[] => [...harness.state.grants()].map(({ name }) => name);
 
 test("replaces a grant with the same name and returns a warning", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   expect(put(harness, "ci")).toEqual([]);
   expect(put(harness, "ci", { role: "deploy", credential: { kind: "key", digest: "new" } })).toEqual([
     "replaced the existing grant for ci (role view); the previous token is no longer valid",
@@ -28,7 +28,7 @@ test("replaces a grant with the same name and returns a warning", () => {
 });
 
 test("rejects a credential that another grant already uses", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   put(harness, "ci");
   const stolen = grant("other", { role: "admin", credential: { kind: "token", digest: "digest of ci" } });
   const [result] = harness.turn([{ kind: "putGrant", grant: stolen }]).results;
@@ -38,7 +38,7 @@ test("rejects a credential that another grant already uses", () => {
 });
 
 test("removes grants that expired a month ago when a new grant is stored", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   put(harness, "old", { expiresAt: harness.now + dayMs });
   put(harness, "newer", { expiresAt: harness.now + 2 * dayMs });
   harness.now += 31 * dayMs;
@@ -47,7 +47,7 @@ test("removes grants that expired a month ago when a new grant is stored", () =>
 });
 
 test("limits the number of grants to 1,000 but still allows replacing a grant", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   const all = Array.from({ length: limits.grantsMax }, (_, index) => grant(`user${index}`));
   harness.turn(all.map((sample) => ({ kind: "putGrant", grant: sample })));
   const [result] = harness.turn([{ kind: "putGrant", grant: grant("more") }]).results;

@@ -1,25 +1,25 @@
 import { expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
-import { joining, World } from "../../plan/scenario/world.ts";
+import { joinCommand, TestLeader } from "../../plan/scenario/world.ts";
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
 
 test("blocks a removed node until its certificate expires, even after the expiry setting is shortened", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   const expiry = (hours: number): void => {
     const version = harness.state.cluster()?.meta.version ?? 0;
     const CAConfig = { NodeCertExpiry: hours * hourMs * 1e6 };
-    harness.must({ kind: "updateCluster", version, spec: { ...defaultSwarmSpec, Name: "default", CAConfig } });
+    harness.mustRun({ kind: "updateCluster", version, spec: { ...defaultSwarmSpec, Name: "default", CAConfig } });
   };
   const removed = (id: string): number => {
-    harness.must({ kind: "removeNode", id: asId(id), force: true });
+    harness.mustRun({ kind: "removeNode", id: asId(id), force: true });
     const ban = harness.state.cluster()?.removedNodes.find((node) => node.id === id);
     return (ban?.until ?? 0) - harness.now;
   };
   expiry(90 * 24);
-  for (const id of ["w1", "w2", "w3"]) harness.must(joining(id, "worker"));
+  for (const id of ["w1", "w2", "w3"]) harness.mustRun(joinCommand(id, "worker"));
   expect(removed("w1")).toBeGreaterThanOrEqual(90 * dayMs);
   expiry(1);
   // The other nodes still have certificates that are valid for ninety days.

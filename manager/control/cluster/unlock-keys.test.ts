@@ -4,13 +4,13 @@ import { limits } from "../../../base/limit.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import { getActiveUnlockKeys } from "../../../model/cluster/unlock-keys.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
-import { joining, versionOf, World } from "../../plan/scenario/world.ts";
+import { joinCommand, TestLeader, versionOf } from "../../plan/scenario/world.ts";
 
-let harness: World;
+let harness: TestLeader;
 beforeEach(() => {
-  harness = new World();
-  const { description, ...m1 } = joining("m1", "manager");
-  harness.must({ ...m1, description: { ...description, canLock: true } as NonNullable<typeof description> }); // The cast is safe because no field is omitted.
+  harness = new TestLeader();
+  const { description, ...m1 } = joinCommand("m1", "manager");
+  harness.mustRun({ ...m1, description: { ...description, canLock: true } as NonNullable<typeof description> }); // The cast is safe because no field is omitted.
 });
 
 function update(locks: boolean, newUnlockKey: string, rotatesUnlockKey = false): Command {
@@ -21,7 +21,7 @@ function update(locks: boolean, newUnlockKey: string, rotatesUnlockKey = false):
 }
 
 function reveal(unlockKey: string): void {
-  harness.must({ kind: "tellUnlockKey", unlockKey });
+  harness.mustRun({ kind: "tellUnlockKey", unlockKey });
 }
 
 function keys(): readonly string[] {
@@ -30,31 +30,31 @@ function keys(): readonly string[] {
 }
 
 test("adds a key when autolock is enabled or rotation is requested, and keeps previous keys", () => {
-  harness.must(update(false, "a", true));
+  harness.mustRun(update(false, "a", true));
   expect(keys()).toEqual([]);
-  harness.must(update(true, "b"));
+  harness.mustRun(update(true, "b"));
   reveal("b");
   expect(keys()).toEqual(["b"]);
-  harness.must(update(true, "c"));
+  harness.mustRun(update(true, "c"));
   expect(keys()).toEqual(["b"]);
-  harness.must(update(true, "d", true));
+  harness.mustRun(update(true, "d", true));
   reveal("d");
   expect(keys()).toEqual(["d", "b"]);
-  harness.must(update(false, "e"));
+  harness.mustRun(update(false, "e"));
   expect(keys()).toEqual([]);
   // A manager that was offline the whole time is still locked with the first key.
-  harness.must(update(true, "f"));
+  harness.mustRun(update(true, "f"));
   expect(keys()).toEqual([]);
   reveal("f");
   expect(keys()).toEqual(["f", "d", "b"]);
 });
 
 test("never locks disks with a key that has not been revealed to a user", () => {
-  harness.must(update(true, "a"));
+  harness.mustRun(update(true, "a"));
   expect(keys()).toEqual([]);
   reveal("a");
-  harness.must(update(true, "b", true));
-  harness.must(update(true, "c", true));
+  harness.mustRun(update(true, "b", true));
+  harness.mustRun(update(true, "c", true));
   expect(keys()).toEqual(["a"]);
   expect(() => reveal("b")).toThrow("the unlock key has just changed");
   reveal("c");
@@ -62,22 +62,22 @@ test("never locks disks with a key that has not been revealed to a user", () => 
 });
 
 test("limits the number of stored keys", () => {
-  for (let at = 0; at < limits.unlockKeysMax + 5; at += 1) harness.must(update(true, `key ${at}`, true));
+  for (let at = 0; at < limits.unlockKeysMax + 5; at += 1) harness.mustRun(update(true, `key ${at}`, true));
   reveal(`key ${limits.unlockKeysMax + 4}`);
   expect(keys()).toHaveLength(limits.unlockKeysMax);
 });
 
 test("does not allow autolock together with managers that do not support it", () => {
   const older = "runs a version of Skein without autolock";
-  harness.must(joining("m2", "manager"));
-  expect(() => harness.must(update(true, "a"))).toThrow(`node m2 ${older}`);
+  harness.mustRun(joinCommand("m2", "manager"));
+  expect(() => harness.mustRun(update(true, "a"))).toThrow(`node m2 ${older}`);
   expect(keys()).toEqual([]);
   const spec = { Labels: {}, Role: "worker", Availability: "active" } as const;
   const demoted = { kind: "updateNode", id: asId<"node">("m2"), spec } as const;
-  harness.must({ ...demoted, version: versionOf(harness.state, "node", "m2") });
-  harness.must(update(true, "a"));
+  harness.mustRun({ ...demoted, version: versionOf(harness.state, "node", "m2") });
+  harness.mustRun(update(true, "a"));
   const promoted = { ...demoted, spec: { ...spec, Role: "manager" } } as const;
-  expect(() => harness.must({ ...promoted, version: versionOf(harness.state, "node", "m2") })).toThrow(older);
-  expect(() => harness.must(joining("m3", "manager"))).toThrow(older);
-  harness.must(joining("w1", "worker"));
+  expect(() => harness.mustRun({ ...promoted, version: versionOf(harness.state, "node", "m2") })).toThrow(older);
+  expect(() => harness.mustRun(joinCommand("m3", "manager"))).toThrow(older);
+  harness.mustRun(joinCommand("w1", "worker"));
 });

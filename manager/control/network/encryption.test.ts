@@ -9,41 +9,41 @@ import { isDesiredAlive } from "../../../model/task/task.ts";
 import { token } from "../../../overlay-net/nft/script.ts";
 import { Assigner } from "../../assign/assigner.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
-import { joining, World } from "../../plan/scenario/world.ts";
+import { joinCommand, TestLeader } from "../../plan/scenario/world.ts";
 
 const capableNode = { problem: "" };
 const incapableNode = { problem: "install it" };
 const getKey = (byte: number): string => Buffer.alloc(32, byte).toString("base64");
 
-class Swarm extends World {
+class Swarm extends TestLeader {
   /** Omitting `encryption` simulates a node that runs an older version. */
   node(name: string, encryption?: NodeEncryption, address = "192.168.1.1"): this {
-    const join = joining(name, name.startsWith("m") ? "manager" : "worker", ["192.168.0.0/16"]);
+    const join = joinCommand(name, name.startsWith("m") ? "manager" : "worker", ["192.168.0.0/16"]);
     const description = { ...assertPresent(join.description, "a description"), ...(encryption && { encryption }) };
-    if (this.state.node(join.nodeId) === undefined) this.must({ ...join, description });
+    if (this.state.node(join.nodeId) === undefined) this.mustRun({ ...join, description });
     this.observe({ kind: "nodeStatus", nodeId: join.nodeId, state: "ready", message: "", address, description });
     return this;
   }
 
   network(name: string, Options: Labels = { encrypted: "" }, Ingress = false): Network {
-    this.must({ kind: "createNetwork", spec: { ...networkSpec(name, []), Options, Ingress } });
+    this.mustRun({ kind: "createNetwork", spec: { ...networkSpec(name, []), Options, Ingress } });
     return assertPresent(this.state.find("network", "name", name)[0], "the network");
   }
 
   set(Labels: Labels): this {
     const { spec, meta } = assertPresent(this.state.cluster(), "the cluster");
-    this.must({ kind: "updateCluster", version: meta.version, spec: { ...spec, Labels } });
+    this.mustRun({ kind: "updateCluster", version: meta.version, spec: { ...spec, Labels } });
     return this;
   }
 
   service(...args: string[]): this {
-    this.must({ kind: "createService", spec: serviceSpec("web", args) });
+    this.mustRun({ kind: "createService", spec: serviceSpec("web", args) });
     return this;
   }
 
   publishUdp(PublishedPort: number, PublishMode: "ingress" | "host" = "ingress"): this {
     const Ports = [{ Protocol: "udp", TargetPort: 53, PublishedPort, PublishMode }] as const;
-    this.must({ kind: "createService", spec: { ...serviceSpec("dns", []), EndpointSpec: { Mode: "vip", Ports } } });
+    this.mustRun({ kind: "createService", spec: { ...serviceSpec("dns", []), EndpointSpec: { Mode: "vip", Ports } } });
     return this;
   }
 
@@ -64,7 +64,7 @@ test("enables encryption while at least one encrypted network exists", () => {
   expect(harness.encryption).toBeUndefined();
   const { id } = harness.network("secret");
   expect(harness.encryption).toMatchObject({ covers: "networks", port: 4790 });
-  harness.must({ kind: "removeNetwork", id });
+  harness.mustRun({ kind: "removeNetwork", id });
   expect(harness.encryption?.covers).toBe("nothing");
 });
 
@@ -77,7 +77,7 @@ test("gives an encrypted network its own VNI, stored in a form that older versio
 
 test("an encrypted ingress network encrypts only the routing mesh", () => {
   const harness = swarm();
-  harness.must({
+  harness.mustRun({
     kind: "removeNetwork",
     id: assertPresent(harness.state.find("network", "name", "ingress")[0], "ingress").id,
   });
@@ -144,7 +144,7 @@ test("does not allow encrypted networks together with older managers", () => {
   expect(() => harness.node("m2")).toThrow(rejection);
   const { id, meta, spec } = assertPresent(harness.state.node(asId("w2")), "w2");
   const promotion = { kind: "updateNode", id, version: meta.version, spec: { ...spec, Role: "manager" } } as const;
-  expect(() => harness.must(promotion)).toThrow(rejection);
+  expect(() => harness.mustRun(promotion)).toThrow(rejection);
 });
 
 test.each([incapableNode, undefined])(
@@ -173,7 +173,7 @@ test("requires encryption-capable nodes for all tasks while the routing mesh is 
 function follow(harness: Swarm) {
   const assigner = new Assigner(() => harness.state);
   const urgent: boolean[] = [];
-  harness.onApplied = (changes) => urgent.push(!assigner.committed(changes).canWait);
+  harness.onApplied = (changes) => urgent.push(!assigner.onCommit(changes).canWait);
   const assigned = (node: string, key: string) =>
     assigner.wantedOf(asId(node))?.shared.flatMap((part) => part.get(key)?.item ?? [])[0];
   const self = (node: string) => assigner.wantedOf(asId(node))?.own.get("self");

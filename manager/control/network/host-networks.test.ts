@@ -3,11 +3,11 @@ import { SkeinError } from "../../../base/error.ts";
 import { asId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import { networkSpec } from "../../plan/scenario/spec.ts";
-import { joining, World } from "../../plan/scenario/world.ts";
+import { joinCommand, TestLeader } from "../../plan/scenario/world.ts";
 
 test("chooses default networks and a routing mesh range that avoid the first node's host network", () => {
   const foundOn = (...networks: string[]) => {
-    const { state } = new World({ networks });
+    const { state } = new TestLeader({ networks });
     const [ingress] = [...state.networks()].filter(({ kind }) => kind === "ingress");
     return [ingress?.subnet, state.cluster()?.meshPool];
   };
@@ -17,8 +17,8 @@ test("chooses default networks and a routing mesh range that avoid the first nod
 });
 
 test("rejects a node whose host network overlaps the routing mesh, and later mesh ranges avoid host networks", () => {
-  const harness = new World();
-  const join = (...networks: string[]) => outcome(harness, joining("w1", "worker", networks));
+  const harness = new TestLeader();
+  const join = (...networks: string[]) => outcome(harness, joinCommand("w1", "worker", networks));
   expect(join("192.168.1.0/24", "10.200.3.0/24")).toContain(
     "this host's network 10.200.3.0/24 overlaps with the swarm's routing mesh",
   );
@@ -36,8 +36,8 @@ test("rejects a node whose host network overlaps the routing mesh, and later mes
 });
 
 test("rejects a node whose address is in a different IP family than the swarm", () => {
-  const harness = new World();
-  const rejection = outcome(harness, { ...joining("w1", "worker", []), dataPathAddress: "fd00::7" });
+  const harness = new TestLeader();
+  const rejection = outcome(harness, { ...joinCommand("w1", "worker", []), dataPathAddress: "fd00::7" });
   expect(rejection).toContain(
     "cannot use fd00::7, because the nodes of this swarm communicate over IPv4: join with an IPv4 address as --advertise-addr",
   );
@@ -45,16 +45,16 @@ test("rejects a node whose address is in a different IP family than the swarm", 
 });
 
 test("does not block joins when a worker reports an address in the other IP family", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   const status = { kind: "nodeStatus", state: "ready", message: "" } as const;
   // The first node with an address is a worker, as in a swarm whose first managers were replaced.
   harness.observe({ ...status, nodeId: asId("m1"), dataPathAddress: "" });
-  for (const join of [joining("w1", "worker", []), joining("m2", "manager", [])]) harness.must(join);
+  for (const join of [joinCommand("w1", "worker", []), joinCommand("m2", "manager", [])]) harness.mustRun(join);
   harness.observe({ ...status, nodeId: asId("w1"), dataPathAddress: "fd00::7" });
-  expect(outcome(harness, joining("w2", "worker", []))).toMatchObject({ id: "w2" });
+  expect(outcome(harness, joinCommand("w2", "worker", []))).toMatchObject({ id: "w2" });
 });
 
-function outcome(harness: World, command: Command): unknown {
+function outcome(harness: TestLeader, command: Command): unknown {
   const [result] = harness.turn([command]).results;
   return result instanceof SkeinError ? result.message : result;
 }

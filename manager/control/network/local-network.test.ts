@@ -5,14 +5,17 @@ import { omit } from "../../../base/omit.ts";
 import { findUnmetRequirements, getNetworkRequirements } from "../../../model/network/requirements.ts";
 import { parseNetworkSpec } from "../../../model/parse/network-spec.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
-import { joining, World } from "../../plan/scenario/world.ts";
+import { joinCommand, TestLeader } from "../../plan/scenario/world.ts";
 
 const lan = parseNetworkSpec({ Name: "lan", Driver: "macvlan", ConfigFrom: { Network: "config" } });
 
-function withOlderNode(role: "manager" | "worker"): World {
-  const harness = new World();
-  const node = joining("old", role);
-  harness.must({ ...node, description: omit(assertPresent(node.description, "a description"), ["hasLocalNetworks"]) });
+function withOlderNode(role: "manager" | "worker"): TestLeader {
+  const harness = new TestLeader();
+  const node = joinCommand("old", role);
+  harness.mustRun({
+    ...node,
+    description: omit(assertPresent(node.description, "a description"), ["hasLocalNetworks"]),
+  });
   return harness;
 }
 
@@ -22,7 +25,7 @@ function serviceOn(targets: readonly string[], Ports: readonly object[] = []) {
 }
 
 test("rejects a local network while an older manager could become the leader", () => {
-  expect(() => withOlderNode("manager").must({ kind: "createNetwork", spec: lan })).toThrow(
+  expect(() => withOlderNode("manager").mustRun({ kind: "createNetwork", spec: lan })).toThrow(
     "manager old does not support macvlan",
   );
 });
@@ -30,18 +33,23 @@ test("rejects a local network while an older manager could become the leader", (
 test("rejects promoting an older node while a local network exists", () => {
   const harness = withOlderNode("worker");
   const { id, meta, spec, description } = assertPresent(harness.state.node(asId("old")), "the node");
-  harness.must({ kind: "createNetwork", spec: lan });
+  harness.mustRun({ kind: "createNetwork", spec: lan });
   const promotion = { kind: "updateNode", id, version: meta.version, spec: { ...spec, Role: "manager" } } as const;
-  const join = { ...joining("next", "manager"), description: assertPresent(description, "a description") };
+  const join = { ...joinCommand("next", "manager"), description: assertPresent(description, "a description") };
   for (const command of [promotion, join])
-    expect(() => harness.must(command)).toThrow("does not support macvlan networks");
-  harness.must({ kind: "removeNetwork", id: assertPresent(harness.state.find("network", "name", "lan")[0], "lan").id });
-  harness.must(promotion);
+    expect(() => harness.mustRun(command)).toThrow("does not support macvlan networks");
+  harness.mustRun({
+    kind: "removeNetwork",
+    id: assertPresent(harness.state.find("network", "name", "lan")[0], "lan").id,
+  });
+  harness.mustRun(promotion);
 });
 
 test("rejects publishing ports from the bridge network while an older node could get the task", () => {
   const spec = serviceOn(["bridge"], [{ TargetPort: 80 }]);
-  expect(() => withOlderNode("worker").must({ kind: "createService", spec })).toThrow("node old cannot publish ports");
+  expect(() => withOlderNode("worker").mustRun({ kind: "createService", spec })).toThrow(
+    "node old cannot publish ports",
+  );
 });
 
 test.each([
@@ -51,8 +59,8 @@ test.each([
   [["shop"], []],
 ])("does not schedule tasks that use %j on %j", (networks, nodes) => {
   const harness = withOlderNode("worker");
-  for (const spec of [lan, parseNetworkSpec({ Name: "shop" })]) harness.must({ kind: "createNetwork", spec });
-  harness.must({ kind: "createService", spec: serviceOn(networks) });
+  for (const spec of [lan, parseNetworkSpec({ Name: "shop" })]) harness.mustRun({ kind: "createNetwork", spec });
+  harness.mustRun({ kind: "createService", spec: serviceOn(networks) });
   const needs = getNetworkRequirements(
     assertPresent(harness.state.serviceByName("web"), "the service").spec.TaskTemplate,
     harness.state,

@@ -3,14 +3,14 @@ import { assertPresent } from "../../../base/assert.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
-import { World } from "../../plan/scenario/world.ts";
+import { TestLeader } from "../../plan/scenario/world.ts";
 import { networksOf } from "../../store/index.ts";
 
 test("updates, removes and rolls back service-level networks stored by older versions", () => {
-  const harness = new World();
-  for (const name of ["one", "two"]) harness.must({ kind: "createNetwork", spec: networkSpec(name, []) });
+  const harness = new TestLeader();
+  for (const name of ["one", "two"]) harness.mustRun({ kind: "createNetwork", spec: networkSpec(name, []) });
   const old: ServiceSpec = { ...serviceSpec("web", []), Networks: [{ Target: "one" }] };
-  harness.must({ kind: "createService", spec: old });
+  harness.mustRun({ kind: "createService", spec: old });
   const update = (spec: ServiceSpec, rollback = false): Command => {
     const { id, meta } = assertPresent(harness.state.serviceByName("web"), "web");
     return { kind: "updateService", id, version: meta.version, spec, registryAuthFrom: "spec", rollback };
@@ -19,10 +19,10 @@ test("updates, removes and rolls back service-level networks stored by older ver
     networksOf(assertPresent(harness.state.serviceByName("web"), "web")).map(({ Target }) => Target);
   const idOf = (name: string) => assertPresent(harness.state.networkByName(name), name).id;
   expect(networks()).toEqual([idOf("one")]);
-  harness.must(update(serviceSpec("web", [])));
+  harness.mustRun(update(serviceSpec("web", [])));
   expect(networks()).toEqual([]);
-  harness.must(update(old, true));
+  harness.mustRun(update(old, true));
   expect(networks()).toEqual([idOf("one")]);
-  harness.must(update(serviceSpec("web", ["network=two"])));
+  harness.mustRun(update(serviceSpec("web", ["network=two"])));
   expect(networks()).toEqual([idOf("two")]);
 });

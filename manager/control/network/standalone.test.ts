@@ -6,15 +6,15 @@ import type { Command } from "../../../model/cluster/command.ts";
 import type { TaskReport } from "../../../model/task/assignment.ts";
 import { requestOption } from "../../../model/task/standalone.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
-import { World } from "../../plan/scenario/world.ts";
+import { TestLeader } from "../../plan/scenario/world.ts";
 
 const nodeId = asId<"node">("m1");
 const http = { Protocol: "tcp", TargetPort: 80, PublishedPort: 8080 } as const;
 type Attach = Command & { kind: "attach" };
 
 function cluster() {
-  const harness = new World();
-  harness.must({ kind: "createNetwork", spec: networkSpec("apps", ["attachable", "subnet=10.9.0.0/24"]) });
+  const harness = new TestLeader();
+  harness.mustRun({ kind: "createNetwork", spec: networkSpec("apps", ["attachable", "subnet=10.9.0.0/24"]) });
   const network = assertPresent(harness.state.networkByName("apps"), "the network").id;
   const submit = (command: Command) => assertPresent(harness.turn([command]).results[0], "a result");
   const networks = [{ Target: network, DriverOpts: { [requestOption]: "{}" } }];

@@ -10,36 +10,36 @@ import type { NetworkAttachmentConfig } from "../../../model/service/spec.ts";
 import { convertNetwork } from "../../api/convert/network.ts";
 import { ingressItems } from "../../assign/shared-items.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
-import { joining, World } from "../../plan/scenario/world.ts";
+import { joinCommand, TestLeader } from "../../plan/scenario/world.ts";
 
 type Configs = NetworkSpec["IPAM"]["Config"];
 
-function submit(harness: World, command: Command): string {
+function submit(harness: TestLeader, command: Command): string {
   const [result] = harness.turn([command]).results;
   if (result instanceof SkeinError) throw result;
   return result?.id ?? "";
 }
 
-function create(harness: World, Config: Configs, more: Partial<NetworkSpec> = {}): Network {
+function create(harness: TestLeader, Config: Configs, more: Partial<NetworkSpec> = {}): Network {
   const spec = { ...networkSpec("net", ["attachable"]), IPAM: { Driver: "default", Config }, ...more };
   validateNetworkSpec(spec);
   return assertPresent(harness.state.get("network", submit(harness, { kind: "createNetwork", spec })), "the network");
 }
 
 /** Omitting `hasIpv6` simulates a node that runs an older version. */
-function withNode(harness: World, name: string, able: { readonly hasIpv6?: boolean } = {}): World {
-  const join = joining(name, name.startsWith("m") ? "manager" : "worker");
+function withNode(harness: TestLeader, name: string, able: { readonly hasIpv6?: boolean } = {}): TestLeader {
+  const join = joinCommand(name, name.startsWith("m") ? "manager" : "worker");
   const description = { ...assertPresent(join.description, "a description"), ...able };
   if (harness.state.node(join.nodeId) === undefined) submit(harness, { ...join, description });
   harness.observe({ kind: "nodeStatus", nodeId: join.nodeId, state: "ready", message: "", description });
   return harness;
 }
 
-function upgraded(): World {
-  return withNode(new World(), "m1", { hasIpv6: true });
+function upgraded(): TestLeader {
+  return withNode(new TestLeader(), "m1", { hasIpv6: true });
 }
 
-function addresses({ state }: World): readonly string[] {
+function addresses({ state }: TestLeader): readonly string[] {
   return [...state.tasks()]
     .flatMap(({ attachments }) => attachments.map((attachment) => `${attachment.address} ${attachment.ipv6Address}`))
     .sort();

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
-import { World } from "../../plan/scenario/world.ts";
+import { TestLeader } from "../../plan/scenario/world.ts";
 import { withForcedRestart } from "./force-update.ts";
 
 test("raises ForceUpdate above every task's counter, even with a very large number of tasks", () => {
-  const harness = new World();
+  const harness = new TestLeader();
   const spec = serviceSpec("web", ["replicas=1"]);
-  harness.must({ kind: "createService", spec });
+  harness.mustRun({ kind: "createService", spec });
   const service = assertPresent(harness.state.serviceByName("web"), "the service");
   const task = assertPresent(harness.state.tasksOfService(service.id)[0], "its task");
   const restarted = { ...task, spec: { ...task.spec, ForceUpdate: 7 } };

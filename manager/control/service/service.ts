@@ -24,7 +24,7 @@ import { isTerminal } from "../../../model/task/task.ts";
 import { parseConstraints } from "../../../scheduler/constraint.ts";
 import type { Draft } from "../../store/draft.ts";
 import { nameKey, networksOf } from "../../store/index.ts";
-import { resolvedSpec } from "../../store/references.ts";
+import { resolveSpec } from "../../store/references.ts";
 import { done, isInSequence, notImplemented, precondition, requireInSequence, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
 import { getVolumeWarnings } from "../volume.ts";
@@ -189,7 +189,7 @@ export function getRollbackStatus({ spec }: Service, message: string, now: Insta
 /** Validates a spec against the cluster state and returns it in stored form, with network IDs. */
 export function validateAndResolveSpec(draft: Draft, spec: ServiceSpec, service: Service | undefined): ServiceSpec {
   validateSchedulingSettings(spec, parseConstraints);
-  const resolved = resolvedSpec(draft, spec, service);
+  const resolved = resolveSpec(draft, spec, service);
   rejectExclusiveNetworkConflicts(draft, resolved);
   rejectBridgePortsOnOlderNodes(draft, resolved);
   return resolved;

@@ -5,7 +5,7 @@ import { asId } from "../../../base/id.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
-import { World } from "../../plan/scenario/world.ts";
+import { TestLeader } from "../../plan/scenario/world.ts";
 
 /*
  * Simulates two concurrent deploys of one stack, each of which read the services before the other wrote. These are the
@@ -32,10 +32,10 @@ function getWarnings(results: readonly (SkeinError | CommandResult)[]): readonly
   return results.map((result) => (result instanceof SkeinError ? `${result.http} ${result.clientText}` : result.id));
 }
 
-const web = (harness: World) => assertPresent(harness.state.serviceByName("shop_web"), "the service");
+const web = (harness: TestLeader) => assertPresent(harness.state.serviceByName("shop_web"), "the service");
 
 /** An update by a client that has last seen `version`. */
-const update = (harness: World, version: number, spec: ServiceSpec): Command => ({
+const update = (harness: TestLeader, version: number, spec: ServiceSpec): Command => ({
   kind: "updateService",
   id: web(harness).id,
   version,
@@ -49,7 +49,7 @@ describe("creating an object that a concurrent deploy has already created", () =
     ["in the same planning cycle", true],
     ["in an earlier planning cycle", false],
   ])("returns the existing object when it was created %s", (_, isSameTurn) => {
-    const harness = new World();
+    const harness = new TestLeader();
     const turns = isSameTurn ? [[...creations(), ...creations()]] : [creations(), creations()];
     const ids = turns.flatMap((commands) => getWarnings(harness.turn(commands).results));
     expect(ids.slice(4)).toEqual(ids.slice(0, 4));
@@ -62,7 +62,7 @@ describe("creating an object that a concurrent deploy has already created", () =
     ["in the same planning cycle", true],
     ["in an earlier planning cycle", false],
   ])("replaces a service with different content that was created %s", (_, isSameTurn) => {
-    const harness = new World();
+    const harness = new TestLeader();
     const other = creations(["image=web:2", "replicas=3"]);
     const turns = isSameTurn ? [[...creations(), ...other]] : [creations(), other];
     const ids = turns.flatMap((commands) => getWarnings(harness.turn(commands).results));
@@ -75,7 +75,7 @@ describe("creating an object that a concurrent deploy has already created", () =
   });
 
   test("fails when a later deploy would also fail or the object belongs to another stack", () => {
-    const harness = new World();
+    const harness = new TestLeader();
     harness.turn(creations());
     const foreign = { "com.docker.stack.namespace": "other" };
     const refused: readonly Command[] = [
@@ -92,9 +92,9 @@ describe("creating an object that a concurrent deploy has already created", () =
   });
 
   test("leaves a network unchanged, as a later deploy would", () => {
-    const harness = new World();
-    const first = harness.must({ kind: "createNetwork", spec: network }).results;
-    const second = harness.must({ kind: "createNetwork", spec: { ...network, Internal: true } }).results;
+    const harness = new TestLeader();
+    const first = harness.mustRun({ kind: "createNetwork", spec: network }).results;
+    const second = harness.mustRun({ kind: "createNetwork", spec: { ...network, Internal: true } }).results;
     expect(getWarnings(second)).toEqual(getWarnings(first));
     expect(second).toMatchObject([
       { warnings: [expect.stringContaining("with different settings and was not changed")] },
@@ -103,30 +103,30 @@ describe("creating an object that a concurrent deploy has already created", () =
   });
 
   test("applies the second deploy's labels", () => {
-    const harness = new World();
+    const harness = new TestLeader();
     harness.turn(creations());
     const Labels = { ...labels, a: "1" };
-    harness.must({ kind: "createSecret", spec: { ...payload, Labels } });
+    harness.mustRun({ kind: "createSecret", spec: { ...payload, Labels } });
     expect([...harness.state.secrets()].map(({ spec }) => spec.Labels)).toEqual([Labels]);
   });
 });
 
 describe("an update based on a stale version", () => {
   test("succeeds when it comes from a compose file, and preserves a concurrent restart", () => {
-    const harness = new World();
+    const harness = new TestLeader();
     harness.turn(creations());
     const { version } = web(harness).meta;
-    harness.must(update(harness, version, fileSpec(["image=web:2", "force"])));
-    harness.must(update(harness, version, fileSpec(["image=web:3"])));
+    harness.mustRun(update(harness, version, fileSpec(["image=web:2", "force"])));
+    harness.mustRun(update(harness, version, fileSpec(["image=web:3"])));
     expect(web(harness).spec.TaskTemplate).toMatchObject({ ContainerSpec: { Image: "web:3" }, ForceUpdate: 1 });
   });
 
   test("fails when it comes from a compose file with overwrite disabled and the spec differs", () => {
-    const harness = new World();
+    const harness = new TestLeader();
     harness.turn(creations());
     const { version } = web(harness).meta;
     const later = fileSpec(["image=web:2"]);
-    harness.must(update(harness, version, later));
+    harness.mustRun(update(harness, version, later));
     const waited = (spec: ServiceSpec): readonly Command[] => [
       { ...update(harness, version, spec), overwrite: false } as Command,
       { kind: "createService", spec, overwrite: false },
@@ -138,10 +138,10 @@ describe("an update based on a stale version", () => {
   });
 
   test("fails when the client read and modified the stored spec", () => {
-    const harness = new World();
+    const harness = new TestLeader();
     harness.turn(creations());
     const { spec, meta } = web(harness);
-    harness.must(update(harness, meta.version, fileSpec(["image=web:2"])));
+    harness.mustRun(update(harness, meta.version, fileSpec(["image=web:2"])));
     const scaled = { ...spec, Mode: { Replicated: { Replicas: 5 } } };
     expect(getWarnings(harness.turn([update(harness, meta.version, scaled)]).results)).toEqual([
       "500 rpc error: code = Unknown desc = update out of sequence",
@@ -149,7 +149,7 @@ describe("an update based on a stale version", () => {
   });
 
   test("succeeds for a secret's labels", () => {
-    const harness = new World();
+    const harness = new TestLeader();
     harness.turn(creations());
     const [secret] = harness.state.secrets();
     const { id, meta } = assertPresent(secret, "the secret");

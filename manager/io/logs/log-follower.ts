@@ -106,7 +106,7 @@ export class LogFollower {
     const { port } = this.#context;
     const view = port.view();
     const tasks = [...this.#followers.values()].map(({ task }) => task).filter(({ id }) => view.task(id) !== undefined);
-    for (const [nodeId, task] of new Map(tasks.map((one) => [one.nodeId, one]))) {
+    for (const [nodeId, task] of new Map(tasks.map((candidate) => [candidate.nodeId, candidate]))) {
       const name = nodeName(view, nodeId);
       if (port.sessionOf(nodeId) !== undefined) {
         this.#missing.delete(nodeId);

@@ -19,7 +19,7 @@ import { type Credentials, Trust } from "../trust.ts";
 
 const clusterId = asId<"cluster">("c1");
 export const root = createRoot(realClock.now(), realRandom);
-const foreign = createRoot(realClock.now(), realRandom);
+const foreignRoot = createRoot(realClock.now(), realRandom);
 const validity = getNodeValidity(realClock.now(), 0);
 const longAgo = getNodeValidity(realClock.now() - 3_600_000, 0);
 
@@ -53,7 +53,7 @@ function channelOf({ certificate: cert, key }: Credentials): grpc.ChannelCredent
 
 export const callerKinds = {
   nobody: () => grpc.ChannelCredentials.createFromSecureContext(tls.createSecureContext({ ca: root.certificate })),
-  foreigner: () => channelOf(credentialsOf("n1", "manager", foreign)),
+  foreigner: () => channelOf(credentialsOf("n1", "manager", foreignRoot)),
   neighbour: () => channelOf(credentialsOf("n1", "manager", root, asId("c2"))),
   removed: () => channelOf(credentialsOf("gone", "manager")),
   unheard: () => channelOf(credentialsOf("unheard", "manager")),
@@ -65,7 +65,7 @@ export const callerKinds = {
 } as const;
 export type CallerKind = keyof typeof callerKinds;
 
-export interface LoneManager {
+export interface SingleManager {
   readonly manager: Manager;
   readonly address: string;
   /** Errors that would have terminated the process. */
@@ -73,7 +73,7 @@ export interface LoneManager {
   close(): Promise<void>;
 }
 
-export async function startManager(log: ManagerOptions["log"] = () => undefined): Promise<LoneManager> {
+export async function startManager(log: ManagerOptions["log"] = () => undefined): Promise<SingleManager> {
   const { freePort } = await import("../../../test/cluster/harness/cluster.ts");
   const directory = mkdtempSync(join(tmpdir(), "skein-manager-"));
   const address = `127.0.0.1:${await freePort()}`;

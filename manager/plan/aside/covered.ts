@@ -1,38 +1,38 @@
 import type { Change, Rows, TableName } from "../../../model/cluster/view.ts";
 import type { Draft, Write } from "../../store/draft.ts";
 import type { IndexName } from "../../store/index.ts";
-import { type IndexedView, type IsHidden, Reads } from "../../store/reads.ts";
+import { BaseView, type IndexedView, type IsHidden } from "../../store/reads.ts";
 
 /** Masks rows from the planner. It must return the same object each time for the same row. */
-export interface Cover {
+export interface RowMask {
   /** Returns undefined if the row is hidden. */
-  seen<Name extends TableName>(table: Name, row: Rows[Name]): Rows[Name] | undefined;
+  maskRow<Name extends TableName>(table: Name, row: Rows[Name]): Rows[Name] | undefined;
   /** Whether the planner's writes to the row are ignored. */
-  isKept<Name extends TableName>(table: Name, row: Rows[Name]): boolean;
+  isReadOnly<Name extends TableName>(table: Name, row: Rows[Name]): boolean;
 }
 
 /** A view with masked rows. The names, ports and addresses of hidden rows still count as taken. */
-export class CoveredView extends Reads {
-  readonly #under: IndexedView;
-  readonly #cover: Cover;
+export class MaskedView extends BaseView {
+  readonly #source: IndexedView;
+  readonly #mask: RowMask;
 
-  constructor(under: IndexedView, cover: Cover) {
+  constructor(source: IndexedView, mask: RowMask) {
     super();
-    this.#under = under;
-    this.#cover = cover;
+    this.#source = source;
+    this.#mask = mask;
   }
 
   override get<Name extends TableName>(table: Name, id: string): Rows[Name] | undefined {
-    const row = this.#under.get(table, id);
-    return row === undefined ? undefined : this.#cover.seen(table, row);
+    const row = this.#source.get(table, id);
+    return row === undefined ? undefined : this.#mask.maskRow(table, row);
   }
 
   override all<Name extends TableName>(table: Name): Iterable<Rows[Name]> {
-    return [...this.#under.all(table)].flatMap((row) => this.#cover.seen(table, row) ?? []);
+    return [...this.#source.all(table)].flatMap((row) => this.#mask.maskRow(table, row) ?? []);
   }
 
   override find<Name extends TableName>(table: Name, index: IndexName<Name>, key: string): readonly Rows[Name][] {
-    return this.#under.find(table, index, key).flatMap((row) => this.#cover.seen(table, row) ?? []);
+    return this.#source.find(table, index, key).flatMap((row) => this.#mask.maskRow(table, row) ?? []);
   }
 
   override has<Name extends TableName>(
@@ -41,21 +41,21 @@ export class CoveredView extends Reads {
     key: string,
     isHidden?: IsHidden<Name>,
   ): boolean {
-    return this.#under.has(table, index, key, isHidden);
+    return this.#source.has(table, index, key, isHidden);
   }
 }
 
 /** A draft with masked rows. Writes go to the underlying draft, except writes to read-only rows, which are ignored. */
-export class CoveredDraft extends CoveredView implements Draft {
+export class MaskedDraft extends MaskedView implements Draft {
   readonly base: IndexedView;
   readonly #draft: Draft;
-  readonly #cover: Cover;
+  readonly #mask: RowMask;
 
   /** `base` is the masked base of `draft`. It must be the same object until the base or the mask changes. */
-  constructor(draft: Draft, cover: Cover, base: IndexedView) {
-    super(draft, cover);
+  constructor(draft: Draft, mask: RowMask, base: IndexedView) {
+    super(draft, mask);
     this.#draft = draft;
-    this.#cover = cover;
+    this.#mask = mask;
     this.base = base;
   }
 
@@ -64,23 +64,23 @@ export class CoveredDraft extends CoveredView implements Draft {
   }
 
   put<Name extends TableName>(table: Name, row: Rows[Name]): void {
-    if (!this.#cover.isKept(table, row)) this.#draft.put(table, row);
+    if (!this.#mask.isReadOnly(table, row)) this.#draft.put(table, row);
   }
 
   replace<Name extends TableName>(table: Name, before: Rows[Name] | undefined, row: Rows[Name]): void {
-    if (!this.#cover.isKept(table, row)) this.#draft.replace(table, before, row);
+    if (!this.#mask.isReadOnly(table, row)) this.#draft.replace(table, before, row);
   }
 
   drop(table: TableName, id: string): void {
     const row = this.#draft.get(table, id);
-    if (row !== undefined && !this.#cover.isKept(table, row)) this.#draft.drop(table, id);
+    if (row !== undefined && !this.#mask.isReadOnly(table, row)) this.#draft.drop(table, id);
   }
 
   changes(): readonly Change[] {
     return this.#draft.changes().flatMap(({ table, id, row }) => {
-      const seen = row === undefined ? undefined : this.#cover.seen(table, row);
+      const maskRow = row === undefined ? undefined : this.#mask.maskRow(table, row);
       // The cast is needed because TypeScript cannot infer that the row matches the table.
-      return row !== undefined && seen === undefined ? [] : [{ table, id, row: seen } as Change];
+      return row !== undefined && maskRow === undefined ? [] : [{ table, id, row: maskRow } as Change];
     });
   }
 
@@ -93,10 +93,10 @@ export class CoveredDraft extends CoveredView implements Draft {
   }
 
   onWrite(listener: (write: Write) => void): void {
-    const seen = <Name extends TableName>(table: Name, row: Rows[Name] | undefined): Rows[Name] | undefined =>
-      row === undefined ? undefined : this.#cover.seen(table, row);
+    const maskRow = <Name extends TableName>(table: Name, row: Rows[Name] | undefined): Rows[Name] | undefined =>
+      row === undefined ? undefined : this.#mask.maskRow(table, row);
     this.#draft.onWrite(({ table, id, before, after }) => {
-      listener({ table, id, before: seen(table, before), after: seen(table, after) } as Write); // TypeScript cannot infer that the rows match the table.
+      listener({ table, id, before: maskRow(table, before), after: maskRow(table, after) } as Write); // TypeScript cannot infer that the rows match the table.
     });
   }
 }

@@ -5,24 +5,24 @@ import { ClusterIndex } from "../index/cluster-index.ts";
 import { MeshAddresses } from "../index/mesh-addresses.ts";
 import { SlotIndex } from "../index/slot-index.ts";
 
-const nobody = createState();
+const emptyState = createState();
 
 /**
  * Returns the task as the planner must count it on its node, even if its row is corrupt. Returns undefined if the task
  * is not assigned to a node.
  */
-export function heldBy(task: Task): Task | undefined {
+export function toCountableTask(task: Task): Task | undefined {
   const { nodeId } = task;
   if (nodeId === undefined) return undefined;
   try {
     // Check that every planner index can count the task without throwing.
-    new ClusterIndex(nobody).changeTask(undefined, task);
+    new ClusterIndex(emptyState).changeTask(undefined, task);
     new ServiceLoad([task]);
     new MeshAddresses([task]);
     new SlotIndex([task]);
     return isAssigned(task) ? task : undefined;
   } catch {
-    return unreadable(task, nodeId);
+    return createPlaceholderTask(task, nodeId);
   }
 }
 
@@ -30,7 +30,7 @@ export function heldBy(task: Task): Task | undefined {
  * Builds a placeholder for a task with a corrupt row. It counts as running on its node and keeps its mesh address
  * reserved.
  */
-function unreadable({ id, serviceId, gatewayAddress }: Task, nodeId: NonNullable<Task["nodeId"]>): Task {
+function createPlaceholderTask({ id, serviceId, gatewayAddress }: Task, nodeId: NonNullable<Task["nodeId"]>): Task {
   return {
     id,
     serviceId,

@@ -1,7 +1,7 @@
 import { getErrorMessage } from "../../../base/error.ts";
 
 /** A row that makes planning fail, because it is corrupt or because of a bug. */
-export interface Culprit {
+export interface FaultyRow {
   readonly table: "service" | "node";
   readonly id: string;
   readonly cause: unknown;
@@ -16,18 +16,18 @@ export interface Culprit {
 export class UnplannableError extends Error {
   override readonly name = "UnplannableError";
   /** Empty if the faulty rows are unknown. */
-  readonly culprits: readonly Culprit[];
+  readonly faultyRows: readonly FaultyRow[];
   /** True if the rows were already faulty before this cycle, so none of its inputs is the cause. */
   readonly isOld: boolean;
 
-  constructor(culprits: readonly Culprit[], { cause, isOld = false }: { cause: unknown; isOld?: boolean }) {
+  constructor(faultyRows: readonly FaultyRow[], { cause, isOld = false }: { cause: unknown; isOld?: boolean }) {
     super(
-      `failed to schedule ${culprits.map(({ table, id }) => `${table} ${id}`).join(", ") || "the cluster"}: ${getErrorMessage(cause)}`,
+      `failed to schedule ${faultyRows.map(({ table, id }) => `${table} ${id}`).join(", ") || "the cluster"}: ${getErrorMessage(cause)}`,
       {
         cause,
       },
     );
-    this.culprits = culprits;
+    this.faultyRows = faultyRows;
     this.isOld = isOld;
   }
 }

@@ -5,7 +5,7 @@ import type { Service } from "../../../model/service/service.ts";
 
 /** Tracks the services with affinity rules, so that placement can skip affinity checks for all other services. */
 export class AffinityIndex {
-  readonly #asking = new Set<ServiceId>();
+  readonly #withRules = new Set<ServiceId>();
   /** Maps a service name to the services that have an anti-affinity rule against it. */
   readonly #apart = new Map<string, Set<ServiceId>>();
 
@@ -14,20 +14,20 @@ export class AffinityIndex {
    * placement: nothing, the set of services, or a service's affinity rules.
    */
   change(before: Service | undefined, after: Service | undefined): "no" | "presence" | "asked" {
-    if (isThere(before) !== isThere(after)) {
-      this.#forget(before);
-      this.#note(after);
+    if (exists(before) !== exists(after)) {
+      this.#remove(before);
+      this.#add(after);
       return "presence";
     }
-    if (before === undefined || after === undefined || !asksOtherwise(before, after)) return "no";
-    this.#forget(before);
-    this.#note(after);
+    if (before === undefined || after === undefined || !hasChangedRules(before, after)) return "no";
+    this.#remove(before);
+    this.#add(after);
     return "asked";
   }
 
   /** Whether the service has affinity rules, or another service has a rule against it. */
-  concern({ serviceId, serviceName }: { readonly serviceId: ServiceId; readonly serviceName: string }): boolean {
-    return this.#asking.has(serviceId) || this.#apart.has(serviceName);
+  appliesTo({ serviceId, serviceName }: { readonly serviceId: ServiceId; readonly serviceName: string }): boolean {
+    return this.#withRules.has(serviceId) || this.#apart.has(serviceName);
   }
 
   /**
@@ -38,32 +38,32 @@ export class AffinityIndex {
     return this.#apart.get(name) ?? [];
   }
 
-  #note(service: Service | undefined): void {
-    const affinity = service === undefined || !isThere(service) ? undefined : getServiceSettings(service.spec).affinity;
+  #add(service: Service | undefined): void {
+    const affinity = service === undefined || !exists(service) ? undefined : getServiceSettings(service.spec).affinity;
     if (service === undefined || affinity === undefined) return;
-    this.#asking.add(service.id);
+    this.#withRules.add(service.id);
     for (const name of getAntiAffinityNames(affinity)) {
-      const others = this.#apart.get(name) ?? new Set();
-      this.#apart.set(name, others.add(service.id));
+      const serviceIds = this.#apart.get(name) ?? new Set();
+      this.#apart.set(name, serviceIds.add(service.id));
     }
   }
 
-  #forget(service: Service | undefined): void {
-    if (service === undefined || !this.#asking.delete(service.id)) return;
+  #remove(service: Service | undefined): void {
+    if (service === undefined || !this.#withRules.delete(service.id)) return;
     const { affinity } = getServiceSettings(service.spec);
     for (const name of affinity === undefined ? [] : getAntiAffinityNames(affinity)) {
-      const others = this.#apart.get(name);
-      others?.delete(service.id);
-      if (others?.size === 0) this.#apart.delete(name);
+      const serviceIds = this.#apart.get(name);
+      serviceIds?.delete(service.id);
+      if (serviceIds?.size === 0) this.#apart.delete(name);
     }
   }
 }
 
-function isThere(service: Service | undefined): boolean {
+function exists(service: Service | undefined): boolean {
   return service !== undefined && service.removedAt === undefined;
 }
 
-function asksOtherwise({ spec: before }: Service, { spec: after }: Service): boolean {
+function hasChangedRules({ spec: before }: Service, { spec: after }: Service): boolean {
   if (before.Labels === after.Labels) return false;
   return JSON.stringify(getServiceSettings(before).affinity) !== JSON.stringify(getServiceSettings(after).affinity);
 }

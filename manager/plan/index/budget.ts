@@ -36,8 +36,8 @@ export function createBudget(written: readonly Change[]): Budget {
     size ??= sizeOf(written);
     return size.bytes < limits.entryBytesMax * share ? size : undefined;
   };
-  const spendRows = (wanted: readonly (Service | Network)[]): boolean => {
-    const unpaid = wanted.filter(({ id }) => !rows.has(id));
+  const spendRows = (candidates: readonly (Service | Network)[]): boolean => {
+    const unpaid = candidates.filter(({ id }) => !rows.has(id));
     if (unpaid.length === 0) return true;
     const open = unlessFull();
     if (open === undefined) return false;

@@ -6,21 +6,21 @@ import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isTerminal, type Task, taskStates } from "../../../model/task/task.ts";
 import { Fleet } from "../../../scheduler/fleet.ts";
 import type { Host } from "../../../scheduler/host.ts";
-import { takesPart } from "../../../scheduler/load.ts";
-import { type Pair, ServiceLoad } from "../../../scheduler/service-load.ts";
+import { holdsResources } from "../../../scheduler/load.ts";
+import { ServiceLoad, type SuccessorPair } from "../../../scheduler/service-load.ts";
 import { networksOf } from "../../store/index.ts";
-import { Mistakes } from "../fault/mistakes.ts";
+import { PlanErrors } from "../fault/mistakes.ts";
 import { AffinityIndex } from "./affinity-index.ts";
 import { MeshAddresses } from "./mesh-addresses.ts";
-import type { Neighbourhood } from "./neighbours.ts";
-import { Queue } from "./queue.ts";
+import type { AffinityLookup } from "./neighbours.ts";
+import { PendingQueue } from "./queue.ts";
 import { SlotIndex } from "./slot-index.ts";
 import { SuccessorIndex } from "./successor-index.ts";
-import { Unaddressed } from "./unaddressed.ts";
+import { MissingVirtualIps } from "./unaddressed.ts";
 
 interface ClusterIndexOptions {
   readonly wholeMax?: number | undefined;
-  readonly mistakes?: Mistakes;
+  readonly errors?: PlanErrors;
 }
 
 /**
@@ -29,11 +29,11 @@ interface ClusterIndexOptions {
  */
 export class ClusterIndex {
   readonly fleet = new Fleet();
-  readonly queue = new Queue();
+  readonly queue = new PendingQueue();
   readonly affinities = new AffinityIndex();
   /** The number of `crowded` tasks per node. A node has such tasks when it is overcommitted. */
-  readonly crowds = new Map<NodeId, number>();
-  readonly unaddressed = new Unaddressed();
+  readonly overcommitted = new Map<NodeId, number>();
+  readonly missingVirtualIps = new MissingVirtualIps();
   /** True if an address may have been freed since the last failed allocation. */
   mayAddress = true;
   /**
@@ -42,7 +42,7 @@ export class ClusterIndex {
    */
   readonly full = new Set<NetworkId>();
   /** For each service, the number of consecutive cycles in which its reconciler did not converge. */
-  readonly restless = new Map<ServiceId, number>();
+  readonly unconvergedCycles = new Map<ServiceId, number>();
   /** The view used to look up predecessors and removed networks. */
   rows: Pick<View, "task" | "networks">;
   /**
@@ -62,23 +62,23 @@ export class ClusterIndex {
    * Rows that cannot be indexed are added to `errors`. The incomplete index can still serve a user's query, but must
    * not be used for planning.
    */
-  constructor(view: View, { wholeMax = 128, mistakes = new Mistakes() }: ClusterIndexOptions = {}) {
+  constructor(view: View, { wholeMax = 128, errors = new PlanErrors() }: ClusterIndexOptions = {}) {
     this.wholeMax = wholeMax;
     this.rows = view;
     for (const node of view.nodes()) this.changeNode(node.id, node);
     for (const service of view.services()) {
       try {
         this.affinities.change(undefined, service);
-        this.unaddressed.change(undefined, service);
+        this.missingVirtualIps.change(undefined, service);
       } catch (error) {
-        mistakes.add("service", service.id, error);
+        errors.add("service", service.id, error);
       }
     }
     for (const task of view.tasks()) {
       try {
         this.changeTask(undefined, task);
       } catch (error) {
-        mistakes.add("service", task.serviceId, error);
+        errors.add("service", task.serviceId, error);
       }
     }
   }
@@ -87,7 +87,7 @@ export class ClusterIndex {
   changeTask(before: Task | undefined, after: Task | undefined): void {
     const task = after ?? before;
     if (task === undefined) return;
-    if (after !== undefined) refuseUnreadable(after);
+    if (after !== undefined) requireReadable(after);
     for (const pair of this.#successors.of(task)) this.#pair(pair, -1);
     if (before !== undefined) this.#uncount(before);
     if (after !== undefined) this.#count(after);
@@ -95,7 +95,7 @@ export class ClusterIndex {
     for (const pair of this.#successors.of(task)) this.#pair(pair, 1);
     this.queue.change(before, after);
     this.#slotIndexes.get(task.serviceId)?.change(before, after);
-    if (before !== undefined && frees(before, after)) this.addressFreed();
+    if (before !== undefined && freesAddresses(before, after)) this.addressFreed();
     // Tasks that reuse a removed network's subnet do not wait for a task that its node failed to kill.
     if (after?.desiredState === "remove" && after.status.error !== before?.status.error) this.mayAddress = true;
   }
@@ -115,8 +115,9 @@ export class ClusterIndex {
 
   /** Call when a service row is written. Pending tasks with affinity rules may then become schedulable. */
   changeService(before: Service | undefined, after: Service | undefined): void {
-    this.unaddressed.change(before, after);
-    if (before !== undefined && (givesUp(before, after) || asksElsewhere(before, after))) this.addressFreed();
+    this.missingVirtualIps.change(before, after);
+    if (before !== undefined && (freesVirtualIp(before, after) || hasChangedNetworks(before, after)))
+      this.addressFreed();
     const change = this.affinities.change(before, after);
     if (change === "presence") this.queue.wakeNeighbours();
     if (change === "asked") this.queue.wake("all");
@@ -133,7 +134,7 @@ export class ClusterIndex {
   }
 
   /** Returns the lookups that affinity rules need for services and their tasks. */
-  around(view: View): Neighbourhood {
+  affinityLookup(view: View): AffinityLookup {
     return { view, serviceLoad: (id) => this.serviceLoad(view, id), against: (name) => this.affinities.against(name) };
   }
 
@@ -141,7 +142,9 @@ export class ClusterIndex {
   predecessorOf(task: Task): Task | undefined {
     const pair = this.#successors.of(task).find(({ successor }) => successor.id === task.id);
     const predecessor = pair?.predecessor;
-    return predecessor !== undefined && isAssigned(predecessor) && takesPart(predecessor) ? predecessor : undefined;
+    return predecessor !== undefined && isAssigned(predecessor) && holdsResources(predecessor)
+      ? predecessor
+      : undefined;
   }
 
   /** The mesh addresses that tasks on a node hold. */
@@ -167,23 +170,23 @@ export class ClusterIndex {
   }
 
   /** Forces a full reconciliation of these services. */
-  forgetOrder(services: Iterable<ServiceId> = this.#slotIndexes.keys()): void {
+  invalidateSlots(services: Iterable<ServiceId> = this.#slotIndexes.keys()): void {
     for (const id of services) {
       const slotIndex = this.#slotIndexes.get(id);
-      if (slotIndex !== undefined) slotIndex.orderedBy = undefined;
+      if (slotIndex !== undefined) slotIndex.reconciledFingerprint = undefined;
     }
   }
 
   /** Whether a task or service is waiting for an address that may now be free. */
   get isAddressDue(): boolean {
-    return this.mayAddress && (this.unaddressed.size > 0 || this.queue.hasAddressless);
+    return this.mayAddress && (this.missingVirtualIps.size > 0 || this.queue.hasAddressless);
   }
 
   /** Call after the service's row is deleted. */
   forget(id: ServiceId): void {
     this.#slotIndexes.delete(id);
     this.#serviceLoads.delete(id);
-    this.restless.delete(id);
+    this.unconvergedCycles.delete(id);
   }
 
   /** Returns the hosts whose row or load changed since the last call, or "all" if hosts joined or left. */
@@ -198,7 +201,7 @@ export class ClusterIndex {
     this.#serviceLoads.get(task.serviceId)?.add(task);
     if (task.nodeId === undefined || !isAssigned(task)) return;
     this.#touch(this.fleet.add(task.nodeId, task));
-    if (task.crowded === true) addToCount(this.crowds, task.nodeId, 1);
+    if (task.crowded === true) addToCount(this.overcommitted, task.nodeId, 1);
     this.#addresses.get(task.nodeId)?.count(task, 1);
   }
 
@@ -206,18 +209,18 @@ export class ClusterIndex {
     this.#serviceLoads.get(task.serviceId)?.remove(task);
     if (task.nodeId === undefined || !isAssigned(task)) return;
     this.#touch(this.fleet.remove(task.nodeId, task));
-    if (task.crowded === true) addToCount(this.crowds, task.nodeId, -1);
+    if (task.crowded === true) addToCount(this.overcommitted, task.nodeId, -1);
     this.#addresses.get(task.nodeId)?.count(task, -1);
   }
 
   /** Adjusts the loads so that a task and its waiting successor are not counted twice. */
-  #pair(pair: Pair, by: 1 | -1): void {
+  #pair(pair: SuccessorPair, by: 1 | -1): void {
     const { predecessor, successor } = pair;
     this.#serviceLoads.get(predecessor.serviceId)?.pair(pair, by);
     const { nodeId } = predecessor;
     if (nodeId === undefined || !isAssigned(predecessor)) return;
-    const isBeside = successor.nodeId === nodeId && isAssigned(successor);
-    this.#touch(this.fleet.pair(nodeId, predecessor, isBeside ? successor : undefined, by));
+    const isColocated = successor.nodeId === nodeId && isAssigned(successor);
+    this.#touch(this.fleet.pair(nodeId, predecessor, isColocated ? successor : undefined, by));
   }
 
   #touch(host: Host | undefined): void {
@@ -226,7 +229,7 @@ export class ClusterIndex {
 }
 
 /** Throws if the row would later make planning fail or hang for another service. */
-function refuseUnreadable({ id, status, desiredState, gatewayAddress }: Task): void {
+function requireReadable({ id, status, desiredState, gatewayAddress }: Task): void {
   const isKnown = taskStates[status.state] !== undefined && taskStates[desiredState] !== undefined;
   if (!isKnown) throw new Error(`task ${id} has an unknown state`);
   if (gatewayAddress !== undefined && typeof gatewayAddress !== "string")
@@ -234,7 +237,7 @@ function refuseUnreadable({ id, status, desiredState, gatewayAddress }: Task): v
 }
 
 /** Whether the change frees addresses on networks. */
-function frees(before: Task, after: Task | undefined): boolean {
+function freesAddresses(before: Task, after: Task | undefined): boolean {
   if (before.attachments.length === 0 || isTerminal(before)) return false;
   if (after === undefined || isTerminal(after) || after.attachments.length < before.attachments.length) return true;
   // The address of a stopped standalone container is available on a full network.
@@ -242,7 +245,7 @@ function frees(before: Task, after: Task | undefined): boolean {
 }
 
 /** Whether the change frees a virtual IP. */
-function givesUp(before: Service, after: Service | undefined): boolean {
+function freesVirtualIp(before: Service, after: Service | undefined): boolean {
   const kept = after?.endpoint.virtualIps ?? [];
   return before.endpoint.virtualIps.some(
     ({ networkId, address }) => !kept.some((ip) => ip.networkId === networkId && ip.address === address),
@@ -250,7 +253,7 @@ function givesUp(before: Service, after: Service | undefined): boolean {
 }
 
 /** Whether the service's networks have changed. */
-function asksElsewhere(before: Service, after: Service | undefined): boolean {
+function hasChangedNetworks(before: Service, after: Service | undefined): boolean {
   if (after === undefined || before.spec === after.spec) return false;
   return JSON.stringify(networksOf(before)) !== JSON.stringify(networksOf(after));
 }

@@ -13,26 +13,26 @@ export interface DirtySlots {
   /** For a global service, the nodes to reconcile. */
   readonly nodes: Iterable<Node>;
   /** The remaining slots, which are filled and need no action. */
-  readonly others: OtherSlots;
+  readonly others: CleanSlots;
 }
 
-export interface OtherSlots {
+export interface CleanSlots {
   readonly count: number;
   has(slot: number): boolean;
 }
 
-const noOthers: OtherSlots = { count: 0, has: () => false };
+const noCleanSlots: CleanSlots = { count: 0, has: () => false };
 
 /** Returns the slots that changed since the last full reconciliation, or all slots if that is unknown. */
 export function dirtySlotsOf(draft: Draft, clusterIndex: ClusterIndex, service: Service): DirtySlots {
   const part = partOf(draft, clusterIndex, service);
   if (part !== undefined) return part;
   const nodes = getMode(service.spec.Mode).kind === "global" ? draft.nodes() : [];
-  return { tasks: draft.tasksOfService(service.id), nodes, others: noOthers };
+  return { tasks: draft.tasksOfService(service.id), nodes, others: noCleanSlots };
 }
 
 /** Records that these slots were reconciled, so that only changed slots are reconciled from now on. */
-export function noteOrder(
+export function markReconciled(
   draft: Draft,
   clusterIndex: ClusterIndex,
   service: Service,
@@ -40,22 +40,22 @@ export function noteOrder(
 ): void {
   const { kind } = getMode(service.spec.Mode);
   if (kind !== "replicated" && kind !== "global") return;
-  if (tasks.length > clusterIndex.wholeMax || others !== noOthers)
-    clusterIndex.slotIndex(draft, service.id).orderedBy = shapeOf(service);
+  if (tasks.length > clusterIndex.wholeMax || others !== noCleanSlots)
+    clusterIndex.slotIndex(draft, service.id).reconciledFingerprint = serviceFingerprint(service);
 }
 
 function partOf(draft: Draft, clusterIndex: ClusterIndex, service: Service): DirtySlots | undefined {
   const slotIndex = clusterIndex.knownSlotIndex(service.id);
   if (slotIndex === undefined) return undefined;
-  if (slotIndex.orderedBy !== shapeOf(service) || isInMotion(service)) {
+  if (slotIndex.reconciledFingerprint !== serviceFingerprint(service) || isRollingOut(service)) {
     slotIndex.touchAll();
     return undefined;
   }
-  const slots = slotIndex.toLookAt();
+  const slots = slotIndex.getDirtySlots();
   const tasks = slotIndex.tasksIn(slots).flatMap((id) => draft.task(id) ?? []);
   if (tasks.some((task) => task.specVersion !== service.specVersion && isDesiredAlive(task))) return undefined;
-  const looked = [...slots].filter((slot) => slotIndex.has(slot)).length;
-  const others = { count: slotIndex.size - looked, has: (slot: number) => slotIndex.has(slot) && !slots.has(slot) };
+  const dirtyCount = [...slots].filter((slot) => slotIndex.has(slot)).length;
+  const others = { count: slotIndex.size - dirtyCount, has: (slot: number) => slotIndex.has(slot) && !slots.has(slot) };
   const mode = getMode(service.spec.Mode);
   // With more slots than replicas, choosing which slots to remove requires all slots.
   if (mode.kind === "replicated" && slotIndex.size > mode.replicas) return undefined;
@@ -74,13 +74,13 @@ const irrelevant = [
 ] as const satisfies readonly (keyof Service)[];
 
 /** A fingerprint of the service fields that tasks may depend on. If it changes, all slots must be reconciled. */
-function shapeOf(service: Service): string {
+function serviceFingerprint(service: Service): string {
   const { spec } = service;
   const rest = omit(service, irrelevant);
   return JSON.stringify([{ ...spec, Mode: undefined }, getMode(spec.Mode).kind, rest]);
 }
 
-function isInMotion({ updateStatus, removedAt }: Service): boolean {
+function isRollingOut({ updateStatus, removedAt }: Service): boolean {
   // A service that is being removed needs action only in slots whose tasks have terminated.
   if (removedAt !== undefined) return false;
   return updateStatus?.state === "updating" || updateStatus?.state === "rollback_started";

@@ -12,7 +12,7 @@ export class DueTimes {
     place: new Map<string, Instant>(),
   };
   /** May contain stale entries. `#times` is authoritative. */
-  #line = new Heap<Entry>(isEarlier);
+  #heap = new Heap<Entry>(isEarlier);
   /** The number of entries added since the heap was last rebuilt. */
   #added = 0;
 
@@ -29,13 +29,13 @@ export class DueTimes {
 
   /** A stale entry stays in the heap until it is due, which may take months, so the heap is rebuilt periodically. */
   #add(entry: Entry): void {
-    this.#line.push(entry);
+    this.#heap.push(entry);
     this.#added += 1;
     if (this.#added < 1_024 + 2 * (this.#times.service.size + this.#times.node.size)) return;
     this.#added = 0;
-    this.#line = new Heap<Entry>(isEarlier);
+    this.#heap = new Heap<Entry>(isEarlier);
     for (const kind of ["service", "node", "place"] as const) {
-      for (const [id, at] of this.#times[kind]) this.#line.push({ kind, id, at });
+      for (const [id, at] of this.#times[kind]) this.#heap.push({ kind, id, at });
     }
   }
 
@@ -44,12 +44,12 @@ export class DueTimes {
     const due = { service: [] as string[], node: [] as string[], place: [] as string[] };
     const entries = new Map<string, Entry>();
     for (let entry = this.#first(); entry !== undefined && entry.at <= now; entry = this.#first()) {
-      this.#line.pop();
+      this.#heap.pop();
       entries.set(`${entry.kind} ${entry.id}`, entry);
     }
     for (const entry of entries.values()) {
       due[entry.kind].push(entry.id);
-      this.#line.push(entry);
+      this.#heap.push(entry);
     }
     return due;
   }
@@ -60,9 +60,9 @@ export class DueTimes {
 
   /** Returns the earliest entry that is not stale. */
   #first(): Entry | undefined {
-    for (let entry = this.#line.first(); entry !== undefined; entry = this.#line.first()) {
+    for (let entry = this.#heap.first(); entry !== undefined; entry = this.#heap.first()) {
       if (this.#times[entry.kind].get(entry.id) === entry.at) return entry;
-      this.#line.pop();
+      this.#heap.pop();
     }
     return undefined;
   }

@@ -31,22 +31,22 @@ export class MeshAddresses {
    * Returns a free address for the task. Addresses of terminated tasks are used only as a last resort, to delay their
    * reuse.
    */
-  free(meshPool: string, slice: number, taskId: string): string | undefined {
+  free(meshPool: string, nodeIndex: number, taskId: string): string | undefined {
     // Start the search at a hash of the task ID. Starting at the lowest byte would reuse an address as soon as its last
     // task is deleted.
-    const start = 2 + (sumOf(taskId) % 253);
+    const start = 2 + (hashString(taskId) % 253);
     const host =
       findFreeMeshHost((candidate) => this.#counts[2 * candidate + 1] !== 0, start) ??
       findFreeMeshHost((candidate) => this.#counts[2 * candidate] !== 0, start);
     if (host === undefined) return undefined;
-    const address = `${this.#netOf(meshPool, slice)}${host}`;
+    const address = `${this.#netOf(meshPool, nodeIndex)}${host}`;
     this.#found = { address, host };
     return address;
   }
 
-  #netOf(meshPool: string, slice: number): string {
-    if (this.#net.meshPool !== meshPool || this.#net.slice !== slice) {
-      this.#net = { meshPool, slice, text: getNodeGateway(meshPool, slice).replace(/[^.]*$/, "") };
+  #netOf(meshPool: string, nodeIndex: number): string {
+    if (this.#net.meshPool !== meshPool || this.#net.slice !== nodeIndex) {
+      this.#net = { meshPool, slice: nodeIndex, text: getNodeGateway(meshPool, nodeIndex).replace(/[^.]*$/, "") };
     }
     return this.#net.text;
   }
@@ -61,7 +61,7 @@ function lastByteOf(address: string): number {
   return byte;
 }
 
-function sumOf(text: string): number {
+function hashString(text: string): number {
   let sum = 0;
   for (let position = 0; position < text.length; position += 1)
     sum = (sum * 31 + text.charCodeAt(position)) % 1_000_003;

@@ -6,7 +6,7 @@ import { placeOf } from "./slot.ts";
 import type { SlotKey } from "./slot-index.ts";
 
 /** A service's tasks grouped by slot (or by node, for a global service). The grouping is computed on first use. */
-export class PlaceTasks {
+export class TasksBySlot {
   readonly #draft: Draft;
   readonly #service: Service;
   readonly #clusterIndex: ClusterIndex;

@@ -3,7 +3,7 @@ import { asId } from "../../../base/id.ts";
 import { isMeshEncrypted } from "../../../model/network/encryption.ts";
 import type { Draft, Write } from "../../store/draft.ts";
 import type { IndexedView } from "../../store/reads.ts";
-import { Mistakes } from "../fault/mistakes.ts";
+import { PlanErrors } from "../fault/mistakes.ts";
 import { ClusterIndex } from "./cluster-index.ts";
 import { type DueKind, DueTimes } from "./due-times.ts";
 
@@ -20,7 +20,7 @@ export class PlanCache {
   #written: Write[] = [];
   #planned: { readonly kind: DueKind; readonly id: string; readonly before: Instant }[] = [];
   /** True if an index update failed partway. The index is then inconsistent and must be rebuilt. */
-  #isTorn = false;
+  #isInconsistent = false;
 
   constructor(options: { readonly wholeMax?: number } = {}) {
     this.#wholeMax = options.wholeMax;
@@ -29,15 +29,15 @@ export class PlanCache {
   /** Starts a cycle: syncs the index with the draft and subscribes to its writes. Throws UnplannableError. */
   begin(draft: Draft): ClusterIndex {
     // Restoring a snapshot replaces the state that the index was built from.
-    if (this.#base !== draft.base || this.#isTorn) this.#clusterIndex = undefined;
+    if (this.#base !== draft.base || this.#isInconsistent) this.#clusterIndex = undefined;
     this.#base = draft.base;
-    this.#isTorn = true;
+    this.#isInconsistent = true;
     this.#written = [];
     this.#planned = [];
-    const mistakes = new Mistakes();
-    const clusterIndex = this.#clusterIndex ?? new ClusterIndex(draft.base, { wholeMax: this.#wholeMax, mistakes });
+    const errors = new PlanErrors();
+    const clusterIndex = this.#clusterIndex ?? new ClusterIndex(draft.base, { wholeMax: this.#wholeMax, errors });
     this.#clusterIndex = clusterIndex;
-    mistakes.check();
+    errors.check();
     clusterIndex.rows = draft;
     for (const { table, id, row: after } of draft.changes()) {
       // The cast is needed because TypeScript cannot infer that both rows match the table.
@@ -45,12 +45,12 @@ export class PlanCache {
       try {
         this.#take(clusterIndex, write);
       } catch (error) {
-        if (write.table === "node") mistakes.add("node", id, error);
-        else mistakes.add("service", write.table === "task" ? serviceOf(write) : id, error);
+        if (write.table === "node") errors.add("node", id, error);
+        else errors.add("service", write.table === "task" ? serviceOf(write) : id, error);
       }
     }
-    mistakes.check();
-    this.#isTorn = false;
+    errors.check();
+    this.#isInconsistent = false;
     draft.onWrite((write) => this.#take(clusterIndex, write));
     return clusterIndex;
   }
@@ -64,25 +64,25 @@ export class PlanCache {
   undo(): void {
     const clusterIndex = this.#clusterIndex;
     for (const { kind, id, before } of this.#planned.reverse()) this.dueTimes.set(kind, id, before);
-    if (clusterIndex !== undefined && !this.#isTorn) {
+    if (clusterIndex !== undefined && !this.#isInconsistent) {
       if (this.#base !== undefined) clusterIndex.rows = this.#base;
-      for (const write of this.#written.reverse()) follow(clusterIndex, reversed(write));
+      for (const write of this.#written.reverse()) updateIndex(clusterIndex, reversed(write));
       // Addresses allocated in this cycle are free again.
       clusterIndex.addressFreed();
       // The cycle cleared the dirty marks of the slots that it reconciled. A full reconciliation is simpler than
       // tracking those slots.
-      clusterIndex.forgetOrder(this.#planned.filter(({ kind }) => kind === "service").map(({ id }) => asId(id)));
+      clusterIndex.invalidateSlots(this.#planned.filter(({ kind }) => kind === "service").map(({ id }) => asId(id)));
     }
     this.#written = [];
     this.#planned = [];
   }
 
   #take(clusterIndex: ClusterIndex, write: Write): void {
-    const wasTorn = this.#isTorn;
-    this.#isTorn = true;
+    const wasInconsistent = this.#isInconsistent;
+    this.#isInconsistent = true;
     this.#written.push(write);
-    follow(clusterIndex, write);
-    this.#isTorn = wasTorn;
+    updateIndex(clusterIndex, write);
+    this.#isInconsistent = wasInconsistent;
   }
 }
 
@@ -90,7 +90,7 @@ function serviceOf({ before, after }: Write & { readonly table: "task" }): strin
   return (after ?? before)?.serviceId ?? "";
 }
 
-function follow(clusterIndex: ClusterIndex, write: Write): void {
+function updateIndex(clusterIndex: ClusterIndex, write: Write): void {
   switch (write.table) {
     case "task":
       clusterIndex.changeTask(write.before, write.after);

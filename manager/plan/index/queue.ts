@@ -2,20 +2,20 @@ import { Heap } from "../../../base/heap.ts";
 import type { NodeId, ServiceId, TaskId } from "../../../base/id.ts";
 import { isAssigned, isLive, type Task } from "../../../model/task/task.ts";
 import type { Host } from "../../../scheduler/host.ts";
-import type { Refusal } from "../../../scheduler/refusal.ts";
+import type { PlacementFailure } from "../../../scheduler/refusal.ts";
 import { byAge, groupKeyOf, isSameGroup, WaitingGroup, type WaitingTask, waitingTaskOf } from "./waiting-group.ts";
 
 /**
  * The queue of pending tasks, grouped so that the scheduler's filters run once per group. The group with the oldest
  * task comes first. An unschedulable group is skipped until its tasks change or a host's filter result changes.
  */
-export class Queue {
+export class PendingQueue {
   /** The groups of each service, usually one per spec version. */
   readonly #groups = new Map<ServiceId, WaitingGroup[]>();
-  readonly #line = new Heap<Entry>((left, right) => byAge(left.first, right.first) < 0);
+  readonly #heap = new Heap<Entry>((left, right) => byAge(left.first, right.first) < 0);
   /** Each group's latest heap entry. Older entries remain in the heap and are skipped. */
   readonly #entries = new Map<WaitingGroup, Entry>();
-  readonly #refused = new Set<WaitingGroup>();
+  readonly #unschedulable = new Set<WaitingGroup>();
   /** The groups that are not queued and depend on volumes. */
   readonly #parked = new Set<WaitingGroup>();
   /** The preassigned tasks of each node, with their groups. */
@@ -25,19 +25,19 @@ export class Queue {
    * addresses.
    */
   readonly #addressless = new Map<TaskId, WaitingTask>();
-  #judged: WaitingGroup[] = [];
+  #dequeued: WaitingGroup[] = [];
 
   /** Call when a task row is written. `undefined` means that the row does not exist. */
   change(before: Task | undefined, after: Task | undefined): void {
-    const then = waitsFor(before);
-    const now = waitsFor(after);
+    const oldReason = waitsFor(before);
+    const newReason = waitsFor(after);
     const stays =
-      then === now &&
+      oldReason === newReason &&
       (before === undefined ||
         after === undefined ||
         (before.nodeId === after.nodeId && isSameGroup(groupKeyOf(before), groupKeyOf(after))));
-    if (before !== undefined && then !== undefined && !stays) this.#remove(before, then);
-    if (after !== undefined && now !== undefined && !stays) this.#add(after, now);
+    if (before !== undefined && oldReason !== undefined && !stays) this.#remove(before, oldReason);
+    if (after !== undefined && newReason !== undefined && !stays) this.#add(after, newReason);
     const serviceId = (after ?? before)?.serviceId;
     if (serviceId !== undefined) for (const group of this.#groups.get(serviceId) ?? []) this.reopen(group);
   }
@@ -67,9 +67,9 @@ export class Queue {
     if (hosts !== "all" && hosts.size === 0) return false;
     const changed = hosts === "all" ? [] : [...hosts];
     let isWoken = false;
-    for (const group of [...this.#refused]) {
-      const stands = hosts !== "all" && changed.every((host) => group.refusal?.stands(host) === true);
-      if (stands) continue;
+    for (const group of [...this.#unschedulable]) {
+      const isUnchanged = hosts !== "all" && changed.every((host) => group.failure?.isUnchanged(host) === true);
+      if (isUnchanged) continue;
       this.reopen(group);
       isWoken = true;
     }
@@ -82,7 +82,7 @@ export class Queue {
    * Requeues the unschedulable groups with affinity rules, after a service was added or removed or changed its rules.
    */
   wakeNeighbours(): void {
-    for (const group of [...this.#refused]) if (group.refusal?.hasNeighbours === true) this.reopen(group);
+    for (const group of [...this.#unschedulable]) if (group.failure?.hasNeighbours === true) this.reopen(group);
   }
 
   /** Requeues the groups that depend on volumes, after volumes, nodes or services have changed. */
@@ -97,13 +97,13 @@ export class Queue {
 
   /** Dequeues the next group to place. `finishRound` requeues the groups that still have tasks. */
   next(): WaitingGroup | undefined {
-    for (let entry = this.#line.pop(); entry !== undefined; entry = this.#line.pop()) {
+    for (let entry = this.#heap.pop(); entry !== undefined; entry = this.#heap.pop()) {
       const { group, first } = entry;
       if (this.#entries.get(group) !== entry) continue;
       this.#entries.delete(group);
       if (group.first()?.id === first.id) {
-        group.isBeingJudged = true;
-        this.#judged.push(group);
+        group.isBeingPlaced = true;
+        this.#dequeued.push(group);
         return group;
       }
       this.#push(group); // The group's first task has left the group since it was queued.
@@ -114,20 +114,20 @@ export class Queue {
   /**
    * Ends a placement round. Unschedulable groups wait for a change, and other groups with remaining tasks are requeued.
    */
-  rest(refusals: ReadonlyMap<WaitingGroup, Refusal>): void {
-    for (const group of this.#judged) {
-      group.isBeingJudged = false;
+  finishRound(failures: ReadonlyMap<WaitingGroup, PlacementFailure>): void {
+    for (const group of this.#dequeued) {
+      group.isBeingPlaced = false;
       if (group.size === 0) continue;
-      group.refusal = refusals.get(group);
+      group.failure = failures.get(group);
       if (group.dependsOnVolumes) this.#parked.add(group);
-      if (group.refusal !== undefined) this.#refused.add(group);
+      if (group.failure !== undefined) this.#unschedulable.add(group);
       else if (!group.isAwaitingVolumes) this.reopen(group);
     }
-    this.#judged = [];
+    this.#dequeued = [];
   }
 
-  #add(task: Task, what: Waited): void {
-    if (what === "address") {
+  #add(task: Task, waitReason: WaitReason): void {
+    if (waitReason === "address") {
       this.#addressless.set(task.id, waitingTaskOf(task));
       return;
     }
@@ -144,8 +144,8 @@ export class Queue {
     this.#expect(task.nodeId);
   }
 
-  #remove(task: Task, what: Waited): void {
-    if (what === "address") {
+  #remove(task: Task, waitReason: WaitReason): void {
+    if (waitReason === "address") {
       this.#addressless.delete(task.id);
       return;
     }
@@ -159,11 +159,11 @@ export class Queue {
       this.#expect(task.nodeId);
     }
     if (group.size > 0) return;
-    this.#refused.delete(group);
+    this.#unschedulable.delete(group);
     this.#parked.delete(group);
     this.#entries.delete(group);
-    const others = this.#groups.get(task.serviceId)?.filter((other) => other !== group) ?? [];
-    if (others.length > 0) this.#groups.set(task.serviceId, others);
+    const remaining = this.#groups.get(task.serviceId)?.filter((other) => other !== group) ?? [];
+    if (remaining.length > 0) this.#groups.set(task.serviceId, remaining);
     else this.#groups.delete(task.serviceId);
   }
 
@@ -180,11 +180,11 @@ export class Queue {
 
   /** Requeues a group, unless it is being placed, in which case its own placement caused the change. */
   reopen(group: WaitingGroup): void {
-    if (group.isBeingJudged) return;
-    this.#refused.delete(group);
+    if (group.isBeingPlaced) return;
+    this.#unschedulable.delete(group);
     this.#parked.delete(group);
     group.isAwaitingVolumes = false;
-    group.refusal = undefined;
+    group.failure = undefined;
     const hasWork = !group.isPreassigned || group.open.size > 0;
     if (hasWork && !this.#entries.has(group)) this.#push(group);
   }
@@ -204,7 +204,7 @@ export class Queue {
     if (first === undefined) return;
     const entry = { group, first };
     this.#entries.set(group, entry);
-    this.#line.push(entry);
+    this.#heap.push(entry);
   }
 }
 
@@ -214,10 +214,10 @@ interface Entry {
   readonly first: WaitingTask;
 }
 
-type Waited = "address" | "node";
+type WaitReason = "address" | "node";
 
 /** Returns what a task is waiting for, or undefined if it is not pending. */
-function waitsFor(task: Task | undefined): Waited | undefined {
+function waitsFor(task: Task | undefined): WaitReason | undefined {
   if (task === undefined || !isLive(task) || isAssigned(task)) return undefined;
   return task.status.state === "new" ? "address" : "node";
 }

@@ -10,8 +10,8 @@ export type SlotKey = number | NodeId;
  */
 export class SlotIndex {
   /** The service's fingerprint at the last full reconciliation. Undefined if a full reconciliation is needed. */
-  orderedBy: string | undefined;
-  readonly #slots = new Map<SlotKey, Members>();
+  reconciledFingerprint: string | undefined;
+  readonly #slots = new Map<SlotKey, SlotTasks>();
   readonly #touched = new Set<SlotKey>();
   /** Slots with a task that waits for its start time or its node. They are reconciled whenever the service is. */
   readonly #waiting = new Set<SlotKey>();
@@ -38,13 +38,13 @@ export class SlotIndex {
   }
 
   /** Clears the dirty slots, except for the `held` slots, which have a task that could not be stopped yet. */
-  rest(held: Iterable<SlotKey>): void {
+  markClean(held: Iterable<SlotKey>): void {
     this.#touched.clear();
     for (const slot of held) this.#touched.add(slot);
   }
 
   /** Returns the slots to reconcile. */
-  toLookAt(): ReadonlySet<SlotKey> {
+  getDirtySlots(): ReadonlySet<SlotKey> {
     return new Set([...this.#touched, ...this.#waiting]);
   }
 
@@ -64,14 +64,14 @@ export class SlotIndex {
   #count(task: Task, by: 1 | -1): void {
     const key = slotOf(task);
     const slot = this.#slots.get(key) ?? { ids: new Set<TaskId>(), staying: 0, ready: 0, away: 0, here: 0 };
-    const wasThere = slot.staying > 0;
+    const wasFilled = slot.staying > 0;
     if (by === 1) slot.ids.add(task.id);
     else slot.ids.delete(task.id);
     if (task.desiredState !== "remove") slot.staying += by;
     if (waits(task)) slot.ready += by;
     if (isLive(task) && task.away !== undefined && key === task.slot) slot.away += by;
     if (isLive(task) && task.away === undefined) slot.here += by;
-    this.#filled += Number(slot.staying > 0) - Number(wasThere);
+    this.#filled += Number(slot.staying > 0) - Number(wasFilled);
     if (slot.ready > 0 || (slot.away > 0 && slot.here === 0)) this.#waiting.add(key);
     else this.#waiting.delete(key);
     if (slot.ids.size > 0) this.#slots.set(key, slot);
@@ -88,7 +88,7 @@ function waits(task: Task): boolean {
 }
 
 /** A slot's tasks, with counts by category. */
-interface Members {
+interface SlotTasks {
   readonly ids: Set<TaskId>;
   /** Tasks that are not marked for removal. */
   staying: number;

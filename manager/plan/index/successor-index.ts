@@ -1,6 +1,6 @@
 import type { ServiceId, TaskId } from "../../../base/id.ts";
 import { isSuccessor, isTerminal, type Task } from "../../../model/task/task.ts";
-import type { Pair } from "../../../scheduler/service-load.ts";
+import type { SuccessorPair } from "../../../scheduler/service-load.ts";
 
 /**
  * Links tasks to the successors that wait for them to stop. A pair never runs concurrently and counts as one task on
@@ -23,7 +23,7 @@ export class SuccessorIndex {
   }
 
   /** Returns the pairs that contain the task, as predecessor or successor. */
-  of(task: Task): readonly Pair[] {
+  of(task: Task): readonly SuccessorPair[] {
     if (this.#byPredecessor.size === 0) return [];
     const { id, startAfterTask } = task;
     const before = startAfterTask === undefined ? undefined : this.#pairOf(startAfterTask);
@@ -31,14 +31,14 @@ export class SuccessorIndex {
     return [before, after].filter((pair) => pair !== undefined);
   }
 
-  ofService(id: ServiceId): readonly Pair[] {
+  ofService(id: ServiceId): readonly SuccessorPair[] {
     return [...this.#byPredecessor.keys()]
       .flatMap((key) => this.#pairOf(key) ?? [])
       .filter(({ predecessor }) => predecessor.serviceId === id);
   }
 
   /** If several tasks wait for the same predecessor, only the task with the lowest ID counts as its successor. */
-  #pairOf(id: TaskId): Pair | undefined {
+  #pairOf(id: TaskId): SuccessorPair | undefined {
     const succession = this.#byPredecessor.get(id);
     if (succession?.predecessor === undefined || isTerminal(succession.predecessor)) return undefined;
     const { predecessor, waiting } = succession;

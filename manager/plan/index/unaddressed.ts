@@ -3,12 +3,13 @@ import type { Service } from "../../../model/service/service.ts";
 import { networksOf } from "../../store/index.ts";
 
 /** Tracks services that lack a virtual IP on one of their networks, usually because the network was full. */
-export class Unaddressed {
+export class MissingVirtualIps {
   readonly #services = new Map<ServiceId, number>();
 
   /** Call when a service row is written. `undefined` means that the row does not exist. */
   change(before: Service | undefined, after: Service | undefined): void {
-    if (after !== undefined && lackedBy(after).length > 0) this.#services.set(after.id, after.meta.createdAt);
+    if (after !== undefined && getNetworksWithoutVirtualIp(after).length > 0)
+      this.#services.set(after.id, after.meta.createdAt);
     else if (before !== undefined) this.#services.delete(before.id);
   }
 
@@ -32,7 +33,7 @@ export class Unaddressed {
 }
 
 /** Returns the networks on which the service needs a virtual IP but has none. */
-export function lackedBy(service: Service): readonly string[] {
+export function getNetworksWithoutVirtualIp(service: Service): readonly string[] {
   const { spec, endpoint, removedAt } = service;
   if (removedAt !== undefined || spec.EndpointSpec?.Mode === "dnsrr") return [];
   const given = new Set<string>(endpoint.virtualIps.map(({ networkId }) => networkId));

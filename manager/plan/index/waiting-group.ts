@@ -1,6 +1,6 @@
 import type { NodeId, ServiceId, TaskId } from "../../../base/id.ts";
 import { isSuccessor, type Task } from "../../../model/task/task.ts";
-import type { Refusal } from "../../../scheduler/refusal.ts";
+import type { PlacementFailure } from "../../../scheduler/refusal.ts";
 
 /** The fields that determine the order of pending tasks. Other task fields may change while the task is pending. */
 export interface WaitingTask {
@@ -21,7 +21,7 @@ export class WaitingGroup {
    */
   readonly open = new Set<TaskId>();
   /** Why no node can run the group's tasks. The scheduler skips the group until this may have changed. */
-  refusal: Refusal | undefined;
+  failure: PlacementFailure | undefined;
   /** True if the group's placement read volume rows, so it must be retried when volumes, nodes or services change. */
   dependsOnVolumes = false;
   /**
@@ -29,7 +29,7 @@ export class WaitingGroup {
    * changed.
    */
   isAwaitingVolumes = false;
-  isBeingJudged = false;
+  isBeingPlaced = false;
   readonly #tasks = new Map<TaskId, WaitingTask>();
   /**
    * The tasks from index `#next` onwards, oldest first. Tasks that left the group remain in the array and are skipped

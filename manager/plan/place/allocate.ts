@@ -31,7 +31,7 @@ export function allocateEndpoint(draft: Draft, service: Service): Service {
 }
 
 /** Whether services get virtual IPs on the network. Predefined and local networks have none. */
-export function isAddressed(draft: Draft, id: string): boolean {
+export function hasVirtualIps(draft: Draft, id: string): boolean {
   const network = draft.get("network", id);
   return network !== undefined && network.kind !== "predefined" && network.kind !== "local";
 }
@@ -96,8 +96,8 @@ function allocatePorts(draft: Draft, service: Service): readonly PortConfig[] {
     // Host-mode ports belong to tasks. An unspecified port is chosen when the task is assigned to a node.
     if (port.PublishMode === "host") return [port];
     const findKept = () => before.find((old) => isSameEntry(old, port) && !chosen.has(portKey(old)));
-    const asked = (port.PublishedPort ?? 0) > 0 ? port.PublishedPort : undefined;
-    const published = asked ?? findKept()?.PublishedPort ?? freePort(draft, port.Protocol, chosen);
+    const requested = (port.PublishedPort ?? 0) > 0 ? port.PublishedPort : undefined;
+    const published = requested ?? findKept()?.PublishedPort ?? freePort(draft, port.Protocol, chosen);
     if (published === undefined) return [];
     const allocated = { ...port, PublishedPort: published };
     chosen.add(portKey(allocated));
@@ -120,10 +120,10 @@ function freePort(draft: Draft, protocol: string, chosen: ReadonlySet<string>): 
 
 function allocateVirtualIps(draft: Draft, service: Service): readonly VirtualIp[] {
   if (service.spec.EndpointSpec?.Mode === "dnsrr") return [];
-  const wanted = new Set(networksOf(service).map(({ Target }) => Target));
-  return [...wanted].flatMap((target) => {
+  const desired = new Set(networksOf(service).map(({ Target }) => Target));
+  return [...desired].flatMap((target) => {
     const network = draft.get("network", target);
-    if (network === undefined || !isAddressed(draft, target)) return [];
+    if (network === undefined || !hasVirtualIps(draft, target)) return [];
     const kept = service.endpoint.virtualIps.find(({ networkId }) => networkId === network.id);
     const free = kept === undefined ? freeAddress(draft, network) : undefined;
     if (free !== undefined) take(draft, free);
@@ -143,13 +143,13 @@ interface FreeAddress {
  * Returns the network's next free address, or the requested address if it is free. On a full network, it reclaims the
  * address of a stopped container.
  */
-function freeAddress(draft: Draft, given: Network, wanted?: string, forTask?: Task): FreeAddress | undefined {
+function freeAddress(draft: Draft, given: Network, desired?: string, forTask?: Task): FreeAddress | undefined {
   const network = draft.network(given.id) ?? given;
-  if (wanted !== undefined)
-    return isAddressTaken(draft, network.id, wanted) ? undefined : { network, ...placed(network, wanted) };
+  if (desired !== undefined)
+    return isAddressTaken(draft, network.id, desired) ? undefined : { network, ...placed(network, desired) };
   const allocated = allocateNextAddress(network, (address) => isAddressTaken(draft, network.id, address));
   if (allocated !== undefined) return { network, ...allocated };
-  return releaseAddress(draft, network.id, forTask) ? freeAddress(draft, network, wanted, forTask) : undefined;
+  return releaseAddress(draft, network.id, forTask) ? freeAddress(draft, network, desired, forTask) : undefined;
 }
 
 /**
@@ -163,7 +163,7 @@ function lostAddress(draft: Draft, { serviceId, slot }: Task, network: Network):
   const isLost = ({ nodeId }: Task): boolean => nodeId !== undefined && draft.node(nodeId)?.status.state === "down";
   const addressOf = (task: Task) => task.attachments.find(({ networkId }) => networkId === network.id)?.address ?? [];
   const used = new Set(tasks.filter((task) => !isLost(task)).flatMap(addressOf));
-  const address = tasks.flatMap(addressOf).find((one) => !used.has(one));
+  const address = tasks.flatMap(addressOf).find((candidate) => !used.has(candidate));
   return address === undefined ? undefined : { network, address, nextHost: network.nextHost };
 }
 

@@ -3,7 +3,7 @@ import { asId } from "../../../base/id.ts";
 import type { Task, TaskStatus } from "../../../model/task/task.ts";
 import { sampleTask } from "../../../scheduler/sample.ts";
 import { networkSpec } from "../scenario/spec.ts";
-import { isKeptOffBy, lacksAddressOn } from "./blocked.ts";
+import { isRejectedBy, lacksAddressOn } from "./blocked.ts";
 
 function waiting(status: Pick<TaskStatus, "error" | "blocked">): Task {
   return sampleTask("a", { status: { state: "pending", timestamp: 0, message: "", ...status } });
@@ -29,7 +29,7 @@ test.each<[string, Pick<TaskStatus, "error" | "blocked">, boolean]>([
   ],
   ["a task that waits for nothing", {}, false],
 ])("detects a host port conflict from %s", (_, status, want) => {
-  expect(isKeptOffBy("hostPort", waiting(status))).toBe(want);
+  expect(isRejectedBy("hostPort", waiting(status))).toBe(want);
 });
 
 const network = {

@@ -8,15 +8,16 @@ import type { BlockedReason, Task } from "../../../model/task/task.ts";
  */
 export function withBlocked(task: Task, blocked: BlockedReason): Task {
   const { status } = task;
-  const isSaid = status.error === blocked.error && (status.blocked === undefined || isSame(status.blocked, blocked));
-  return isSaid ? task : { ...task, status: { ...status, error: blocked.error, blocked } };
+  const isUnchanged =
+    status.error === blocked.error && (status.blocked === undefined || isSame(status.blocked, blocked));
+  return isUnchanged ? task : { ...task, status: { ...status, error: blocked.error, blocked } };
 }
 
 /** Whether this filter rejected the pending task on at least one node. */
-export function isKeptOffBy(filter: keyof typeof formerTexts, { status }: Task): boolean {
+export function isRejectedBy(filter: keyof typeof legacyErrors, { status }: Task): boolean {
   const { error, blocked } = status;
   if (error === undefined) return false;
-  if (blocked?.error !== error) return error.includes(formerTexts[filter]);
+  if (blocked?.error !== error) return error.includes(legacyErrors[filter]);
   return blocked.kind === "noNode" && blocked.filters.includes(filter);
 }
 
@@ -24,7 +25,7 @@ export function isKeptOffBy(filter: keyof typeof formerTexts, { status }: Task):
 export function lacksAddressOn({ id, spec }: Network, { status }: Task): boolean {
   const { error, blocked } = status;
   if (error === undefined) return false;
-  if (blocked?.error !== error) return error === `${formerNetworkText}${spec.Name}`;
+  if (blocked?.error !== error) return error === `${legacyNetworkError}${spec.Name}`;
   return blocked.kind === "networkFull" && blocked.networkId === id;
 }
 
@@ -32,9 +33,9 @@ export function lacksAddressOn({ id, spec }: Network, { status }: Task): boolean
  * Older versions did not write `blocked`, so their rows are recognized by these strings, which must never change. Those
  * versions also match them after a downgrade, so the current messages must still contain them.
  */
-const formerTexts = {
+const legacyErrors = {
   hostPort: "host-mode port already in use",
   maxReplicas: "max replicas per node limit exceed",
   address: "no task address left",
 } as const;
-const formerNetworkText = "no address left on network ";
+const legacyNetworkError = "no address left on network ";

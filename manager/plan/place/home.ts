@@ -11,8 +11,8 @@ import type { Host } from "../../../scheduler/host.ts";
 import type { Draft } from "../../store/draft.ts";
 import { abandonHint, followsVolumes, templateNodeOf, volumeNamesOf } from "../../volume/copies.ts";
 import { type VolumeLocation, VolumeLocator } from "../../volume/locator.ts";
-import { PlaceTasks } from "../index/place-tasks.ts";
-import type { PlanTurn } from "../index/plan-turn.ts";
+import { TasksBySlot } from "../index/place-tasks.ts";
+import type { PlanContext } from "../index/plan-turn.ts";
 import type { SlotKey } from "../index/slot-index.ts";
 import { withBlocked } from "./blocked.ts";
 
@@ -23,13 +23,13 @@ import { withBlocked } from "./blocked.ts";
  */
 
 /** Lazily locates the volume data of a service's slots. */
-export class Homes {
+export class SlotVolumeLocator {
   readonly #view: View;
   readonly #service: Service;
-  readonly #places: Pick<PlaceTasks, "in">;
+  readonly #places: Pick<TasksBySlot, "in">;
   readonly #locators = new Map<number, VolumeLocator>();
 
-  constructor(view: View, service: Service, places: Pick<PlaceTasks, "in">) {
+  constructor(view: View, service: Service, places: Pick<TasksBySlot, "in">) {
     this.#view = view;
     this.#service = service;
     this.#places = places;
@@ -76,10 +76,10 @@ export function relocateWaiting(
   draft: Draft,
   service: Service,
   tasks: readonly Task[],
-  { budget, clusterIndex }: PlanTurn,
+  { budget, clusterIndex }: PlanContext,
 ): number | undefined {
   if (service.removedAt !== undefined || !getServiceSettings(service.spec).keepsVolumes) return 0;
-  const homes = new Homes(draft, service, new PlaceTasks(draft, service, clusterIndex));
+  const homes = new SlotVolumeLocator(draft, service, new TasksBySlot(draft, service, clusterIndex));
   let changed = 0;
   for (const task of tasks) {
     if (task.homeId === undefined || task.nodeId === undefined || isAssigned(task) || !isLive(task)) continue;
@@ -96,7 +96,7 @@ export function relocateWaiting(
  * Returns the service's updated `homes` if the `gone` tasks are the only record of their slots' homes, or undefined if
  * there is nothing to save. `tasks` must contain complete slots.
  */
-export function homesLeftBy(
+export function getHomesToSave(
   gone: readonly Task[],
   { view, service, tasks }: { readonly view: View; readonly service: Service; readonly tasks: readonly Task[] },
 ): Service["homes"] {
@@ -115,22 +115,22 @@ export function homesLeftBy(
  * Whether the task is waiting for its volume's node, regardless of that node's state. The task is lost only if the node
  * leaves the swarm.
  */
-export function isWaitingAtHome(task: Task, service: Service, view: View): boolean {
+export function isWaitingForVolumeNode(task: Task, service: Service, view: View): boolean {
   if (task.homeId === undefined || isAssigned(task)) return false;
-  return isAtHome(task, service) && view.node(task.homeId) !== undefined;
+  return isPinnedByVolumes(task, service) && view.node(task.homeId) !== undefined;
 }
 
 /** Whether the task's successor has to run on the same node. */
-export function isAtHome({ spec }: Task, service: Service): boolean {
+export function isPinnedByVolumes({ spec }: Task, service: Service): boolean {
   return getServiceSettings(service.spec).keepsVolumes && hasNodeVolumes(spec);
 }
 
 /** Builds the user-facing reason why a task is waiting for its volume's node. */
-export function whyAtHome(task: Task, { node }: Host, why: string): string {
+export function explainVolumeWait(task: Task, { node }: Host, reason: string): string {
   const { status, spec } = node;
-  const blame = status.state === "ready" ? availabilities[spec.Availability] : `, which is ${status.state}`;
+  const cause = status.state === "ready" ? availabilities[spec.Availability] : `, which is ${status.state}`;
   const names = volumeNamesOf(task, templateNodeOf(node.id, node));
-  return `${keepingText([task.slot], node)}${blame ?? `: ${why}`}; ${abandonHint(names, getHostname(node) || node.id)}`;
+  return `${describeVolumeNode([task.slot], node)}${cause ?? `: ${reason}`}; ${abandonHint(names, getHostname(node) || node.id)}`;
 }
 
 /**
@@ -140,18 +140,20 @@ export function whyAtHome(task: Task, { node }: Host, why: string): string {
 export function volumeWaitReasons(service: Service, view: View): readonly string[] {
   if (!followsVolumes(service)) return [];
   const bySlot = Map.groupBy(view.tasksOfService(service.id), ({ slot }): SlotKey => slot);
-  const homes = new Homes(view, service, { in: (slot) => bySlot.get(slot) ?? [] });
+  const homes = new SlotVolumeLocator(view, service, { in: (slot) => bySlot.get(slot) ?? [] });
   const waiting = [...bySlot.values()].flat().filter((task) => isLive(task) && task.nodeId === undefined);
-  const reasons = waiting.map((task) => homes.locate(task)).flatMap((one) => (one.kind === "wait" ? [one.reason] : []));
+  const reasons = waiting
+    .map((task) => homes.locate(task))
+    .flatMap((location) => (location.kind === "wait" ? [location.reason] : []));
   return reasons.length === waiting.length ? [...new Set(reasons)] : [];
 }
 
 /** Returns the slots that are waiting for each volume node. Empty if any other task of the service is also pending. */
-export function slotsAwaitingHome(service: Service, view: View): ReadonlyMap<NodeId, readonly number[]> {
+export function getSlotsAwaitingVolumeNode(service: Service, view: View): ReadonlyMap<NodeId, readonly number[]> {
   const waiting = [...view.tasksOfService(service.id)].filter((task) => isLive(task) && !isAssigned(task));
   const slots = new Map<NodeId, readonly number[]>();
   for (const task of waiting) {
-    if (task.homeId === undefined || !isWaitingAtHome(task, service, view)) return new Map();
+    if (task.homeId === undefined || !isWaitingForVolumeNode(task, service, view)) return new Map();
     slots.set(
       task.homeId,
       [...(slots.get(task.homeId) ?? []), task.slot].sort((left, right) => left - right),
@@ -161,9 +163,9 @@ export function slotsAwaitingHome(service: Service, view: View): ReadonlyMap<Nod
 }
 
 /** Formats a message such as `slot 2 has volume data on w1`. */
-export function keepingText(slots: readonly number[], node: Node | undefined): string {
-  const who = slots.length === 1 ? `slot ${slots[0]} has` : `slots ${slots.join(", ")} have`;
-  return `${who} volume data on ${node?.description?.hostname ?? node?.id}`;
+export function describeVolumeNode(slots: readonly number[], node: Node | undefined): string {
+  const subject = slots.length === 1 ? `slot ${slots[0]} has` : `slots ${slots.join(", ")} have`;
+  return `${subject} volume data on ${node?.description?.hostname ?? node?.id}`;
 }
 
 const availabilities = { active: undefined, pause: ", which is paused", drain: ", which is drained" } as const;

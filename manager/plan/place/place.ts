@@ -9,59 +9,59 @@ import { type Explanation, noAddressLeft } from "../../../scheduler/filter.ts";
 import { claimGeneric, nameOf } from "../../../scheduler/generic.ts";
 import type { Host } from "../../../scheduler/host.ts";
 import { demandOf, hostPortsOf } from "../../../scheduler/load.ts";
-import { askOf, confirm, type Group, place } from "../../../scheduler/place.ts";
-import { Refusal } from "../../../scheduler/refusal.ts";
+import { buildRequirements, confirm, type Group, place } from "../../../scheduler/place.ts";
+import { PlacementFailure } from "../../../scheduler/refusal.ts";
 import type { ServiceLoad } from "../../../scheduler/service-load.ts";
 import type { Draft } from "../../store/draft.ts";
 import { isPortTaken } from "../../store/published-ports.ts";
 import { followsVolumes, volumeStoreFor } from "../../volume/copies.ts";
-import { neighboursOf } from "../index/neighbours.ts";
-import { PlaceTasks } from "../index/place-tasks.ts";
-import type { PlanTurn } from "../index/plan-turn.ts";
-import { lackedBy } from "../index/unaddressed.ts";
+import { resolveAffinityRules } from "../index/neighbours.ts";
+import { TasksBySlot } from "../index/place-tasks.ts";
+import type { PlanContext } from "../index/plan-turn.ts";
+import { getNetworksWithoutVirtualIp } from "../index/unaddressed.ts";
 import { isPlacedAlone, type WaitingGroup } from "../index/waiting-group.ts";
-import { allocateEndpoint, isAddressed, withAttachments } from "./allocate.ts";
+import { allocateEndpoint, hasVirtualIps, withAttachments } from "./allocate.ts";
 import { withBlocked } from "./blocked.ts";
-import { givingWayTo } from "./giving-way.ts";
-import { Homes, whyAtHome, withLocation } from "./home.ts";
+import { findTasksBeingReplaced } from "./giving-way.ts";
+import { explainVolumeWait, SlotVolumeLocator, withLocation } from "./home.ts";
 
 /** Assigns each pending task a node, or records why it has none. Returns false if the cycle's budget ran out. */
-export function placeWaiting(draft: Draft, turn: PlanTurn): boolean {
-  const { clusterIndex } = turn;
-  findAddresses(draft, turn);
+export function placeWaiting(draft: Draft, cycle: PlanContext): boolean {
+  const { clusterIndex } = cycle;
+  findAddresses(draft, cycle);
   clusterIndex.queue.wake(clusterIndex.takeTouched());
   do {
-    if (!placeRound(draft, turn)) return false;
+    if (!placeRound(draft, cycle)) return false;
     // Repeat, because the tasks just placed may satisfy other tasks' affinity rules.
   } while (clusterIndex.queue.wake(clusterIndex.takeTouched()));
   return true;
 }
 
 /** Places each pending group once. Returns false if the budget ran out. */
-function placeRound(draft: Draft, turn: PlanTurn): boolean {
-  const { queue } = turn.clusterIndex;
-  const refusals = new Map<WaitingGroup, Refusal>();
+function placeRound(draft: Draft, cycle: PlanContext): boolean {
+  const { queue } = cycle.clusterIndex;
+  const failures = new Map<WaitingGroup, PlacementFailure>();
   let isDone = true;
   while (isDone) {
     const group = queue.next();
     if (group === undefined) break;
-    const placer = new Placer(draft, turn, group);
+    const placer = new Placer(draft, cycle, group);
     try {
       isDone = group.isPreassigned ? placer.confirmEach() : placer.placeAll();
     } catch (error) {
-      turn.mistakes.add("service", group.serviceId, error);
+      cycle.errors.add("service", group.serviceId, error);
       continue;
     }
-    if (isDone && placer.refusal !== undefined) refusals.set(group, placer.refusal);
+    if (isDone && placer.failure !== undefined) failures.set(group, placer.failure);
     group.isAwaitingVolumes = isDone && placer.isAwaitingVolumes;
     // Placing a single task may filter every host, so it costs one visit per host. Each cycle places at least one such
     // group.
     if (!placer.isAlone) continue;
-    isDone &&= turn.budget.mayVisit();
-    turn.budget.visited(turn.clusterIndex.fleet.size);
+    isDone &&= cycle.budget.mayVisit();
+    cycle.budget.visited(cycle.clusterIndex.fleet.size);
   }
-  queue.rest(refusals);
-  turn.mistakes.check();
+  queue.finishRound(failures);
+  cycle.errors.check();
   return isDone;
 }
 
@@ -69,25 +69,25 @@ function placeRound(draft: Draft, turn: PlanTurn): boolean {
  * Retries address allocation for services and tasks on full networks, if an address may have been freed. If the budget
  * runs out, the next cycle continues.
  */
-function findAddresses(draft: Draft, turn: PlanTurn): void {
-  const { clusterIndex } = turn;
+function findAddresses(draft: Draft, cycle: PlanContext): void {
+  const { clusterIndex } = cycle;
   if (!clusterIndex.isAddressDue) return;
   clusterIndex.mayAddress = false;
-  clusterIndex.mayAddress ||= !(findVirtualAddresses(draft, turn) && findTaskAddresses(draft, turn));
-  turn.mistakes.check();
+  clusterIndex.mayAddress ||= !(findVirtualAddresses(draft, cycle) && findTaskAddresses(draft, cycle));
+  cycle.errors.check();
 }
 
 /** Returns false if the budget ran out. */
-function findTaskAddresses(draft: Draft, turn: PlanTurn): boolean {
-  const { clusterIndex } = turn;
+function findTaskAddresses(draft: Draft, cycle: PlanContext): boolean {
+  const { clusterIndex } = cycle;
   for (const id of clusterIndex.queue.addressless()) {
     const task = draft.task(id);
     const service = task === undefined ? undefined : draft.service(task.serviceId);
     if (task === undefined || service === undefined) continue;
     try {
-      if (!write(draft, turn, task, withAttachments(draft, service, task, clusterIndex.full))) return false;
+      if (!write(draft, cycle, task, withAttachments(draft, service, task, clusterIndex.full))) return false;
     } catch (error) {
-      turn.mistakes.add("service", service.id, error);
+      cycle.errors.add("service", service.id, error);
     }
   }
   return true;
@@ -97,13 +97,13 @@ function findTaskAddresses(draft: Draft, turn: PlanTurn): boolean {
  * Allocates missing virtual IPs before any task addresses, because a service without a virtual IP cannot be resolved by
  * name. Returns false if the budget ran out.
  */
-function findVirtualAddresses(draft: Draft, turn: PlanTurn): boolean {
+function findVirtualAddresses(draft: Draft, cycle: PlanContext): boolean {
   const full = new Set<string>();
-  for (const id of turn.clusterIndex.unaddressed.inOrder()) {
+  for (const id of cycle.clusterIndex.missingVirtualIps.inOrder()) {
     try {
-      if (!findVirtualAddress(draft, turn, id, full)) return false;
+      if (!findVirtualAddress(draft, cycle, id, full)) return false;
     } catch (error) {
-      turn.mistakes.add("service", id, error);
+      cycle.errors.add("service", id, error);
     }
   }
   return true;
@@ -111,30 +111,30 @@ function findVirtualAddresses(draft: Draft, turn: PlanTurn): boolean {
 
 function findVirtualAddress(
   draft: Draft,
-  { clusterIndex, budget }: PlanTurn,
+  { clusterIndex, budget }: PlanContext,
   id: ServiceId,
   full: Set<string>,
 ): boolean {
   const service = assertPresent(draft.service(id), "a service without an address");
-  const lacked = lackedBy(service).filter((network) => isAddressed(draft, network));
-  if (lacked.length === 0) clusterIndex.unaddressed.forget(id);
-  if (lacked.every((network) => full.has(network))) return true;
+  const missing = getNetworksWithoutVirtualIp(service).filter((network) => hasVirtualIps(draft, network));
+  if (missing.length === 0) clusterIndex.missingVirtualIps.forget(id);
+  if (missing.every((network) => full.has(network))) return true;
   const next = allocateEndpoint(draft, service);
-  for (const network of lackedBy(next)) full.add(network);
+  for (const network of getNetworksWithoutVirtualIp(next)) full.add(network);
   return next === service || budget.spendService(next);
 }
 
 /** Writes a pending task's new row. Returns false without writing if the budget ran out. */
 function write(
   draft: Draft,
-  turn: PlanTurn,
+  cycle: PlanContext,
   task: Task,
   next: Task,
   like: Pick<Task, "spec" | "ports"> = next,
 ): boolean {
   if (next === task) return true;
   // A row already written in this cycle has already been deducted from the budget.
-  if (!draft.touched("task", task.id) && !turn.budget.spend(like)) return false;
+  if (!draft.touched("task", task.id) && !cycle.budget.spend(like)) return false;
   draft.replace("task", task, next);
   return true;
 }
@@ -142,18 +142,18 @@ function write(
 /** Places the tasks of one pending group. */
 class Placer {
   readonly #draft: Draft;
-  readonly #turn: PlanTurn;
+  readonly #cycle: PlanContext;
   readonly #group: WaitingGroup;
   readonly #meshPool: string;
   readonly #awaitingVolumes = new Set<TaskId>();
   /** Why no node can run the group's remaining tasks. */
-  refusal: Refusal | undefined;
+  failure: PlacementFailure | undefined;
   /** True if the group is a single task (see isPlacedAlone), for which every host may have been filtered. */
   isAlone = false;
 
-  constructor(draft: Draft, turn: PlanTurn, group: WaitingGroup) {
+  constructor(draft: Draft, cycle: PlanContext, group: WaitingGroup) {
     this.#draft = draft;
-    this.#turn = turn;
+    this.#cycle = cycle;
     this.#group = group;
     this.#meshPool = assertPresent(draft.cluster(), "the cluster object").meshPool;
   }
@@ -161,10 +161,10 @@ class Placer {
   /** Returns false if the budget ran out. */
   placeAll(): boolean {
     const first = this.#first();
-    const serviceLoad = this.#turn.clusterIndex.serviceLoad(this.#draft, first.serviceId);
+    const serviceLoad = this.#cycle.clusterIndex.serviceLoad(this.#draft, first.serviceId);
     this.isAlone = isPlacedAlone(first);
-    const isBeside = first.byUpdate === true && !this.isAlone;
-    const leaving = isBeside ? givingWayTo(first, this.#draft.tasksOfService(first.serviceId)) : [];
+    const isStartFirst = first.byUpdate === true && !this.isAlone;
+    const leaving = isStartFirst ? findTasksBeingReplaced(first, this.#draft.tasksOfService(first.serviceId)) : [];
     for (const task of leaving) serviceLoad.leave(task, 1);
     try {
       return this.#placeEach(first, serviceLoad);
@@ -178,48 +178,54 @@ class Placer {
    * ran out.
    */
   #placeEach(first: Task, serviceLoad: ServiceLoad): boolean {
-    const predecessor = this.isAlone ? this.#turn.clusterIndex.predecessorOf(first) : undefined;
-    const group = withPredecessor(this.#like(first), predecessor);
-    const placing = place(group, this.#turn.clusterIndex.fleet, serviceLoad, this.#turn.now);
-    let why: Explanation | undefined;
+    const predecessor = this.isAlone ? this.#cycle.clusterIndex.predecessorOf(first) : undefined;
+    const group = withPredecessor(this.#buildGroup(first), predecessor);
+    const selector = place(group, this.#cycle.clusterIndex.fleet, serviceLoad, this.#cycle.now);
+    let explanation: Explanation | undefined;
     const homes = this.#homesOf(first);
     for (const { id } of this.#group.inOrder()) {
       const waiting = assertPresent(this.#draft.task(id), "a waiting task");
       const task = homes === undefined ? waiting : this.#followVolumes(waiting, homes, { group, serviceLoad });
-      if (!write(this.#draft, this.#turn, waiting, task, first)) return false;
+      if (!write(this.#draft, this.#cycle, waiting, task, first)) return false;
       if (task.nodeId !== undefined || this.#awaitingVolumes.has(id)) continue;
-      const host = why === undefined ? placing.best() : undefined;
-      if (host === undefined && why === undefined) {
-        this.refusal = new Refusal(askOf(group, serviceLoad), this.#turn.clusterIndex.fleet);
-        why = this.refusal.why;
+      const host = explanation === undefined ? selector.best() : undefined;
+      if (host === undefined && explanation === undefined) {
+        this.failure = new PlacementFailure(buildRequirements(group, serviceLoad), this.#cycle.clusterIndex.fleet);
+        explanation = this.failure.explanation;
       }
       const next =
-        host === undefined ? explained(task, assertPresent(why, "a reason")) : this.#assigned(task, host, chosen);
-      if (!write(this.#draft, this.#turn, task, next, first)) return false;
-      if (host !== undefined) placing.taken();
+        host === undefined
+          ? withExplanation(task, assertPresent(explanation, "a reason"))
+          : this.#assign(task, host, chosen);
+      if (!write(this.#draft, this.#cycle, task, next, first)) return false;
+      if (host !== undefined) selector.taken();
     }
     return true;
   }
 
-  #homesOf({ serviceId, spec }: Task): Homes | undefined {
+  #homesOf({ serviceId, spec }: Task): SlotVolumeLocator | undefined {
     const service = hasNodeVolumes(spec) ? this.#draft.service(serviceId) : undefined;
     if (service === undefined || !followsVolumes(service)) return undefined;
-    return new Homes(this.#draft, service, new PlaceTasks(this.#draft, service, this.#turn.clusterIndex));
+    return new SlotVolumeLocator(this.#draft, service, new TasksBySlot(this.#draft, service, this.#cycle.clusterIndex));
   }
 
   /**
    * Returns the task with the node that its volumes require or prefer, or with the reason why it is waiting for them.
    */
-  #followVolumes(task: Task, homes: Homes, { group, serviceLoad }: { group: Group; serviceLoad: ServiceLoad }): Task {
+  #followVolumes(
+    task: Task,
+    homes: SlotVolumeLocator,
+    { group, serviceLoad }: { group: Group; serviceLoad: ServiceLoad },
+  ): Task {
     const location = homes.locate(task);
     const located = withLocation(task, location);
     this.#group.dependsOnVolumes = true;
     if (location.kind === "wait") this.#awaitingVolumes.add(task.id);
     if (location.kind !== "anywhere") return located;
     const host = location.preferred
-      .flatMap((nodeId) => this.#turn.clusterIndex.fleet.get(nodeId) ?? [])
-      .find((one) => confirm(group, one, (nodeId) => serviceLoad.liveOn(nodeId)) === undefined);
-    return host === undefined ? located : this.#assigned(located, host, chosen);
+      .flatMap((nodeId) => this.#cycle.clusterIndex.fleet.get(nodeId) ?? [])
+      .find((candidate) => confirm(group, candidate, (nodeId) => serviceLoad.liveOn(nodeId)) === undefined);
+    return host === undefined ? located : this.#assign(located, host, chosen);
   }
 
   /** Whether all remaining tasks in the group are waiting for their volumes. */
@@ -230,21 +236,26 @@ class Placer {
   /** Assigns each preassigned task whose node passes the filters. Returns false if the budget ran out. */
   confirmEach(): boolean {
     const first = this.#first();
-    const serviceLoad = this.#turn.clusterIndex.serviceLoad(this.#draft, first.serviceId);
-    const group = this.#like(first);
+    const serviceLoad = this.#cycle.clusterIndex.serviceLoad(this.#draft, first.serviceId);
+    const group = this.#buildGroup(first);
     for (const { id } of this.#group.inOrder()) {
       if (!this.#group.open.has(id)) continue;
       const task = assertPresent(this.#draft.task(id), "a waiting task");
-      const host = task.nodeId === undefined ? undefined : this.#turn.clusterIndex.fleet.get(task.nodeId);
+      const host = task.nodeId === undefined ? undefined : this.#cycle.clusterIndex.fleet.get(task.nodeId);
       if (host !== undefined) {
-        const asked = withPredecessor(group, this.#turn.clusterIndex.predecessorOf(task));
+        const taskGroup = withPredecessor(group, this.#cycle.clusterIndex.predecessorOf(task));
         // Exclude the task itself from the service's live tasks on its node.
-        const why = confirm(asked, host, (node) => serviceLoad.liveOn(node) - Number(node === task.nodeId));
+        const explanation = confirm(taskGroup, host, (node) => serviceLoad.liveOn(node) - Number(node === task.nodeId));
         const next =
-          why === undefined
-            ? this.#assigned(task, host, confirmed)
-            : explained(task, task.homeId === undefined ? why : { ...why, text: whyAtHome(task, host, why.text) });
-        if (!write(this.#draft, this.#turn, task, next, first)) return false;
+          explanation === undefined
+            ? this.#assign(task, host, confirmed)
+            : withExplanation(
+                task,
+                task.homeId === undefined
+                  ? explanation
+                  : { ...explanation, text: explainVolumeWait(task, host, explanation.text) },
+              );
+        if (!write(this.#draft, this.#cycle, task, next, first)) return false;
       }
       this.#group.open.delete(id);
     }
@@ -259,25 +270,25 @@ class Placer {
   }
 
   /** Builds the placement requirements that all tasks in the group share. */
-  #like(task: Task): Group {
+  #buildGroup(task: Task): Group {
     const networkNeeds = getNetworkRequirements(task.spec, this.#draft, task.ports, () =>
-      this.#turn.clusterIndex.fleet.nodes(),
+      this.#cycle.clusterIndex.fleet.nodes(),
     );
     const first = networkNeeds.length > 0 ? { ...task, networkNeeds } : task;
-    if (!this.#turn.clusterIndex.affinities.concern(first)) return first;
+    if (!this.#cycle.clusterIndex.affinities.appliesTo(first)) return first;
     const service = assertPresent(this.#draft.service(first.serviceId), "a waiting task's service");
-    const neighbours = neighboursOf(service, this.#turn.clusterIndex.around(this.#draft));
+    const neighbours = resolveAffinityRules(service, this.#cycle.clusterIndex.affinityLookup(this.#draft));
     return neighbours === undefined ? first : { ...first, neighbours };
   }
 
-  #assigned(task: Task, host: Host, message: string): Task {
+  #assign(task: Task, host: Host, message: string): Task {
     const { id, slice } = host.node;
-    const gatewayAddress = this.#turn.clusterIndex.addresses(this.#draft, id).free(this.#meshPool, slice, task.id);
-    if (gatewayAddress === undefined) return explained(task, noAddressLeft);
+    const gatewayAddress = this.#cycle.clusterIndex.addresses(this.#draft, id).free(this.#meshPool, slice, task.id);
+    if (gatewayAddress === undefined) return withExplanation(task, noAddressLeft);
     const ports = boundPorts(this.#draft, task.ports, host);
-    const status = { state: "assigned", timestamp: this.#turn.now, message } as const;
+    const status = { state: "assigned", timestamp: this.#cycle.now, message } as const;
     const next = { ...task, nodeId: id, gatewayAddress, ports, status, ...volumeStoreFor(this.#draft, task, id) };
-    const generic = claimed(task, host, this.#turn.clusterIndex.predecessorOf(task));
+    const generic = claimResources(task, host, this.#cycle.clusterIndex.predecessorOf(task));
     return generic === undefined ? next : { ...next, genericResources: generic };
   }
 }
@@ -289,7 +300,7 @@ function withPredecessor(group: Group, predecessor: Task | undefined): Group {
   return predecessor === undefined ? group : { ...group, predecessor };
 }
 
-function explained(task: Task, { text: error, filters }: Explanation): Task {
+function withExplanation(task: Task, { text: error, filters }: Explanation): Task {
   return withBlocked(task, { kind: "noNode", filters, error });
 }
 
@@ -297,13 +308,13 @@ function explained(task: Task, { text: error, filters }: Explanation): Task {
  * Claims a task's generic resources. It takes its predecessor's resources first, so that the pair holds no more than
  * the larger of the two.
  */
-function claimed({ spec }: Task, { node, load }: Host, predecessor?: Task): Task["genericResources"] {
+function claimResources({ spec }: Task, { node, load }: Host, predecessor?: Task): Task["genericResources"] {
   const demand = demandOf(spec, []);
   if (demand.generic.size === 0) return undefined;
   const offered = node.description?.genericResources ?? [];
-  const handed = predecessor?.nodeId === node.id ? (predecessor.genericResources ?? []) : [];
-  const names = new Set(handed.flatMap((one) => nameOf(one) ?? []));
-  const rank = (one: GenericResource): number => Number(!names.has(nameOf(one) ?? ""));
+  const inherited = predecessor?.nodeId === node.id ? (predecessor.genericResources ?? []) : [];
+  const names = new Set(inherited.flatMap((candidate) => nameOf(candidate) ?? []));
+  const rank = (candidate: GenericResource): number => Number(!names.has(nameOf(candidate) ?? ""));
   const isTaken = (name: string): boolean => (load.names.get(name) ?? 0) > Number(names.has(name));
   const ordered = offered.toSorted((left, right) => rank(left) - rank(right));
   return claimGeneric(demand, ordered, isTaken);

@@ -43,24 +43,24 @@ export interface StartAction {
 /**
  * The actions to apply in order, and when to reconcile again even if nothing changes (`never` if that is not needed).
  */
-export interface Verdict {
+export interface ReconcileResult {
   readonly actions: readonly Action[];
   readonly wakeAt: Instant;
 }
 
-export const nothing: Verdict = { actions: [], wakeAt: never };
+export const noActions: ReconcileResult = { actions: [], wakeAt: never };
 
-export function merge(verdicts: readonly Verdict[]): Verdict {
+export function mergeResults(results: readonly ReconcileResult[]): ReconcileResult {
   return {
-    actions: verdicts.flatMap((verdict) => verdict.actions),
-    wakeAt: minOf(verdicts.map((verdict) => verdict.wakeAt)),
+    actions: results.flatMap((result) => result.actions),
+    wakeAt: minOf(results.map((result) => result.wakeAt)),
   };
 }
 
 /**
  * Returns actions that advance the tasks' desired states to `desired`. Tasks already at or past that state are skipped.
  */
-export function wantAll(tasks: readonly Task[], desired: DesiredState): readonly Action[] {
+export function setDesiredStates(tasks: readonly Task[], desired: DesiredState): readonly Action[] {
   return tasks
     .filter((task) => isFurther(task.desiredState, desired))
     .map((task) => ({ kind: "want", task, desired }) as const);

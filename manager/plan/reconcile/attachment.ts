@@ -3,14 +3,14 @@ import type { View } from "../../../model/cluster/view.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { isAssigned, isLive } from "../../../model/task/task.ts";
-import type { Verdict } from "./action.ts";
+import type { ReconcileResult } from "./action.ts";
 
 /**
  * Reconciles a service that represents a standalone container, and returns undefined for any other service. Its single
  * task stays on the container's node. The service is removed once the node reports that the container is gone, or
  * leaves the swarm.
  */
-export function reconcileAttachment({ id, attachedTo, spec }: Service, view: View): Verdict | undefined {
+export function reconcileAttachment({ id, attachedTo, spec }: Service, view: View): ReconcileResult | undefined {
   if (attachedTo === undefined) return undefined;
   const tasks = [...view.tasksOfService(id)];
   const task = tasks.find(isLive);

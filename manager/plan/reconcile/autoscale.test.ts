@@ -10,12 +10,12 @@ function busy(running: number, cores: number): Load {
 }
 
 /** Returns the service's replica count after each measurement, with one measurement per minute. */
-function replicasAfter(words: string, looks: readonly ((replicas: number) => Load)[]): readonly number[] {
+function replicasAfter(options: string, measurements: readonly ((replicas: number) => Load)[]): readonly number[] {
   const scaler = new Autoscaler();
-  let spec = serviceSpec("web", words.split(" "));
-  return looks.map((load, at) => {
+  let spec = serviceSpec("web", options.split(" "));
+  return measurements.map((load, at) => {
     const replicas = spec.Mode.Replicated?.Replicas ?? 1;
-    const next = scaler.look({ spec }, load(replicas), at * minuteMs);
+    const next = scaler.evaluate({ spec }, load(replicas), at * minuteMs);
     if (next !== undefined) spec = serviceSpec("web", [`replicas=${next.replicas}`], spec);
     return spec.Mode.Replicated?.Replicas ?? 1;
   });
@@ -26,7 +26,7 @@ const times = <Item>(count: number, item: Item): readonly Item[] => Array.from({
 
 test("scales up immediately to reach the target usage, and gives the reason", () => {
   const spec = serviceSpec("web", ["replicas=3", "skein.autoscale=1..10"]);
-  expect(new Autoscaler().look({ spec }, busy(3, 1), 0)).toEqual({
+  expect(new Autoscaler().evaluate({ spec }, busy(3, 1), 0)).toEqual({
     replicas: 4,
     reason: "average CPU usage per task is 100% of 1 core (target: 80%)",
   });
@@ -41,23 +41,23 @@ test.each([
   ["another share", "replicas=2 skein.autoscale=1..10 skein.autoscale.cpu=50%", each(1), 4],
   ["none at all is not ours to change", "replicas=0 skein.autoscale=1..10", () => busy(2, 1), 0],
   ["of what a task has reserved", "replicas=2 skein.autoscale=1..10 cpus=0.5", each(0.5), 3],
-])("%s", (_, words, load, replicas) => {
-  expect(replicasAfter(words, [load])).toEqual([replicas]);
+])("%s", (_, options, load, replicas) => {
+  expect(replicasAfter(options, [load])).toEqual([replicas]);
 });
 
 test("scales down only after five minutes, to the highest count needed in that window", () => {
-  const words = "replicas=8 skein.autoscale=2..10";
-  expect(replicasAfter(words, times(7, each(0.1)))).toEqual([8, 8, 8, 8, 8, 2, 2]);
+  const options = "replicas=8 skein.autoscale=2..10";
+  expect(replicasAfter(options, times(7, each(0.1)))).toEqual([8, 8, 8, 8, 8, 2, 2]);
   const rush = [...times(3, each(0.1)), each(0.4), ...times(5, each(0.1))];
-  expect(replicasAfter(words, rush)).toEqual([8, 8, 8, 8, 8, 4, 4, 4, 2]);
-  expect(replicasAfter(`${words} skein.autoscale.settle=1m`, times(2, each(0.1)))).toEqual([8, 2]);
+  expect(replicasAfter(options, rush)).toEqual([8, 8, 8, 8, 8, 4, 4, 4, 2]);
+  expect(replicasAfter(`${options} skein.autoscale.settle=1m`, times(2, each(0.1)))).toEqual([8, 2]);
 });
 
 test("handles a month of measurements every ten seconds without scaling down", () => {
   const scaler = new Autoscaler();
   const spec = serviceSpec("web", ["replicas=2", "skein.autoscale=1..10", "skein.autoscale.settle=720h"]);
-  const looks = Array.from({ length: 150_000 }, (_, at) => scaler.look({ spec }, busy(2, 0.1), at * 10_000));
-  expect(looks.every((rescale) => rescale === undefined)).toBe(true);
+  const measurements = Array.from({ length: 150_000 }, (_, at) => scaler.evaluate({ spec }, busy(2, 0.1), at * 10_000));
+  expect(measurements.every((rescale) => rescale === undefined)).toBe(true);
 });
 
 test("does not scale because of tasks that are not running yet or do not respond", () => {

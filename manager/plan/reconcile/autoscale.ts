@@ -35,27 +35,30 @@ export class Autoscaler {
   #needs: { readonly at: Instant; readonly replicas: number }[] = [];
 
   /** Returns undefined if the replica count should not change. */
-  look({ spec }: Pick<Service, "spec">, load: Load, now: Instant): Rescale | undefined {
-    const wish = getServiceSettings(spec).autoscale;
+  evaluate({ spec }: Pick<Service, "spec">, load: Load, now: Instant): Rescale | undefined {
+    const settings = getServiceSettings(spec).autoscale;
     const mode = getMode(spec.Mode);
-    if (wish === undefined || mode.kind !== "replicated" || load.cores.length === 0) return undefined;
+    if (settings === undefined || mode.kind !== "replicated" || load.cores.length === 0) return undefined;
     const { replicas } = mode;
     if (replicas === 0) return undefined; // The user scaled to zero. The measured load is from before the last tasks stopped.
     // The demand before the first measurement is unknown, for example after a leader change, so assume that the current
     // count was needed.
     if (this.#needs.length === 0) this.#needs.push({ at: now, replicas });
     const cores = coresOf(spec);
-    const mean = load.cores.reduce((sum, one) => sum + one, 0) / load.cores.length;
-    const latest = clamp(needOf(replicas, load, cores * wish.cpu), wish);
+    const mean = load.cores.reduce((sum, usage) => sum + usage, 0) / load.cores.length;
+    const latest = clamp(computeNeededReplicas(replicas, load, cores * settings.cpu), settings);
     // An earlier recommendation that does not exceed the latest can never be the maximum again, so drop it to keep the
     // list short.
-    this.#needs = this.#needs.filter((need) => need.at > now - wish.settleMs && need.replicas > latest);
+    this.#needs = this.#needs.filter((need) => need.at > now - settings.settleMs && need.replicas > latest);
     this.#needs.push({ at: now, replicas: latest });
     const most = this.#needs[0]?.replicas ?? latest;
     const next = latest > replicas ? latest : Math.min(replicas, most);
     if (next === replicas) return undefined;
-    const [used, wanted] = [mean / cores, wish.cpu].map((share) => `${Math.round(share * 100)}%`);
-    return { replicas: next, reason: `average CPU usage per task is ${used} of ${nameOf(cores)} (target: ${wanted})` };
+    const [used, target] = [mean / cores, settings.cpu].map((share) => `${Math.round(share * 100)}%`);
+    return {
+      replicas: next,
+      reason: `average CPU usage per task is ${used} of ${formatCores(cores)} (target: ${target})`,
+    };
   }
 }
 
@@ -63,16 +66,16 @@ export class Autoscaler {
  * `targetCores` is the target usage per task. Tasks that could not be measured or are not running yet never cause
  * scaling.
  */
-function needOf(replicas: number, { running, asked, cores }: Load, each: number): number {
-  const used = cores.reduce((sum, one) => sum + one, 0) / each;
+function computeNeededReplicas(replicas: number, { running, asked, cores }: Load, targetCores: number): number {
+  const used = cores.reduce((sum, usage) => sum + usage, 0) / targetCores;
   const least = (used * running) / asked;
-  if (least > replicas * (1 + tolerance)) return Math.min(whole(least), Math.max(replicas * 2, replicas + stepMin));
+  if (least > replicas * (1 + tolerance)) return Math.min(roundUp(least), Math.max(replicas * 2, replicas + stepMin));
   const most = ((used + asked - cores.length) * running) / asked + Math.max(0, replicas - running);
-  return most < replicas * (1 - tolerance) ? whole(most) : replicas;
+  return most < replicas * (1 - tolerance) ? roundUp(most) : replicas;
 }
 
 /** Rounds up, ignoring floating-point error. */
-function whole(replicas: number): number {
+function roundUp(replicas: number): number {
   return Math.ceil(replicas - 1e-6);
 }
 
@@ -81,6 +84,6 @@ function coresOf({ TaskTemplate: { Resources } }: ServiceSpec): number {
   return (Resources?.Reservations?.NanoCPUs || Resources?.Limits?.NanoCPUs || 1e9) / 1e9;
 }
 
-function nameOf(cores: number): string {
+function formatCores(cores: number): string {
   return cores === 1 ? "1 core" : `${cores} cores`;
 }

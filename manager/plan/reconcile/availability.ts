@@ -7,7 +7,7 @@ import { type SlotKey, slotOf } from "../index/slot-index.ts";
  * Limits how many of a service's running tasks the planner may stop voluntarily in one reconciliation. Drains,
  * placement rules, updates, restarts and moves all share the same budget.
  */
-export class Allowance {
+export class DisruptionBudget {
   readonly isLimited: boolean;
   #left: number;
   readonly #held = new Set<SlotKey>();
@@ -44,7 +44,7 @@ export class Allowance {
  * Creates a budget of the running tasks in excess of `skein.min-available`. `count` returns the number of available
  * tasks.
  */
-export function allowanceOf({ spec }: Service, count: () => number): Allowance {
+export function createDisruptionBudget({ spec }: Service, count: () => number): DisruptionBudget {
   const { minAvailable } = getServiceSettings(spec);
-  return minAvailable === 0 ? new Allowance() : new Allowance(count() - minAvailable);
+  return minAvailable === 0 ? new DisruptionBudget() : new DisruptionBudget(count() - minAvailable);
 }

@@ -7,7 +7,7 @@ import { placeOf } from "../index/slot.ts";
 import type { Action } from "./action.ts";
 
 /** Returns when the tasks of a down node are replaced, or Infinity if never. */
-export function givenUpAt(service: Service, node: Node): Instant {
+export function getReplacementTime(service: Service, node: Node): Instant {
   const { onLost } = getServiceSettings(service.spec);
   return onLost.kind === "replace" ? (node.status.downSince ?? 0) + onLost.afterMs : Number.POSITIVE_INFINITY;
 }
@@ -16,8 +16,8 @@ export function givenUpAt(service: Service, node: Node): Instant {
  * Whether the service still relies on the node: it is up, or has not been down long enough for its tasks to be
  * replaced.
  */
-export function isHeld(service: Service, node: Node, now: Instant): boolean {
-  return node.status.state !== "down" || givenUpAt(service, node) > now;
+export function isNodeRetained(service: Service, node: Node, now: Instant): boolean {
+  return node.status.state !== "down" || getReplacementTime(service, node) > now;
 }
 
 /**
@@ -25,9 +25,9 @@ export function isHeld(service: Service, node: Node, now: Instant): boolean {
  * the mark.
  */
 export function markAway(
-  looked: readonly { readonly task: Task; readonly node: Node | undefined }[],
+  evaluations: readonly { readonly task: Task; readonly node: Node | undefined }[],
 ): readonly Action[] {
-  return looked.flatMap(({ task, node }): readonly Action[] => {
+  return evaluations.flatMap(({ task, node }): readonly Action[] => {
     if (node?.status.state !== "down" || task.away !== undefined || !mayRun(task)) return [];
     return [{ kind: "away", task, since: node.status.downSince ?? 0 }];
   });
@@ -40,14 +40,17 @@ export function markAway(
  */
 export function surplusOf(tasks: readonly Task[]): readonly Task[] {
   const live = tasks.filter((task) => !isTerminal(task));
-  const heir = live.find((task) => task.status.state === "running" && task.away === undefined);
-  if (heir === undefined) return [];
-  const others = [...live.filter((task) => task !== heir && task.away === undefined), ...awayAfter(live, heir)];
-  return others.filter((task) => task.specVersion === heir.specVersion && task.replaces !== heir.id);
+  const survivor = live.find((task) => task.status.state === "running" && task.away === undefined);
+  if (survivor === undefined) return [];
+  const candidates = [
+    ...live.filter((task) => task !== survivor && task.away === undefined),
+    ...awayAfter(live, survivor),
+  ];
+  return candidates.filter((task) => task.specVersion === survivor.specVersion && task.replaces !== survivor.id);
 }
 
-function awayAfter(live: readonly Task[], heir: Task): readonly Task[] {
-  return live.slice(live.indexOf(heir) + 1).filter((task) => task.away !== undefined);
+function awayAfter(live: readonly Task[], survivor: Task): readonly Task[] {
+  return live.slice(live.indexOf(survivor) + 1).filter((task) => task.away !== undefined);
 }
 
 /** For a fenced service, returns the tasks that may still be running, by slot. Empty for any other service. */
@@ -63,7 +66,7 @@ export function isFenced({ spec }: Pick<Service, "spec">): boolean {
  * Whether a task is orphaned after its node has been down for a day. It is not if its service waits for the node to
  * return.
  */
-export function isGivenUpInTime(task: Task, service: Service | undefined): boolean {
+export function isOrphanedAfterTimeout(task: Task, service: Service | undefined): boolean {
   if (service === undefined) return true;
   const { kind } = getServiceSettings(service.spec).onLost;
   return kind !== "fence" && !(kind === "keep" && isDesiredAlive(task));

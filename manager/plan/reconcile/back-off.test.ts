@@ -2,11 +2,11 @@ import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { apply } from "../../store/state.ts";
-import { Script } from "../scenario/script.ts";
+import { ScenarioRunner } from "../scenario/script.ts";
 
 /** Creates a service with no restart delay, whose second task has these fields. */
-function restartedWith(fields: Partial<Task>): Script {
-  const script = new Script();
+function restartedWith(fields: Partial<Task>): ScenarioRunner {
+  const script = new ScenarioRunner();
   for (const line of ["create web restart=any:0", "work", "report web.1a=failed:1"]) script.run(line);
   const { state, now } = script.world;
   const row = { ...assertPresent(script.print.task("web.1b"), "the second task"), ...fields };

@@ -28,13 +28,13 @@ export function nextRestart(ended: Task, service: Service | undefined): NextRest
   const restart = { attempt, error: (error ?? message).slice(0, errorLengthMax) };
   const { MaxAttempts = 0, Window = 0 } = ended.spec.RestartPolicy ?? {};
   const isBounded = MaxAttempts > 0 && Window > 0;
-  return { delayMs: backOff.isOn && !isBounded ? lengthened(delayMs, attempt, backOff) : delayMs, restart };
+  return { delayMs: backOff.isOn && !isBounded ? applyBackoff(delayMs, attempt, backOff) : delayMs, restart };
 }
 
 const errorLengthMax = 256;
 
 /** Returns the delay after repeated failures. It is never shorter than the policy's own delay. */
-function lengthened(delayMs: number, attempt: number, { maxDelayMs }: BackOff): number {
+function applyBackoff(delayMs: number, attempt: number, { maxDelayMs }: BackOff): number {
   return Math.max(delayMs, backoffDelay({ first: delayMs, max: maxDelayMs }, Math.min(attempt - 1, doublingsMax)));
 }
 

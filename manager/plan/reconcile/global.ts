@@ -4,18 +4,18 @@ import { getExhaustedDirectories } from "../../../model/node/full-disk.ts";
 import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { exitedOnItsOwn, isAssigned, isSuccessor, type Task } from "../../../model/task/task.ts";
-import { constraintsOf, meets } from "../../../scheduler/constraint.ts";
-import { suitsPlatform } from "../../../scheduler/filter.ts";
+import { constraintsOf, satisfiesConstraints } from "../../../scheduler/constraint.ts";
+import { matchesPlatform } from "../../../scheduler/filter.ts";
 import { type Slot, slotsByNode } from "../index/slot.ts";
-import { type Action, merge, type Verdict, wantAll } from "./action.ts";
-import type { Moment } from "./loss.ts";
-import { promote, repair, shouldRestart } from "./restart.ts";
+import { type Action, mergeResults, type ReconcileResult, setDesiredStates } from "./action.ts";
+import type { ReconcileContext } from "./loss.ts";
+import { promote, repairSlot, shouldRestart } from "./restart.ts";
 import { updateSlots } from "./update.ts";
 
 /** Reconciles a global service towards one live task on each eligible node in `nodes`. */
 export function reconcileGlobal(
-  input: Moment & { readonly tasks: readonly Task[]; readonly nodes: Iterable<Node> },
-): Verdict {
+  input: ReconcileContext & { readonly tasks: readonly Task[]; readonly nodes: Iterable<Node> },
+): ReconcileResult {
   const { service, tasks, nodes, view, now, allowance } = input;
   const slots = slotsByNode(tasks);
   const suitable = suitableNodes(service, nodes);
@@ -23,16 +23,16 @@ export function reconcileGlobal(
   const left = slots.filter((slot) => !kept.includes(slot));
   const taken = new Set(kept.filter((slot) => slot.wanted.length > 0 || isSettled(slot)).map(({ nodeId }) => nodeId));
   const vacant = [...suitable.values()].filter((node) => isOpen(node) && !taken.has(node.id));
-  const repairs = kept.map((slot) => ({ slot, ...repair(slot, input) }));
+  const repairs = kept.map((slot) => ({ slot, ...repairSlot(slot, input) }));
   const steady = repairs.filter(({ actions }) => actions.length === 0).map(({ slot }) => slot);
   const paused = (slot: Slot) => isPaused(slot, suitable.get(slot.nodeId ?? ""));
   const updatable = steady.filter((slot) => taken.has(slot.nodeId) && !paused(slot));
   const actions: readonly Action[] = [
     ...left.flatMap((slot) => leave(slot, view)),
-    ...repairs.flatMap((one) => one.actions),
+    ...repairs.flatMap((result) => result.actions),
     ...vacant.map(({ id }) => ({ kind: "start", slot: 0, nodeId: id, desired: "running" }) as const),
   ];
-  return merge([
+  return mergeResults([
     promote(steady, tasks, input, "running"), // This comes first, because an update may stop one of these tasks in the same cycle.
     updateSlots({
       service,
@@ -68,7 +68,7 @@ export function suitableNodes(service: Service, nodes: Iterable<Node>): Readonly
   const constraints = constraintsOf(spec);
   const suitable = [...nodes]
     .filter((node) => node.spec.Availability !== "drain")
-    .filter((node) => meets(constraints, node) && suitsPlatform(spec, node))
+    .filter((node) => satisfiesConstraints(constraints, node) && matchesPlatform(spec, node))
     .sort((left, right) => (left.id < right.id ? -1 : 1));
   return new Map(suitable.map((node) => [node.id, node]));
 }
@@ -76,7 +76,7 @@ export function suitableNodes(service: Service, nodes: Iterable<Node>): Readonly
 /** Stops the tasks on a node that is no longer eligible. Their history is kept until the node is removed. */
 function leave(slot: Slot, view: View): readonly Action[] {
   const member = slot.nodeId !== undefined && view.node(slot.nodeId) !== undefined;
-  return wantAll(slot.tasks, member ? "shutdown" : "remove");
+  return setDesiredStates(slot.tasks, member ? "shutdown" : "remove");
 }
 
 /**

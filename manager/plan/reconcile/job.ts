@@ -4,18 +4,18 @@ import type { Node } from "../../../model/node/node.ts";
 import type { RunResult } from "../../../model/service/job-run.ts";
 import { isLive, type Task } from "../../../model/task/task.ts";
 import { lowestUnused, type Slot, slotsByNode, slotsByNumber } from "../index/slot.ts";
-import { type Action, merge, type Verdict, wantAll } from "./action.ts";
-import { isHeld } from "./away.ts";
+import { type Action, mergeResults, type ReconcileResult, setDesiredStates } from "./action.ts";
+import { isNodeRetained } from "./away.ts";
 import { isOpen, suitableNodes } from "./global.ts";
-import type { Moment } from "./loss.ts";
-import { promote, repair, shouldRestart } from "./restart.ts";
+import type { ReconcileContext } from "./loss.ts";
+import { promote, repairSlot, shouldRestart } from "./restart.ts";
 
-interface JobInput extends Moment {
+interface JobInput extends ReconcileContext {
   readonly tasks: readonly Task[];
 }
 
 /** A job's reconciliation result, with the run's outcome once it has finished. */
-export interface JobVerdict extends Verdict {
+export interface JobResult extends ReconcileResult {
   readonly ended?: RunResult;
 }
 
@@ -25,70 +25,70 @@ export interface JobVerdict extends Verdict {
  */
 export function reconcileReplicatedJob(
   input: JobInput & { readonly concurrent: number; readonly completions: number },
-): JobVerdict {
+): JobResult {
   const { current, outdated } = byIteration(input);
   const slots = slotsByNumber(current);
-  const known = new Set(slots.filter((slot) => slot.wanted.length > 0 || isGivenUp(slot)).map(({ number }) => number));
-  const atWork = slots.filter((slot) => slot.wanted.length > 0 && !isDone(slot)).length;
+  const known = new Set(slots.filter((slot) => slot.wanted.length > 0 || isFinished(slot)).map(({ number }) => number));
+  const activeCount = slots.filter((slot) => slot.wanted.length > 0 && !isDone(slot)).length;
   const open = input.completions - [...known].filter((number) => number < input.completions).length;
-  const starts = lowestUnused(0, Math.min(open, input.concurrent - atWork), (number) => known.has(number)).map(
+  const starts = lowestUnused(0, Math.min(open, input.concurrent - activeCount), (number) => known.has(number)).map(
     (slot) => ({ kind: "start", slot, desired: "complete" }) as const,
   );
   const past = intoHistory(outdated, ({ slot }) => slot < input.completions);
-  const verdict = merge([advance(input, slots), { actions: [...past, ...starts], wakeAt: never }]);
-  const asked = slots.filter(({ number }) => number < input.completions);
-  return asked.length < input.completions ? verdict : { ...verdict, ...endOf(asked) };
+  const result = mergeResults([advance(input, slots), { actions: [...past, ...starts], wakeAt: never }]);
+  const required = slots.filter(({ number }) => number < input.completions);
+  return required.length < input.completions ? result : { ...result, ...endOf(required) };
 }
 
 /** Reconciles a global job towards one completed task of this iteration on each eligible node. */
-export function reconcileGlobalJob(input: JobInput): JobVerdict {
+export function reconcileGlobalJob(input: JobInput): JobResult {
   const { service, view } = input;
   const { current, outdated } = byIteration(input);
   const suitable = suitableNodes(service, view.nodes());
   const slots = slotsByNode(current);
   const kept = slots.filter(({ nodeId }) => nodeId !== undefined && suitable.has(nodeId));
   const left = slots.filter((slot) => !kept.includes(slot)).flatMap((slot) => slot.wanted.filter(isLive));
-  const known = new Set(kept.filter((slot) => slot.wanted.length > 0 || isGivenUp(slot)).map(({ nodeId }) => nodeId));
+  const known = new Set(kept.filter((slot) => slot.wanted.length > 0 || isFinished(slot)).map(({ nodeId }) => nodeId));
   const starts = [...suitable.values()]
     .filter((node) => isOpen(node) && !known.has(node.id))
     .map(({ id }) => ({ kind: "start", slot: 0, nodeId: id, desired: "complete" }) as const);
   const past = intoHistory(outdated, ({ nodeId }) => nodeId !== undefined && suitable.has(nodeId));
-  const actions: readonly Action[] = [...past, ...wantAll(left, "shutdown"), ...starts];
-  const verdict = merge([advance(input, kept), { actions, wakeAt: never }]);
+  const actions: readonly Action[] = [...past, ...setDesiredStates(left, "shutdown"), ...starts];
+  const result = mergeResults([advance(input, kept), { actions, wakeAt: never }]);
   // A run does not wait for failed nodes. A task still running on such a node continues when the node returns.
-  const asked = kept.filter(({ nodeId }) => isThere(suitable.get(nodeId ?? ""), input));
-  return asked.length === 0 || starts.length > 0 ? verdict : { ...verdict, ...endOf(asked) };
+  const required = kept.filter(({ nodeId }) => isNodeExpected(suitable.get(nodeId ?? ""), input));
+  return required.length === 0 || starts.length > 0 ? result : { ...result, ...endOf(required) };
 }
 
-function isThere(node: Node | undefined, { service, now }: JobInput): boolean {
-  return node !== undefined && isHeld(service, node, now);
+function isNodeExpected(node: Node | undefined, { service, now }: JobInput): boolean {
+  return node !== undefined && isNodeRetained(service, node, now);
 }
 
 /**
  * Restarts failed tasks and starts waiting tasks. Once a task has completed, all other tasks in its slot are stopped.
  */
-function advance(input: JobInput, slots: readonly Slot[]): Verdict {
+function advance(input: JobInput, slots: readonly Slot[]): ReconcileResult {
   const [done, open] = [slots.filter(isDone), slots.filter((slot) => !isDone(slot))];
-  const repairs = open.map((slot) => ({ slot, ...repair(slot, input) }));
+  const repairs = open.map((slot) => ({ slot, ...repairSlot(slot, input) }));
   const steady = repairs.filter(({ actions }) => actions.length === 0).map(({ slot }) => slot);
   // A failed node may later report that its task completed, after a replacement has already started.
-  const surplus = done.flatMap((slot) => wantAll(slot.wanted.filter(hasNotDoneIt), "shutdown"));
-  const actions = [...surplus, ...repairs.flatMap((one) => one.actions)];
-  const wakeAt = minOf(repairs.map((one) => one.wakeAt));
-  return merge([{ actions, wakeAt }, promote(steady, input.tasks, input, "complete")]);
+  const surplus = done.flatMap((slot) => setDesiredStates(slot.wanted.filter(isIncomplete), "shutdown"));
+  const actions = [...surplus, ...repairs.flatMap((result) => result.actions)];
+  const wakeAt = minOf(repairs.map((result) => result.wakeAt));
+  return mergeResults([{ actions, wakeAt }, promote(steady, input.tasks, input, "complete")]);
 }
 
 function isDone(slot: Slot): boolean {
   return slot.tasks.some((task) => task.status.state === "complete");
 }
 
-function hasNotDoneIt({ status }: Task): boolean {
+function isIncomplete({ status }: Task): boolean {
   return status.state !== "complete";
 }
 
 /** Returns the run's outcome once every slot has finished for good. */
-function endOf(slots: readonly Slot[]): Pick<JobVerdict, "ended"> {
-  if (!slots.every(isGivenUp)) return {};
+function endOf(slots: readonly Slot[]): Pick<JobResult, "ended"> {
+  if (!slots.every(isFinished)) return {};
   const last = slots.flatMap(({ tasks }) => tasks.find(({ status }) => status.state === "complete") ?? tasks.slice(-1));
   const endedAt = Math.max(0, maxOf(last.map((task) => task.status.timestamp)));
   const failed = last.find((task) => task.status.state !== "complete")?.status;
@@ -103,18 +103,18 @@ function byIteration({ service, tasks }: JobInput): { readonly current: Task[]; 
 
 /** Keeps the tasks of earlier runs, and their logs, if the job still has their slot. */
 function intoHistory(tasks: readonly Task[], hasPlace: (task: Task) => boolean): readonly Action[] {
-  return tasks.flatMap((task) => wantAll([task], hasPlace(task) ? "shutdown" : "remove"));
+  return tasks.flatMap((task) => setDesiredStates([task], hasPlace(task) ? "shutdown" : "remove"));
 }
 
 /**
  * Whether the slot's last task has finished, successfully or not, and will not be restarted. A slot whose task the
  * managers stopped is still open.
  */
-function isGivenUp(slot: Slot): boolean {
+function isFinished(slot: Slot): boolean {
   const newest = slot.tasks.at(-1);
   if (newest === undefined) return false;
   if (isDone(slot)) return true;
   if (slot.nodeId !== undefined && newest.away !== undefined) return false; // The node has returned, so its slot is open again.
-  const byItself = newest.status.state === "failed" || newest.status.state === "rejected";
-  return byItself && !shouldRestart(newest, slot.tasks);
+  const hasFailed = newest.status.state === "failed" || newest.status.state === "rejected";
+  return hasFailed && !shouldRestart(newest, slot.tasks);
 }

@@ -4,20 +4,20 @@ import { getEncryptionProblem, isOnEncryptedNetwork } from "../../../model/netwo
 import { isImmediateDrain, type Node } from "../../../model/node/node.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isTerminal, type Task } from "../../../model/task/task.ts";
-import { constraintsOf, meets } from "../../../scheduler/constraint.ts";
+import { constraintsOf, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import type { Slot } from "../index/slot.ts";
-import { isWaitingAtHome } from "../place/home.ts";
-import type { Allowance } from "./availability.ts";
-import { givenUpAt, isHeld } from "./away.ts";
+import { isWaitingForVolumeNode } from "../place/home.ts";
+import type { DisruptionBudget } from "./availability.ts";
+import { getReplacementTime, isNodeRetained } from "./away.ts";
 import { isOutdated } from "./outdated.ts";
-import { isBarred } from "./take-over.ts";
+import { isBlockedByUnkillableTask } from "./take-over.ts";
 
 /** The context for evaluating and repairing a slot. */
-export interface Moment {
+export interface ReconcileContext {
   readonly service: Service;
   readonly view: View;
   readonly now: Instant;
-  readonly allowance: Allowance;
+  readonly allowance: DisruptionBudget;
 }
 
 /** Why a desired task must be replaced: it terminated, or its node cannot or should not run it any longer. */
@@ -26,7 +26,7 @@ export type Loss = "ended" | "gone" | "down" | "away" | "evicted" | Displacement
 /** The task's node is up and still running it, but the task must move. */
 type Displacement = "drained" | "unfit" | "crowded";
 
-export interface Judged {
+export interface TaskEvaluation {
   readonly task: Task;
   /** The task's node, if it has a node that is still in the swarm. */
   readonly node: Node | undefined;
@@ -34,17 +34,22 @@ export interface Judged {
 }
 
 /** Returns the slot's desired tasks, each with the reason why it must be replaced, if any. */
-export function judge(slot: Slot, moment: Moment): readonly Judged[] {
+export function evaluateSlot(slot: Slot, context: ReconcileContext): readonly TaskEvaluation[] {
   return slot.wanted.map((task) => {
-    const node = task.nodeId === undefined ? undefined : moment.view.node(task.nodeId);
-    return { task, node, loss: lossOf(task, node, slot, moment) };
+    const node = task.nodeId === undefined ? undefined : context.view.node(task.nodeId);
+    return { task, node, loss: lossOf(task, node, slot, context) };
   });
 }
 
-function lossOf(task: Task, node: Node | undefined, slot: Slot, { service, view, now }: Moment): Loss | undefined {
+function lossOf(
+  task: Task,
+  node: Node | undefined,
+  slot: Slot,
+  { service, view, now }: ReconcileContext,
+): Loss | undefined {
   if (task.status.state === "orphaned") return "gone";
   if (isTerminal(task)) return task.away === undefined ? "ended" : "gone";
-  if (task.nodeId === undefined || isWaitingAtHome(task, service, view)) return undefined;
+  if (task.nodeId === undefined || isWaitingForVolumeNode(task, service, view)) return undefined;
   if (task.homeId !== undefined && !isAssigned(task)) return "gone";
   if (node === undefined) return "gone";
   if (node.status.state === "down") {
@@ -53,17 +58,17 @@ function lossOf(task: Task, node: Node | undefined, slot: Slot, { service, view,
     // A task that has not started yet can be moved to another node immediately.
     if (task.desiredState === "ready") return "down";
     // A user who drains a down node does not expect it to return.
-    if (node.spec.Availability === "drain" && givenUpAt(service, node) < never) return "down";
-    return isHeld(service, node, now) ? undefined : "away";
+    if (node.spec.Availability === "drain" && getReplacementTime(service, node) < never) return "down";
+    return isNodeRetained(service, node, now) ? undefined : "away";
   }
   // With the restart condition `none`, nothing would replace this task, so it is left running.
-  if (task.spec.RestartPolicy?.Condition !== "none" && isBarred(task, view)) return "down";
+  if (task.spec.RestartPolicy?.Condition !== "none" && isBlockedByUnkillableTask(task, view)) return "down";
   if (node.spec.Availability === "drain") return isImmediateDrain(node) ? "evicted" : "drained";
   if (task.crowded === true) return "crowded";
   if (lacksEncryption(task, node, view)) return "unfit";
   const constraints = constraintsOf(task.spec);
   if (constraints.length === 0 || node.spec.Availability === "pause") return undefined;
-  if (meets(constraints, node)) return undefined;
+  if (satisfiesConstraints(constraints, node)) return undefined;
   // If an update only removed the constraint, the task was not replaced and may stay on its node.
   return task.specVersion === service.specVersion || isOutdated(task, service, view) ? "unfit" : undefined;
 }
@@ -80,6 +85,6 @@ export function isDisplaced(loss: Loss | undefined): loss is Displacement {
 }
 
 /** Whether the service loses the task regardless of the planner's decision. */
-export function isLostAnyway({ node, loss }: Judged): boolean {
+export function isLostAnyway({ node, loss }: TaskEvaluation): boolean {
   return node?.status.state === "down" || (loss !== undefined && !isDisplaced(loss));
 }

@@ -4,7 +4,7 @@ import { findActiveRun } from "../../../model/service/job-run.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { AppliedChange } from "../../store/state.ts";
-import { Script } from "../scenario/script.ts";
+import { ScenarioRunner } from "../scenario/script.ts";
 
 /*
  * Runs a job that is due every minute, with random delays, completions and leader changes. Each due time must be
@@ -25,8 +25,8 @@ test.each(["skip", "queue", "replace"])(
   (overlap) => {
     fc.assert(
       fc.property(fc.array(step, { minLength: 5, maxLength: 40 }), (steps) => {
-        const script = new Script();
-        const answers = new Answers();
+        const script = new ScenarioRunner();
+        const answers = new DueTimeLog();
         script.world.onApplied = (changes) => answers.look(changes);
         script.run(
           `create job job=1:1 restart=none label=skein.schedule=*~*~*~*~* label=skein.schedule.overlap=${overlap}`,
@@ -47,7 +47,7 @@ test.each(["skip", "queue", "replace"])(
 
 const minuteMs = 60_000;
 
-function take(script: Script, line: string): void {
+function take(script: ScenarioRunner, line: string): void {
   const [, outcome] = line.split(" ");
   const task = [...script.world.state.tasks()].find(({ status }) => status.state === "running");
   if (!line.startsWith("end")) script.run(line);
@@ -56,7 +56,7 @@ function take(script: Script, line: string): void {
 }
 
 /** Records how each due time was handled. */
-class Answers {
+class DueTimeLog {
   /** The iteration started for each due time, or undefined if the due time was skipped. */
   readonly byDue = new Map<number, number | undefined>();
   /** The iterations in the order in which they started. */

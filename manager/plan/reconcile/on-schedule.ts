@@ -5,8 +5,8 @@ import { type Schedule, scanDueTimes } from "../../../model/labels/schedule.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { appendRun, endActiveRun, findActiveRun, type JobRuns } from "../../../model/service/job-run.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { merge, nothing, type Verdict } from "./action.ts";
-import type { JobVerdict } from "./job.ts";
+import { mergeResults, noActions, type ReconcileResult } from "./action.ts";
+import type { JobResult } from "./job.ts";
 
 interface ScheduleInput {
   readonly service: Service;
@@ -18,22 +18,22 @@ interface ScheduleInput {
  * Performs one step of a scheduled job: closes a finished run, and starts or skips a due run. `job` reconciles the
  * current run and is not called between runs. For a job without a schedule, only `job` is called.
  */
-export function onSchedule({ service, view, now }: ScheduleInput, job: () => JobVerdict): Verdict {
+export function reconcileSchedule({ service, view, now }: ScheduleInput, job: () => JobResult): ReconcileResult {
   const { runs } = service;
   const { schedule } = getServiceSettings(service.spec);
   if (runs === undefined || schedule === undefined) return job();
   const open = findActiveRun(runs);
-  const verdict: JobVerdict = open === undefined ? nothing : job();
-  if (verdict.ended !== undefined) {
-    if (verdict.actions.length > 0) return verdict; // Apply the actions for the run's last tasks first.
-    const endedAt = Math.max(verdict.ended.endedAt, open?.startedAt ?? 0);
-    return become({ ...runs, history: endActiveRun(runs.history, { ...verdict.ended, endedAt }) });
+  const result: JobResult = open === undefined ? noActions : job();
+  if (result.ended !== undefined) {
+    if (result.actions.length > 0) return result; // Apply the actions for the run's last tasks first.
+    const endedAt = Math.max(result.ended.endedAt, open?.startedAt ?? 0);
+    return updateRuns({ ...runs, history: endActiveRun(runs.history, { ...result.ended, endedAt }) });
   }
-  if (schedule.suspend || view.cluster()?.schedulesSuspendedAt !== undefined) return verdict;
-  const { queued, ...others } = runs;
-  if (queued !== undefined && open === undefined) return begin(service, others, queued, now);
+  if (schedule.suspend || view.cluster()?.schedulesSuspendedAt !== undefined) return result;
+  const { queued, ...rest } = runs;
+  if (queued !== undefined && open === undefined) return begin(service, rest, queued, now);
   const { due = never } = runs;
-  if (due > now) return merge([verdict, { actions: [], wakeAt: due }]);
+  if (due > now) return mergeResults([result, { actions: [], wakeAt: due }]);
   return decide(service, schedule, runs, { first: due, now });
 }
 
@@ -43,13 +43,13 @@ function decide(
   schedule: Schedule,
   { due: _, ...runs }: JobRuns,
   { first, now }: { readonly first: Instant; readonly now: Instant },
-): Verdict {
+): ReconcileResult {
   const { last, next } = scanDueTimes(schedule, { first, since: now - times.misfireMaxMs, now });
   const isTooLate = last === undefined || (schedule.misfire === "skip" && now - last > times.misfireMs);
   const isMissed = isTooLate || first !== last;
   const history = isMissed ? appendRun(runs.history, { due: first, outcome: "missed" }) : runs.history;
   const decided: JobRuns = { ...runs, ...(next === undefined ? {} : { due: next }), history };
-  if (isTooLate) return become(decided);
+  if (isTooLate) return updateRuns(decided);
   if (findActiveRun(runs) === undefined) return begin(service, decided, last, now);
   if (schedule.overlap === "replace") {
     return begin(
@@ -59,16 +59,16 @@ function decide(
       now,
     );
   }
-  if (schedule.overlap === "queue" && runs.queued === undefined) return become({ ...decided, queued: last });
-  return become({ ...decided, history: appendRun(history, { due: last, outcome: "skipped" }) });
+  if (schedule.overlap === "queue" && runs.queued === undefined) return updateRuns({ ...decided, queued: last });
+  return updateRuns({ ...decided, history: appendRun(history, { due: last, outcome: "skipped" }) });
 }
 
-function begin(service: Service, runs: JobRuns, due: Instant, now: Instant): Verdict {
+function begin(service: Service, runs: JobRuns, due: Instant, now: Instant): ReconcileResult {
   const iteration = (service.jobIteration ?? 0) + 1;
   const history = appendRun(runs.history, { due, iteration, startedAt: now, outcome: "running" });
   return { actions: [{ kind: "runs", runs: { ...runs, history }, iteration }], wakeAt: never };
 }
 
-function become(runs: JobRuns): Verdict {
+function updateRuns(runs: JobRuns): ReconcileResult {
   return { actions: [{ kind: "runs", runs }], wakeAt: never };
 }

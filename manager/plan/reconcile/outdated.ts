@@ -3,8 +3,8 @@ import type { Service } from "../../../model/service/service.ts";
 import type { PortConfig, TaskSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import type { Task } from "../../../model/task/task.ts";
-import { constraintsOf, meets } from "../../../scheduler/constraint.ts";
-import { suitsPlatform } from "../../../scheduler/filter.ts";
+import { constraintsOf, satisfiesConstraints } from "../../../scheduler/constraint.ts";
+import { matchesPlatform } from "../../../scheduler/filter.ts";
 import { networksOf } from "../../store/index.ts";
 
 /**
@@ -13,14 +13,14 @@ import { networksOf } from "../../store/index.ts";
  */
 export function isOutdated(task: Task, service: Service, view: View): boolean {
   if (task.specVersion === service.specVersion) return false;
-  const wanted = taskSpecOf(service);
+  const desired = taskSpecOf(service);
   const sameApartFromPlacement =
-    task.spec.ForceUpdate >= wanted.ForceUpdate &&
-    isSame(toCompare(task.spec, wanted), toCompare(wanted, wanted)) &&
+    task.spec.ForceUpdate >= desired.ForceUpdate &&
+    isSame(toCompare(task.spec, desired), toCompare(desired, desired)) &&
     hasPorts(task, service.endpoint.ports);
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
   if (!sameApartFromPlacement || node === undefined) return true;
-  return !meets(constraintsOf(wanted), node) || !suitsPlatform(wanted, node);
+  return !satisfiesConstraints(constraintsOf(desired), node) || !matchesPlatform(desired, node);
 }
 
 /**
@@ -28,27 +28,27 @@ export function isOutdated(task: Task, service: Service, view: View): boolean {
  * ports on every node.
  */
 function hasPorts(task: Task, ports: readonly PortConfig[]): boolean {
-  const wanted = ofHost(ports);
-  return isSame(asAsked(ofHost(task.ports), wanted), wanted);
+  const desired = hostModePorts(ports);
+  return isSame(maskAssignedPorts(hostModePorts(task.ports), desired), desired);
 }
 
-function ofHost(ports: readonly PortConfig[]): readonly PortConfig[] {
+function hostModePorts(ports: readonly PortConfig[]): readonly PortConfig[] {
   return ports.filter((port) => port.PublishMode === "host");
 }
 
 /** Masks the automatically assigned host-mode ports, which do not count as a spec difference. */
-function asAsked(ports: readonly PortConfig[], asked: readonly PortConfig[]): readonly PortConfig[] {
+function maskAssignedPorts(ports: readonly PortConfig[], requested: readonly PortConfig[]): readonly PortConfig[] {
   return ports.map((port, index) => {
-    const wanted = asked[index];
-    if (wanted === undefined || (wanted.PublishedPort ?? 0) > 0) return port;
+    const desired = requested[index];
+    if (desired === undefined || (desired.PublishedPort ?? 0) > 0) return port;
     const { PublishedPort: _, ...rest } = port;
-    return "PublishedPort" in wanted ? { ...port, PublishedPort: 0 } : rest;
+    return "PublishedPort" in desired ? { ...port, PublishedPort: 0 } : rest;
   });
 }
 
 /** Masks a log driver that came from the cluster defaults, which does not count as a spec difference. */
-function toCompare(spec: TaskSpec, wanted: TaskSpec): unknown {
-  return { ...spec, Placement: undefined, ForceUpdate: undefined, LogDriver: wanted.LogDriver && spec.LogDriver };
+function toCompare(spec: TaskSpec, desired: TaskSpec): unknown {
+  return { ...spec, Placement: undefined, ForceUpdate: undefined, LogDriver: desired.LogDriver && spec.LogDriver };
 }
 
 /**

@@ -8,16 +8,16 @@ import { getNetworkRequirements } from "../../../model/network/requirements.ts";
 import { getRebalanceBlocker, type Move, type RebalanceStatus } from "../../../model/service/rebalance.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { exitedOnItsOwn, isAssigned, isLive, type Task } from "../../../model/task/task.ts";
-import { vetoOf } from "../../../scheduler/filter.ts";
-import { activeFilters, askOf, type Group } from "../../../scheduler/place.ts";
+import { findRejectingFilter } from "../../../scheduler/filter.ts";
+import { activeFilters, buildRequirements, type Group } from "../../../scheduler/place.ts";
 import { rebalance } from "../../../scheduler/rebalance.ts";
 import { ClusterIndex } from "../index/cluster-index.ts";
-import { neighboursOf } from "../index/neighbours.ts";
-import { type Action, nothing, type Verdict, wantAll } from "./action.ts";
-import { isHeld } from "./away.ts";
+import { resolveAffinityRules } from "../index/neighbours.ts";
+import { type Action, noActions, type ReconcileResult, setDesiredStates } from "./action.ts";
+import { isNodeRetained } from "./away.ts";
 import { taskSpecOf } from "./outdated.ts";
 
-interface Scene {
+interface RebalanceContext {
   readonly view: View;
   readonly clusterIndex: ClusterIndex;
   readonly now: Instant;
@@ -28,78 +28,79 @@ interface Scene {
  * The service row records only that a rebalance is running. The remaining moves are recomputed every time, so a
  * rebalance survives a leader change.
  */
-export function reconcileRebalance(service: Service, scene: Scene): Verdict {
+export function reconcileRebalance(service: Service, context: RebalanceContext): ReconcileResult {
   const { rebalance: status, spec } = service;
-  if (service.removedAt !== undefined) return nothing;
-  if (status?.state === "running") return proceed(service, status, scene);
-  if (!getServiceSettings(spec).isRebalancedAlone || getRebalanceBlocker(service) !== undefined) return nothing;
-  if (!isUneven(service, scene)) return nothing;
-  const restsUntil = (status?.endedAt ?? 0) + times.rebalanceRestMs;
-  if (restsUntil > scene.now) return { actions: [], wakeAt: restsUntil };
-  const tasks = [...scene.view.tasksOfService(service.id)].filter(isLive);
-  const isCalm = tasks.every((task) => task.status.state === "running" || task.away !== undefined);
-  if (!isCalm) return nothing;
+  if (service.removedAt !== undefined) return noActions;
+  if (status?.state === "running") return proceed(service, status, context);
+  if (!getServiceSettings(spec).isRebalancedAlone || getRebalanceBlocker(service) !== undefined) return noActions;
+  if (!isUneven(service, context)) return noActions;
+  const cooldownUntil = (status?.endedAt ?? 0) + times.rebalanceRestMs;
+  if (cooldownUntil > context.now) return { actions: [], wakeAt: cooldownUntil };
+  const tasks = [...context.view.tasksOfService(service.id)].filter(isLive);
+  const isStable = tasks.every((task) => task.status.state === "running" || task.away !== undefined);
+  if (!isStable) return noActions;
   // Other services' tasks block the moves, and their removal triggers no event here, so check again later.
-  if (movesOf(service, tasks, scene).length === 0) return { actions: [], wakeAt: scene.now + times.rebalanceRestMs };
-  const begun: RebalanceStatus = { state: "running", startedAt: scene.now, message: "moving tasks", auto: true };
+  if (movesOf(service, tasks, context).length === 0)
+    return { actions: [], wakeAt: context.now + times.rebalanceRestMs };
+  const begun: RebalanceStatus = { state: "running", startedAt: context.now, message: "moving tasks", auto: true };
   return { actions: [{ kind: "rebalance", status: begun }], wakeAt: never };
 }
 
 /** Returns the moves that a rebalance of the service would make now. */
-export function movesNow(view: View, service: Service, now: Instant): readonly Move[] {
+export function previewMoves(view: View, service: Service, now: Instant): readonly Move[] {
   if (getRebalanceBlocker(service) !== undefined) return [];
   const tasks = placed(view, service.id);
-  return movesOf(service, heirs(tasks), { view, clusterIndex: new ClusterIndex(view), now });
+  return movesOf(service, stayingTasks(tasks), { view, clusterIndex: new ClusterIndex(view), now });
 }
 
-function proceed(service: Service, status: RebalanceStatus, scene: Scene): Verdict {
-  const { view, now } = scene;
+function proceed(service: Service, status: RebalanceStatus, context: RebalanceContext): ReconcileResult {
+  const { view, now } = context;
   const reason = getRebalanceBlocker(service);
-  const stopped = (why: string, actions?: readonly Action[]): Verdict =>
-    ended({ ...status, state: "stopped", endedAt: now, message: `stopped: ${why}` }, actions);
+  const stopped = (cause: string, actions?: readonly Action[]): ReconcileResult =>
+    finishRebalance({ ...status, state: "stopped", endedAt: now, message: `stopped: ${cause}` }, actions);
   if (reason !== undefined) return stopped(`the service ${reason}`);
-  const made = [...view.tasksOfService(service.id)].filter((task) => isMadeBy(task, status));
-  const failed = made.find(exitedOnItsOwn);
+  const created = [...view.tasksOfService(service.id)].filter((task) => isCreatedBy(task, status));
+  const failed = created.find(exitedOnItsOwn);
   if (failed !== undefined) return stopped(`task ${failed.id} failed on node ${failed.nodeId}`);
-  const stranded = made.filter((task) => isUnplaced(task) && task.status.error !== undefined);
+  const stranded = created.filter((task) => isUnplaced(task) && task.status.error !== undefined);
   const [first] = stranded;
-  if (first !== undefined) return stopped(first.status.error ?? "", wantAll(stranded, "shutdown"));
-  const away = made.filter((task) => isGivenUp(task, service, scene));
-  if (away.length > 0) return { actions: wantAll(away, "shutdown"), wakeAt: never };
+  if (first !== undefined) return stopped(first.status.error ?? "", setDesiredStates(stranded, "shutdown"));
+  const away = created.filter((task) => isAbandoned(task, service, context));
+  if (away.length > 0) return { actions: setDesiredStates(away, "shutdown"), wakeAt: never };
   const tasks = placed(view, service.id);
-  const moves = movesOf(service, heirs(tasks), scene);
+  const moves = movesOf(service, stayingTasks(tasks), context);
   const { Parallelism = 1, Delay = 0 } = service.spec.UpdateConfig ?? {};
-  const busy = made.flatMap((task) => busyUntil(task, Delay / nanosPerMs, view)).filter((until) => until > now);
-  const moved = made.filter((task) => task.status.runningAt !== undefined).length;
+  const busy = created.flatMap((task) => busyUntil(task, Delay / nanosPerMs, view)).filter((until) => until > now);
+  const moved = created.filter((task) => task.status.runningAt !== undefined).length;
   if (busy.length === 0 && moves.length === 0) {
     const message = `moved ${moved} ${moved === 1 ? "task" : "tasks"}`;
-    return ended({ ...status, state: "completed", endedAt: now, message });
+    return finishRebalance({ ...status, state: "completed", endedAt: now, message });
   }
-  const room = Parallelism === 0 ? moves.length : Math.max(0, Parallelism - busy.length);
+  const freeSlots = Parallelism === 0 ? moves.length : Math.max(0, Parallelism - busy.length);
   // New tasks are placed later in this cycle, so check shortly afterwards whether they got a node.
-  const lookAt = made.some(isUnplaced) ? now + times.rebalanceLookMs : never;
-  return { actions: moves.slice(0, room).map(start), wakeAt: minOf([lookAt, ...busy]) };
+  const recheckAt = created.some(isUnplaced) ? now + times.rebalanceLookMs : never;
+  return { actions: moves.slice(0, freeSlots).map(start), wakeAt: minOf([recheckAt, ...busy]) };
 }
 
 function start({ task, to }: Move): Action {
   return { kind: "start", slot: task.slot, nodeId: to, desired: "running", replaces: task.id };
 }
 
-function ended(status: RebalanceStatus, actions: readonly Action[] = []): Verdict {
+function finishRebalance(status: RebalanceStatus, actions: readonly Action[] = []): ReconcileResult {
   return { actions: [...actions, { kind: "rebalance", status }], wakeAt: never };
 }
 
-function isMadeBy(task: Task, { startedAt }: RebalanceStatus): boolean {
+function isCreatedBy(task: Task, { startedAt }: RebalanceStatus): boolean {
   const isMove = task.replaces !== undefined && task.evacuates !== true;
   return isMove && task.meta.createdAt >= startedAt && task.desiredState !== "remove";
 }
 
 /** Whether the new task's node has been down for too long while the task that it replaces is still live. */
-function isGivenUp(task: Task, service: Service, { view, now }: Scene): boolean {
+function isAbandoned(task: Task, service: Service, { view, now }: RebalanceContext): boolean {
   const old = task.replaces === undefined ? undefined : view.task(task.replaces);
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
   if (!isLive(task) || old === undefined || !isLive(old) || node === undefined) return false;
-  return !isHeld(service, node, now);
+  return !isNodeRetained(service, node, now);
 }
 
 function isUnplaced(task: Task): boolean {
@@ -121,42 +122,46 @@ function placed(view: View, id: ServiceId): readonly Task[] {
 }
 
 /** Returns the tasks that are not being replaced. */
-function heirs(tasks: readonly Task[]): readonly Task[] {
+function stayingTasks(tasks: readonly Task[]): readonly Task[] {
   const given = new Set<TaskId>(tasks.flatMap(({ replaces }) => replaces ?? []));
   return tasks.filter(({ id }) => !given.has(id));
 }
 
-function movesOf(service: Service, tasks: readonly Task[], scene: Scene): readonly Move[] {
-  const { view, clusterIndex, now } = scene;
+function movesOf(service: Service, tasks: readonly Task[], context: RebalanceContext): readonly Move[] {
+  const { view, clusterIndex, now } = context;
   const { specVersion, id } = service;
   const failures = clusterIndex.serviceLoad(view, id).recentFailures(specVersion, now);
-  return rebalance({ group: groupOf(service, scene), tasks, hosts: clusterIndex.fleet.all(), failures });
+  return rebalance({ group: groupOf(service, context), tasks, hosts: clusterIndex.fleet.all(), failures });
 }
 
 /**
  * Whether any node has at least two more tasks than an eligible node. A smaller imbalance does not justify an
  * unrequested restart.
  */
-function isUneven(service: Service, scene: Scene): boolean {
-  const { view, clusterIndex } = scene;
+function isUneven(service: Service, context: RebalanceContext): boolean {
+  const { view, clusterIndex } = context;
   const serviceLoad = clusterIndex.serviceLoad(view, service.id);
   const most = Math.max(0, ...[...serviceLoad.nodes()].map((node) => serviceLoad.stayingOn(node)));
   if (most < 2) return false;
-  const ask = askOf(groupOf(service, scene), serviceLoad);
-  const lasting = activeFilters(ask).filter((filter) => !filter.dependsOnLoad);
+  const requirements = buildRequirements(groupOf(service, context), serviceLoad);
+  const staticFilters = activeFilters(requirements).filter((filter) => !filter.dependsOnLoad);
   for (const host of clusterIndex.fleet.all()) {
-    if (most - serviceLoad.stayingOn(host.node.id) >= 2 && vetoOf(lasting, ask, host) === undefined) return true;
+    if (
+      most - serviceLoad.stayingOn(host.node.id) >= 2 &&
+      findRejectingFilter(staticFilters, requirements, host) === undefined
+    )
+      return true;
   }
   return false;
 }
 
-function groupOf(service: Service, { view, clusterIndex }: Scene): Group {
+function groupOf(service: Service, { view, clusterIndex }: RebalanceContext): Group {
   const group = {
     spec: taskSpecOf(service),
     specVersion: service.specVersion,
     ports: service.endpoint.ports,
     networkNeeds: getNetworkRequirements(taskSpecOf(service), view, service.endpoint.ports),
   };
-  const neighbours = neighboursOf(service, clusterIndex.around(view));
+  const neighbours = resolveAffinityRules(service, clusterIndex.affinityLookup(view));
   return neighbours === undefined ? group : { ...group, neighbours };
 }

@@ -2,12 +2,12 @@ import { minOf } from "../../../base/extremes.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
-import type { OtherSlots } from "../index/dirty-slots.ts";
+import type { CleanSlots } from "../index/dirty-slots.ts";
 import { lowestUnused, type Slot, slotsByNumber } from "../index/slot.ts";
-import { type Action, merge, nothing, type Verdict, wantAll } from "./action.ts";
-import { isLostAnyway, type Judged, judge, type Moment } from "./loss.ts";
+import { type Action, mergeResults, noActions, type ReconcileResult, setDesiredStates } from "./action.ts";
+import { evaluateSlot, isLostAnyway, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
 import { move } from "./move.ts";
-import { promote, repair, shouldRestart } from "./restart.ts";
+import { promote, repairSlot, shouldRestart } from "./restart.ts";
 import { updateSlots } from "./update.ts";
 
 /**
@@ -15,53 +15,53 @@ import { updateSlots } from "./update.ts";
  * action.
  */
 export function reconcileReplicated(
-  input: Moment & { readonly replicas: number; readonly tasks: readonly Task[]; readonly others: OtherSlots },
-): Verdict {
+  input: ReconcileContext & { readonly replicas: number; readonly tasks: readonly Task[]; readonly others: CleanSlots },
+): ReconcileResult {
   const { service, replicas, tasks, others, view, now, allowance } = input;
   const slots = slotsByNumber(tasks);
   const filled = slots.filter((slot) => slot.wanted.length > 0 || isSettled(slot, service));
-  const room = replicas - others.count;
-  const steadiest = filled.length <= room ? filled : steadiestFirst(filled).slice(0, room);
+  const remaining = replicas - others.count;
+  const steadiest = filled.length <= remaining ? filled : sortByKeepPriority(filled).slice(0, remaining);
   const kept = steadiest.toSorted((left, right) => left.number - right.number);
   const used = new Set(kept.map(({ number }) => number));
-  const vacant = lowestUnused(1, room - kept.length, (number) => used.has(number) || others.has(number));
+  const vacant = lowestUnused(1, remaining - kept.length, (number) => used.has(number) || others.has(number));
   const surplus = kept.length === slots.length ? [] : allBut(slots, kept, vacant);
-  const judged = kept.map((slot) => ({ slot, judged: judge(slot, input) }));
+  const evaluations = kept.map((slot) => ({ slot, judged: evaluateSlot(slot, input) }));
   if (allowance.isLimited) {
     allowance.lose(surplus.flatMap(({ wanted }) => wanted));
-    const lost = judged.flatMap((slot) => slot.judged).filter(isLostAnyway);
+    const lost = evaluations.flatMap((slot) => slot.judged).filter(isLostAnyway);
     allowance.lose(lost.map(({ task }) => task));
   }
-  const repairs = judged.map((slot) => repairOrMove(slot, input));
+  const repairs = evaluations.map((slot) => repairOrMove(slot, input));
   const steady = repairs.filter(({ actions }) => actions.length === 0).map(({ slot }) => slot);
   const leaving = repairs.filter(({ isMoving }) => isMoving).map(({ slot }) => slot);
-  const updatable = repairs.filter((one) => one.actions.length === 0 && !one.isMoving).map(({ slot }) => slot);
+  const updatable = repairs.filter((result) => result.actions.length === 0 && !result.isMoving).map(({ slot }) => slot);
   const actions: readonly Action[] = [
-    ...surplus.flatMap((slot) => wantAll(slot.tasks, "remove")),
-    ...repairs.flatMap((one) => one.actions),
+    ...surplus.flatMap((slot) => setDesiredStates(slot.tasks, "remove")),
+    ...repairs.flatMap((result) => result.actions),
     ...vacant.map((slot) => ({ kind: "start", slot, desired: "running" }) as const),
   ];
-  return merge([
+  return mergeResults([
     promote(steady, tasks, input, "running"), // This comes first, because an update may stop one of these tasks in the same cycle.
     updateSlots({ service, slots: kept, steady: updatable, leaving, vacant: vacant.length, view, now, allowance }),
     { actions, wakeAt: minOf(repairs.map(({ wakeAt }) => wakeAt)) },
   ]);
 }
 
-interface JudgedSlot {
+interface EvaluatedSlot {
   readonly slot: Slot;
-  readonly judged: readonly Judged[];
+  readonly judged: readonly TaskEvaluation[];
 }
 
-function repairOrMove({ slot, judged }: JudgedSlot, moment: Moment) {
-  if (isInOrder(judged)) return { slot, isMoving: false, ...nothing };
-  return { slot, isMoving: false, ...(move(slot, judged, moment) ?? repair(slot, moment, judged)) };
+function repairOrMove({ slot, judged: evaluations }: EvaluatedSlot, context: ReconcileContext) {
+  if (isHealthy(evaluations)) return { slot, isMoving: false, ...noActions };
+  return { slot, isMoving: false, ...(move(slot, evaluations, context) ?? repairSlot(slot, context, evaluations)) };
 }
 
 /** Whether the slot has a single healthy task on a node that is not down. This is the common case. */
-function isInOrder(judged: readonly Judged[]): boolean {
-  const [only] = judged;
-  return judged.length === 1 && only?.loss === undefined && only?.node?.status.state !== "down";
+function isHealthy(evaluations: readonly TaskEvaluation[]): boolean {
+  const [only] = evaluations;
+  return evaluations.length === 1 && only?.loss === undefined && only?.node?.status.state !== "down";
 }
 
 /**
@@ -80,7 +80,7 @@ function isSettled(slot: Slot, service: Service): boolean {
  * Sorts the slots to keep first. Each node's first task ranks before any node's second task, so the fullest nodes lose
  * tasks first. Ties prefer running tasks, then lower slot numbers.
  */
-function steadiestFirst(slots: readonly Slot[]): readonly Slot[] {
+function sortByKeepPriority(slots: readonly Slot[]): readonly Slot[] {
   const copies = new Map<NodeId, number>();
   const ordered = [...slots].sort(
     (left, right) => Number(isRunning(right)) - Number(isRunning(left)) || left.number - right.number,

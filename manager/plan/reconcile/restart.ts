@@ -3,38 +3,42 @@ import { maxOf } from "../../../base/extremes.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isLive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { placeOf, type Slot } from "../index/slot.ts";
-import { isAtHome } from "../place/home.ts";
-import { merge, nothing, type StartAction, type Verdict, wantAll } from "./action.ts";
-import { givenUpAt, isFenced, isHeld, markAway, surplusOf, writersOf } from "./away.ts";
+import { isPinnedByVolumes } from "../place/home.ts";
+import { mergeResults, noActions, type ReconcileResult, type StartAction, setDesiredStates } from "./action.ts";
+import { getReplacementTime, isFenced, isNodeRetained, markAway, surplusOf, writersOf } from "./away.ts";
 import { nextRestart, startAfterOf } from "./back-off.ts";
-import { isDisplaced, type Judged, judge, type Loss, type Moment } from "./loss.ts";
-import { isStopping, overAt, waitsForAll } from "./stopping.ts";
-import { isBarred, sharesWith } from "./take-over.ts";
+import { evaluateSlot, isDisplaced, type Loss, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
+import { getPresumedStopTime, isStopping, waitsForAll } from "./stopping.ts";
+import { inheritsResourcesFrom, isBlockedByUnkillableTask } from "./take-over.ts";
 
 /** Stops a slot's lost tasks and starts a replacement if the restart policy allows it. */
-export function repair(slot: Slot, moment: Moment, judged = judge(slot, moment)): Verdict {
-  const { service, allowance } = moment;
-  const lost = judged.filter(({ loss }) => loss !== undefined);
+export function repairSlot(
+  slot: Slot,
+  context: ReconcileContext,
+  evaluations = evaluateSlot(slot, context),
+): ReconcileResult {
+  const { service, allowance } = context;
+  const lost = evaluations.filter(({ loss }) => loss !== undefined);
   // An `away` task stays desired. If it is still running when its node returns, it is kept instead of its replacement.
-  const [ended, staying] = [judged.filter(isOver), judged.filter((one) => !isOver(one))];
+  const [ended, staying] = [evaluations.filter(isOver), evaluations.filter((candidate) => !isOver(candidate))];
   const marks = markAway(staying);
   // Do not stop other tasks in the pass that marks a task as `away`.
   const surplus =
     marks.length > 0 ? [] : surplusOf(staying.map(({ task }) => task)).filter((task) => allowance.take([task]));
-  const actions = [...marks, ...wantAll([...ended.map(({ task }) => task), ...surplus], "shutdown")];
-  const wakeAt = Math.min(never, ...judged.map((one) => giveUpTime(one, moment)));
+  const actions = [...marks, ...setDesiredStates([...ended.map(({ task }) => task), ...surplus], "shutdown")];
+  const wakeAt = Math.min(never, ...evaluations.map((candidate) => getRecheckTime(candidate, context)));
   const newest = lost.at(-1);
   const alive = lost.length < slot.wanted.length;
   // If a global service's node returns without its task, the slot is vacant and is filled elsewhere in the reconciler.
   const isOpened = slot.nodeId !== undefined && newest?.loss === "gone";
   if (newest === undefined || alive || isOpened || !shouldRestart(newest.task, slot.tasks)) return { actions, wakeAt };
   const retryAt = retryOf(newest);
-  if (retryAt > moment.now) {
-    const others = actions.filter((action) => action.kind !== "want" || action.task !== newest.task);
-    return { actions: others, wakeAt: Math.min(wakeAt, retryAt) };
+  if (retryAt > context.now) {
+    const remaining = actions.filter((action) => action.kind !== "want" || action.task !== newest.task);
+    return { actions: remaining, wakeAt: Math.min(wakeAt, retryAt) };
   }
-  const start = replacement(slot, newest.task, newest.loss ?? "ended", moment);
-  return { actions: [asStep(start, newest.task, service), ...actions], wakeAt };
+  const start = replacement(slot, newest.task, newest.loss ?? "ended", context);
+  return { actions: [markAsUpdateStep(start, newest.task, service), ...actions], wakeAt };
 }
 
 /**
@@ -42,11 +46,11 @@ export function repair(slot: Slot, moment: Moment, judged = judge(slot, moment))
  * retry waits until that task's start time. Otherwise the next task would be prepared immediately, and would pull from
  * the registry in a tight loop.
  */
-export function retryOf({ task, loss }: Judged): Instant {
+export function retryOf({ task, loss }: TaskEvaluation): Instant {
   return loss === "ended" && task.desiredState === "ready" ? (startAfterOf(task) ?? 0) : 0;
 }
 
-function isOver({ loss }: Judged): boolean {
+function isOver({ loss }: TaskEvaluation): boolean {
   return loss !== undefined && loss !== "away";
 }
 
@@ -54,8 +58,8 @@ function isOver({ loss }: Judged): boolean {
  * During an update or rollback, a task that replaces a task with an older spec counts as an update step and is
  * monitored as such.
  */
-export function asStep(start: StartAction, former: Task, service: Service): StartAction {
-  return isUpdating(service) && former.specVersion !== service.specVersion ? { ...start, byUpdate: true } : start;
+export function markAsUpdateStep(start: StartAction, previous: Task, service: Service): StartAction {
+  return isUpdating(service) && previous.specVersion !== service.specVersion ? { ...start, byUpdate: true } : start;
 }
 
 export function isUpdating({ updateStatus }: Service): boolean {
@@ -63,10 +67,10 @@ export function isUpdating({ updateStatus }: Service): boolean {
 }
 
 /** Returns when to re-evaluate a task whose node is down. */
-function giveUpTime({ task, node }: Judged, { service, now }: Moment): Instant {
-  const isUntold = !isAssigned(task);
-  if ((task.away === undefined && !isUntold) || isTerminal(task) || node?.status.state !== "down") return never;
-  const dueAt = givenUpAt(service, node);
+function getRecheckTime({ task, node }: TaskEvaluation, { service, now }: ReconcileContext): Instant {
+  const isUnassigned = !isAssigned(task);
+  if ((task.away === undefined && !isUnassigned) || isTerminal(task) || node?.status.state !== "down") return never;
+  const dueAt = getReplacementTime(service, node);
   return dueAt > now ? dueAt : never;
 }
 
@@ -80,12 +84,15 @@ export function shouldRestart(task: Task, siblings: readonly Task[]): boolean {
   if (Condition === "on-failure" && task.status.state === "complete") return false;
   if (MaxAttempts === 0) return true;
   // For a spec restored by a rollback, count only the attempts since the last task with a different spec.
-  const others = siblings.filter((one) => one.specVersion !== task.specVersion);
-  const left = others.map(({ meta }) => meta.createdAt).filter((at) => at <= task.meta.createdAt);
+  const remaining = siblings.filter((candidate) => candidate.specVersion !== task.specVersion);
+  const left = remaining.map(({ meta }) => meta.createdAt).filter((at) => at <= task.meta.createdAt);
   const since = maxOf([Window === 0 ? 0 : task.status.timestamp - Window / nanosPerMs, ...left]);
   // Only restarts set `startAfter`, so the slot's first task and tasks created by an update do not count as attempts.
   const attempts = siblings.filter(
-    (one) => one.specVersion === task.specVersion && one.startAfter !== undefined && one.meta.createdAt >= since,
+    (candidate) =>
+      candidate.specVersion === task.specVersion &&
+      candidate.startAfter !== undefined &&
+      candidate.meta.createdAt >= since,
   );
   return attempts.length < MaxAttempts;
 }
@@ -97,24 +104,24 @@ export function shouldRestart(task: Task, siblings: readonly Task[]): boolean {
 export function promote(
   steady: readonly Slot[],
   tasks: readonly Task[],
-  moment: Moment,
+  context: ReconcileContext,
   goal: "running" | "complete",
-): Verdict {
+): ReconcileResult {
   const waiting = steady
     .flatMap((slot) => slot.wanted)
     .filter((task) => task.desiredState === "ready" && !isTerminal(task));
-  const { service } = moment;
+  const { service } = context;
   const writers = waiting.length === 0 ? undefined : writersOf(service, tasks);
   const stopping =
     waiting.length === 0 || !waitsForAll(service)
       ? undefined
       : Map.groupBy(tasks.filter(isStopping), (task) => placeOf(service, task));
-  return merge(
+  return mergeResults(
     waiting.map((task) => {
       const place = placeOf(service, task);
-      if ((writers?.get(place) ?? []).length > 0) return nothing;
-      const dueAt = startOf(task, stopping?.get(place) ?? [], moment);
-      if (dueAt <= moment.now) return { actions: [{ kind: "want", task, desired: goal } as const], wakeAt: never };
+      if ((writers?.get(place) ?? []).length > 0) return noActions;
+      const dueAt = startOf(task, stopping?.get(place) ?? [], context);
+      if (dueAt <= context.now) return { actions: [{ kind: "want", task, desired: goal } as const], wakeAt: never };
       return { actions: [], wakeAt: dueAt };
     }),
   );
@@ -124,41 +131,43 @@ export function promote(
  * Returns when a waiting task may start. `stopping` lists the tasks in its slot that it must wait for in addition to
  * `startAfterTask`.
  */
-function startOf(task: Task, stopping: readonly Task[], moment: Moment): Instant {
-  const { service, view, now } = moment;
+function startOf(task: Task, stopping: readonly Task[], context: ReconcileContext): Instant {
+  const { service, view, now } = context;
   const delayedUntil = startAfterOf(task) ?? now;
   const old = task.startAfterTask === undefined ? undefined : view.task(task.startAfterTask);
   // For a fenced service, `promote` has already checked that no task in the slot can still be running.
   if (isFenced(service)) return delayedUntil;
-  if (old !== undefined && isLive(old) && isAwaited(task, old, moment)) return never; // The old task is still desired.
-  if (old !== undefined && sharesWith(task, old)) return never; // The old task's worker will eventually stop it.
+  if (old !== undefined && isLive(old) && isAwaited(task, old, context)) return never; // The old task is still desired.
+  if (old !== undefined && inheritsResourcesFrom(task, old)) return never; // The old task's worker will eventually stop it.
   const awaited = old === undefined ? stopping : [...stopping, old];
-  return maxOf([delayedUntil, ...awaited.map((one) => overAt(one, moment, task.homeId))]);
+  return maxOf([delayedUntil, ...awaited.map((candidate) => getPresumedStopTime(candidate, context, task.homeId))]);
 }
 
 /**
  * Whether to wait for a live old task. Its node must be in the swarm, and be up, expected to return, or the same as the
  * new task's node.
  */
-function isAwaited({ nodeId }: Task, old: Task, { service, view, now }: Moment): boolean {
+function isAwaited({ nodeId }: Task, old: Task, { service, view, now }: ReconcileContext): boolean {
   const node = old.nodeId === undefined ? undefined : view.node(old.nodeId);
-  return node !== undefined && (node.id === nodeId || isHeld(service, node, now));
+  return node !== undefined && (node.id === nodeId || isNodeRetained(service, node, now));
 }
 
 /**
  * Builds the replacement for a lost task. The restart delay applies only if the task itself failed: a moved task is
  * healthy, and a node failure has already had its grace period. The failure count carries over to the replacement.
  */
-export function replacement(slot: Slot, lost: Task, loss: Loss, { service, view, now }: Moment): StartAction {
+export function replacement(slot: Slot, lost: Task, loss: Loss, { service, view, now }: ReconcileContext): StartAction {
   const neverStarted = lost.desiredState === "ready";
   const moved = { delayMs: 0, ...(lost.restart === undefined ? {} : { restart: lost.restart }) };
   const { delayMs, restart } = loss === "ended" ? nextRestart(lost, service) : moved;
   const due = now + delayMs;
   const startAfter = neverStarted ? Math.max(due, startAfterOf(lost) ?? 0) : due;
   const mayRun =
-    loss === "evicted" || isDisplaced(loss) || (loss !== "gone" && loss !== "ended" && isAtHome(lost, service));
+    loss === "evicted" ||
+    isDisplaced(loss) ||
+    (loss !== "gone" && loss !== "ended" && isPinnedByVolumes(lost, service));
   const stopping = mayRun ? lost.id : undefined;
-  const before = isBarred(lost, view) ? undefined : lost.startAfterTask;
+  const before = isBlockedByUnkillableTask(lost, view) ? undefined : lost.startAfterTask;
   const startAfterTask = neverStarted ? before : stopping;
   const place = slot.nodeId === undefined ? {} : { nodeId: slot.nodeId };
   const waitFor = startAfterTask === undefined ? {} : { startAfterTask };

@@ -2,19 +2,19 @@ import { never } from "../../../base/clock.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isDesiredAlive, type Task } from "../../../model/task/task.ts";
-import { type Verdict, wantAll } from "./action.ts";
+import { type ReconcileResult, setDesiredStates } from "./action.ts";
 
 /**
  * A stopped service runs no tasks, but keeps its history and logs. When it is started again, its earlier tasks are
  * removed, so that neither their failed attempts nor the restart policy can block the start. Returns undefined if there
  * is nothing to do.
  */
-export function reconcileHalt(service: Service, tasks: readonly Task[]): Verdict | undefined {
+export function reconcileHalt(service: Service, tasks: readonly Task[]): ReconcileResult | undefined {
   if (getServiceSettings(service.spec).isStopped)
-    return { actions: wantAll(tasks.filter(isToStop), "shutdown"), wakeAt: never };
+    return { actions: setDesiredStates(tasks.filter(isToStop), "shutdown"), wakeAt: never };
   const startedAt = service.startedAt ?? 0;
   const past = tasks.filter((task) => task.meta.createdAt < startedAt && !isDesiredAlive(task));
-  const actions = wantAll(past, "remove");
+  const actions = setDesiredStates(past, "remove");
   return actions.length === 0 ? undefined : { actions, wakeAt: never };
 }
 

@@ -1,8 +1,8 @@
 import type { View } from "../../../model/cluster/view.ts";
 import { compareStates, isAssigned, isSuccessor, isTerminal, type Task } from "../../../model/task/task.ts";
 import { addressesPerNode } from "../../../scheduler/filter.ts";
-import { demandOf, hostPortsOf, takesPart } from "../../../scheduler/load.ts";
-import { isKeptOffBy, lacksAddressOn } from "../place/blocked.ts";
+import { demandOf, holdsResources, hostPortsOf } from "../../../scheduler/load.ts";
+import { isRejectedBy, lacksAddressOn } from "../place/blocked.ts";
 import { isUnkillable } from "./stopping.ts";
 
 /*
@@ -13,18 +13,18 @@ import { isUnkillable } from "./stopping.ts";
 /** Whether a running task may be stopped because its successor is as prepared as it can be. */
 export function mayTakeOver(successor: Task, old: Task, view: View): boolean {
   if (old.status.state !== "running") return true; // The old task is not serving traffic.
-  return compareStates(successor.status.state, "ready") >= 0 || lacksWhatItHolds(successor, old, view);
+  return compareStates(successor.status.state, "ready") >= 0 || needsPredecessorAddress(successor, old, view);
 }
 
 /**
  * Whether the successor is waiting for an address that the old task holds. Unlike other resources, an address cannot be
  * shared with a waiting successor.
  */
-function lacksWhatItHolds(successor: Task, old: Task, view: View): boolean {
+function needsPredecessorAddress(successor: Task, old: Task, view: View): boolean {
   if (successor.status.error === undefined || isAssigned(successor)) return false;
   const networks = old.attachments.flatMap(({ networkId }) => view.network(networkId) ?? []);
   if (successor.status.state === "new") return networks.some((network) => lacksAddressOn(network, successor));
-  if (old.nodeId === undefined || !isKeptOffBy("address", successor)) return false;
+  if (old.nodeId === undefined || !isRejectedBy("address", successor)) return false;
   const held = [...view.tasksOfNode(old.nodeId)].filter((task) => isAssigned(task) && !isTerminal(task));
   return held.length >= addressesPerNode;
 }
@@ -36,17 +36,17 @@ function lacksWhatItHolds(successor: Task, old: Task, view: View): boolean {
 export function isExcludedBy(old: Task, next: Task): boolean {
   if (next.desiredState !== "running" || next.status.state !== "pending" || old.status.state !== "running")
     return false;
-  if (isKeptOffBy("maxReplicas", next)) return true;
+  if (isRejectedBy("maxReplicas", next)) return true;
   const held = hostPortsOf(old.ports);
-  return isKeptOffBy("hostPort", next) && hostPortsOf(next.ports).some((port) => held.includes(port));
+  return isRejectedBy("hostPort", next) && hostPortsOf(next.ports).some((port) => held.includes(port));
 }
 
 /**
  * Whether the successor inherits the old task's resources on its node, and so cannot start until the old task is gone.
  */
-export function sharesWith(successor: Task, old: Task): boolean {
+export function inheritsResourcesFrom(successor: Task, old: Task): boolean {
   if (!isSuccessor(successor) || successor.nodeId === undefined || successor.nodeId !== old.nodeId) return false;
-  if (!isAssigned(successor) || !takesPart(old)) return false;
+  if (!isAssigned(successor) || !holdsResources(old)) return false;
   const { nanoCpus, memoryBytes, generic, hostPorts } = demandOf(successor.spec, successor.ports);
   return nanoCpus > 0 || memoryBytes > 0 || generic.size > 0 || hostPorts.length > 0;
 }
@@ -54,8 +54,8 @@ export function sharesWith(successor: Task, old: Task): boolean {
 /**
  * Whether the successor inherits resources from an unkillable task. It then needs a different node, if there is one.
  */
-export function isBarred(successor: Task, view: View): boolean {
+export function isBlockedByUnkillableTask(successor: Task, view: View): boolean {
   const { startAfterTask, homeId } = successor;
   const old = startAfterTask === undefined || homeId !== undefined ? undefined : view.task(startAfterTask);
-  return old !== undefined && isUnkillable(old) && sharesWith(successor, old);
+  return old !== undefined && isUnkillable(old) && inheritsResourcesFrom(successor, old);
 }

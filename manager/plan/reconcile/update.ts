@@ -16,8 +16,15 @@ import {
   type TaskRestart,
 } from "../../../model/task/task.ts";
 import type { Slot } from "../index/slot.ts";
-import { type Action, merge, nothing, type StartAction, type Verdict, wantAll } from "./action.ts";
-import type { Allowance } from "./availability.ts";
+import {
+  type Action,
+  mergeResults,
+  noActions,
+  type ReconcileResult,
+  type StartAction,
+  setDesiredStates,
+} from "./action.ts";
+import type { DisruptionBudget } from "./availability.ts";
 import { nextRestart } from "./back-off.ts";
 import { isOutdated } from "./outdated.ts";
 import { isExcludedBy, mayTakeOver } from "./take-over.ts";
@@ -34,14 +41,14 @@ export interface UpdateInput {
   readonly vacant: number;
   readonly view: View;
   readonly now: Instant;
-  readonly allowance: Allowance;
+  readonly allowance: DisruptionBudget;
 }
 
 /**
  * Performs one step of a rolling update. Progress is derived from the rows every time (which slots still have outdated
  * tasks, and the state of the tasks that the update created), so an update survives a leader change.
  */
-export function updateSlots(input: UpdateInput): Verdict {
+export function updateSlots(input: UpdateInput): ReconcileResult {
   const { service, steady, leaving = [] } = input;
   // A handover is possible only in a slot with several tasks.
   const shared = steady.filter(({ wanted }) => wanted.length > 1);
@@ -53,26 +60,27 @@ export function updateSlots(input: UpdateInput): Verdict {
   const running = state === "updating" || state === "rollback_started";
   if (!running && dirty.length === 0 && !leaving.some((slot) => isDirty(slot, input))) return stopped;
   const free = dirty.filter((slot) => (handovers.get(slot) ?? []).length === 0);
-  return merge([stopped, progress(input, { dirty, free })]);
+  return mergeResults([stopped, progress(input, { dirty, free })]);
 }
 
 /** `dirty` slots still need updating. `free` slots are dirty slots with no handover in progress. */
 function progress(
   input: UpdateInput,
   { dirty, free }: { readonly dirty: readonly Slot[]; readonly free: readonly Slot[] },
-): Verdict {
+): ReconcileResult {
   const { service, slots, now } = input;
   const begun = service.updateStatus?.completedAt === undefined ? service.updateStatus : undefined;
   const status = begun ?? { state: "updating", startedAt: now, message: "update in progress" };
   const config = configOf(service, status);
-  const made = slots.flatMap((slot) => newestMade(slot, input, status.startedAt));
+  const created = slots.flatMap((slot) => getNewestUpdateTask(slot, input, status.startedAt));
   const failure = failureOf(config, input, { dirty, since: status.startedAt });
-  if (failure !== undefined) return { actions: [failed(service, status, config, failure)], wakeAt: never };
+  if (failure !== undefined) return { actions: [handleFailure(service, status, config, failure)], wakeAt: never };
 
-  const busy = made.filter((task) => busyUntil(task, config) > now);
-  const room = (config.Parallelism ?? 1) === 0 ? dirty.length : Math.max(0, (config.Parallelism ?? 1) - busy.length);
+  const busy = created.filter((task) => busyUntil(task, config) > now);
+  const freeSlots =
+    (config.Parallelism ?? 1) === 0 ? dirty.length : Math.max(0, (config.Parallelism ?? 1) - busy.length);
   const chosen = free.map((slot) => replace(slot, config, input));
-  const started = affordable(chosen, room, input.allowance);
+  const started = selectSteps(chosen, freeSlots, input.allowance);
   const announce: readonly Action[] = begun === undefined ? [{ kind: "updateStatus", status }] : [];
   const steps = [
     { actions: announce, wakeAt: never },
@@ -80,15 +88,19 @@ function progress(
     ...chosen.filter((step) => step.actions.length === 0),
     ...busy.map((task) => ({ actions: [], wakeAt: busyUntil(task, config) })),
   ];
-  return merge(dirty.length > 0 ? steps : [...steps, completion(input, status, made, config)]);
+  return mergeResults(dirty.length > 0 ? steps : [...steps, completion(input, status, created, config)]);
 }
 
 /** Selects as many steps as the parallelism allows, skipping steps that would exceed the disruption budget. */
-function affordable(steps: readonly Verdict[], room: number, allowance: Allowance): readonly Verdict[] {
-  const chosen: Verdict[] = [];
+function selectSteps(
+  steps: readonly ReconcileResult[],
+  freeSlots: number,
+  allowance: DisruptionBudget,
+): readonly ReconcileResult[] {
+  const chosen: ReconcileResult[] = [];
   for (const step of steps) {
     const stopped = step.actions.flatMap((action) => (action.kind === "want" ? [action.task] : []));
-    if (chosen.length < room && step.actions.length > 0 && allowance.take(stopped)) chosen.push(step);
+    if (chosen.length < freeSlots && step.actions.length > 0 && allowance.take(stopped)) chosen.push(step);
   }
   return chosen;
 }
@@ -102,34 +114,34 @@ function handOver(slot: Slot, { service, view, allowance }: UpdateInput): readon
   const live = slot.wanted.filter(isLive);
   const old = live.filter((task) => isOutdated(task, service, view));
   const clean = live.filter((task) => !old.includes(task));
-  const heir = clean.find((task) => task.status.state === "running") ?? clean[0];
-  if (heir === undefined) return wantAll(preparedInVain(old), "shutdown");
+  const survivor = clean.find((task) => task.status.state === "running") ?? clean[0];
+  if (survivor === undefined) return setDesiredStates(findSupersededSuccessors(old), "shutdown");
   const obstacle = getServiceSettings(service.spec).isAllNeeded
     ? undefined
-    : old.find((task) => isExcludedBy(task, heir));
+    : old.find((task) => isExcludedBy(task, survivor));
   if (obstacle !== undefined) {
-    const { restart } = heir;
+    const { restart } = survivor;
     const count = restart === undefined ? {} : { restart };
-    return [...wantAll([heir], "remove"), { ...successorIn(slot), startAfterTask: obstacle.id, ...count }];
+    return [...setDesiredStates([survivor], "remove"), { ...successorIn(slot), startAfterTask: obstacle.id, ...count }];
   }
-  const spare = spareOf(clean, heir);
+  const spare = findSurplusTasks(clean, survivor);
   const config = configOf(service, service.updateStatus);
   const isOver = (task: Task): boolean => {
-    if (heir.status.state === "running") return true;
+    if (survivor.status.state === "running") return true;
     // Use the successor's own state rather than the current update order. Otherwise a successor that waits for the old
     // task to stop would wait forever.
-    if (heir.desiredState === "ready") return mayTakeOver(heir, task, view);
+    if (survivor.desiredState === "ready") return mayTakeOver(survivor, task, view);
     return config.Order !== "start-first";
   };
   const done = [...old.filter(isOver), ...spare];
-  return wantAll(
+  return setDesiredStates(
     done.filter((task) => allowance.take([task])),
     "shutdown",
   );
 }
 
 /** Returns the successors with a superseded spec whose predecessor is still live. */
-function preparedInVain(old: readonly Task[]): readonly Task[] {
+function findSupersededSuccessors(old: readonly Task[]): readonly Task[] {
   return old.filter((task) => isSuccessor(task) && old.some(({ id }) => id === task.startAfterTask));
 }
 
@@ -138,44 +150,44 @@ function preparedInVain(old: readonly Task[]): readonly Task[] {
  * Otherwise all tasks except the survivor stop. If any task is `away`, only the moved task may stop, because the
  * survivor is not yet known.
  */
-function spareOf(clean: readonly Task[], heir: Task): readonly Task[] {
-  const there = clean.filter((task) => task.away === undefined);
-  const successor = there.find(({ replaces }) => there.some(({ id }) => id === replaces));
-  if (there.length < clean.length) {
-    return successor?.status.state === "running" ? there.filter(({ id }) => id === successor.replaces) : [];
+function findSurplusTasks(clean: readonly Task[], survivor: Task): readonly Task[] {
+  const reachable = clean.filter((task) => task.away === undefined);
+  const successor = reachable.find(({ replaces }) => reachable.some(({ id }) => id === replaces));
+  if (reachable.length < clean.length) {
+    return successor?.status.state === "running" ? reachable.filter(({ id }) => id === successor.replaces) : [];
   }
-  if (successor === undefined) return clean.filter((task) => task !== heir);
+  if (successor === undefined) return clean.filter((task) => task !== survivor);
   return successor.status.state === "running" ? clean.filter((task) => task !== successor) : [];
 }
 
 function isDirty(slot: Slot, { service, view }: UpdateInput): boolean {
-  const judged = slot.wanted.length > 0 ? slot.wanted : slot.tasks.slice(-1);
-  return judged.length > 0 && judged.every((task) => isOutdated(task, service, view));
+  const evaluations = slot.wanted.length > 0 ? slot.wanted : slot.tasks.slice(-1);
+  return evaluations.length > 0 && evaluations.every((task) => isOutdated(task, service, view));
 }
 
 /** Returns the update step for one slot. If the slot must wait before retrying, the result has only a `wakeAt`. */
-function replace(slot: Slot, config: UpdateConfig, { service, now }: UpdateInput): Verdict {
+function replace(slot: Slot, config: UpdateConfig, { service, now }: UpdateInput): ReconcileResult {
   const successor = successorIn(slot);
   const live = slot.wanted.filter(isLive);
-  const here = counted(slot);
-  const keep = here.findLast((task) => task.status.state === "running") ?? here.at(-1);
+  const present = getActiveTasks(slot);
+  const keep = present.findLast((task) => task.status.state === "running") ?? present.at(-1);
   if (keep === undefined) return { actions: [{ ...successor, desired: "running" }], wakeAt: never };
   const isStartFirst = config.Order === "start-first";
   if (!isStartFirst && keep.status.state !== "running") {
     const startAfterTask = (keep.desiredState === "ready" ? keep.startAfterTask : undefined) ?? keep.id;
     const next = { ...successor, startAfterTask };
-    return { actions: [next, ...wantAll(live, "shutdown")], wakeAt: never };
+    return { actions: [next, ...setDesiredStates(live, "shutdown")], wakeAt: never };
   }
   const { retryAt, restart } = retryOf(slot, keep, service);
   if (retryAt > now) return { actions: [], wakeAt: retryAt };
   // An unassigned task serves no traffic, and must not take the node that its successor could use.
-  const others = live.filter((task) => task !== keep || !isAssigned(task));
+  const obsolete = live.filter((task) => task !== keep || !isAssigned(task));
   const count = restart === undefined ? {} : { restart };
   // Stop-first: the successor is prepared while the old task runs, and only then is the old task stopped.
   const next = isStartFirst
     ? ({ ...successor, desired: "running", ...count } as const)
     : { ...successor, startAfterTask: keep.id, ...count };
-  return { actions: [...wantAll(others, "shutdown"), next], wakeAt: never };
+  return { actions: [...setDesiredStates(obsolete, "shutdown"), next], wakeAt: never };
 }
 
 /** Builds a task with the new spec, which is prepared while its predecessor runs. */
@@ -191,32 +203,33 @@ function retryOf(
   service: Service,
 ): { readonly retryAt: Instant; readonly restart?: TaskRestart } {
   const newest = slot.tasks.at(-1);
-  if (newest === undefined || newest === keep || newest.byUpdate !== true || !exitedOnItsOwn(newest)) return atOnce;
-  if (newest.specVersion !== service.specVersion) return atOnce; // The new spec may work.
+  if (newest === undefined || newest === keep || newest.byUpdate !== true || !exitedOnItsOwn(newest))
+    return retryImmediately;
+  if (newest.specVersion !== service.specVersion) return retryImmediately; // The new spec may work.
   const { delayMs, restart } = nextRestart(newest, service);
   return { retryAt: newest.status.timestamp + delayMs, ...(restart === undefined ? {} : { restart }) };
 }
 
-const atOnce = { retryAt: 0 };
+const retryImmediately = { retryAt: 0 };
 
 /**
  * Returns the task that represents this slot in the update: the newest task that the update created, or its replacement
  * if it was moved to another node.
  */
-function newestMade(slot: Slot, { service }: UpdateInput, since: Instant): readonly Task[] {
+function getNewestUpdateTask(slot: Slot, { service }: UpdateInput, since: Instant): readonly Task[] {
   const current = slot.tasks.filter((task) => task.specVersion === service.specVersion && task.meta.createdAt >= since);
-  const made = current.findLast((task) => task.byUpdate === true);
-  if (made === undefined) return [];
-  const here = counted(slot);
-  if (here.includes(made) || exitedOnItsOwn(made)) return [made];
-  return [current.findLast((task) => here.includes(task)) ?? made];
+  const created = current.findLast((task) => task.byUpdate === true);
+  if (created === undefined) return [];
+  const present = getActiveTasks(slot);
+  if (present.includes(created) || exitedOnItsOwn(created)) return [created];
+  return [current.findLast((task) => present.includes(task)) ?? created];
 }
 
 /** Returns the slot's live tasks. `away` tasks are included only if there are no others. */
-function counted(slot: Slot): readonly Task[] {
+function getActiveTasks(slot: Slot): readonly Task[] {
   const live = slot.wanted.filter(isLive);
-  const here = live.filter((task) => task.away === undefined);
-  return here.length > 0 ? here : live;
+  const present = live.filter((task) => task.away === undefined);
+  return present.length > 0 ? present : live;
 }
 
 /**
@@ -241,23 +254,23 @@ function failureOf(
   { dirty, since }: { readonly dirty: readonly Slot[]; readonly since: Instant },
 ): Task | undefined {
   if (config.FailureAction === "continue") return undefined;
-  const tried = slots.map((slot) => ({ slot, made: madeBy(slot, service, since) }));
+  const tried = slots.map((slot) => ({ slot, made: getTasksCreatedByUpdate(slot, service, since) }));
   // Schedulers such as swarm-cronjob rerun a one-shot service by updating it. The first completed task must not keep
   // the other slots from running, and pausing would protect no running task.
   const isRerun = dirty.length > 0 && !dirty.some(({ wanted }) => wanted.some(isLive));
-  const failures = tried.flatMap(({ made }) => {
+  const failures = tried.flatMap(({ made: created }) => {
     // A failure is cancelled only by a later task that has reached the running state.
-    const newest = made.findLast((task) => exitedOnItsOwn(task) || task.status.runningAt !== undefined);
+    const newest = created.findLast((task) => exitedOnItsOwn(task) || task.status.runningAt !== undefined);
     if (isRerun && newest?.status.state === "complete") return [];
     return newest !== undefined && failedEarly(newest, config) ? [newest] : [];
   });
   const left = new Set(dirty);
-  const count = tried.filter(({ slot, made }) => made.length > 0 || left.has(slot)).length;
+  const count = tried.filter(({ slot, made: created }) => created.length > 0 || left.has(slot)).length;
   return failures.length / Math.max(1, count) > (config.MaxFailureRatio ?? 0) ? failures.at(-1) : undefined;
 }
 
 /** Returns the tasks that this update created in a slot, oldest first. */
-function madeBy(slot: Slot, service: Service, since: Instant): readonly Task[] {
+function getTasksCreatedByUpdate(slot: Slot, service: Service, since: Instant): readonly Task[] {
   return slot.tasks.filter(
     (task) => task.byUpdate === true && task.specVersion === service.specVersion && task.meta.createdAt >= since,
   );
@@ -269,7 +282,7 @@ function failedEarly(task: Task, config: UpdateConfig): boolean {
   return runningAt === undefined || timestamp - runningAt <= monitorMs(config);
 }
 
-function failed(service: Service, status: UpdateStatus, config: UpdateConfig, { id }: Task): Action {
+function handleFailure(service: Service, status: UpdateStatus, config: UpdateConfig, { id }: Task): Action {
   const because = `due to failure or early termination of task ${id}`;
   const wantsRollback = config.FailureAction === "rollback";
   const rollingBack = status.state === "rollback_started";
@@ -282,16 +295,21 @@ function failed(service: Service, status: UpdateStatus, config: UpdateConfig, { 
 }
 
 /** Completes the update once all slots are running the new spec and the monitor period of the last slot has elapsed. */
-function completion(input: UpdateInput, status: UpdateStatus, made: readonly Task[], config: UpdateConfig): Verdict {
+function completion(
+  input: UpdateInput,
+  status: UpdateStatus,
+  created: readonly Task[],
+  config: UpdateConfig,
+): ReconcileResult {
   const { slots, steady, vacant, service, view, now } = input;
-  if (vacant > 0 || steady.length < slots.length) return nothing; // The planner runs again immediately.
-  const live = slots.flatMap(counted);
+  if (vacant > 0 || steady.length < slots.length) return noActions; // The planner runs again immediately.
+  const live = slots.flatMap(getActiveTasks);
   const outdated = live.some((task) => isOutdated(task, service, view));
   const starting = live.some(
     (task) => task.meta.createdAt >= status.startedAt && compareStates(task.status.state, "running") < 0,
   );
-  if (outdated || starting) return nothing;
-  const dueAt = Math.max(0, maxOf(made.map((task) => settledAt(task) + monitorMs(config))));
+  if (outdated || starting) return noActions;
+  const dueAt = Math.max(0, maxOf(created.map((task) => settledAt(task) + monitorMs(config))));
   if (dueAt > now) return { actions: [], wakeAt: dueAt };
   const rollback = status.state === "rollback_started";
   const done: UpdateStatus = {

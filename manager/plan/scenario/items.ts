@@ -1,20 +1,20 @@
 import { assertPresent } from "../../../base/assert.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { AssignmentItem, Assignments } from "../../../model/task/assignment.ts";
-import { Assigner, type Wanted } from "../../assign/assigner.ts";
+import { Assigner, type DesiredAssignments } from "../../assign/assigner.ts";
 import type { State } from "../../store/state.ts";
 
 /** Computes all of a node's items with a new assigner. */
 export function itemsFor(state: State, node: NodeId): Assignments {
-  return flat(new Assigner(() => state).wantedOf(node));
+  return flattenAssignments(new Assigner(() => state).wantedOf(node));
 }
 
 /** Flattens the assignments into one map, as the worker stores them. */
-export function flat(wanted: Wanted | undefined): Assignments {
+export function flattenAssignments(assignments: DesiredAssignments | undefined): Assignments {
   const items = new Map<string, AssignmentItem>();
-  for (const part of wanted?.shared ?? []) {
+  for (const part of assignments?.shared ?? []) {
     for (const key of part.keys()) items.set(key, assertPresent(part.get(key), "the item for a listed key").item);
   }
-  for (const [key, item] of wanted?.own ?? []) items.set(key, item);
+  for (const [key, item] of assignments?.own ?? []) items.set(key, item);
   return items;
 }

@@ -43,11 +43,11 @@ export class Printer {
 
   revisions(service: Service): readonly string[] {
     const { number } = getCurrentRevision(service);
-    return listRevisions(service).map((one) => {
-      const { Replicated } = one.spec.Mode;
-      const image = one.spec.TaskTemplate.ContainerSpec.Image;
-      const mark = one.number === number ? " runs" : "";
-      return `${one.number} ${image} replicas=${Replicated?.Replicas ?? 1} v${one.specVersion}${mark}`;
+    return listRevisions(service).map((revision) => {
+      const { Replicated } = revision.spec.Mode;
+      const image = revision.spec.TaskTemplate.ContainerSpec.Image;
+      const mark = revision.number === number ? " runs" : "";
+      return `${revision.number} ${image} replicas=${Replicated?.Replicas ?? 1} v${revision.specVersion}${mark}`;
     });
   }
 
@@ -130,13 +130,13 @@ export class Printer {
   }
 
   #addresses(task: Task): string {
-    const legs = task.attachments.map(({ address }) => address);
+    const addresses = task.attachments.map(({ address }) => address);
     const ports = task.ports.map((port) => `${port.PublishedPort ?? 0}:${port.TargetPort}:${port.PublishMode}`);
     const resources = (task.genericResources ?? []).map(
       ({ NamedResourceSpec: named, DiscreteResourceSpec: counted }) =>
         `${named?.Kind ?? counted?.Kind}=${named?.Value ?? counted?.Value}`,
     );
-    return [...legs, ...ports, ...resources].map((text) => ` ${text}`).join("");
+    return [...addresses, ...ports, ...resources].map((text) => ` ${text}`).join("");
   }
 
   #serviceLine(service: Service): string {
@@ -210,9 +210,9 @@ export class Printer {
 
 function runText({ due, iteration, startedAt, endedAt, outcome, error }: JobRun): string {
   const times = { due, started: startedAt, ended: endedAt };
-  const words = Object.entries(times).flatMap(([name, at]) => (at === undefined ? [] : [`${name}=${at / 1000}`]));
+  const args = Object.entries(times).flatMap(([name, at]) => (at === undefined ? [] : [`${name}=${at / 1000}`]));
   const end = error === undefined ? outcome : `${outcome} (${error})`;
-  return [...(iteration === undefined ? [] : [`run ${iteration}`]), ...words, end].join(" ");
+  return [...(iteration === undefined ? [] : [`run ${iteration}`]), ...args, end].join(" ");
 }
 
 function sticky({ isSticky }: { readonly isSticky?: true }): string {

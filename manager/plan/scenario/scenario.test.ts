@@ -5,76 +5,76 @@ import type { AssignmentItem } from "../../../model/task/assignment.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { filters } from "../../../scheduler/filter.ts";
 import { Assigner } from "../../assign/assigner.ts";
-import { type Cover, CoveredView } from "../aside/covered.ts";
-import { flat, itemsFor } from "./items.ts";
-import { Script } from "./script.ts";
-import type { WorldOptions } from "./world.ts";
+import { MaskedView, type RowMask } from "../aside/covered.ts";
+import { flattenAssignments, itemsFor } from "./items.ts";
+import { ScenarioRunner } from "./script.ts";
+import type { TestLeaderOptions } from "./world.ts";
 
-const folder = new URL("./", import.meta.url);
-const files = readdirSync(folder).filter((name) => name.endsWith(".txt"));
+const directory = new URL("./", import.meta.url);
+const files = readdirSync(directory).filter((name) => name.endsWith(".txt"));
 
 test("finds the scenario files", () => {
   expect(files.length).toBeGreaterThanOrEqual(80);
 });
 
 test.each(files)("%s", (file) => {
-  const want = readFileSync(new URL(file, folder), "utf8");
+  const want = readFileSync(new URL(file, directory), "utf8");
   // The leader applies its own rows without decoding its entry. Followers decode the entry, and must get identical
   // rows.
   const got = told(want, { compare: (decided, read) => expect(read).toStrictEqual(decided) });
-  if (process.env["REWRITE"] === "1") writeFileSync(new URL(file, folder), got);
+  if (process.env["REWRITE"] === "1") writeFileSync(new URL(file, directory), got);
   expect(got).toBe(want);
 });
 
 test.each(files)(
   "%s: gives the same result with per-slot reconciliation and a discarded plan before each cycle",
   (file) => {
-    const want = readFileSync(new URL(file, folder), "utf8");
+    const want = readFileSync(new URL(file, directory), "utf8");
     expect(told(want, { wholeMax: 0 })).toBe(want);
     expect(told(want, { wholeMax: 0, rehearse: true })).toBe(want);
   },
 );
 
 test.each(files)("%s: computes the same assignments incrementally as from scratch", (file) => {
-  const script = new Script({});
+  const script = new ScenarioRunner({});
   const { world } = script;
   const assigner = new Assigner(() => world.state);
   world.onApplied = (changes) => {
-    assigner.committed(changes);
+    assigner.onCommit(changes);
     for (const { id } of world.state.nodes()) {
       // A secret may be removed before the last container that uses it has stopped.
       const isThere = ([, item]: [string, AssignmentItem]): boolean =>
         item.kind !== "secret" || world.state.get("secret", item.id) !== undefined;
-      const items = new Map([...flat(assigner.wantedOf(id))].filter(isThere));
+      const items = new Map([...flattenAssignments(assigner.wantedOf(id))].filter(isThere));
       expect(items).toEqual(itemsFor(world.state, id));
     }
   };
-  run(script, readFileSync(new URL(file, folder), "utf8"));
+  run(script, readFileSync(new URL(file, directory), "utf8"));
 });
 
 afterEach(() => {
   vi.restoreAllMocks();
 });
 
-const refusals = files.filter((name) =>
-  /no suitable node|no address left/.test(readFileSync(new URL(name, folder), "utf8")),
+const failures = files.filter((name) =>
+  /no suitable node|no address left/.test(readFileSync(new URL(name, directory), "utf8")),
 );
 
-test.each(refusals)("%s: does not depend on the wording of the scheduler's messages", (file) => {
+test.each(failures)("%s: does not depend on the wording of the scheduler's messages", (file) => {
   for (const filter of filters) {
     const { explain } = filter;
     vi.spyOn(filter, "explain").mockImplementation((nodes) => [...explain(nodes)].reverse().join(""));
   }
   const unsaid = (text: string): string => text.replace(/(no suitable node) \([^)]*\)/g, "$1");
-  const want = readFileSync(new URL(file, folder), "utf8");
+  const want = readFileSync(new URL(file, directory), "utf8");
   expect(unsaid(told(want, {}))).toBe(unsaid(want));
 });
 
-test.each(refusals)("%s: works with tasks from older versions that have only an error message", (file) => {
+test.each(failures)("%s: works with tasks from older versions that have only an error message", (file) => {
   const seen = new WeakMap<object, object>();
-  const cover: Cover = {
-    isKept: () => false,
-    seen<Name extends TableName>(table: Name, row: Rows[Name]): Rows[Name] {
+  const cover: RowMask = {
+    isReadOnly: () => false,
+    maskRow<Name extends TableName>(table: Name, row: Rows[Name]): Rows[Name] {
       if (table !== "task") return row;
       const { blocked: _, ...status } = (row as Task).status; // The cast is safe because the table name determines the row type.
       const former = seen.get(row) ?? { ...row, status };
@@ -82,14 +82,14 @@ test.each(refusals)("%s: works with tasks from older versions that have only an 
       return former as Rows[Name]; // The cast is safe because the row matches the table.
     },
   };
-  const want = readFileSync(new URL(file, folder), "utf8");
-  expect(told(want, { look: (state) => new CoveredView(state, cover) })).toBe(want);
+  const want = readFileSync(new URL(file, directory), "utf8");
+  expect(told(want, { wrapView: (state) => new MaskedView(state, cover) })).toBe(want);
 });
 
-function told(text: string, options: WorldOptions): string {
-  return run(new Script(options), text);
+function told(text: string, options: TestLeaderOptions): string {
+  return run(new ScenarioRunner(options), text);
 }
 
-function run(script: Script, text: string): string {
+function run(script: ScenarioRunner, text: string): string {
   return text.replace(/^([a-z]+.*)\n----\n((?:.+\n)*)/gm, (_, line: string) => `${line}\n----\n${script.run(line)}\n`);
 }

@@ -13,35 +13,35 @@ import {
   type TaskState,
 } from "../../../model/task/task.ts";
 import { explainService } from "../explain.ts";
-import { outageOf } from "../outage.ts";
-import { movesNow } from "../reconcile/rebalance.ts";
+import { simulateOutage } from "../outage.ts";
+import { previewMoves } from "../reconcile/rebalance.ts";
 import { Printer } from "./print.ts";
 import { networkSpec, serviceSpec } from "./spec.ts";
 import { storeStatus, volumeReport } from "./volumes.ts";
-import { joining, nodeStatus, type TurnResult, versionOf, World, type WorldOptions } from "./world.ts";
+import { type CycleResult, joinCommand, nodeStatus, TestLeader, type TestLeaderOptions, versionOf } from "./world.ts";
 
 /** Interprets the scenario language. Each line runs one planning cycle and prints the changes in its entry. */
-export class Script {
-  readonly world: World;
+export class ScenarioRunner {
+  readonly world: TestLeader;
   readonly print = new Printer(() => this.world.state);
 
-  constructor(options: WorldOptions = {}) {
-    this.world = new World(options);
+  constructor(options: TestLeaderOptions = {}) {
+    this.world = new TestLeader(options);
   }
 
   run(line: string): string {
-    const [verb = "", ...words] = line.split(" ");
+    const [verb = "", ...args] = line.split(" ");
     const command = this.#commands[verb];
     if (command === undefined) return `unknown command ${verb}`;
-    const lines = command(...words);
+    const lines = command(...args);
     return lines.length === 0 ? "no change" : lines.join("\n");
   }
 
-  readonly #commands: Readonly<Record<string, (...words: string[]) => readonly string[]>> = {
+  readonly #commands: Readonly<Record<string, (...args: string[]) => readonly string[]>> = {
     nodes: (...names) => names.flatMap((name) => this.#join(name)),
-    create: (name = "", ...words) =>
-      this.#command({ kind: "createService", spec: serviceSpec(name, this.#withIds(words)) }),
-    update: (name = "", ...words) => this.#update(name, (before) => serviceSpec(name, this.#withIds(words), before)),
+    create: (name = "", ...args) =>
+      this.#command({ kind: "createService", spec: serviceSpec(name, this.#withIds(args)) }),
+    update: (name = "", ...args) => this.#update(name, (before) => serviceSpec(name, this.#withIds(args), before)),
     scale: (name = "", count = "1") => this.#update(name, (before) => serviceSpec(name, [`replicas=${count}`], before)),
     autoscale: (name = "", from = "1", to = "1") =>
       this.#command({
@@ -51,10 +51,10 @@ export class Script {
         replicas: Number(to),
         reason: "busy",
       }),
-    stale: (name = "", ...words) => this.#update(name, (before) => serviceSpec(name, words, before), { behind: 1 }),
-    twice: (name = "", ...words) => this.#twice(name, words),
+    stale: (name = "", ...args) => this.#update(name, (before) => serviceSpec(name, args, before), { behind: 1 }),
+    twice: (name = "", ...args) => this.#twice(name, args),
     rebalance: (name = "") => this.#command({ kind: "rebalanceService", id: this.#service(name).id }),
-    moves: (name = "") => this.print.moves(movesNow(this.world.state, this.#service(name), this.world.now)),
+    moves: (name = "") => this.print.moves(previewMoves(this.world.state, this.#service(name), this.world.now)),
     rollbackto: (name = "", to = "1") =>
       this.#command({ kind: "rollBackService", id: this.#service(name).id, revision: Number(to) }),
     revisions: (name = "") => this.print.revisions(this.#service(name)),
@@ -70,13 +70,12 @@ export class Script {
         networks: [{ Target: this.#network(network).id, Aliases }],
         ports: [],
       }),
-    network: (name = "", ...words) => this.#command({ kind: "createNetwork", spec: networkSpec(name, words) }),
+    network: (name = "", ...args) => this.#command({ kind: "createNetwork", spec: networkSpec(name, args) }),
     netrm: (name = "") => this.#command({ kind: "removeNetwork", id: this.#network(name).id }),
     secret: (name = "") => this.#command({ kind: "createSecret", spec: { Name: name, Labels: {}, Data: "eA==" } }),
     secretrm: (name = "") => this.#command({ kind: "removeSecret", id: this.#secret(name) }),
     availability: (name = "", to = "active") => this.#node(name, { Availability: availabilityFrom(to) }),
-    label: (name = "", ...words) =>
-      this.#node(name, { Labels: Object.fromEntries(words.map((word) => word.split("="))) }),
+    label: (name = "", ...args) => this.#node(name, { Labels: Object.fromEntries(args.map((arg) => arg.split("="))) }),
     leave: (name = "") => this.#command({ kind: "setManager", nodeId: asId(name) }),
     role: (name = "", to = "worker") => this.#node(name, { Role: to === "manager" ? "manager" : "worker" }),
     kill: (...names) =>
@@ -84,11 +83,11 @@ export class Script {
     unknown: (...names) => this.#show(this.world.observe(...names.map((name) => nodeStatus(asId(name), "unknown")))),
     revive: (...names) => this.#show(this.world.observe(...names.map((name) => nodeStatus(asId(name), "ready")))),
     back: (name = "") => this.#back(asId(name)),
-    describe: (name = "", ...words) => this.#describe(name, words),
+    describe: (name = "", ...args) => this.#describe(name, args),
     noderm: (name = "", force = "") => this.#command({ kind: "removeNode", id: asId(name), force: force === "force" }),
     store: (name = "", storeId = name, hostname = name) =>
       this.#show(this.world.observe(storeStatus(this.world, name, { storeId, hostname }))),
-    holds: (name = "", ...words) => this.#command(volumeReport(this.world, name, words)),
+    holds: (name = "", ...args) => this.#command(volumeReport(this.world, name, args)),
     use: (name = "", node = "", empty = "") =>
       this.#command({ kind: "useVolume", name, nodeId: asId(node), allowEmpty: empty === "empty" }),
     forget: (name = "", node = "") => this.#command({ kind: "forgetVolume", name, nodeId: asId(node) }),
@@ -113,8 +112,8 @@ export class Script {
     const nodeId = asId<"node">(name);
     const manager = { raftId: Number(name.slice(1)), address: name };
     const joined = name.startsWith("m")
-      ? this.#show(this.world.turn([joining(name, "manager"), { kind: "setManager", nodeId, manager }]))
-      : this.#command(joining(name, "worker"));
+      ? this.#show(this.world.turn([joinCommand(name, "manager"), { kind: "setManager", nodeId, manager }]))
+      : this.#command(joinCommand(name, "worker"));
     return [...joined, ...this.#show(this.world.observe(nodeStatus(asId(name), "ready")))];
   }
 
@@ -136,10 +135,10 @@ export class Script {
   }
 
   /** Submits two updates with the same version in one cycle. Only one may succeed. */
-  #twice(name: string, words: readonly string[]): readonly string[] {
+  #twice(name: string, args: readonly string[]): readonly string[] {
     const { id, spec } = this.#service(name);
     const version = versionOf(this.world.state, "service", id);
-    const next = serviceSpec(name, words, spec);
+    const next = serviceSpec(name, args, spec);
     const command = {
       kind: "updateService",
       id,
@@ -162,14 +161,14 @@ export class Script {
    * Reports a new node description, for example cpus=2, named=gpu:a,b, counted=disk:3, full=/var/lib/docker or
    * at=192.168.1.9.
    */
-  #describe(name: string, words: readonly string[]): readonly string[] {
+  #describe(name: string, args: readonly string[]): readonly string[] {
     const id = asId<"node">(name);
     const before = assertPresent(
       assertPresent(this.world.state.node(id), `node ${name}`).description,
       "the node's description",
     );
-    const description = words.reduce((now, word) => described(now, word), before);
-    const at = words.find((word) => word.startsWith("at="))?.slice("at=".length);
+    const description = args.reduce((now, arg) => applyDescriptionOption(now, arg), before);
+    const at = args.find((arg) => arg.startsWith("at="))?.slice("at=".length);
     const status = { ...nodeStatus(id, "ready"), description, ...(at === undefined ? {} : { dataPathAddress: at }) };
     return this.#show(this.world.observe(status));
   }
@@ -187,10 +186,10 @@ export class Script {
   }
 
   #outage(nodeId: NodeId): readonly string[] {
-    return outageOf(this.world.state, nodeId, this.world.now).map(({ serviceId, tasks, moves, reasons }) => {
+    return simulateOutage(this.world.state, nodeId, this.world.now).map(({ serviceId, tasks, moves, reasons }) => {
       const name = this.world.state.service(serviceId)?.spec.Name;
-      const there = [...moves].map(([id, moved]) => `${moved} to ${id}`);
-      return `${name} loses ${tasks}: ${[...there, ...reasons].join("; ")}`;
+      const destinations = [...moves].map(([id, moved]) => `${moved} to ${id}`);
+      return `${name} loses ${tasks}: ${[...destinations, ...reasons].join("; ")}`;
     });
   }
 
@@ -234,11 +233,11 @@ export class Script {
     );
   }
 
-  #report(pairs: readonly string[], trouble?: string): readonly string[] {
+  #report(pairs: readonly string[], taskError?: string): readonly string[] {
     const observations = pairs.map((pair) => {
       const [alias = "", state = "", exitCode] = pair.split(/[=:]/);
       const task = assertPresent(this.print.task(alias), `task ${alias}`);
-      const error = exitCode === undefined ? trouble : `task: non-zero exit (${exitCode})`;
+      const error = exitCode === undefined ? taskError : `task: non-zero exit (${exitCode})`;
       const more = error === undefined ? {} : { error };
       return this.#reportOf(assertPresent(task.nodeId, `node of ${alias}`), task, state as TaskState, more); // The cast trusts the state name in the scenario file.
     });
@@ -279,7 +278,7 @@ export class Script {
     return [];
   }
 
-  #show({ changes, results }: TurnResult): readonly string[] {
+  #show({ changes, results }: CycleResult): readonly string[] {
     const errors = results.flatMap((result) =>
       result instanceof SkeinError ? [`${result.http} ${result.clientText}`] : [],
     );
@@ -287,11 +286,11 @@ export class Script {
   }
 
   /** Adds secret IDs, which specs require but scenario files omit. */
-  #withIds(words: readonly string[]): readonly string[] {
-    return words.map((word) => {
-      const name = word.startsWith("secret=") ? word.slice("secret=".length) : undefined;
+  #withIds(args: readonly string[]): readonly string[] {
+    return args.map((arg) => {
+      const name = arg.startsWith("secret=") ? arg.slice("secret=".length) : undefined;
       const secret = [...this.world.state.secrets()].find((row) => row.spec.Name === name);
-      return secret === undefined ? word : `secret=${secret.id}:${secret.spec.Name}`;
+      return secret === undefined ? arg : `secret=${secret.id}:${secret.spec.Name}`;
     });
   }
 
@@ -309,8 +308,8 @@ export class Script {
   }
 }
 
-function described(before: NodeDescription, word: string): NodeDescription {
-  const [key = "", value = ""] = word.split("=");
+function applyDescriptionOption(before: NodeDescription, arg: string): NodeDescription {
+  const [key = "", value = ""] = arg.split("=");
   const [kind = "", amount = ""] = value.split(":");
   const { genericResources = [] } = before;
   const named = amount.split(",").map((Value) => ({ NamedResourceSpec: { Kind: kind, Value } }));
@@ -322,8 +321,8 @@ function described(before: NodeDescription, word: string): NodeDescription {
   return { ...before, genericResources: [...genericResources, counted] };
 }
 
-function availabilityFrom(word: string): NodeSpec["Availability"] {
-  return word === "drain" || word === "pause" ? word : "active";
+function availabilityFrom(arg: string): NodeSpec["Availability"] {
+  return arg === "drain" || arg === "pause" ? arg : "active";
 }
 
 /** Returns the next state of a healthy container. */

@@ -11,16 +11,16 @@ import type {
 /**
  * Creates or updates a spec from options such as `replicas=3 image=web:2 port=8080:80 constraint=node.role==worker`.
  */
-export function serviceSpec(name: string, words: readonly string[], before?: ServiceSpec): ServiceSpec {
+export function serviceSpec(name: string, args: readonly string[], before?: ServiceSpec): ServiceSpec {
   const start: ServiceSpec = before ?? {
     Name: name,
     Labels: {},
     TaskTemplate: template("web:1"),
     Mode: { Replicated: {} },
   };
-  return words.reduce((spec, word) => {
-    const at = word.indexOf("=");
-    return at < 0 ? applied(spec, word, "") : applied(spec, word.slice(0, at), word.slice(at + 1));
+  return args.reduce((spec, arg) => {
+    const at = arg.indexOf("=");
+    return at < 0 ? applyOption(spec, arg, "") : applyOption(spec, arg.slice(0, at), arg.slice(at + 1));
   }, start);
 }
 
@@ -28,7 +28,7 @@ function template(image: string): TaskSpec {
   return { ContainerSpec: { Image: image }, ForceUpdate: 0, Runtime: "container" };
 }
 
-function applied(spec: ServiceSpec, key: string, value: string): ServiceSpec {
+function applyOption(spec: ServiceSpec, key: string, value: string): ServiceSpec {
   const task = spec.TaskTemplate;
   const withTask = (part: Partial<TaskSpec>): ServiceSpec => ({ ...spec, TaskTemplate: { ...task, ...part } });
   const [first = "", second = "", third = "", fourth = ""] = value.split(":");
@@ -139,10 +139,10 @@ function added(constraints: readonly string[] | undefined, value: string): reado
 }
 
 /** Parses `skein.schedule=0~8~*~*~1` (`~` stands for a space), `tier:front`, or `tier` to remove the label. */
-function relabelled(labels: ServiceSpec["Labels"], word: string): ServiceSpec["Labels"] {
-  const [name = "", ...value] = word.split(word.includes("=") ? "=" : ":");
-  const { [name]: _, ...others } = labels;
-  return value.length === 0 ? others : { ...others, [name]: value.join("=").replaceAll("~", " ") };
+function relabelled(labels: ServiceSpec["Labels"], arg: string): ServiceSpec["Labels"] {
+  const [name = "", ...value] = arg.split(arg.includes("=") ? "=" : ":");
+  const { [name]: _, ...rest } = labels;
+  return value.length === 0 ? rest : { ...rest, [name]: value.join("=").replaceAll("~", " ") };
 }
 
 /** `any:5000:3:60000`: condition, delay in milliseconds, attempts, window in milliseconds. */
@@ -177,17 +177,17 @@ function secret(id: string, name: string) {
   return { SecretID: id, SecretName, File: { Name: SecretName, UID: "0", GID: "0", Mode: 0o444 } };
 }
 
-export function networkSpec(name: string, words: readonly string[]): NetworkSpec {
-  const subnet = words.find((word) => word.startsWith("subnet="))?.slice("subnet=".length);
+export function networkSpec(name: string, args: readonly string[]): NetworkSpec {
+  const subnet = args.find((arg) => arg.startsWith("subnet="))?.slice("subnet=".length);
   return {
     Name: name,
     Labels: {},
-    Driver: words.includes("macvlan") ? "macvlan" : "overlay",
+    Driver: args.includes("macvlan") ? "macvlan" : "overlay",
     EnableIPv4: true,
     EnableIPv6: false,
-    Internal: words.includes("internal"),
-    Attachable: words.includes("attachable"),
-    Ingress: words.includes("ingress"),
+    Internal: args.includes("internal"),
+    Attachable: args.includes("attachable"),
+    Ingress: args.includes("ingress"),
     Options: {},
     IPAM: { Driver: "default", Config: subnet === undefined ? [] : [{ Subnet: subnet }] },
   };

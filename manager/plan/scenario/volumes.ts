@@ -3,10 +3,10 @@ import { asId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import { getVolumeStoreId, type VolumeContent, volumeStoreLabel } from "../../../model/cluster/volume.ts";
-import type { World } from "./world.ts";
+import type { TestLeader } from "./world.ts";
 
 /** Simulates a session from a node whose version reports volumes. */
-export function storeStatus(world: World, name: string, host: { storeId: string; hostname: string }): Observation {
+export function storeStatus(world: TestLeader, name: string, host: { storeId: string; hostname: string }): Observation {
   const nodeId = asId<"node">(name);
   const before = assertPresent(world.state.node(nodeId)?.description, `the description of ${name}`);
   const description = { ...before, hostname: host.hostname, engineLabels: { [volumeStoreLabel]: host.storeId } };
@@ -14,10 +14,10 @@ export function storeStatus(world: World, name: string, host: { storeId: string;
 }
 
 /** Reports exactly these volumes for the node, for example `data` or `logs:empty`. */
-export function volumeReport(world: World, name: string, words: readonly string[]): Command {
+export function volumeReport(world: TestLeader, name: string, args: readonly string[]): Command {
   const nodeId = asId<"node">(name);
-  const volumes = words.map((word) => {
-    const [volume = "", content = "data"] = word.split(":");
+  const volumes = args.map((arg) => {
+    const [volume = "", content = "data"] = arg.split(":");
     return { name: volume, content: content as VolumeContent }; // The cast trusts the value in the scenario file.
   });
   const storeId = getVolumeStoreId(world.state.node(nodeId)) ?? name;

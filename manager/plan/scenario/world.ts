@@ -10,7 +10,7 @@ import type { Voter } from "../../control/context.ts";
 import { execute } from "../../control/control.ts";
 import { observe } from "../../control/observe.ts";
 import { decodeEntry, encodeEntry } from "../../store/codec.ts";
-import { absorb, draftOf } from "../../store/draft.ts";
+import { createDraft, mergeDraft } from "../../store/draft.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { captureSnapshot, restoreSnapshot } from "../../store/snapshot.ts";
 import { type AppliedChange, apply, createState, type State } from "../../store/state.ts";
@@ -18,12 +18,12 @@ import type { ClusterIndex } from "../index/cluster-index.ts";
 import { PlanCache } from "../index/plan-cache.ts";
 import { plan } from "../plan.ts";
 
-export interface TurnResult {
+export interface CycleResult {
   readonly changes: readonly AppliedChange[];
   readonly results: readonly (CommandResult | SkeinError)[];
 }
 
-export interface WorldOptions {
+export interface TestLeaderOptions {
   /** Services with more tasks than this are reconciled per slot. */
   readonly wholeMax?: number;
   /** If true, every cycle is planned twice, and the first plan is undone. */
@@ -31,7 +31,7 @@ export interface WorldOptions {
   /** The host networks of the first manager (see NodeDescription). */
   readonly networks?: readonly string[];
   /** Wraps the view through which cycles read the committed rows. */
-  readonly look?: (state: State) => IndexedView;
+  readonly wrapView?: (state: State) => IndexedView;
   /** Called with a cycle's rows, and with the same rows as decoded from its entry. */
   readonly compare?: (decided: readonly Change[], read: readonly Change[]) => void;
 }
@@ -40,7 +40,7 @@ export interface WorldOptions {
  * A leader without a network: the real store, commands and planner, with simulated time and IDs. Every entry is encoded
  * and decoded.
  */
-export class World {
+export class TestLeader {
   now: Instant = 1_000_000;
   state: State = createState();
   wakeAt: Instant = never;
@@ -48,14 +48,14 @@ export class World {
   onApplied: (changes: readonly AppliedChange[]) => void = () => undefined;
   /** The size in bytes of the largest entry so far. */
   largestEntry = 0;
-  readonly #options: WorldOptions;
+  readonly #options: TestLeaderOptions;
   #cache: PlanCache;
   #minted = 0;
 
-  constructor(options: WorldOptions = {}) {
+  constructor(options: TestLeaderOptions = {}) {
     this.#options = options;
-    this.#cache = this.#newMemory();
-    this.must({
+    this.#cache = this.#createCache();
+    this.mustRun({
       kind: "seedCluster",
       clusterId: this.mint(),
       spec: swarmSpec,
@@ -64,13 +64,13 @@ export class World {
       defaultAddressPool: ["10.0.0.0/8"],
       subnetSize: 24,
       dataPathPort: 4789,
-      node: { ...joining("m1", "manager", options.networks), manager: { raftId: 1, address: "m1" } },
+      node: { ...joinCommand("m1", "manager", options.networks), manager: { raftId: 1, address: "m1" } },
     });
     this.observe({ kind: "nodeStatus", nodeId: asId("m1"), state: "ready", message: "", address: "192.168.0.1" });
   }
 
   /** Runs one planning cycle with all inputs. Its entry is applied immediately, as if Raft had committed it. */
-  turn(commands: readonly Command[], observations: readonly Observation[] = []): TurnResult {
+  turn(commands: readonly Command[], observations: readonly Observation[] = []): CycleResult {
     if (this.#options.rehearse === true) this.#rehearse(commands, observations);
     const { draft, results } = this.#decide(commands, observations);
     return { changes: this.#commit(draft.changes()), results };
@@ -86,13 +86,13 @@ export class World {
   }
 
   #decide(commands: readonly Command[], observations: readonly Observation[]) {
-    const draft = draftOf(this.#options.look?.(this.state) ?? this.state);
+    const draft = createDraft(this.#options.wrapView?.(this.state) ?? this.state);
     const context = { now: this.now, mint: this.mint, voters: this.#voters() };
     const results = commands.map((command) => {
-      const sub = draftOf(draft);
+      const sub = createDraft(draft);
       try {
         const result = execute(sub, command, context);
-        absorb(draft, sub);
+        mergeDraft(draft, sub);
         return result;
       } catch (error) {
         if (error instanceof SkeinError) return error;
@@ -106,23 +106,23 @@ export class World {
   }
 
   /** Simulates a leader change: restores the state from a snapshot and starts with an empty cache. */
-  changeLeader(): TurnResult {
+  changeLeader(): CycleResult {
     const restored = restoreSnapshot();
     for (const chunk of captureSnapshot(this.state)) restored.push(chunk);
     this.state = restored.finish(this.state.index);
-    this.#cache = this.#newMemory();
-    const draft = draftOf(this.state);
+    this.#cache = this.#createCache();
+    const draft = createDraft(this.state);
     const options = { now: this.now, mint: this.mint, dirty: "everything", cache: this.#cache } as const;
     this.wakeAt = plan(draft, options).wakeAt;
     return { changes: this.#commit(draft.changes()), results: [] };
   }
 
-  observe(...observations: readonly Observation[]): TurnResult {
+  observe(...observations: readonly Observation[]): CycleResult {
     return this.turn([], observations);
   }
 
   /** Runs a command that must succeed. */
-  must(command: Command): TurnResult {
+  mustRun(command: Command): CycleResult {
     const turn = this.turn([command]);
     const [result] = turn.results;
     if (result instanceof SkeinError) throw result;
@@ -131,7 +131,7 @@ export class World {
 
   /** Runs a full plan on the committed rows with an empty cache. In a converged cluster, it must change nothing. */
   replan(): readonly Change[] {
-    const draft = draftOf(this.state);
+    const draft = createDraft(this.state);
     plan(draft, { now: this.now, mint: this.mint, dirty: "everything", cache: new PlanCache() });
     return draft.changes();
   }
@@ -143,10 +143,10 @@ export class World {
 
   /** The leader's index after the last cycle. */
   get clusterIndex(): ClusterIndex {
-    return this.#cache.begin(draftOf(this.state));
+    return this.#cache.begin(createDraft(this.state));
   }
 
-  #newMemory(): PlanCache {
+  #createCache(): PlanCache {
     const { wholeMax } = this.#options;
     return new PlanCache(wholeMax === undefined ? {} : { wholeMax });
   }
@@ -171,7 +171,7 @@ export class World {
   }
 }
 
-export function joining(
+export function joinCommand(
   name: string,
   role: "worker" | "manager",
   networks: readonly string[] = [],

@@ -7,7 +7,7 @@ import { until } from "../../../deploy/tools/until.ts";
 import { Worker } from "../../../raft/bench/ipc.ts";
 import type { RunScope } from "../../../raft/test/run-scope.ts";
 import { freePort } from "../../cluster/harness/cluster.ts";
-import { Rest } from "../rest.ts";
+import { RestClient } from "../rest.ts";
 import type { ManagerCalls, ManagerSetup } from "./manager.ts";
 import type { ProfilerCalls } from "./profiler.ts";
 import type { WorkersCalls, WorkersSetup } from "./workers.ts";
@@ -15,11 +15,11 @@ import type { WorkersCalls, WorkersSetup } from "./workers.ts";
 export interface BenchManager {
   readonly address: string;
   readonly process: Worker<ManagerCalls>;
-  readonly rest: Rest;
+  readonly rest: RestClient;
 }
 
 /** A process of the cluster, and its role. */
-export interface Part {
+export interface ClusterProcess {
   readonly name: string;
   readonly role: "leader" | "followers" | "workers";
   readonly process: Worker<ProfilerCalls>;
@@ -33,22 +33,22 @@ interface NodeRow {
 
 const clientsMax = 32;
 /** The maximum number of workers per process. Real workers each have their own event loop, but these share one. */
-const crewMax = 450;
+const workersPerProcessMax = 450;
 
 /** Three manager processes with Raft logs on disk, plus several processes that host the workers. */
 export class Cluster {
   readonly #workshop: RunScope;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #memory: string;
   readonly #managers: BenchManager[] = [];
   /** The processes that host the workers. The first process is killed in the recovery phase. */
-  readonly #crews: { readonly size: number; readonly process: Worker<WorkersCalls> }[] = [];
+  readonly #workerGroups: { readonly size: number; readonly process: Worker<WorkersCalls> }[] = [];
   /** The node IDs in the first worker process, which are a tenth of all workers. */
-  #doomed: ReadonlySet<string> = new Set();
+  #victims: ReadonlySet<string> = new Set();
 
   constructor(workshop: RunScope) {
     this.#workshop = workshop;
-    this.#folder = mkdtempSync(join(workshop.directory, "cluster-"));
+    this.#directory = mkdtempSync(join(workshop.directory, "cluster-"));
     this.#memory = mkdtempSync(join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "skein-bench-control-"));
     process.once("exit", this.#forget);
   }
@@ -58,23 +58,23 @@ export class Cluster {
     for (const name of ["m1", "m2", "m3"]) this.#managers.push(await this.#startManager(name));
     const [first, ...others] = this.#managers;
     if (first === undefined) return;
-    await first.rest.must("POST", "/swarm/init", { Availability: "drain" });
+    await first.rest.requestOk("POST", "/swarm/init", { Availability: "drain" });
     const { Manager: JoinToken } = await this.#tokens();
     for (const { rest } of others) {
-      const wish = { RemoteAddrs: [first.address], JoinToken, Availability: "drain" };
-      await rest.must("POST", "/swarm/join", wish);
+      const request = { RemoteAddrs: [first.address], JoinToken, Availability: "drain" };
+      await rest.requestOk("POST", "/swarm/join", request);
     }
     await until({ what: "three managers", timeoutMs: 30_000 }, async () => (await this.readyNodes()) === 3);
   }
 
   /** Starts the worker processes and waits until they have loaded, so that only the joins are measured. */
   async prepare(count: number, kind: WorkersSetup["kind"]): Promise<void> {
-    const doomed = Math.floor(count / 10);
-    const crews = Math.ceil((count - doomed) / crewMax);
-    const share = Math.ceil((count - doomed) / crews);
-    const sizes = Array.from({ length: crews }, (_, at) => Math.min(share, count - doomed - at * share));
-    for (const size of [doomed, ...sizes]) this.#crews.push({ size, process: this.#startWorkers(kind) });
-    await Promise.all(this.#crews.map(({ process }) => process.call("ready", undefined)));
+    const victimCount = Math.floor(count / 10);
+    const groupCount = Math.ceil((count - victimCount) / workersPerProcessMax);
+    const share = Math.ceil((count - victimCount) / groupCount);
+    const sizes = Array.from({ length: groupCount }, (_, at) => Math.min(share, count - victimCount - at * share));
+    for (const size of [victimCount, ...sizes]) this.#workerGroups.push({ size, process: this.#startWorkers(kind) });
+    await Promise.all(this.#workerGroups.map(({ process }) => process.call("ready", undefined)));
   }
 
   /**
@@ -86,15 +86,15 @@ export class Cluster {
     const remote = (await this.leader()).address;
     const started = performance.now();
     let first = 1;
-    const joining = this.#crews.map(({ size, process }) => {
+    const joining = this.#workerGroups.map(({ size, process }) => {
       const order = { first, count: size, remote, token, parallel: Math.ceil((parallel * size) / count) };
       first += size;
       return process.call("join", order);
     });
     const [ids = []] = await Promise.all(joining);
-    this.#doomed = new Set(ids);
-    const everybody = { what: `${count} ready workers`, timeoutMs: 300_000, everyMs: 100 };
-    await until(everybody, async () => (await this.readyNodes()) === count + this.#managers.length);
+    this.#victims = new Set(ids);
+    const waitOptions = { what: `${count} ready workers`, timeoutMs: 300_000, everyMs: 100 };
+    await until(waitOptions, async () => (await this.readyNodes()) === count + this.#managers.length);
     return (performance.now() - started) / 1000;
   }
 
@@ -109,19 +109,23 @@ export class Cluster {
 
   /** The number of workers that have joined so far. */
   async joined(): Promise<number> {
-    const counts = await Promise.all(this.#crews.map(({ process }) => process.call("joined", undefined)));
+    const counts = await Promise.all(this.#workerGroups.map(({ process }) => process.call("joined", undefined)));
     return counts.reduce((sum, count) => sum + count, 0);
   }
 
   /** Returns the cluster's live processes. */
-  async processes(): Promise<readonly Part[]> {
+  async processes(): Promise<readonly ClusterProcess[]> {
     const leader = await this.leader();
     const managers = this.#managers.map(({ process }, at) => ({
       name: `m${at + 1}`,
       role: process === leader.process ? ("leader" as const) : ("followers" as const),
       process,
     }));
-    const workers = this.#crews.map(({ process }, at) => ({ name: `w${at + 1}`, role: "workers" as const, process }));
+    const workers = this.#workerGroups.map(({ process }, at) => ({
+      name: `w${at + 1}`,
+      role: "workers" as const,
+      process,
+    }));
     return [...managers, ...workers].filter(({ process }) => isAlive(process));
   }
 
@@ -134,36 +138,36 @@ export class Cluster {
     const leader = await this.leader();
     await Promise.all([
       leader.process.kill(),
-      assertPresent(this.#crews[0], "the first worker process").process.kill(),
+      assertPresent(this.#workerGroups[0], "the first worker process").process.kill(),
     ]);
     this.#managers.splice(this.#managers.indexOf(leader), 1);
-    return { managers: this.#managers, lost: this.#doomed };
+    return { managers: this.#managers, lost: this.#victims };
   }
 
   async close(): Promise<void> {
     await Promise.all(this.#managers.map(({ rest }) => rest.close()));
-    await Promise.all([...this.#crews, ...this.#managers].map(({ process }) => process).map(end));
+    await Promise.all([...this.#workerGroups, ...this.#managers].map(({ process }) => process).map(end));
     this.#forget();
     process.removeListener("exit", this.#forget);
   }
 
   readonly #forget = (): void => {
     rmSync(this.#memory, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
-    rmSync(this.#folder, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
+    rmSync(this.#directory, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
   };
 
   async #startManager(name: string): Promise<BenchManager> {
-    const folder = join(this.#folder, name);
-    mkdirSync(folder);
+    const directory = join(this.#directory, name);
+    mkdirSync(directory);
     const address = `127.0.0.1:${await freePort()}`;
-    const setup: ManagerSetup = { folder, address, socket: join(folder, "skein.sock") };
+    const setup: ManagerSetup = { directory, address, socket: join(directory, "skein.sock") };
     const process = asSkeind(() => new Worker<ManagerCalls>(this.#workshop, pathOf("manager"), setup));
     await process.call("ready", undefined);
-    return { address, process, rest: new Rest(setup.socket, clientsMax) };
+    return { address, process, rest: new RestClient(setup.socket, clientsMax) };
   }
 
   #startWorkers(kind: WorkersSetup["kind"]): Worker<WorkersCalls> {
-    const setup: WorkersSetup = { folder: this.#memory, kind };
+    const setup: WorkersSetup = { directory: this.#memory, kind };
     return asSkeind(() => new Worker<WorkersCalls>(this.#workshop, pathOf("workers"), setup));
   }
 
@@ -180,14 +184,14 @@ export class Cluster {
   /** Retries during leader changes, which happen on a busy host. */
   async #read(path: string): Promise<unknown> {
     return await until({ what: `a response to GET ${path}`, timeoutMs: 60_000 }, async () => {
-      const answer = await this.#managers[0]?.rest.ask("GET", path);
-      return answer?.status === 200 ? answer.body : undefined;
+      const response = await this.#managers[0]?.rest.request("GET", path);
+      return response?.status === 200 ? response.body : undefined;
     });
   }
 }
 
 /** Starts a process with the same Node.js options as bin/skeind. Child processes inherit this process's `execArgv`. */
-function asSkeind<Started>(start: () => Started): Started {
+function asSkeind<StartedContainer>(start: () => StartedContainer): StartedContainer {
   process.execArgv.push("--max-semi-space-size=8");
   try {
     return start();

@@ -6,7 +6,7 @@ import { digestSharedBuckets } from "../../../worker/io/session/bucket-digests.t
  * The shared assignments of all workers in one process, stored once instead of once per simulated host. All workers
  * receive the same items within seconds, so a lagging worker reports the same digests as the rest.
  */
-export class Commons {
+export class SharedAssignments {
   readonly #items = new Map<string, AssignmentItem>();
   #shelves: readonly AssignmentBucket[] | undefined;
 
@@ -14,10 +14,10 @@ export class Commons {
    * Stores items that a worker received. If `isUpdate` is true, they replace existing items. Otherwise only missing
    * items are added.
    */
-  learn(items: Iterable<AssignmentItem>, isNews: boolean): void {
+  learn(items: Iterable<AssignmentItem>, isUpdate: boolean): void {
     for (const item of items) {
       const key = getItemKey(item);
-      if (!isNews && this.#items.has(key)) continue;
+      if (!isUpdate && this.#items.has(key)) continue;
       this.#items.set(key, item);
       this.#shelves = undefined;
     }

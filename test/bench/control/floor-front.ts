@@ -7,12 +7,12 @@ import type { RaftNode } from "../../../raft/io/types.ts";
  */
 export async function open(node: RaftNode, directory: string): Promise<void> {
   const app = fastify();
-  let made = 0;
+  let created = 0;
   let waiting: unknown[] = [];
   let next: Promise<unknown> | undefined;
   let current: Promise<unknown> = Promise.resolve();
   /** Requests that arrive while an entry is in flight are batched into the next entry, as on a real leader. */
-  const agreed = (request: unknown): Promise<unknown> => {
+  const commit = (request: unknown): Promise<unknown> => {
     waiting.push(request);
     next ??= current.then(() => {
       const entry = Buffer.from(JSON.stringify(waiting));
@@ -24,9 +24,9 @@ export async function open(node: RaftNode, directory: string): Promise<void> {
     return next;
   };
   app.post("/services/create", async (request, reply) => {
-    await agreed(request.body);
-    made += 1;
-    return reply.code(201).send({ ID: `service-${made}` });
+    await commit(request.body);
+    created += 1;
+    return reply.code(201).send({ ID: `service-${created}` });
   });
   await app.listen({ path: socketOf(directory) });
 }

@@ -10,19 +10,19 @@ import { benchImage } from "../rest.ts";
 
 /** Joins a complete worker node, built like `skeind` but with an in-memory engine. Returns the node's ID. */
 export async function joinFullWorker(
-  folder: string,
+  directory: string,
   name: string,
   { remote, token, availability, dataPathAddress }: Omit<EnrollRequest, "signal" | "description">,
 ): Promise<string> {
   const engine = new MemoryEngine();
   engine.images.add(benchImage);
-  const stateDir = join(folder, name);
+  const stateDir = join(directory, name);
   const log = createLogger({ level: "error", now: realClock.now, print: (line) => process.stderr.write(line) });
   const onFatal = (error: unknown): void => log.error("worker failed", { name, error });
   const basis = {
     ...{
       stateDir,
-      engineSocket: join(folder, `${name}.none`),
+      engineSocket: join(directory, `${name}.none`),
       socket: "",
       log,
       clock: realClock,
@@ -39,7 +39,7 @@ export async function joinFullWorker(
     defaults: { advertise: `${dataPathAddress}:2377`, dataPath: "", listen: `${dataPathAddress}:2377` },
     cleanUp: () => Promise.resolve(),
   });
-  const wishes = { listenAddress: "", advertiseAddress: "", dataPathAddress: "", remoteAddresses: [remote] };
-  await node.join({ ...wishes, token, availability }, AbortSignal.timeout(120_000));
+  const options = { listenAddress: "", advertiseAddress: "", dataPathAddress: "", remoteAddresses: [remote] };
+  await node.join({ ...options, token, availability }, AbortSignal.timeout(120_000));
   return node.state().nodeId ?? "";
 }

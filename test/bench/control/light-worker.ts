@@ -8,8 +8,8 @@ import { type EnrollRequest, enroll } from "../../../node/certificates/enroll.ts
 import type { ContainerStatus } from "../../../worker/container.ts";
 import { Session } from "../../../worker/io/session/session.ts";
 import { nextStep, type TaskFacts } from "../../../worker/step.ts";
-import type { Commons } from "./commons.ts";
-import { inTime } from "./in-time.ts";
+import type { SharedAssignments } from "./commons.ts";
+import { withDeadline } from "./in-time.ts";
 
 type Task = Omit<TaskFacts, "path" | "container"> & { container?: ContainerStatus; timer?: NodeJS.Timeout };
 
@@ -19,15 +19,15 @@ type Task = Omit<TaskFacts, "path" | "container"> & { container?: ContainerStatu
  * many workers.
  */
 export class LightWorker {
-  readonly #commons: Commons;
+  readonly #shared: SharedAssignments;
   readonly #tasks = new Map<string, Task>();
   readonly #ended = new AbortController();
   #items: Assignments = new Map();
   #isAssigned = false;
   #session: Session | undefined;
 
-  constructor(commons: Commons) {
-    this.#commons = commons;
+  constructor(shared: SharedAssignments) {
+    this.#shared = shared;
   }
 
   /** Joins the swarm, and resolves with the node's ID once the leader has sent the assignments. */
@@ -46,7 +46,7 @@ export class LightWorker {
       describe: () => Promise.resolve(description),
       assignments: () => this.#items,
       // A worker that has received no assignments yet reports no digests.
-      bucketDigests: () => (this.#isAssigned ? this.#commons.shelves : []),
+      bucketDigests: () => (this.#isAssigned ? this.#shared.shelves : []),
       currentReports: () => [...this.#tasks.values()].flatMap(({ report }) => report ?? []),
       onAssignments: (assignments, complete) => {
         this.#isAssigned = true;
@@ -59,32 +59,32 @@ export class LightWorker {
     });
     this.#session = session;
     session.run().catch(joined.reject);
-    await inTime(joinSeconds, joined.promise);
+    await withDeadline(joinSeconds, joined.promise);
     return certified.nodeId;
   }
 
   #assigned(assignments: Assignments, complete: boolean): void {
     const before = this.#items;
     const items: TaskItem[] = [];
-    const others: AssignmentItem[] = [];
-    for (const item of assignments.values()) item.kind === "task" ? items.push(item) : others.push(item);
-    this.#commons.learn(others, !complete);
+    const rest: AssignmentItem[] = [];
+    for (const item of assignments.values()) item.kind === "task" ? items.push(item) : rest.push(item);
+    this.#shared.learn(rest, !complete);
     this.#items = new Map(items.map((item) => [getItemKey(item), item]));
     for (const item of items) if (before.get(getItemKey(item)) !== item) this.#learn(item.id, { item, gone: false });
     for (const id of this.#tasks.keys()) if (!this.#items.has(`task/${id}`)) this.#learn(id, { gone: true });
   }
 
-  #learn(id: string, facts: Partial<Task>): void {
+  #learn(id: string, changes: Partial<Task>): void {
     const known: Task = this.#tasks.get(id) ?? unstarted;
     clearTimeout(known.timer);
-    const task = { ...known, ...facts };
+    const task = { ...known, ...changes };
     this.#tasks.set(id, task);
     this.#act(id, task);
   }
 
   #act(id: string, task: Task): void {
     const next = nextStep({ ...task, path: { ready: true, since: 0 } }, realClock.monotonic());
-    const learn = (facts: Partial<Task>): void => this.#learn(id, facts);
+    const learn = (changes: Partial<Task>): void => this.#learn(id, changes);
     const container = (part: Partial<ContainerStatus>): void => learn({ container: { ...containerOf(task), ...part } });
     switch (next.do) {
       case "report": {

@@ -16,7 +16,7 @@ import { profilerCalls } from "./profiler.ts";
  */
 
 export interface ManagerSetup {
-  readonly folder: string;
+  readonly directory: string;
   /** The manager's address as "host:port". */
   readonly address: string;
   readonly socket: string;
@@ -42,7 +42,7 @@ async function start(): Promise<void> {
     process.stderr.write(`${setup.address}: ${error instanceof Error ? error.stack : String(error)}\n`);
     process.exit(1);
   };
-  const stateDir = join(setup.folder, "state");
+  const stateDir = join(setup.directory, "state");
   const { logFile } = setup;
   const print = (line: string): void =>
     logFile === undefined ? void process.stderr.write(line) : appendFileSync(logFile, line);
@@ -62,8 +62,8 @@ async function start(): Promise<void> {
     ...basis,
     startWorker: createWorkerStarter({ ...basis, socket: setup.socket, engine, dataplane: noopDataPlane }),
     keepContainers: createContainerKeeper({ ...basis, engine, dataplane: noopDataPlane }),
-    handle: (handed, signal) =>
-      parts.api?.handle(handed, signal) ?? Promise.reject(new Error("the API has not started yet")),
+    handle: (forwarded, signal) =>
+      parts.api?.handle(forwarded, signal) ?? Promise.reject(new Error("the API has not started yet")),
     defaults: { advertise: setup.address, dataPath: "", listen: setup.address },
     cleanUp: () => Promise.resolve(),
   });

@@ -1,10 +1,10 @@
 import { wait } from "../../../base/io/wait.ts";
 import { until } from "../../../deploy/tools/until.ts";
-import { processorSeconds, residentMb } from "../process-cost.ts";
-import { quantile, type Rest, serviceSpec } from "../rest.ts";
+import { cpuSeconds, residentMb } from "../process-cost.ts";
+import { quantile, type RestClient, serviceSpec } from "../rest.ts";
 import type { BenchManager, Cluster } from "./cluster.ts";
 
-export interface Created {
+export interface CreateResult {
   readonly perSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
@@ -20,14 +20,14 @@ export async function createsPerSecond(
   { rest }: Pick<BenchManager, "rest">,
   clients: number,
   count: number,
-): Promise<Created> {
+): Promise<CreateResult> {
   const times: number[] = [];
   const ids: string[] = [];
   let next = 0;
   const client = async (): Promise<void> => {
     for (let number = next++; number < count; number = next++) {
       const started = performance.now();
-      ids.push(idOf(await rest.must("POST", "/services/create", serviceSpec(`create-${clients}-${number}`, 0))));
+      ids.push(idOf(await rest.requestOk("POST", "/services/create", serviceSpec(`create-${clients}-${number}`, 0))));
       times.push(performance.now() - started);
     }
   };
@@ -43,11 +43,11 @@ export async function tasksRunning(
   tasks: number,
 ): Promise<{ readonly seconds: number; readonly id: string }> {
   const started = performance.now();
-  const id = idOf(await rest.must("POST", "/services/create", serviceSpec(`tasks-${tasks}`, tasks)));
+  const id = idOf(await rest.requestOk("POST", "/services/create", serviceSpec(`tasks-${tasks}`, tasks)));
   const filter = encodeURIComponent(JSON.stringify({ id: { [id]: true } }));
   await until({ what: `${tasks} running tasks`, timeoutMs: 120_000, everyMs: 50 }, async () => {
     // A request may fail during a leader change. The next poll retries.
-    const { status, body } = await rest.ask("GET", `/services?status=true&filters=${filter}`);
+    const { status, body } = await rest.request("GET", `/services?status=true&filters=${filter}`);
     if (status !== 200) return false;
     // The cast follows the API's response type.
     const [service] = body as { ServiceStatus: { RunningTasks: number } }[];
@@ -58,9 +58,9 @@ export async function tasksRunning(
 
 /** Removes services, and waits until all their tasks are gone, including stopped tasks. */
 export async function removeServices({ rest }: BenchManager, ids: readonly string[]): Promise<void> {
-  await inPortions(ids, (id) => rest.must("DELETE", `/services/${id}`));
+  await inBatches(ids, (id) => rest.requestOk("DELETE", `/services/${id}`));
   await until({ what: "the tasks to be gone", timeoutMs: 120_000, everyMs: 500 }, async () => {
-    const { status, body } = await rest.ask("GET", "/tasks");
+    const { status, body } = await rest.request("GET", "/tasks");
     return status === 200 && (body as unknown[]).length === 0; // The cast follows the API's response type.
   });
 }
@@ -69,9 +69,9 @@ export async function removeServices({ rest }: BenchManager, ids: readonly strin
 export async function idleCost({ process }: BenchManager): Promise<{ readonly mb: number; readonly percent: number }> {
   const seconds = 10;
   await wait(3_000, new AbortController().signal);
-  const before = processorSeconds(process.pid);
+  const before = cpuSeconds(process.pid);
   await wait(seconds * 1000, new AbortController().signal);
-  return { mb: residentMb(process.pid), percent: ((processorSeconds(process.pid) - before) / seconds) * 100 };
+  return { mb: residentMb(process.pid), percent: ((cpuSeconds(process.pid) - before) / seconds) * 100 };
 }
 
 /** The results of recovering from a failure. */
@@ -94,7 +94,9 @@ export async function lose(cluster: Cluster, tasks: number): Promise<Loss> {
   const started = performance.now();
   const since = (): number => (performance.now() - started) / 1000;
   await until({ what: "a write", timeoutMs: 120_000, everyMs: 10 }, async () => {
-    const replies = managers.map(({ rest }) => rest.ask("POST", "/services/create", serviceSpec("first", 0), 3_000));
+    const replies = managers.map(({ rest }) =>
+      rest.request("POST", "/services/create", serviceSpec("first", 0), 3_000),
+    );
     // 409 means that an earlier attempt was committed, but its response was lost.
     const answered = replies.map((reply) =>
       reply.then(({ status }) => (status === 201 || status === 409 ? status : Promise.reject(new Error(`${status}`)))),
@@ -114,20 +116,20 @@ export async function lose(cluster: Cluster, tasks: number): Promise<Loss> {
 }
 
 /** Returns the nodes of a service's running tasks. */
-async function runningOf(rest: Rest, serviceId: string): Promise<readonly string[]> {
+async function runningOf(rest: RestClient, serviceId: string): Promise<readonly string[]> {
   const filters = { service: { [serviceId]: true }, "desired-state": { running: true } };
   // The cast follows the API's response type.
-  const tasks = (await rest.must("GET", `/tasks?filters=${encodeURIComponent(JSON.stringify(filters))}`)) as {
+  const tasks = (await rest.requestOk("GET", `/tasks?filters=${encodeURIComponent(JSON.stringify(filters))}`)) as {
     NodeID: string;
     Status: { State: string };
   }[];
   return tasks.filter(({ Status }) => Status.State === "running").map(({ NodeID }) => NodeID);
 }
 
-async function inPortions(ids: readonly string[], act: (id: string) => Promise<unknown>): Promise<void> {
+async function inBatches(ids: readonly string[], act: (id: string) => Promise<unknown>): Promise<void> {
   for (let at = 0; at < ids.length; at += 32) await Promise.all(ids.slice(at, at + 32).map(act));
 }
 
-function idOf(answer: unknown): string {
-  return (answer as { ID: string }).ID; // The cast follows the API's response type.
+function idOf(response: unknown): string {
+  return (response as { ID: string }).ID; // The cast follows the API's response type.
 }

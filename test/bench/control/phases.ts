@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { getErrorMessage } from "../../../base/error.ts";
-import { processorSeconds } from "../process-cost.ts";
-import type { Cluster, Part } from "./cluster.ts";
-import { inTime } from "./in-time.ts";
+import { cpuSeconds } from "../process-cost.ts";
+import type { Cluster, ClusterProcess } from "./cluster.ts";
+import { withDeadline } from "./in-time.ts";
 
 export interface PhasesOptions {
   readonly cluster: Cluster;
@@ -14,7 +14,7 @@ export interface PhasesOptions {
   readonly secondsMax: number;
 }
 
-interface Measured<Result> {
+interface Measurement<Result> {
   readonly result: Result;
   /** The CPU seconds of the leader, the followers, the workers and the clients, formatted as text. */
   readonly cost: string;
@@ -43,43 +43,43 @@ export class Phases {
     name: string,
     work: () => Promise<Result>,
     progress: () => Promise<string> = () => Promise.resolve(""),
-  ): Promise<Measured<Result> | undefined> {
+  ): Promise<Measurement<Result> | undefined> {
     const seconds = (performance.now() - this.#started) / 1000;
     if (seconds > this.#options.secondsMax)
       return this.#failed(name, `skipped, time limit reached after ${seconds.toFixed(0)} s`);
-    const stopTelling = tellProgress(name, progress);
+    const stopProgress = printProgress(name, progress);
     try {
       const left = this.#options.secondsMax + graceSeconds - seconds;
-      return await inTime(left, this.#measured(name, work));
+      return await withDeadline(left, this.#measured(name, work));
     } catch (error) {
       return this.#failed(name, getErrorMessage(error));
     } finally {
-      stopTelling();
+      stopProgress();
     }
   }
 
-  #failed(name: string, why: string): undefined {
+  #failed(name: string, reason: string): undefined {
     this.#failures += 1;
-    process.stdout.write(`failed: ${name}: ${why}\n`);
+    process.stdout.write(`failed: ${name}: ${reason}\n`);
   }
 
-  async #measured<Result>(name: string, work: () => Promise<Result>): Promise<Measured<Result>> {
+  async #measured<Result>(name: string, work: () => Promise<Result>): Promise<Measurement<Result>> {
     const { cluster, profiles, label } = this.#options;
     const before = new Map<number, number>();
     const parts = await cluster.processes();
     if (profiles !== undefined) await Promise.all(parts.map((part) => part.process.call("startProfile", undefined)));
-    for (const { process } of parts) before.set(process.pid, processorSeconds(process.pid));
+    for (const { process } of parts) before.set(process.pid, cpuSeconds(process.pid));
     const clients = process.cpuUsage();
     try {
       const result = await work();
       const clientSeconds = microseconds(process.cpuUsage(clients)) / 1_000_000;
       const left = await cluster.processes();
-      const cost = costText(left, ({ process }) => processorSeconds(process.pid) - (before.get(process.pid) ?? 0));
+      const cost = costText(left, ({ process }) => cpuSeconds(process.pid) - (before.get(process.pid) ?? 0));
       return { result, cost: `${cost}, ${clientSeconds.toFixed(2)} s clients` };
     } finally {
       // Also write profiles for failed phases, where they are most useful.
       if (profiles !== undefined) {
-        const pathOf = (part: Part): string => join(profiles, `${label}-${name}-${part.name}.cpuprofile`);
+        const pathOf = (part: ClusterProcess): string => join(profiles, `${label}-${name}-${part.name}.cpuprofile`);
         const left = await cluster.processes();
         await Promise.all(left.map((part) => part.process.call("stopProfile", pathOf(part))));
       }
@@ -93,23 +93,23 @@ function microseconds({ user, system }: NodeJS.CpuUsage): number {
   return user + system;
 }
 
-function costText(parts: readonly Part[], secondsOf: (part: Part) => number): string {
-  const sum = (role: Part["role"]): string => {
+function costText(parts: readonly ClusterProcess[], secondsOf: (part: ClusterProcess) => number): string {
+  const sum = (role: ClusterProcess["role"]): string => {
     const seconds = parts.filter((part) => part.role === role).map(secondsOf);
-    return `${seconds.reduce((total, one) => total + one, 0).toFixed(2)} s ${role}`;
+    return `${seconds.reduce((total, item) => total + item, 0).toFixed(2)} s ${role}`;
   };
   return `cpu ${sum("leader")}, ${sum("followers")}, ${sum("workers")}`;
 }
 
-const tellEveryMs = 10_000;
+const progressIntervalMs = 10_000;
 
 /** Prints progress to stderr, so that it does not mix with the table. Returns a function that stops printing. */
-function tellProgress(name: string, progress: () => Promise<string>): () => void {
+function printProgress(name: string, progress: () => Promise<string>): () => void {
   const started = performance.now();
   const timer = setInterval(() => {
     const seconds = ((performance.now() - started) / 1000).toFixed(0);
-    const say = (text: string): boolean => process.stderr.write(`  … ${name}, ${seconds} s ${text}\n`);
-    progress().then(say, (error: unknown) => say(getErrorMessage(error)));
-  }, tellEveryMs);
+    const reportProgress = (text: string): boolean => process.stderr.write(`  … ${name}, ${seconds} s ${text}\n`);
+    progress().then(reportProgress, (error: unknown) => reportProgress(getErrorMessage(error)));
+  }, progressIntervalMs);
   return () => clearInterval(timer);
 }

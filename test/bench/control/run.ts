@@ -22,14 +22,14 @@ import { printHead, printLine } from "./table.ts";
  */
 const fullWorkersMax = 100;
 
-const words = process.argv.slice(2);
+const args = process.argv.slice(2);
 const names = Object.keys(sections) as SectionName[]; // The cast is safe because these are the object's own keys.
-const only = words
-  .find((word) => word.startsWith("only="))
+const only = args
+  .find((arg) => arg.startsWith("only="))
   ?.slice("only=".length)
   .split(",");
 const wrong = [
-  ...words.filter((word) => !/^(quick|profile|only=.*|[1-9]\d*)$/.test(word)),
+  ...args.filter((arg) => !/^(quick|profile|only=.*|[1-9]\d*)$/.test(arg)),
   ...(only ?? []).filter((name) => !["join", "floor", ...names].includes(name)),
 ];
 if (wrong.length > 0) {
@@ -37,9 +37,9 @@ if (wrong.length > 0) {
   process.stderr.write(`unknown arguments: ${wrong.join(" ")}; expected ${known}\n`);
   process.exit(2);
 }
-const chosen = words.filter((word) => /^\d+$/.test(word)).map(Number);
-const sizes = words.includes("quick") ? [100] : chosen.length > 0 ? chosen : [100, 1_000, 5_000];
-const profiles = words.includes("profile") ? join(process.cwd(), ".cache/bench-control") : undefined;
+const chosen = args.filter((arg) => /^\d+$/.test(arg)).map(Number);
+const sizes = args.includes("quick") ? [100] : chosen.length > 0 ? chosen : [100, 1_000, 5_000];
+const profiles = args.includes("profile") ? join(process.cwd(), ".cache/bench-control") : undefined;
 if (profiles !== undefined) mkdirSync(profiles, { recursive: true });
 
 exitOnSignals();

@@ -1,6 +1,6 @@
 import { residentMb } from "../process-cost.ts";
 import type { Cluster } from "./cluster.ts";
-import { type Created, createsPerSecond, idleCost, lose, removeServices, tasksRunning } from "./measures.ts";
+import { type CreateResult, createsPerSecond, idleCost, lose, removeServices, tasksRunning } from "./measures.ts";
 import type { Phases } from "./phases.ts";
 import type { Line } from "./table.ts";
 
@@ -48,11 +48,11 @@ async function measureCreates(cluster: Cluster, phases: Phases, { add }: Section
     [8, 1_500],
     [32, 4_000],
   ] as const) {
-    const work = async (): Promise<Created> => await createsPerSecond(await cluster.leader(), clients, count);
-    const made = await phases.run(`create-${clients}`, work);
-    if (made === undefined) continue;
-    const { perSecond, p50Ms, p99Ms, ids } = made.result;
-    const beside = `p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms, ${made.cost}`;
+    const work = async (): Promise<CreateResult> => await createsPerSecond(await cluster.leader(), clients, count);
+    const created = await phases.run(`create-${clients}`, work);
+    if (created === undefined) continue;
+    const { perSecond, p50Ms, p99Ms, ids } = created.result;
+    const beside = `p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms, ${created.cost}`;
     const line: Line = { what: `creates, ${clients} clients`, value: perSecond, unit: "/s", beside };
     add(clients === 32 ? { ...line, known: "create 32" } : line);
     await phases.run(`removal-${clients}`, async () => await removeServices(await cluster.leader(), ids));

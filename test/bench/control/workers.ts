@@ -2,7 +2,7 @@ import { setPriority } from "node:os";
 import { readSetup, serve } from "../../../raft/bench/ipc.ts";
 import { toNodeDescription } from "../../../worker/engine/description.ts";
 import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
-import { Commons } from "./commons.ts";
+import { SharedAssignments } from "./commons.ts";
 import { joinFullWorker } from "./full-worker.ts";
 import { LightWorker } from "./light-worker.ts";
 import { profilerCalls } from "./profiler.ts";
@@ -11,7 +11,7 @@ import { profilerCalls } from "./profiler.ts";
 
 export interface WorkersSetup {
   /** An in-memory directory, because the workers' disk I/O is not being measured. */
-  readonly folder: string;
+  readonly directory: string;
   readonly kind: "full" | "light";
 }
 
@@ -28,7 +28,7 @@ export interface JoinOrder {
 export type WorkersCalls = typeof calls;
 
 const setup = readSetup<WorkersSetup>();
-const commons = new Commons();
+const shared = new SharedAssignments();
 let joined = 0;
 const calls = {
   ...profilerCalls,
@@ -42,7 +42,7 @@ const calls = {
     let next = first;
     const joiner = async (): Promise<void> => {
       for (let number = next++; number < first + count; number = next++) {
-        ids.push(await patiently(() => joinOne(number, { remote, token })));
+        ids.push(await withRetries(() => joinOne(number, { remote, token })));
         joined += 1;
       }
     };
@@ -55,7 +55,7 @@ setPriority(10); // The workers simulate other hosts, so they must not compete w
 serve(calls);
 
 /** Retries like a provisioning script would, because a call may fail during a leader change on a busy host. */
-async function patiently<Result>(work: () => Promise<Result>): Promise<Result> {
+async function withRetries<Result>(work: () => Promise<Result>): Promise<Result> {
   for (let attempt = 1; ; attempt += 1) {
     try {
       return await work();
@@ -71,7 +71,7 @@ async function joinOne(number: number, at: { readonly remote: string; readonly t
   const dataPathAddress = `127.77.${number >>> 8}.${number & 255}`;
   const request = { ...at, availability: "active", dataPathAddress } as const;
   const name = `w${number}`;
-  if (setup.kind === "full") return await joinFullWorker(setup.folder, name, request);
+  if (setup.kind === "full") return await joinFullWorker(setup.directory, name, request);
   const description = toNodeDescription(await new MemoryEngine().info(), name);
-  return await new LightWorker(commons).join(request, description);
+  return await new LightWorker(shared).join(request, description);
 }

@@ -10,12 +10,12 @@ import type { TaskSpec } from "../../../model/service/spec.ts";
 import type { Task } from "../../../model/task/task.ts";
 
 /** The initial cluster of a benchmark. */
-export interface Shape {
+export interface ClusterLayout {
   readonly nodes: number;
   readonly services: number;
   readonly replicas: number;
   /** If true, each service is constrained to one of three zones in rotation, and spreads across racks. */
-  readonly picky: boolean;
+  readonly isConstrained: boolean;
   /** The first service's replica count, if it differs from the other services. */
   readonly largest?: number;
   /** Whether the tasks start as pending or as running. */
@@ -27,7 +27,7 @@ const rowsPerEntry = 5_000;
 const meshBase = 10 * 256 * 65_536 + 200 * 65_536;
 
 /** Creates a store with the cluster. Every row is encoded and decoded, as after a restart. */
-export function storeOf(shape: Shape): Store {
+export function storeOf(layout: ClusterLayout): Store {
   const store = new Store();
   let index = 0;
   let pack: Change[] = [];
@@ -36,7 +36,7 @@ export function storeOf(shape: Shape): Store {
     store.apply([{ index, term: 1, data: encodeEntry(start, pack) }]);
     pack = [];
   };
-  for (const change of rowsOf(shape)) {
+  for (const change of rowsOf(layout)) {
     pack.push(change);
     if (pack.length >= rowsPerEntry) flush();
   }
@@ -44,17 +44,17 @@ export function storeOf(shape: Shape): Store {
   return store;
 }
 
-function* rowsOf(shape: Shape): Generator<Change> {
+function* rowsOf(layout: ClusterLayout): Generator<Change> {
   yield { table: "cluster", id: "cluster", row: cluster };
-  for (let number = 0; number < shape.nodes; number += 1) yield nodeChange(number);
+  for (let number = 0; number < layout.nodes; number += 1) yield nodeChange(number);
   let placed = 0;
-  for (let number = 0; number < shape.services; number += 1) {
-    const replicas = number === 0 ? (shape.largest ?? shape.replicas) : shape.replicas;
-    const service = serviceOf(number, replicas, shape.picky);
+  for (let number = 0; number < layout.services; number += 1) {
+    const replicas = number === 0 ? (layout.largest ?? layout.replicas) : layout.replicas;
+    const service = serviceOf(number, replicas, layout.isConstrained);
     yield { table: "service", id: service.id, row: service };
     for (let slot = 1; slot <= replicas; slot += 1) {
       const task = taskOf(service, slot);
-      const row = shape.tasks === "waiting" ? task : running(task, placed, shape.nodes);
+      const row = layout.tasks === "waiting" ? task : running(task, placed, layout.nodes);
       placed += 1;
       yield { table: "task", id: row.id, row };
     }
@@ -94,7 +94,7 @@ function nodeChange(number: number): Change {
   return { table: "node", id: row.id, row };
 }
 
-function serviceOf(number: number, replicas: number, picky: boolean): Service {
+function serviceOf(number: number, replicas: number, isConstrained: boolean): Service {
   const Placement = {
     Constraints: [`node.labels.zone==${zoneOf(number)}`, "node.platform.os==linux"],
     Preferences: [{ Spread: { SpreadDescriptor: "node.labels.rack" } }],
@@ -104,7 +104,7 @@ function serviceOf(number: number, replicas: number, picky: boolean): Service {
     Resources: { Reservations: { NanoCPUs: 1e8, MemoryBytes: 64 * 2 ** 20 } },
     ForceUpdate: 0,
     Runtime: "container",
-    ...(picky ? { Placement } : {}),
+    ...(isConstrained ? { Placement } : {}),
   };
   const Name = `service-${String(number).padStart(6, "0")}`;
   return {

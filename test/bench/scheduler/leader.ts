@@ -1,13 +1,13 @@
 import { type Id, idFromBytes } from "../../../base/id.ts";
 import type { Context } from "../../../manager/control/context.ts";
-import { Planning } from "../../../manager/io/planning.ts";
+import { IncrementalPlanner } from "../../../manager/io/planning.ts";
 import type { Store } from "../../../manager/io/store.ts";
-import { decideTurn, type Input } from "../../../manager/io/turn.ts";
-import { type Draft, draftOf } from "../../../manager/store/draft.ts";
+import { type Input, runPlanningCycle } from "../../../manager/io/turn.ts";
+import { createDraft, type Draft } from "../../../manager/store/draft.ts";
 import { apply } from "../../../manager/store/state.ts";
 import { start } from "./cluster.ts";
 
-export interface Measured {
+export interface Measurement {
   /** How long the cycle blocks the leader's event loop. */
   readonly ms: number;
   /** The cycle's CPU time on this thread, which stays comparable on a busy host. */
@@ -19,34 +19,34 @@ export interface Measured {
  * Whether changes are encoded as an entry, as on a real leader, or written directly to the store, as in swarmkit's
  * benchmark.
  */
-export type Through = "entries" | "rows";
+export type ApplyMode = "entries" | "rows";
 
 /** A leader without Raft, which runs planning cycles on a store. */
 export class Leader {
   now = start + 60_000;
   wakeAt = 0;
   readonly #store: Store;
-  readonly #planning = new Planning();
-  readonly #through: Through;
+  readonly #planning = new IncrementalPlanner();
+  readonly #through: ApplyMode;
   #minted = 0;
 
-  constructor(store: Store, through: Through = "entries") {
+  constructor(store: Store, through: ApplyMode = "entries") {
     this.#store = store;
     this.#through = through;
   }
 
-  turn(inputs: readonly Input[] = []): Measured {
+  turn(inputs: readonly Input[] = []): Measurement {
     const before = performance.now();
     const cpu = process.threadCpuUsage();
     const bytes = this.#through === "entries" ? this.#takeEntry(inputs) : this.#takeRows();
-    this.#planning.committed();
+    this.#planning.markCommitted();
     const { user, system } = process.threadCpuUsage(cpu);
     return { ms: performance.now() - before, cpuMs: (user + system) / 1_000, bytes };
   }
 
   /** Runs cycles without inputs while the plan requests another immediately. */
-  settle(): readonly Measured[] {
-    const turns: Measured[] = [];
+  settle(): readonly Measurement[] {
+    const turns: Measurement[] = [];
     do turns.push(this.turn());
     while (this.wakeAt <= this.now);
     return turns;
@@ -56,10 +56,15 @@ export class Leader {
   #takeEntry(inputs: readonly Input[]): number {
     const context = this.#context();
     const plan = (draft: Draft): number => this.#planning.plan(draft, context);
-    const onMistake = (error: unknown): never => {
+    const rethrow = (error: unknown): never => {
       throw error;
     };
-    const { entry, wakeAt } = decideTurn(this.#store.state, inputs, { context, plan, setAside: onMistake, onMistake });
+    const { entry, wakeAt } = runPlanningCycle(this.#store.state, inputs, {
+      context,
+      plan,
+      setAside: rethrow,
+      onMistake: rethrow,
+    });
     this.wakeAt = wakeAt;
     if (entry === undefined) return 0;
     this.#store.propose(entry);
@@ -70,7 +75,7 @@ export class Leader {
   /** Plans and applies the changes without encoding them. */
   #takeRows(): number {
     const { state } = this.#store;
-    const draft = draftOf(state);
+    const draft = createDraft(state);
     this.wakeAt = this.#planning.plan(draft, this.#context());
     const changes = draft.changes();
     if (changes.length > 0) apply(state, { index: state.index + 1, nowMs: this.now, changes });

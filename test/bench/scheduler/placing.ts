@@ -1,8 +1,8 @@
 import { assertPresent } from "../../../base/assert.ts";
 import { addToCount } from "../../../base/count.ts";
 import type { Store } from "../../../manager/io/store.ts";
-import { type Shape, storeOf, zoneOf } from "./cluster.ts";
-import { Leader, type Measured, type Through } from "./leader.ts";
+import { type ClusterLayout, storeOf, zoneOf } from "./cluster.ts";
+import { type ApplyMode, Leader, type Measurement } from "./leader.ts";
 
 /** One row of the results table. */
 export interface PlacingRow {
@@ -14,7 +14,7 @@ export interface PlacingRow {
   readonly turns: Times & { readonly count: number; readonly worstMs: number; readonly megabytes: number };
   /** swarmkit's reference time in seconds for the same case on similar hardware. It is not measured here. */
   readonly known?: number;
-  readonly verdict: string;
+  readonly outcome: string;
 }
 
 interface Times {
@@ -25,50 +25,50 @@ interface Times {
 interface Case {
   readonly nodes: number;
   readonly tasks: number;
-  readonly picky: boolean;
+  readonly isConstrained: boolean;
   readonly known?: number;
 }
 
 export const placingCases: readonly Case[] = [
-  { nodes: 1_000, tasks: 1_000, picky: false, known: 0.14 },
-  { nodes: 1_000, tasks: 10_000, picky: false, known: 1.1 },
-  { nodes: 1_000, tasks: 100_000, picky: false, known: 11.5 },
-  { nodes: 1_000, tasks: 1_000, picky: true, known: 0.17 },
-  { nodes: 1_000, tasks: 10_000, picky: true, known: 1.6 },
-  { nodes: 1_000, tasks: 100_000, picky: true, known: 13.3 },
-  { nodes: 5_000, tasks: 100_000, picky: true, known: 39 },
-  { nodes: 10_000, tasks: 100_000, picky: false },
-  { nodes: 10_000, tasks: 1_000_000, picky: false },
+  { nodes: 1_000, tasks: 1_000, isConstrained: false, known: 0.14 },
+  { nodes: 1_000, tasks: 10_000, isConstrained: false, known: 1.1 },
+  { nodes: 1_000, tasks: 100_000, isConstrained: false, known: 11.5 },
+  { nodes: 1_000, tasks: 1_000, isConstrained: true, known: 0.17 },
+  { nodes: 1_000, tasks: 10_000, isConstrained: true, known: 1.6 },
+  { nodes: 1_000, tasks: 100_000, isConstrained: true, known: 13.3 },
+  { nodes: 5_000, tasks: 100_000, isConstrained: true, known: 39 },
+  { nodes: 10_000, tasks: 100_000, isConstrained: false },
+  { nodes: 10_000, tasks: 1_000_000, isConstrained: false },
 ];
 
 /** Places all tasks of a case in both modes, repeating small cases, and verifies the result. */
-export function measurePlacing(one: Case): PlacingRow {
-  const rounds = one.tasks <= 10_000 ? 5 : one.tasks <= 100_000 ? 3 : 1;
-  const scheduled = Array.from({ length: rounds }, () => run(one, "rows"));
-  const turned = Array.from({ length: rounds }, () => run(one, "entries"));
+export function measurePlacing(item: Case): PlacingRow {
+  const rounds = item.tasks <= 10_000 ? 5 : item.tasks <= 100_000 ? 3 : 1;
+  const scheduled = Array.from({ length: rounds }, () => run(item, "rows"));
+  const turned = Array.from({ length: rounds }, () => run(item, "entries"));
   return {
-    what: `${one.nodes} nodes, ${one.tasks} tasks${one.picky ? ", constraints" : ""}`,
-    tasks: one.tasks,
+    what: `${item.nodes} nodes, ${item.tasks} tasks${item.isConstrained ? ", constraints" : ""}`,
+    tasks: item.tasks,
     scheduling: middle(scheduled),
     turns: middle(turned),
-    ...(one.known === undefined ? {} : { known: one.known }),
-    verdict: [...new Set([...scheduled, ...turned].map(({ verdict }) => verdict))].join(", "),
+    ...(item.known === undefined ? {} : { known: item.known }),
+    outcome: [...new Set([...scheduled, ...turned].map(({ verdict: outcome }) => outcome))].join(", "),
   };
 }
 
-function run(one: Case, through: Through) {
-  const shape: Shape = { ...one, services: one.tasks / replicas, replicas, tasks: "waiting" };
-  const store = storeOf(shape);
+function run(item: Case, through: ApplyMode) {
+  const layout: ClusterLayout = { ...item, services: item.tasks / replicas, replicas, tasks: "waiting" };
+  const store = storeOf(layout);
   globalThis.gc?.();
   const turns = new Leader(store, through).settle();
-  const sum = (pick: (turn: Measured) => number) => turns.reduce((total, turn) => total + pick(turn), 0);
+  const sum = (pick: (turn: Measurement) => number) => turns.reduce((total, turn) => total + pick(turn), 0);
   return {
     seconds: sum(({ ms }) => ms) / 1_000,
     cpuSeconds: sum(({ cpuMs }) => cpuMs) / 1_000,
     count: turns.length,
     worstMs: Math.max(...turns.map(({ ms }) => ms)),
     megabytes: sum(({ bytes }) => bytes) / 1e6,
-    verdict: judge(store, shape),
+    verdict: verifyPlacement(store, layout),
   };
 }
 
@@ -84,7 +84,7 @@ function middle<Run extends Times>(runs: readonly Run[]): Run {
  * Verifies that every task is on a node that satisfies its constraints, and that tasks are spread evenly: overall, per
  * service, and across racks if requested.
  */
-function judge({ state }: Store, { picky }: Shape): string {
+function verifyPlacement({ state }: Store, { isConstrained }: ClusterLayout): string {
   const perNode = new Map([...state.nodes()].map(({ id }) => [id, 0]));
   const faults = new Set<string>();
   for (const [number, service] of [...state.services()].entries()) {
@@ -94,25 +94,25 @@ function judge({ state }: Store, { picky }: Shape): string {
       const node = task.nodeId === undefined ? undefined : state.node(task.nodeId);
       if (node === undefined) faults.add("a task is unassigned");
       else {
-        if (picky && node.spec.Labels["zone"] !== zoneOf(number)) faults.add("a task violates its constraint");
+        if (isConstrained && node.spec.Labels["zone"] !== zoneOf(number)) faults.add("a task violates its constraint");
         addToCount(ofService, node.id, 1);
         addToCount(ofRack, node.spec.Labels["rack"] ?? "", 1);
         addToCount(perNode, node.id, 1);
       }
     }
-    if (!picky && spanOf(ofService.values()) > 1) faults.add("a service is spread unevenly");
-    if (picky && spanOf(ofRack.values()) > 1) faults.add("a service is spread unevenly across racks");
+    if (!isConstrained && spanOf(ofService.values()) > 1) faults.add("a service is spread unevenly");
+    if (isConstrained && spanOf(ofRack.values()) > 1) faults.add("a service is spread unevenly across racks");
   }
   // With preferences, the spread across racks takes priority over node load, and racks may differ in size. Node totals
   // therefore differ by at most one only without preferences.
-  if (!picky && spanOf(perNode.values()) > 1) faults.add("the node loads are uneven");
-  return faults.size === 0 ? (picky ? "constraints satisfied, racks even" : "even") : [...faults].join(", ");
+  if (!isConstrained && spanOf(perNode.values()) > 1) faults.add("the node loads are uneven");
+  return faults.size === 0 ? (isConstrained ? "constraints satisfied, racks even" : "even") : [...faults].join(", ");
 }
 
 function spanOf(counts: Iterable<number>): number {
   const all = [...counts];
   return (
     all.reduce((most, count) => Math.max(most, count), 0) -
-    all.reduce((least, one) => Math.min(least, one), all[0] ?? 0)
+    all.reduce((least, item) => Math.min(least, item), all[0] ?? 0)
   );
 }

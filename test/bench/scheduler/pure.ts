@@ -24,9 +24,9 @@ export function measurePure(nodes: number, tasks: number): { readonly ms: number
         ...sampleTask(`t${group}-${slot}`, { state: "assigned", spec }),
         serviceId: asId<"service">(`s${group}`),
       };
-      const there = { ...task, nodeId: host.node.id };
-      fleet.add(host.node.id, there);
-      serviceLoad.add(there);
+      const assigned = { ...task, nodeId: host.node.id };
+      fleet.add(host.node.id, assigned);
+      serviceLoad.add(assigned);
       placing.taken();
     }
   }

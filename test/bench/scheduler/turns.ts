@@ -7,12 +7,12 @@ import type { Input } from "../../../manager/io/turn.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isDesiredAlive, isTerminal, type Task, type TaskState } from "../../../model/task/task.ts";
-import { nodeName, type Shape, storeOf } from "./cluster.ts";
-import { Leader, type Measured } from "./leader.ts";
+import { type ClusterLayout, nodeName, storeOf } from "./cluster.ts";
+import { Leader, type Measurement } from "./leader.ts";
 import { Workers } from "./workers.ts";
 
 /** The cost of one operation on one store. */
-export interface TurnsRow {
+export interface CycleCost {
   readonly turns: number;
   readonly p50: number;
   readonly p99: number;
@@ -27,14 +27,14 @@ export interface TurnsRow {
   readonly told: number;
 }
 
-export const large: Shape = shapeOf(10_000, 1_000, 10_000);
-export const small: Shape = shapeOf(100, 10, 10);
+export const large: ClusterLayout = createLayout(10_000, 1_000, 10_000);
+export const small: ClusterLayout = createLayout(100, 10, 10);
 
-function shapeOf(services: number, nodes: number, largest: number): Shape {
-  return { services, nodes, largest, replicas: 10, picky: false, tasks: "running" };
+function createLayout(services: number, nodes: number, largest: number): ClusterLayout {
+  return { services, nodes, largest, replicas: 10, isConstrained: false, tasks: "running" };
 }
 
-export const operations: Readonly<Record<string, (bench: Bench) => Promise<TurnsRow>>> = {
+export const operations: Readonly<Record<string, (bench: Bench) => Promise<CycleCost>>> = {
   "one service of 10 updated": (bench) => bench.measure(50, (round) => bench.update(1 + round)),
   "one task fails": (bench) => bench.measure(90, (round) => bench.fail(1 + (round % 90))),
   "one service of 10 scaled by 1": (bench) => bench.measure(50, (round) => bench.scale(1 + round)),
@@ -49,18 +49,18 @@ export class Bench {
   readonly #leader: Leader;
   readonly #workers: Workers;
   readonly #nodes: number;
-  #turns: Measured[] = [];
+  #turns: Measurement[] = [];
 
-  constructor(shape: Shape) {
-    this.#nodes = shape.nodes;
-    this.#store = storeOf(shape);
+  constructor(layout: ClusterLayout) {
+    this.#nodes = layout.nodes;
+    this.#store = storeOf(layout);
     this.#leader = new Leader(this.#store);
     this.#leader.settle();
     this.#workers = new Workers(this.#store);
   }
 
   /** Measures an operation. The first rounds are discarded as JIT warm-up. */
-  async measure(rounds: number, operation: (round: number) => Promise<void>): Promise<TurnsRow> {
+  async measure(rounds: number, operation: (round: number) => Promise<void>): Promise<CycleCost> {
     const first = Math.ceil(rounds / 5);
     for (let round = 0; round < first; round += 1) await operation(round);
     globalThis.gc?.();
@@ -113,7 +113,7 @@ export class Bench {
   async fail(number: number): Promise<void> {
     const { id } = this.#service(number);
     const task = assertPresent(
-      this.#store.state.tasksOfService(id).find((one) => one.status.state === "running"),
+      this.#store.state.tasksOfService(id).find((item) => item.status.state === "running"),
       "a task to fail",
     );
     await this.#turn([reportOf(task, "failed")]);

@@ -9,7 +9,7 @@ import type { Store } from "../../../manager/io/store.ts";
 export class Workers {
   /** The number of nodes whose assignments were computed since the last `take`. */
   #computed = 0;
-  #told = 0;
+  #messages = 0;
   readonly #stop: () => void;
 
   constructor(store: Store) {
@@ -23,28 +23,28 @@ export class Workers {
       heard: () => undefined,
       observe: () => Promise.resolve(),
       wantedOf: (node: NodeId) => {
-        const wanted = assigner.wantedOf(node);
-        if (wanted?.own !== known.get(node)) this.#computed += 1;
-        known.set(node, wanted?.own);
-        return wanted;
+        const selected = assigner.wantedOf(node);
+        if (selected?.own !== known.get(node)) this.#computed += 1;
+        known.set(node, selected?.own);
+        return selected;
       },
       managers: () => none,
     };
     const sessions = new Sessions(port, assigner, () => undefined);
     for (const { id } of store.state.nodes()) {
-      const call = new Line(() => {
-        this.#told += 1;
+      const call = new FakeStream(() => {
+        this.#messages += 1;
       });
       sessions.open(id, call as unknown as SessionCall); // The cast is safe because a session uses only this part of a gRPC stream.
       call.emit("data", { hello: {} });
     }
-    this.#stop = store.onCommit((changes) => sessions.committed(changes));
+    this.#stop = store.onCommit((changes) => sessions.onCommit(changes));
   }
 
   take(): { readonly computed: number; readonly told: number } {
-    const taken = { computed: this.#computed, told: this.#told };
+    const taken = { computed: this.#computed, told: this.#messages };
     this.#computed = 0;
-    this.#told = 0;
+    this.#messages = 0;
     return taken;
   }
 
@@ -53,7 +53,7 @@ export class Workers {
   }
 }
 
-class Line extends EventEmitter {
+class FakeStream extends EventEmitter {
   readonly #onMessage: () => void;
 
   constructor(onMessage: () => void) {

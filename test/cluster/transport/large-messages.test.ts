@@ -12,7 +12,7 @@ import { invalid } from "../../../base/error.ts";
 import { DockerHttp } from "../../../base/io/docker-client.ts";
 import { limits } from "../../../base/limit.ts";
 import { postJson } from "../../../manager/ca/io/post-json.ts";
-import { Questions } from "../../../manager/io/questions.ts";
+import { NodeQueryClient } from "../../../manager/io/questions.ts";
 import { callOnce, unary } from "../../../manager/io/rpc.ts";
 import { post } from "../../../manager/io/webhook.ts";
 import { parsePastUsage } from "../../../model/parse/usage-message.ts";
@@ -122,10 +122,10 @@ test("one day of usage history from a full node fits into one reply", async () =
     );
   }
   const topics = { history: () => Promise.resolve({ now, series: history.pack(0) }) };
-  const questions: Questions = new Questions((question) => {
+  const questions: NodeQueryClient = new NodeQueryClient((question) => {
     void replyTo(question, topics).then((reply) => {
       expect(reply.body?.length).toBeLessThan(limits.workerMessageBytesMax / 2);
-      questions.take(reply);
+      questions.handleReply(reply);
     });
   });
   questions.open(["history"]);

@@ -35,8 +35,8 @@ function loggingService({ path }: Difference, { line }: ProbedStep): string {
 }
 
 /** Returns the networks of the addresses in a DNS response. */
-function networksOf(answer = ""): readonly string[] {
-  return [...new Set(answer.match(/(?<= on )[^)]+/g))];
+function networksOf(response = ""): readonly string[] {
+  return [...new Set(response.match(/(?<= on )[^)]+/g))];
 }
 
 export const deliberateDifferences: readonly DeliberateDifference[] = [
@@ -169,8 +169,8 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     reason: "The hostname must resolve to the address of `eth0`.",
     matches: ({ path, skein, swarm }) => {
       if (/^task-container .*: HostsPath$/.test(path)) return skein?.includes("/skein/worker/") === true;
-      const others = itemsOf(skein).filter((mount) => !mount.includes('"/etc/hosts"'));
-      return /^task-container .*Mounts$/.test(path) && others.join(", ") === (swarm ?? "");
+      const rest = itemsOf(skein).filter((mount) => !mount.includes('"/etc/hosts"'));
+      return /^task-container .*Mounts$/.test(path) && rest.join(", ") === (swarm ?? "");
     },
   },
   {

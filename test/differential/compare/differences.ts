@@ -1,4 +1,4 @@
-import type { Facts } from "./facts.ts";
+import type { ComparableFields } from "./facts.ts";
 
 export interface Difference {
   readonly path: string;
@@ -8,7 +8,7 @@ export interface Difference {
 }
 
 /** An object that exists in only one cluster counts as one difference, not one per field. */
-export function differencesOf(skein: Facts, swarm: Facts): readonly Difference[] {
+export function differencesOf(skein: ComparableFields, swarm: ComparableFields): readonly Difference[] {
   const paths = [...new Set([...skein.keys(), ...swarm.keys()])].sort();
   return [...Map.groupBy(paths, (path) => path.slice(0, path.indexOf(": ")))].flatMap(([object, fields]) => {
     const [inSkein, inSwarm] = [skein, swarm].map((facts) => (fields.some((path) => facts.has(path)) ? "yes" : "no"));

@@ -4,10 +4,10 @@ import { type Container, isRunning, type Snapshot, type Task, taskIdOf } from ".
 import { createNormalizer } from "./normalize.ts";
 
 /** A cluster's observations in comparable form: values keyed by path, such as `service web: Spec.Name`. */
-export type Facts = ReadonlyMap<string, string>;
+export type ComparableFields = ReadonlyMap<string, string>;
 
 /** A list value is treated as an unordered set. */
-type RawFact = readonly [path: string, value: string | readonly string[]];
+type RawField = readonly [path: string, value: string | readonly string[]];
 
 /** Fields with arbitrary values, for which only presence is compared. */
 const arbitraryFields = /(Version\.Index|\.PID|\.Pid|MacAddress|vxlanid_list)$/;
@@ -16,11 +16,11 @@ const ignoredFields = /^EnableIPv4$/;
 /** `docker service update --env-add`, for example, sends the variables in a random order. */
 const unorderedLists = /\.(Aliases|Env|Ports)$|Mounts$/;
 
-export function factsOf(step: Step, output: Output, snapshot: Snapshot): Facts {
+export function toComparableFields(step: Step, output: Output, snapshot: Snapshot): ComparableFields {
   const normalize = createNormalizer(snapshot);
   const { services, networks, tasks, containers, logs, dns, ports } = withSortedNetworks(snapshot, normalize);
   const oldestFirst = tasks.toSorted((a, b) => Date.parse(a.CreatedAt) - Date.parse(b.CreatedAt));
-  const facts: readonly RawFact[] = [
+  const facts: readonly RawField[] = [
     ["command: exit code", String(output.code)],
     ["command: output", step.isQuery === true ? output.stdout.trim().split("\n") : []],
     ...services.flatMap((service) => fieldsOf(`service ${service.ID}`, service)),
@@ -34,16 +34,16 @@ export function factsOf(step: Step, output: Output, snapshot: Snapshot): Facts {
       if (taskId === undefined) return fieldsOf(`container ${inspect.Name.slice(1)}`, withoutIdleAliases(inspect));
       return isRunning(container) ? fieldsOf(`task-container ${taskId}`, inspect) : [];
     }),
-    ...Object.entries(logs).map(([id, lines]): RawFact => {
+    ...Object.entries(logs).map(([id, lines]): RawField => {
       return [
         `logs ${id}: lines`,
         lines.map(({ stream, text }) => `${stream} ${text.replaceAll("com.docker.swarm.", "")}`),
       ];
     }),
     ...Object.entries(dns).flatMap(([client, lookups]) =>
-      Object.entries(lookups).map(([name, records]): RawFact => [`dns ${client}: ${name}`, records]),
+      Object.entries(lookups).map(([name, records]): RawField => [`dns ${client}: ${name}`, records]),
     ),
-    ...Object.entries(ports).map(([label, body]): RawFact => [`port ${label}: response`, body]),
+    ...Object.entries(ports).map(([label, body]): RawField => [`port ${label}: response`, body]),
   ];
   return new Map(
     facts
@@ -79,7 +79,7 @@ function withoutIdleAliases(container: Container): Container {
  * Flattens the result of `inspect`. Zero values are omitted, because Go clients cannot distinguish them from absent
  * fields.
  */
-function fieldsOf(object: string, value: unknown, field = ""): readonly RawFact[] {
+function fieldsOf(object: string, value: unknown, field = ""): readonly RawField[] {
   const path = `${object}: ${field}`;
   if (!value || ignoredFields.test(field)) return [];
   if (typeof value !== "object")

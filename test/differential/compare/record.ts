@@ -4,7 +4,7 @@ import type { SideName } from "../lab/side.ts";
 import type { Snapshot } from "../observe/snapshot.ts";
 import { isDeliberate } from "./deliberate.ts";
 import { type Difference, differencesOf } from "./differences.ts";
-import { factsOf } from "./facts.ts";
+import { toComparableFields } from "./facts.ts";
 
 export interface Observation {
   readonly output: Output;
@@ -21,8 +21,8 @@ export interface StepRecord extends Readonly<Record<SideName, Observation>> {
 /** Returns the unintentional differences. A cluster that has not converged counts as a difference. */
 export function unexpectedDifferences({ step, skein, swarm }: StepRecord): readonly Difference[] {
   const differences = differencesOf(
-    factsOf(step, skein.output, skein.snapshot),
-    factsOf(step, swarm.output, swarm.snapshot),
+    toComparableFields(step, skein.output, skein.snapshot),
+    toComparableFields(step, swarm.output, swarm.snapshot),
   ).filter((difference) => !isDeliberate(difference, step));
   if (skein.pending.length + swarm.pending.length === 0) return differences;
   return [

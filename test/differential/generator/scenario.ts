@@ -94,8 +94,8 @@ export class Scenario {
     return this.#random.pick(items);
   }
 
-  oneOf<Item>(first: Item, ...others: readonly Item[]): Item {
-    return this.pick([first, ...others]) ?? first;
+  oneOf<Item>(first: Item, ...rest: readonly Item[]): Item {
+    return this.pick([first, ...rest]) ?? first;
   }
 
   /** Returns each item with the given probability. */

@@ -22,14 +22,14 @@ export interface Sequence {
 const stepsBeforeRemoval = 16;
 const groups = [serviceOperations, containerOperations, stackOperations];
 /** Each seed favors one group of operations, so that its objects survive several commands. */
-const favour = 5;
+const favoredWeight = 5;
 
 /** Generates a sequence that starts with a network and a container on it, and ends with the removal of all objects. */
 export function generateSequence(seed: number): Sequence {
   const scenario = new Scenario(seed);
   const operations = [networkOperations, ...groups].flatMap((group) =>
     group.flatMap(([weight, operation]): Operation[] => {
-      const factor = group === groups[seed % groups.length] ? favour : 1;
+      const factor = group === groups[seed % groups.length] ? favoredWeight : 1;
       return Array.from({ length: weight * factor * 2 }, () => operation);
     }),
   );

@@ -61,10 +61,10 @@ function pendingOfService(service: Service, { tasks, nodes }: Objects): readonly
   const state = service.UpdateStatus?.State;
   if (state === "updating" || state === "rollback_started") pending.push(`${Name} is ${state}`);
   const current = own.filter((task) => isCurrent(task, service));
-  const wanted =
+  const desired =
     Mode.Replicated?.Replicas ?? Mode.ReplicatedJob?.TotalCompletions ?? (Mode.ReplicatedJob ? 1 : nodes.length);
   const slots = new Set(current.map(({ Slot, NodeID }) => Slot ?? NodeID)).size;
-  if (slots !== wanted) pending.push(`${Name} has ${slots} of ${wanted} tasks`);
+  if (slots !== desired) pending.push(`${Name} has ${slots} of ${desired} tasks`);
   return pending;
 }
 

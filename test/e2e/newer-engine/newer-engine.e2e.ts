@@ -50,8 +50,8 @@ describe.each([
     const command = 'echo "began $VERSION"; echo "$VERSION $(hostname)" >/index.html; exec httpd -f -p 80 -h /';
     await docker("m1", "network", "create", "--driver", "overlay", "app");
     const options = ["--mode", "global", "--network", "app", "--publish", "8080:80", "--env", "VERSION=1"];
-    const patience = ["--stop-grace-period", "1s"];
-    await docker("m1", "service", "create", "--name", "web", ...options, ...patience, image, "sh", "-c", command);
+    const polling = ["--stop-grace-period", "1s"];
+    await docker("m1", "service", "create", "--name", "web", ...options, ...polling, image, "sh", "-c", command);
     await eventually("a page on both nodes", async () => (await pages()).every((page) => page?.startsWith("1 ")));
     const spec = await docker(
       "m1",

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { dockerLine as on } from "../shell.ts";
 import { engine, lab, skein, skeinTry } from "../world.ts";
-import { expectMtus, expectPublished, freshLab, onHost, patience, serve } from "./traffic.ts";
+import { expectMtus, expectPublished, freshLab, onHost, polling, serve } from "./traffic.ts";
 
 /* Tests an encrypted swarm of two IPv6-only nodes. */
 
@@ -19,7 +19,7 @@ test("serves forwarded, relayed and node-local clients through the routing mesh"
   for (const host of ["m1", "w1"]) await Promise.all([expectPublished(host, 8_080), expectPublished(host, 8_081)]);
   for (const from of ["m1", "w1"]) {
     const line = `curl -gs -m 5 http://[${lab.host("m1").address}]:8080/file | wc -c`;
-    await expect.poll(() => onHost(from, line), patience).toBe("200000");
+    await expect.poll(() => onHost(from, line), polling).toBe("200000");
   }
 });
 

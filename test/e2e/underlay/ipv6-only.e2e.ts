@@ -8,7 +8,7 @@ import {
   freshLab,
   narrowPath,
   onHost,
-  patience,
+  polling,
   serve,
   touchRoutes,
 } from "./traffic.ts";
@@ -18,7 +18,7 @@ afterAll(() => lab.down());
 
 async function expectReady(count: number): Promise<void> {
   const states = async () => linesOf(await docker("m1", "node", "ls", "--format", "{{.Status}}"));
-  await expect.poll(states, patience).toEqual(Array(count).fill("Ready"));
+  await expect.poll(states, polling).toEqual(Array(count).fill("Ready"));
 }
 
 test("shows node addresses as Docker does", async () => {
@@ -50,7 +50,7 @@ test("serves published ports on every node, and preserves the client address for
 
 test("restores the filter for foreign VXLAN packets after it is removed", async () => {
   await onHost("w1", "nft delete table ip6 skein");
-  await expect.poll(() => onHost("w1", "nft list table ip6 skein"), patience).toContain("ip6 saddr != @nodes drop");
+  await expect.poll(() => onHost("w1", "nft list table ip6 skein"), polling).toContain("ip6 saddr != @nodes drop");
 });
 
 test("detects a path with a small MTU", async () => {
@@ -77,7 +77,7 @@ test("survives a partition of the leader and a power loss of a worker", async ()
   const first = await leader();
   await Promise.all([lab.cut(first), lab.kill("w1")]);
   const others = ["m1", "m2", "m3"].filter((host) => host !== first);
-  await expect.poll(() => leader(others), patience).not.toBe(first);
+  await expect.poll(() => leader(others), polling).not.toBe(first);
   await Promise.all([lab.heal(first), lab.start("w1")]);
   await onHost("w1", "ip link set eth0 gso_max_segs 1");
   await expectReady(5);

@@ -9,7 +9,7 @@ import { docker, engine, eventually, lab, linesOf } from "../world.ts";
 /* Helpers for services that send multi-packet responses, and for an underlay that drops large packets. */
 
 const fileBytes = 200_000;
-export const patience = { timeout: 90_000, interval: 250 } as const;
+export const polling = { timeout: 90_000, interval: 250 } as const;
 
 export async function freshLab(size: Pick<UpOptions, "managers" | "workers" | "ipv6Only">): Promise<void> {
   const images = (await silentSteps.step("demo images", buildDemoImages)).filter(({ name }) =>
@@ -25,13 +25,13 @@ export async function onHost(host: string, line: string): Promise<string> {
   return (await run(lab.wrapCommand(host, ["sh", "-ec", line]))).stdout.trim();
 }
 
-export async function onSwitch(...words: readonly string[]): Promise<void> {
-  await run(["ip", "netns", "exec", getLabPaths(lab.name).underlay, ...words]);
+export async function onSwitch(...args: readonly string[]): Promise<void> {
+  await run(["ip", "netns", "exec", getLabPaths(lab.name).underlay, ...args]);
 }
 
 /** Makes the switch drop larger packets between two hosts, without an ICMP error. */
-export async function narrowPath(one: string, other: string, mtu: number): Promise<void> {
-  const rule = `iifname { ${one}, ${other} } oifname { ${one}, ${other} } meta length > ${mtu} drop`;
+export async function narrowPath(item: string, other: string, mtu: number): Promise<void> {
+  const rule = `iifname { ${item}, ${other} } oifname { ${item}, ${other} } meta length > ${mtu} drop`;
   const table = "table bridge narrow";
   await onSwitch(
     "nft",
@@ -68,18 +68,18 @@ export async function inTask(service: string, host: string, line: string): Promi
 /** Waits until the task's interfaces have these MTUs, in ascending order. */
 export async function expectMtus(service: string, host: string, ...mtus: readonly number[]): Promise<void> {
   await expect
-    .poll(() => inTask(service, host, "cat /sys/class/net/eth*/mtu | sort -n"), patience)
+    .poll(() => inTask(service, host, "cat /sys/class/net/eth*/mtu | sort -n"), polling)
     .toBe(mtus.join("\n"));
 }
 
 /** Waits until a task can download the whole file from another service, and gets a reply to a fragmented ping. */
 export async function expectReach(service: string, host: string, target: string): Promise<void> {
   const line = `ping -c 1 -W 2 -s 20000 tasks.${target} >/dev/null && timeout 5 wget -qO- http://${target}/file | wc -c`;
-  await expect.poll(() => inTask(service, host, line), patience).toBe(`${fileBytes}`);
+  await expect.poll(() => inTask(service, host, line), polling).toBe(`${fileBytes}`);
 }
 
 /** Waits until the client can download the whole file from a published port on the node. */
 export async function expectPublished(host: string, port: number): Promise<void> {
   const line = `curl -gs -m 5 http://${formatHostPort(lab.host(host), port)}/file | wc -c`;
-  await expect.poll(() => onHost("client", line), patience).toBe(`${fileBytes}`);
+  await expect.poll(() => onHost("client", line), polling).toBe(`${fileBytes}`);
 }

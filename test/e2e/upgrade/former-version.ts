@@ -4,13 +4,13 @@ import { repositoryRoot } from "../../../deploy/lab/plan.ts";
 import { attempt, run } from "../../../deploy/tools/command.ts";
 
 /** The oldest version that clusters can be upgraded from. SKEIN_FORMER selects another commit. */
-export const formerCommit = process.env["SKEIN_FORMER"] ?? "984c749";
+export const previousCommit = process.env["SKEIN_FORMER"] ?? "984c749";
 
 const git = ["git", "-C", repositoryRoot];
-const findCommit = [...git, "rev-parse", "--verify", `${formerCommit}^{commit}`];
+const findCommit = [...git, "rev-parse", "--verify", `${previousCommit}^{commit}`];
 
 /** Returns false in a shallow clone. */
-export async function hasFormerCommit(): Promise<boolean> {
+export async function hasPreviousCommit(): Promise<boolean> {
   return (await attempt(findCommit)).code === 0;
 }
 
@@ -18,7 +18,7 @@ export async function hasFormerCommit(): Promise<boolean> {
  * Returns the path of the older version's `skeind`. Its sources are extracted from the git history once, and installed
  * with their own lock file.
  */
-export async function formerSkeind(): Promise<string> {
+export async function previousSkeind(): Promise<string> {
   const commit = (await run(findCommit)).stdout.trim();
   const directory = `${cacheDirectory}/skein-${commit.slice(0, 12)}`;
   if (!existsSync(directory)) {

@@ -3,12 +3,10 @@ import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { findHostProcesses, readProcesses } from "../../../deploy/lab/processes.ts";
 import {
   composeFile,
-  converged,
   docker,
   engine,
   eventually,
   fetchFromClient,
-  healthy,
   lab,
   linesOf,
   nodeNames,
@@ -16,18 +14,20 @@ import {
   runningContainers,
   skeinTry,
   startLoad,
+  waitForContainers,
+  waitUntilHealthy,
 } from "../world.ts";
-import { formerSkeind } from "./former-version.ts";
+import { previousSkeind } from "./former-version.ts";
 
 /* Upgrades a running cluster as described in docs/guides/upgrades.md, and then downgrades it. */
 
-const today = `${root}/bin/skeind`;
-let former: string;
+const current = `${root}/bin/skeind`;
+let previous: string;
 const pages = (): string[] => nodeNames.map((host) => `http://${lab.host(host).address}:8080/`);
 
 beforeAll(async () => {
-  former = await formerSkeind();
-  process.env["SKEIN_LAB_SKEIND"] = former;
+  previous = await previousSkeind();
+  process.env["SKEIN_LAB_SKEIND"] = previous;
   await lab.down();
   await lab.up({ managers: 3, workers: 2, agents: true, images: await buildDemoImages(() => undefined) });
   await docker("m1", "stack", "deploy", "--resolve-image=never", "--compose-file", composeFile, "counter");
@@ -38,7 +38,7 @@ afterAll(() => lab.down());
 
 /** Waits until the given number of web tasks respond on every node, each with a count from redis. */
 async function serving(replicas: number): Promise<void> {
-  await converged("counter_agent", nodeNames.length);
+  await waitForContainers("counter_agent", nodeNames.length);
   for (const url of pages()) {
     const tasks = new Set<string>();
     await eventually(`${replicas} tasks to count at ${url}`, async () => {
@@ -73,8 +73,8 @@ async function moveTo(skeind: string): Promise<void> {
     await lab.start(host);
     const { agent } = findHostProcesses(readProcesses(), lab.host(host));
     expect(agent?.argv).toContain(skeind.replace("bin/skeind", "daemon/main.ts"));
-    await healthy();
-    await load.answers(25);
+    await waitUntilHealthy();
+    await load.waitForResponses(25);
   }
   expect((await load.stop()).failures).toEqual([]);
   expect(await addresses()).toEqual(before);
@@ -86,7 +86,7 @@ async function scale(replicas: number): Promise<void> {
 }
 
 test("upgrades without restarting a container, changing an address or failing a request", async () => {
-  await moveTo(today);
+  await moveTo(current);
   await serving(3);
 });
 
@@ -96,7 +96,7 @@ test("runs new tasks alongside the older version's tasks, and passes skein docto
 });
 
 test("downgrades in the same way, and serves the tasks of both versions", async () => {
-  await moveTo(former);
+  await moveTo(previous);
   await serving(5);
   await scale(6);
 });
