@@ -1,4 +1,4 @@
-import { addToCount } from "../base/count.ts";
+import { addToCount } from "../base/collections.ts";
 import type { GenericResource } from "../model/service/spec.ts";
 
 /** Counts the resources of each kind. A named resource counts as one. */

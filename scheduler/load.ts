@@ -1,4 +1,4 @@
-import { addToCount } from "../base/count.ts";
+import { addToCount } from "../base/collections.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "../model/service/spec.ts";
 import { isLive, isTerminal, type Task } from "../model/task/task.ts";
 import { countGeneric, type GenericDemand, namesOf } from "./generic.ts";

@@ -1,4 +1,4 @@
-import { addToCount } from "../base/count.ts";
+import { addToCount } from "../base/collections.ts";
 import type { NodeId } from "../base/id.ts";
 import type { Move } from "../model/service/rebalance.ts";
 import type { Task } from "../model/task/task.ts";

@@ -1,5 +1,5 @@
 import type { Instant } from "../base/clock.ts";
-import { addToCount } from "../base/count.ts";
+import { addToCount } from "../base/collections.ts";
 import type { NodeId, TaskId } from "../base/id.ts";
 import { isAssigned, isAvailable, isLive, type Task } from "../model/task/task.ts";
 

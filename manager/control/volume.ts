@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
+import { omit } from "../../base/collections.ts";
 import { SkeinError } from "../../base/error.ts";
-import { omit } from "../../base/omit.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import {

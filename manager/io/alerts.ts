@@ -2,7 +2,7 @@ import { nextBackoffDelay } from "../../base/backoff.ts";
 import type { Clock } from "../../base/clock.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import type { AlertId } from "../../base/id.ts";
-import { repeat } from "../../base/io/repeat.ts";
+import { repeat } from "../../base/io/wait.ts";
 import type { Problem } from "../../model/api/live.ts";
 import type { Alert, NotifiedProblem } from "../../model/cluster/alert.ts";
 import type { Command } from "../../model/cluster/command.ts";

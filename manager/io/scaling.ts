@@ -2,7 +2,7 @@ import type { Duplex } from "node:stream";
 import type { Clock, Instant } from "../../base/clock.ts";
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import { asId, type NodeId, type ServiceId, type TaskId } from "../../base/id.ts";
-import { repeat } from "../../base/io/repeat.ts";
+import { repeat } from "../../base/io/wait.ts";
 import type { Command } from "../../model/cluster/command.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { parseAutoscale } from "../../model/labels/autoscale.ts";

@@ -1,8 +1,8 @@
 import { assert, assertPresent, unreachable } from "../../base/assert.ts";
 import type { Instant } from "../../base/clock.ts";
+import { omit } from "../../base/collections.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
-import { omit } from "../../base/omit.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import { keepCurrentReplicas } from "../../model/labels/autoscale.ts";
 import { getStartedAt } from "../../model/labels/stopped.ts";

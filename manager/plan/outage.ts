@@ -1,6 +1,6 @@
 import { assertPresent } from "../../base/assert.ts";
 import type { Instant } from "../../base/clock.ts";
-import { addToCount } from "../../base/count.ts";
+import { addToCount } from "../../base/collections.ts";
 import { asId, type Id, type NodeId } from "../../base/id.ts";
 import { times } from "../../base/limit.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";

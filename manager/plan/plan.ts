@@ -1,6 +1,6 @@
 import { assert, unreachable } from "../../base/assert.ts";
 import { type Instant, never } from "../../base/clock.ts";
-import { addToCount } from "../../base/count.ts";
+import { addToCount } from "../../base/collections.ts";
 import { asId, type Id, type NodeId, type ServiceId } from "../../base/id.ts";
 import type { Change } from "../../model/cluster/view.ts";
 import { getMode, type Service } from "../../model/service/service.ts";

@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
+import { omit } from "../../base/collections.ts";
 import { asId, type NodeId } from "../../base/id.ts";
-import { omit } from "../../base/omit.ts";
 import type { Change } from "../../model/cluster/view.ts";
 import { holdsData, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";

@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
+import { omit } from "../../base/collections.ts";
 import { limits } from "../../base/limit.ts";
-import { omit } from "../../base/omit.ts";
 import { parseAutoscale, withReplicas } from "../labels/autoscale.ts";
 import { withStopped } from "../labels/stopped.ts";
 import type { Service } from "./service.ts";

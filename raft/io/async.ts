@@ -29,3 +29,40 @@ export function withDeadline<Value>(promise: Promise<Value>, { ms, signal }: Wai
     }, fail);
   });
 }
+
+/**
+ * Returns a promise that rejects in the next event loop iteration, so that a caller that retries immediately cannot
+ * starve the event loop.
+ */
+export function rejectLater(error: unknown): Promise<never> {
+  return new Promise((_, reject) => {
+    setImmediate(() => reject(error));
+  });
+}
+
+/** Runs async functions one at a time, in call order. A failure only affects its own caller. */
+export class Mutex {
+  #last: Promise<unknown> = Promise.resolve();
+
+  run(work: () => Promise<void>): Promise<void> {
+    const result = this.#last.then(work);
+    this.#last = result.catch(() => undefined);
+    return result;
+  }
+}
+
+/** A set of listeners. `add` returns a function that removes the listener. */
+export class Listeners<Value> {
+  readonly #listeners = new Set<(value: Value) => void>();
+
+  add(listener: (value: Value) => void): () => void {
+    // Wrap the function, so that adding it twice registers two listeners.
+    const wrapper = (value: Value): void => listener(value);
+    this.#listeners.add(wrapper);
+    return () => this.#listeners.delete(wrapper);
+  }
+
+  emit(value: Value): void {
+    for (const listener of [...this.#listeners]) listener(value);
+  }
+}

@@ -1,4 +1,4 @@
-import { omit } from "../../../base/omit.ts";
+import { omit } from "../../../base/collections.ts";
 import { withModeDefaults } from "../../../model/parse/service-spec.ts";
 import type { ContainerSpec, ServiceSpec, TaskSpec } from "../../../model/service/spec.ts";
 

@@ -1,4 +1,4 @@
-import { addToCount } from "../../../base/count.ts";
+import { addToCount } from "../../../base/collections.ts";
 import { type DoctorCheck, type DoctorReport, doctorChecks, type Finding } from "../../../model/network/doctor.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { getHostname } from "../rows.ts";

@@ -1,4 +1,4 @@
-import { omit } from "../../../base/omit.ts";
+import { omit } from "../../../base/collections.ts";
 import type { Grant } from "../../../model/cluster/access.ts";
 import type { Alert } from "../../../model/cluster/alert.ts";
 import type { Cluster, SwarmSpec } from "../../../model/cluster/cluster.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
+import { omit } from "../../../base/collections.ts";
 import { asId } from "../../../base/id.ts";
-import { omit } from "../../../base/omit.ts";
 import { findUnmetRequirements, getNetworkRequirements } from "../../../model/network/requirements.ts";
 import { parseNetworkSpec } from "../../../model/parse/network-spec.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";

@@ -1,4 +1,4 @@
-import { maxOf } from "../../../base/extremes.ts";
+import { maxOf } from "../../../base/collections.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Draft } from "../../store/draft.ts";

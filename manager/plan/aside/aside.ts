@@ -1,7 +1,7 @@
 import { nextBackoffDelay } from "../../../base/backoff.ts";
 import { type Instant, never } from "../../../base/clock.ts";
+import { minOf } from "../../../base/collections.ts";
 import { getErrorMessage } from "../../../base/error.ts";
-import { minOf } from "../../../base/extremes.ts";
 import { toPrintable } from "../../../base/printable.ts";
 import type { Change, Rows, TableName } from "../../../model/cluster/view.ts";
 import { getHostname } from "../../../model/node/description.ts";

@@ -1,4 +1,4 @@
-import { addToCount } from "../../../base/count.ts";
+import { addToCount } from "../../../base/collections.ts";
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { Node } from "../../../model/node/node.ts";

@@ -1,5 +1,5 @@
+import { omit } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
-import { omit } from "../../../base/omit.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import { isDesiredAlive, type Task } from "../../../model/task/task.ts";

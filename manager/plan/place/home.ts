@@ -1,5 +1,5 @@
+import { omit } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
-import { omit } from "../../../base/omit.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";

@@ -1,5 +1,5 @@
 import { type Instant, never } from "../../../base/clock.ts";
-import { minOf } from "../../../base/extremes.ts";
+import { minOf } from "../../../base/collections.ts";
 import type { NodeId, TaskId } from "../../../base/id.ts";
 import type { JobRuns } from "../../../model/service/job-run.ts";
 import type { RebalanceStatus } from "../../../model/service/rebalance.ts";

@@ -1,4 +1,4 @@
-import { minOf } from "../../../base/extremes.ts";
+import { minOf } from "../../../base/collections.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getExhaustedDirectories } from "../../../model/node/full-disk.ts";
 import { isDownOrLocked, type Node } from "../../../model/node/node.ts";

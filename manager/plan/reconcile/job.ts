@@ -1,5 +1,5 @@
 import { never } from "../../../base/clock.ts";
-import { maxOf, minOf } from "../../../base/extremes.ts";
+import { maxOf, minOf } from "../../../base/collections.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { RunResult } from "../../../model/service/job-run.ts";
 import { isLive, type Task } from "../../../model/task/task.ts";

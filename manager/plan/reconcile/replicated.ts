@@ -1,4 +1,4 @@
-import { minOf } from "../../../base/extremes.ts";
+import { minOf } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";

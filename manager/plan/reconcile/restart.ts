@@ -1,5 +1,5 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
-import { maxOf } from "../../../base/extremes.ts";
+import { maxOf } from "../../../base/collections.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isLive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { placeOf, type Slot } from "../index/slot.ts";

@@ -2,6 +2,7 @@ import { isNonBinding } from "../../core/election.ts";
 import { RaftCore } from "../../core/raft-core.ts";
 import type { ConfigChange, Message, Ready } from "../../core/types.ts";
 import type { raft } from "../../proto/gen/raft.js";
+import { Listeners, Mutex, rejectLater } from "../async.ts";
 import {
   ChangeInvalidError,
   ChangePendingError,
@@ -12,9 +13,7 @@ import {
   type RaftError,
   StoppedError,
 } from "../errors.ts";
-import { Mutex } from "../exclusive.ts";
 import { keysInUse, rotateKey } from "../key-rotation.ts";
-import { Listeners } from "../listeners.ts";
 import type { DiskLog } from "../log/disk-log.ts";
 import {
   addMember,
@@ -27,7 +26,6 @@ import {
 import { changeMembers } from "../membership/joint-change.ts";
 import { Members } from "../membership/members.ts";
 import { RemovalNotifier } from "../membership/removal-notifier.ts";
-import { rejectLater } from "../refuse.ts";
 import { applyBytesPerIteration, coreOptions, pickElectionTimeout, type Settings } from "../settings.ts";
 import { SnapshotManager } from "../snapshot/manager.ts";
 import type { IncomingTransfer } from "../snapshot/receiver.ts";

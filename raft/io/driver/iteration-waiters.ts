@@ -1,5 +1,5 @@
+import { Listeners } from "../async.ts";
 import { StoppedError } from "../errors.ts";
-import { Listeners } from "../listeners.ts";
 
 /** Lets callers wait for a condition that only a driver iteration can change. */
 export class IterationWaiters {

@@ -1,7 +1,7 @@
 import { payloadBytes } from "../../core/entry.ts";
 import type { ConfigChange, Entry, Proposal } from "../../core/types.ts";
+import { rejectLater } from "../async.ts";
 import { QueueFullError } from "../errors.ts";
-import { rejectLater } from "../refuse.ts";
 
 interface Waiter {
   readonly proposal: Proposal;

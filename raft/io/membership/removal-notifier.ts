@@ -1,4 +1,4 @@
-import { Listeners } from "../listeners.ts";
+import { Listeners } from "../async.ts";
 
 /**
  * Notifies listeners once when this member is removed. A leader that removes itself is notified after it steps down.

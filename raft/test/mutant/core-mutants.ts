@@ -113,7 +113,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     name: "match index kept from an earlier term",
     description: "A re-elected leader trusts its old match indexes, although the followers' logs were truncated since.",
-    file: "core/tracker.ts",
+    file: "core/tracker/tracker.ts",
     find: "if (id === self) fresh.match = lastIndex;",
     replace: "fresh.match = id === self ? lastIndex : old.match;",
   },
@@ -134,7 +134,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     name: "commit index taken from a rejected append",
     description: "A follower commits up to the end of its log although that log does not match the leader's.",
-    file: "core/follow.ts",
+    file: "core/follower.ts",
     find: "const hint = log.findConflictByTerm(Math.min(message.previousIndex, log.lastIndex), message.previousTerm);",
     replace: `log.commitTo(Math.min(message.commit, log.lastIndex));
   const hint = log.findConflictByTerm(Math.min(message.previousIndex, log.lastIndex), message.previousTerm);`,
@@ -149,7 +149,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     name: "late append acknowledged without being stored",
     description: "An append that starts below the commit index is ignored, but acknowledged in full.",
-    file: "core/follow.ts",
+    file: "core/follower.ts",
     find: "acknowledge(state, message.from, log.committed);",
     replace: "acknowledge(state, message.from, message.previousIndex + message.entries.length);",
   },
@@ -163,35 +163,35 @@ export const coreMutants: readonly Mutant[] = [
   {
     name: "backoff below the match index",
     description: "A delayed rejection makes the leader resend entries that the follower has already acknowledged.",
-    file: "core/progress.ts",
+    file: "core/tracker/progress.ts",
     find: "this.next = Math.max(Math.min(rejected, hint + 1), this.match + 1);",
     replace: "this.next = Math.max(Math.min(rejected, hint + 1), 1);",
   },
   {
     name: "backoff too far",
     description: "After a rejection, the leader backs up one term too many and resends entries that the follower has.",
-    file: "core/lead.ts",
+    file: "core/leader.ts",
     find: "reply.hintTerm > 0 ? state.log.findConflictByTerm(reply.hintIndex, reply.hintTerm).index : reply.hintIndex;",
     replace: "state.log.findConflictByTerm(reply.hintIndex, reply.hintTerm - 1).index;",
   },
   {
     name: "read before the first commit of the term",
     description: "A new leader serves reads at a commit index that may lag behind what its predecessor acknowledged.",
-    file: "core/lead.ts",
+    file: "core/leader.ts",
     find: "if (!hasCommittedInTerm(state)) {",
     replace: 'if (state.role !== "leader") {',
   },
   {
     name: "read of a single voter before its first commit",
     description: "A sole voter trusts its commit index, which may be stale after a restart.",
-    file: "core/lead.ts",
+    file: "core/leader.ts",
     find: "if (!hasCommittedInTerm(state)) {",
     replace: "if (!hasCommittedInTerm(state) && !state.tracker.singleton) {",
   },
   {
     name: "read confirmed by an older heartbeat",
     description: "A response to a heartbeat that was sent before the read request only proves past leadership.",
-    file: "core/lead.ts",
+    file: "core/leader.ts",
     find: "state.reads.acknowledge(reply.from, reply.read);",
     replace: "state.reads.acknowledge(reply.from, state.reads.newest);",
   },

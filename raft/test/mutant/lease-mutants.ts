@@ -12,7 +12,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     name: "lease measured from the response",
     description: "The lease starts when the response arrives, so it outlasts the follower's promise.",
-    file: "core/lead.ts",
+    file: "core/leader.ts",
     find: "if (reply.promise) state.lease.recordPromise(reply.from, reply.read);",
     replace: `if (reply.promise) {
     state.lease.recordHeartbeat(reply.read, state.now, state.now - state.options.leaseTicks);
@@ -22,14 +22,14 @@ export const leaseMutants: readonly Mutant[] = [
   {
     name: "lease renewed by a single response",
     description: "One member's promise renews the lease, although a majority may have elected another leader.",
-    file: "core/lead.ts",
+    file: "core/leader.ts",
     find: "const since = tracker.quorumOf((id) => (id === state.id ? lease.ownPromiseAt : lease.promisedAt(id)));",
     replace: "const since = Math.max(...[...tracker.progress.keys()].map((id) => lease.promisedAt(id)));",
   },
   {
     name: "lease longer than the promise",
     description: "The lease lasts longer than the followers promised not to vote.",
-    file: "core/lead.ts",
+    file: "core/leader.ts",
     find: "return state.now - since < options.leaseTicks;",
     replace: "return state.now - since < options.leaseTicks + options.electionTicks;",
   },
@@ -43,7 +43,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     name: "lease read before the first commit of the term",
     description: "A new leader serves lease reads at a commit index that may lag behind its predecessor's.",
-    file: "core/lead.ts",
+    file: "core/leader.ts",
     find: "if (hasCommittedInTerm(state) && hasLease(state)) state",
     replace: "if (hasLease(state)) state",
   },

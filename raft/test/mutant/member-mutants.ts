@@ -5,7 +5,7 @@ export const memberMutants: readonly Mutant[] = [
   {
     name: "joint election won by the union",
     description: "A majority of the union of both voter sets elects a leader, even without a majority in each set.",
-    file: "core/tracker.ts",
+    file: "core/tracker/tracker.ts",
     find: "return jointVote(majorityVote(this.config.incoming, votes), majorityVote(this.config.outgoing, votes));",
     replace: `return jointVote(majorityVote(new Set([...this.config.incoming, ...this.config.outgoing]), votes),
       majorityVote(new Set(), votes));`,
@@ -13,28 +13,28 @@ export const memberMutants: readonly Mutant[] = [
   {
     name: "joint commit by the union",
     description: "A majority of the union of both voter sets commits an entry, even without a majority in each set.",
-    file: "core/tracker.ts",
+    file: "core/tracker/tracker.ts",
     find: "majorityIndex(this.config.incoming, reachedBy),",
     replace: "majorityIndex(new Set([...this.config.incoming, ...this.config.outgoing]), reachedBy),",
   },
   {
     name: "joint commit by the incoming voters alone",
     description: "The outgoing voters are ignored in a joint configuration.",
-    file: "core/tracker.ts",
+    file: "core/tracker/tracker.ts",
     find: "majorityIndex(this.config.outgoing, reachedBy),",
     replace: "majorityIndex(new Set(), reachedBy),",
   },
   {
     name: "learners counted in the commit quorum",
     description: "Replicas on learners count toward the quorum.",
-    file: "core/tracker.ts",
+    file: "core/tracker/tracker.ts",
     find: "majorityIndex(this.config.incoming, reachedBy),",
     replace: "majorityIndex(new Set([...this.config.incoming, ...this.config.learners]), reachedBy),",
   },
   {
     name: "votes of learners and non-members counted",
     description: "All responses count toward the majority, including those from learners and removed members.",
-    file: "core/quorum.ts",
+    file: "core/tracker/quorum.ts",
     find: `  for (const id of voters) {
     const vote = votes.get(id);`,
     replace: `  for (const id of [...voters, ...[...votes.keys()].filter((each) => !voters.has(each))].slice(-voters.size)) {
@@ -43,14 +43,14 @@ export const memberMutants: readonly Mutant[] = [
   {
     name: "half is a majority when committing",
     description: "With an even number of voters, half of them are treated as a majority.",
-    file: "core/quorum.ts",
+    file: "core/tracker/quorum.ts",
     find: "return indexes[indexes.length - (Math.floor(indexes.length / 2) + 1)] ?? 0;",
     replace: "return indexes[Math.floor(indexes.length / 2)] ?? 0;",
   },
   {
     name: "half is a majority when electing",
     description: "With an even number of voters, each half can elect its own leader.",
-    file: "core/quorum.ts",
+    file: "core/tracker/quorum.ts",
     find: "const needed = Math.floor(voters.size / 2) + 1;",
     replace: "const needed = Math.ceil(voters.size / 2);",
   },
@@ -98,7 +98,7 @@ export const memberMutants: readonly Mutant[] = [
   {
     name: "snapshot over a newer log",
     description: "A delayed snapshot replaces a newer log, so the commit index moves backwards.",
-    file: "core/follow.ts",
+    file: "core/follower.ts",
     find: "if (snapshot.index <= log.committed) return false;",
     replace: `if (snapshot.index <= log.committed) {
     log.restore(snapshot);
@@ -109,21 +109,21 @@ export const memberMutants: readonly Mutant[] = [
   {
     name: "snapshot drops the entries after it",
     description: "A snapshot that matches the log still discards the acknowledged entries after it.",
-    file: "core/follow.ts",
+    file: "core/follower.ts",
     find: "if (log.term(snapshot.index) === snapshot.term) {",
     replace: "if (log.term(snapshot.index) === -1) {",
   },
   {
     name: "ignored snapshot acknowledged to the end of the log",
     description: "An ignored snapshot is acknowledged with the last index, so a conflicting tail counts as replicated.",
-    file: "core/follow.ts",
+    file: "core/follower.ts",
     find: "acknowledge(state, message.from, restored ? state.log.lastIndex : state.log.committed);",
     replace: "acknowledge(state, message.from, restored ? state.log.lastIndex : state.log.lastIndex);",
   },
   {
     name: "configuration of the snapshot ignored",
     description: "A member that restores a snapshot keeps its previous configuration.",
-    file: "core/follow.ts",
+    file: "core/follower.ts",
     find: "tracker.switchTo(fromConfigState(snapshot.config), log.lastIndex);",
     replace: "fromConfigState(snapshot.config);",
   },

@@ -1,5 +1,5 @@
 import { assertPresent } from "../../../base/assert.ts";
-import { addToCount } from "../../../base/count.ts";
+import { addToCount } from "../../../base/collections.ts";
 import type { Store } from "../../../manager/io/store.ts";
 import { type ClusterLayout, storeOf, zoneOf } from "./cluster.ts";
 import { type ApplyMode, Leader, type Measurement } from "./leader.ts";
