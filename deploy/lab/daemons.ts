@@ -75,8 +75,8 @@ async function launch(host: HostPlan, command: readonly string[], log: string): 
 }
 
 async function waitForDaemons(host: HostPlan, agents: boolean, reportProgress: ProgressReporter): Promise<void> {
-  const engine = { daemon: "engine", socket: host.engineSocket, log: host.engineLog, say: reportProgress } as const;
-  const agent = { daemon: "agent", socket: host.skeinSocket, log: host.skeinLog, say: reportProgress } as const;
+  const engine = { daemon: "engine", socket: host.engineSocket, log: host.engineLog, reportProgress } as const;
+  const agent = { daemon: "agent", socket: host.skeinSocket, log: host.skeinLog, reportProgress } as const;
   await Promise.all([
     waitForDaemon(host, engine, engineTimeoutMs),
     ...(agents ? [waitForDaemon(host, agent, agentTimeoutMs)] : []),
@@ -95,12 +95,12 @@ interface Daemon {
   readonly daemon: "engine" | "agent";
   readonly socket: string;
   readonly log: string;
-  readonly say: ProgressReporter;
+  readonly reportProgress: ProgressReporter;
 }
 
 async function waitForDaemon(
   host: HostPlan,
-  { daemon, socket, log, say: reportProgress }: Daemon,
+  { daemon, socket, log, reportProgress }: Daemon,
   timeoutMs: number,
 ): Promise<void> {
   const description = `the ${daemon} on ${host.name} (log: ${log})`;

@@ -14,7 +14,7 @@ export interface ServiceOptions {
   /** Fill in Docker's defaults where the user gave no value. */
   readonly insertDefaults?: boolean;
   /** Whether the last update was a no-op. Docker then reports the current spec as the previous spec too. */
-  readonly wasAskedAgain?: boolean;
+  readonly wasLastUpdateNoOp?: boolean;
   /** The service's tasks. Set only if the client requested task counts. */
   readonly tasks?: Iterable<Task>;
 }
@@ -27,7 +27,7 @@ export function convertService(service: Service, options: ServiceOptions = {}): 
     return options.insertDefaults ? withDefaults(shown) : shown;
   };
   const { endpoint } = service;
-  const previous = options.wasAskedAgain ? service.spec : service.previousSpec;
+  const previous = options.wasLastUpdateNoOp ? service.spec : service.previousSpec;
   return buildResponse<answer.Service>({
     ...convertMeta(service.id, service.meta),
     Spec: show(service.spec),

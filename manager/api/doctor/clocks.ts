@@ -22,6 +22,6 @@ export function checkClocks(readings: readonly ClockReading[], report: Report): 
     const apartMs = Math.abs(aheadMs - median.aheadMs);
     const side = aheadMs > median.aheadMs ? "ahead of" : "behind";
     const cause = `its clock is ${formatWaitTime(Math.round(apartMs / 1_000) * 1_000)} ${side} ${getNodeName(median.node)}'s`;
-    report.add("clock", [node], apartMs > toleranceMs + errorMs + median.errorMs ? { cause, remedy: fix } : undefined);
+    report.add("clock", [node], apartMs > toleranceMs + errorMs + median.errorMs ? { cause, fix } : undefined);
   }
 }

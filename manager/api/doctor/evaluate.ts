@@ -28,9 +28,9 @@ export function evaluateProbes(results: Results, view: View, report: Report): vo
         describeProbeFailure(result, manager && getNodeName(manager)),
       );
     }
-    const remedy = getEncryption(view.cluster()) && getEncryptionProblem(node);
-    if (remedy !== undefined)
-      report.add("encryption-port", [node], { cause: "cannot encrypt", remedy, isWarning: isMeshUnencrypted });
+    const fix = getEncryption(view.cluster()) && getEncryptionProblem(node);
+    if (fix !== undefined)
+      report.add("encryption-port", [node], { cause: "cannot encrypt", fix, isWarning: isMeshUnencrypted });
     for (const other of results.keys()) {
       if (other !== node) evaluatePair(results, [node, other], { isMeshUnencrypted, needsDataPort }, report);
     }

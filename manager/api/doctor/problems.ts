@@ -10,7 +10,7 @@ type FailureDescriber = (subject: string, failure: string, to: string) => Proble
 
 const describeSendFailure: FailureDescriber = (port, failure) => ({
   cause: `failed to send to UDP ${port} (${failure})`,
-  remedy:
+  fix:
     failure === "EPERM"
       ? "allow outbound traffic to this port in the sender's firewall"
       : "check that the sender has a route to the other node's data path address",
@@ -18,10 +18,10 @@ const describeSendFailure: FailureDescriber = (port, failure) => ({
 
 const describeReceiveFailure: FailureDescriber = (port, failure, to) =>
   failure === probeFailures.filtered
-    ? { cause: `UDP ${port} arrives, but ${to} drops it`, remedy: `open the port in ${to}'s firewall` }
+    ? { cause: `UDP ${port} arrives, but ${to} drops it`, fix: `open the port in ${to}'s firewall` }
     : {
         cause: `UDP ${port} does not arrive from the sender's address`,
-        remedy: `open the port at ${to}'s hosting provider and in any firewall in between, and check that there is no NAT between the nodes`,
+        fix: `open the port at ${to}'s hosting provider and in any firewall in between, and check that there is no NAT between the nodes`,
       };
 
 const forwardingHint = "check `iptables -S DOCKER-USER` and `nft list ruleset` for rules that drop forwarded packets";
@@ -29,7 +29,7 @@ const forwardingHint = "check `iptables -S DOCKER-USER` and `nft list ruleset` f
 const describers: Readonly<Record<ProbeKind, FailureDescriber>> = {
   manager: (address, failure, to) => ({
     cause: `no TCP connection to ${address} (${failure})`,
-    remedy: `open the port in ${to}'s firewall or at its hosting provider, and check that skeind listens on that address`,
+    fix: `open the port in ${to}'s firewall or at its hosting provider, and check that skeind listens on that address`,
   }),
   sendData: describeSendFailure,
   receiveData: describeReceiveFailure,
@@ -37,70 +37,67 @@ const describers: Readonly<Record<ProbeKind, FailureDescriber>> = {
   receiveEncrypted: describeReceiveFailure,
   wireguard: (port, failure) => ({
     cause: `UDP ${port} arrives, but no traffic passes through WireGuard (${failure})`,
-    remedy: "check the skeind logs on both nodes, and check that no other process is using the port",
+    fix: "check the skeind logs on both nodes, and check that no other process is using the port",
   }),
   fullPacket: (mtu, failure) => ({
     cause: `tasks send packets of ${mtu} bytes, but ${failure}`,
-    remedy:
-      "nodes adjust their MTU within a few minutes; if the problem persists, set their interface MTU to the path MTU",
+    fix: "nodes adjust their MTU within a few minutes; if the problem persists, set their interface MTU to the path MTU",
   }),
   networkMtu: (network, failure) => ({
     cause: `network ${network} has ${failure}`,
-    remedy: "recreate the network without the com.docker.network.driver.mtu option",
+    fix: "recreate the network without the com.docker.network.driver.mtu option",
     isWarning: true,
   }),
   resolver: (address, failure) => ({
     cause: `tasks with published ports and no overlay network (or only internal networks) cannot reach the DNS resolver at ${address} (${failure})`,
-    remedy: "allow port 53 from the skg* interfaces in the node's firewall",
+    fix: "allow port 53 from the skg* interfaces in the node's firewall",
     isWarning: true,
   }),
   nameserver: (servers, failure) => ({
     cause: `failed to resolve external DNS names with ${servers} (${failure})`,
-    remedy: "add a reachable nameserver to the node's /etc/resolv.conf",
+    fix: "add a reachable nameserver to the node's /etc/resolv.conf",
     isWarning: true,
   }),
   serviceName: (subject, failure) => ({
     cause: `${subject} cannot be resolved (${failure})`,
-    remedy:
-      "check that the container's own firewall rules allow DNS queries, or recreate the container with `docker service update --force`",
+    fix: "check that the container's own firewall rules allow DNS queries, or recreate the container with `docker service update --force`",
   }),
   translation: (_, failure) => ({
     cause: `NAT for virtual IPs is not working (${failure})`,
-    remedy: "load the kernel modules nft_nat and nft_chain_nat",
+    fix: "load the kernel modules nft_nat and nft_chain_nat",
   }),
   virtualIp: (subject, failure) => ({
     cause: `${subject} is unreachable (${failure})`,
-    remedy:
-      "open any closed ports first; then, unless the containers have their own firewall rules, restart skeind to rewrite their nftables rules",
+    fix: "open any closed ports first; then, unless the containers have their own firewall rules, restart skeind to rewrite their nftables rules",
   }),
   mesh: (_, failure, to) => ({
     cause: `published ports do not reach tasks on ${to} (${failure})`,
-    remedy:
+    fix:
       failure === probeFailures.clientsOnly
         ? `on both nodes, ${forwardingHint}; ${to} also needs net.ipv4.conf.mesh0.rp_filter = 2`
         : `on ${to}, ${forwardingHint}; on VMware (vmxnet3), run \`ethtool -K INTERFACE tx-checksum-ip-generic off\` on every node`,
   }),
   hostEgress: (target, failure) => ({
     cause: `the node cannot reach ${target} (${failure})`,
-    remedy: "check that the target is up, and check the node's default route, nameservers and outbound firewall",
+    fix: "check that the target is up, and check the node's default route, nameservers and outbound firewall",
   }),
   taskEgress: (target, failure) => ({
     cause: `the node can reach ${target}, but its tasks cannot (${failure})`,
-    remedy: forwardingHint,
+    fix: forwardingHint,
   }),
   neighbourTable: (setting, failure) => ({
     cause: `${setting} ${failure}`,
-    remedy: "set gc_thresh2 to 32768 and gc_thresh3 to 65536 in /etc/sysctl.d/, then run `sysctl --system`",
+    fix: "set gc_thresh2 to 32768 and gc_thresh3 to 65536 in /etc/sysctl.d/, then run `sysctl --system`",
     isWarning: true,
   }),
   conntrackTable: (setting, failure) => ({
     cause: `${setting} ${failure}`,
-    remedy: "raise the limit in /etc/sysctl.d/, then run `sysctl --system`",
+    fix: "raise the limit in /etc/sysctl.d/, then run `sysctl --system`",
     isWarning: true,
   }),
   ipv6Egress: (target, failure) => ({
     cause: `the node can reach ${target} only over IPv6 (IPv4: ${failure}); IPv6 egress from tasks was not tested`,
-    remedy: "attach services that need this target to a network created with --ipv6",
+    fix: "attach services that need this target to a network created with --ipv6",
     isWarning: true,
   }),
 };

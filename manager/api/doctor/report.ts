@@ -5,7 +5,7 @@ import { getHostname } from "../rows.ts";
 
 export interface Problem {
   readonly cause: string;
-  readonly remedy: string;
+  readonly fix: string;
   /** Set if the swarm may still work despite the problem. */
   readonly isWarning?: boolean;
 }
@@ -34,7 +34,7 @@ export class Report {
     if (problem === undefined) return;
     const nodes = { Node: getNodeName(from), ...(to && { To: getNodeName(to) }) };
     if ((this.#counts.get(key) ?? 0) > findingsMax) this.#omitted += 1;
-    else this.#findings.push({ Check, Severity, ...nodes, Cause: problem.cause, Remedy: problem.remedy });
+    else this.#findings.push({ Check, Severity, ...nodes, Cause: problem.cause, Remedy: problem.fix });
   }
 
   build(size: Pick<DoctorReport, "Nodes" | "Groups">): DoctorReport {

@@ -93,20 +93,20 @@ class DoctorRun {
     const { state, message } = node.status;
     if (client === undefined || state !== "ready") {
       const cause = state === "ready" ? "is not connected to the leader" : `is ${state}${message && ` (${message})`}`;
-      this.report.add("node", [node], { cause, remedy: this.#getConnectionHint() });
+      this.report.add("node", [node], { cause, fix: this.#getConnectionHint() });
       return false;
     }
     const fullDisk = formatFullDiskMessage(node);
     if (fullDisk !== undefined) {
-      const remedy = "free disk space on the node (see `docker system df`); it recovers automatically";
-      this.report.add("node", [node], { cause: `was not tested: ${fullDisk}`, remedy });
+      const fix = "free disk space on the node (see `docker system df`); it recovers automatically";
+      this.report.add("node", [node], { cause: `was not tested: ${fullDisk}`, fix });
       return false;
     }
     for (const { cause, fix } of getDisabledControllers(node))
-      this.report.add("node", [node], { cause, remedy: fix, isWarning: true });
+      this.report.add("node", [node], { cause, fix, isWarning: true });
     if (client.knows("doctor")) return true;
     const cause = "runs an older version of Skein and was not tested";
-    this.report.add("node", [node], { cause, remedy: "upgrade the node", isWarning: true });
+    this.report.add("node", [node], { cause, fix: "upgrade the node", isWarning: true });
     return false;
   }
 
@@ -164,10 +164,10 @@ class DoctorRun {
   #recordFailure(node: Node, error: unknown): void {
     const isTimeout = error instanceof Error && error.name === "TimeoutError";
     const problem = isTimeout
-      ? { cause: "does not respond to the leader", remedy: this.#getConnectionHint() }
+      ? { cause: "does not respond to the leader", fix: this.#getConnectionHint() }
       : {
           cause: `could not be tested: ${getErrorMessage(error)}`,
-          remedy: "check the node's skeind log and try again",
+          fix: "check the node's skeind log and try again",
         };
     this.report.add("node", [node], problem);
   }

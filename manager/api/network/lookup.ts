@@ -114,8 +114,10 @@ export const predefinedNetworks: readonly string[] = ["bridge", "host", "none"];
  * Whether the network is definitely not in the swarm: either the leader returned 404, or this node is not a manager and
  * serves only its own engine. An unreachable swarm may still have the network.
  */
-function isKnownAbsent({ status, unreachableError: refusal }: ClusterResult): boolean {
-  return refusal === undefined ? status === 404 : refusal.code === "NOT_MANAGER" || refusal.code === "WORKER_ONLY";
+function isKnownAbsent({ status, unreachableError }: ClusterResult): boolean {
+  return unreachableError === undefined
+    ? status === 404
+    : unreachableError.code === "NOT_MANAGER" || unreachableError.code === "WORKER_ONLY";
 }
 
 function pickBestMatch(key: string, local: unknown, swarm: ClusterResult): FoundNetwork {

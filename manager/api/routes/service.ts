@@ -67,7 +67,7 @@ async function createService(manager: ManagerBackend, call: Call, random: Random
 async function getService(manager: ReadBackend, { params, query }: Call): Promise<ApiResponse> {
   const insertDefaults = parseStrictBoolean(query, "insertDefaults");
   const service = findService(manager.view(), params["id"] ?? "");
-  return json(200, convertService(service, { insertDefaults, wasAskedAgain: manager.wasLastUpdateNoOp(service) }));
+  return json(200, convertService(service, { insertDefaults, wasLastUpdateNoOp: manager.wasLastUpdateNoOp(service) }));
 }
 
 async function updateService(manager: ManagerBackend, call: Call): Promise<ApiResponse> {

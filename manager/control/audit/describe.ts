@@ -14,36 +14,36 @@ import { describeChanges, findChangedFields } from "../../../model/service/spec-
  * The user commands that appear in the audit log, with the table that each changes. All other commands are internal.
  */
 const auditedCommands = {
-  createService: { table: "service", words: "service create" },
-  updateService: { table: "service", words: "service update" },
-  removeService: { table: "service", words: "service rm" },
-  stopService: { table: "service", words: "service stop" },
-  restartService: { table: "service", words: "service restart" },
-  rollBackService: { table: "service", words: "service rollback" },
-  rebalanceService: { table: "service", words: "service rebalance" },
-  createNetwork: { table: "network", words: "network create" },
-  removeNetwork: { table: "network", words: "network rm" },
-  joinNode: { table: "node", words: "swarm join" },
-  takeOver: { table: "node", words: "swarm init --force-new-cluster" },
-  updateNode: { table: "node", words: "node update" },
-  removeNode: { table: "node", words: "node rm" },
-  updateCluster: { table: "cluster", words: "swarm update" },
-  noteBackup: { table: "cluster", words: "swarm backup" },
-  restoreBackup: { table: "node", words: "swarm restore" },
-  resumeSchedules: { table: "cluster", words: "swarm resume" },
-  createSecret: { table: "secret", words: "secret create" },
-  updateSecret: { table: "secret", words: "secret update" },
-  removeSecret: { table: "secret", words: "secret rm" },
-  createConfig: { table: "config", words: "config create" },
-  updateConfig: { table: "config", words: "config update" },
-  removeConfig: { table: "config", words: "config rm" },
-  useVolume: { table: "volume", words: "volume use" },
-  forgetVolume: { table: "volume", words: "volume forget" },
-  putGrant: { table: "grant", words: "access grant" },
-  addAlert: { table: "alert", words: "alert add" },
-  removeAlert: { table: "alert", words: "alert rm" },
-  removeGrant: { table: "grant", words: "access revoke" },
-} as const satisfies Partial<Record<Command["kind"], { readonly table: TableName; readonly words: string }>>;
+  createService: { table: "service", cliCommand: "service create" },
+  updateService: { table: "service", cliCommand: "service update" },
+  removeService: { table: "service", cliCommand: "service rm" },
+  stopService: { table: "service", cliCommand: "service stop" },
+  restartService: { table: "service", cliCommand: "service restart" },
+  rollBackService: { table: "service", cliCommand: "service rollback" },
+  rebalanceService: { table: "service", cliCommand: "service rebalance" },
+  createNetwork: { table: "network", cliCommand: "network create" },
+  removeNetwork: { table: "network", cliCommand: "network rm" },
+  joinNode: { table: "node", cliCommand: "swarm join" },
+  takeOver: { table: "node", cliCommand: "swarm init --force-new-cluster" },
+  updateNode: { table: "node", cliCommand: "node update" },
+  removeNode: { table: "node", cliCommand: "node rm" },
+  updateCluster: { table: "cluster", cliCommand: "swarm update" },
+  noteBackup: { table: "cluster", cliCommand: "swarm backup" },
+  restoreBackup: { table: "node", cliCommand: "swarm restore" },
+  resumeSchedules: { table: "cluster", cliCommand: "swarm resume" },
+  createSecret: { table: "secret", cliCommand: "secret create" },
+  updateSecret: { table: "secret", cliCommand: "secret update" },
+  removeSecret: { table: "secret", cliCommand: "secret rm" },
+  createConfig: { table: "config", cliCommand: "config create" },
+  updateConfig: { table: "config", cliCommand: "config update" },
+  removeConfig: { table: "config", cliCommand: "config rm" },
+  useVolume: { table: "volume", cliCommand: "volume use" },
+  forgetVolume: { table: "volume", cliCommand: "volume forget" },
+  putGrant: { table: "grant", cliCommand: "access grant" },
+  addAlert: { table: "alert", cliCommand: "alert add" },
+  removeAlert: { table: "alert", cliCommand: "alert rm" },
+  removeGrant: { table: "grant", cliCommand: "access revoke" },
+} as const satisfies Partial<Record<Command["kind"], { readonly table: TableName; readonly cliCommand: string }>>;
 
 export type AuditedCommand = Command & { readonly kind: keyof typeof auditedCommands };
 
@@ -73,9 +73,9 @@ export function describeCommand(command: AuditedCommand, { before, after }: RowC
 }
 
 function getVerb(command: AuditedCommand): string {
-  if (command.kind === "updateService" && command.rollback) return auditedCommands.rollBackService.words;
+  if (command.kind === "updateService" && command.rollback) return auditedCommands.rollBackService.cliCommand;
   if (command.kind === "stopService" && !command.stopped) return "service start";
-  return auditedCommands[command.kind].words;
+  return auditedCommands[command.kind].cliCommand;
 }
 
 function getName(table: TableName, row: Rows[TableName]): string {

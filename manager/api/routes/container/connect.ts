@@ -24,12 +24,12 @@ import { findSwarmTargets, withBody } from "./create.ts";
 
 /** One request to connect or disconnect a container. */
 interface NetworkChange {
-  readonly here: LocalContext;
+  readonly context: LocalContext;
   readonly call: Call;
   readonly body: Document;
   /** The container's state before the request. */
   readonly container: Container;
-  readonly held: AttachedTask | undefined;
+  readonly attachedTask: AttachedTask | undefined;
 }
 
 /** Changes the container's swarm networks. `target` is the name or ID of the requested network. */
@@ -70,11 +70,11 @@ async function runAction(
   // A client that disconnects must not leave the container partially connected.
   const call = { ...clientCall, signal: AbortSignal.timeout(4 * times.requestMs) };
   const container = await inspectContainer(context, call, id);
-  const held = await context.node.findAttachment(
+  const attachedTask = await context.node.findAttachment(
     { id, taskId: asString(container.labels[attachmentLabel]) },
     call.signal,
   );
-  const change = { here: context, call, body: asObject(readJson(call)), container, held };
+  const change = { context, call, body: asObject(readJson(call)), container, attachedTask };
   const [target] = (
     await findSwarmTargets(context, call, [{ network: call.params["id"] ?? "", endpoint: {} }])
   ).values();
@@ -86,7 +86,9 @@ async function runAction(
   }
   const response = await relay(context, call);
   // The container may have gained or lost a network that provides its default route.
-  return response.status === 200 && held !== undefined ? await reconcileConnections(change, held.networking) : response;
+  return response.status === 200 && attachedTask !== undefined
+    ? await reconcileConnections(change, attachedTask.networking)
+    : response;
 }
 
 async function connect(change: NetworkChange, target: string): Promise<ApiResponse> {
@@ -103,7 +105,7 @@ async function connect(change: NetworkChange, target: string): Promise<ApiRespon
   }
   const before = getSwarmNetworks(change);
   // Drops leftovers from an interrupted request, which would otherwise keep their address and aliases.
-  if (before.length < (change.held?.task.attachments.length ?? 0)) await attach(change, before);
+  if (before.length < (change.attachedTask?.task.attachments.length ?? 0)) await attach(change, before);
   const endpoint = asObject(body["EndpointConfig"]);
   const added = { Target: target, ...toAttachmentRequest({ network: target, endpoint }, container.name) };
   let attachment: Attachment | undefined;
@@ -111,7 +113,7 @@ async function connect(change: NetworkChange, target: string): Promise<ApiRespon
   try {
     attachment = await attach(change, [...before, added]);
     response = await reconcileConnections(change, attachment.networking);
-    await change.here.node.reportContainer({ id: container.id, taskId: attachment.taskId });
+    await change.context.node.reportContainer({ id: container.id, taskId: attachment.taskId });
     return response;
   } finally {
     // Rollback errors are ignored so that the original failure is reported. The container's next change repairs any
@@ -125,20 +127,20 @@ async function rollBackConnect(
   attachment: Attachment | undefined,
   before: readonly NetworkAttachmentConfig[],
 ): Promise<void> {
-  if (change.held === undefined && before.length === 0) {
+  if (change.attachedTask === undefined && before.length === 0) {
     await reconcileConnections(change, noNetworks);
-    if (attachment !== undefined) await change.here.node.detach(attachment.id);
+    if (attachment !== undefined) await change.context.node.detach(attachment.id);
   } else await reconcileConnections(change, (await attach(change, before, attachment?.id)).networking);
 }
 
 const noNetworks: ContainerNetworking = { attachments: [], dns: [] };
 
 async function disconnect(change: NetworkChange, target: string): Promise<ApiResponse> {
-  const { here: context, call, container, held, body } = change;
+  const { context, call, container, attachedTask, body } = change;
   const present = findConnection(container, target);
-  if (held === undefined) return await relay(context, call);
+  if (attachedTask === undefined) return await relay(context, call);
   const rest = getSwarmNetworks(change).filter(({ Target }) => Target !== present?.swarmId);
-  if (rest.length === held.task.attachments.length) return await relay(context, call);
+  if (rest.length === attachedTask.task.attachments.length) return await relay(context, call);
   let networking: ContainerNetworking;
   try {
     ({ networking } = await attach(change, rest));
@@ -148,7 +150,8 @@ async function disconnect(change: NetworkChange, target: string): Promise<ApiRes
   }
   const response = await reconcileConnections(change, networking);
   // A container created on swarm networks keeps its attachment, which provides its DNS server and published ports.
-  if (rest.length === 0 && !(attachmentLabel in container.labels)) await context.node.detach(held.task.serviceId);
+  if (rest.length === 0 && !(attachmentLabel in container.labels))
+    await context.node.detach(attachedTask.task.serviceId);
   return response;
 }
 
@@ -169,9 +172,9 @@ function findConnection({ connections }: Container, target: string): Container["
  * Returns the container's swarm networks. Networks missing from its attachment are requested with their current
  * addresses.
  */
-function getSwarmNetworks({ container, held }: NetworkChange): readonly NetworkAttachmentConfig[] {
+function getSwarmNetworks({ container, attachedTask }: NetworkChange): readonly NetworkAttachmentConfig[] {
   const swarmConnections = container.connections.filter(({ swarmId }) => swarmId !== "");
-  const known = (held?.task.spec.Networks ?? []).filter(({ Target }) =>
+  const known = (attachedTask?.task.spec.Networks ?? []).filter(({ Target }) =>
     swarmConnections.some(({ swarmId }) => swarmId === Target),
   );
   const unknown = swarmConnections.filter(({ swarmId }) => !known.some(({ Target }) => Target === swarmId));
@@ -183,9 +186,9 @@ function getSwarmNetworks({ container, held }: NetworkChange): readonly NetworkA
 }
 
 function attach(
-  { here: context, call, container, held }: NetworkChange,
+  { context, call, container, attachedTask }: NetworkChange,
   Networks: readonly NetworkAttachmentConfig[],
-  Id = held?.task.serviceId,
+  Id = attachedTask?.task.serviceId,
 ): Promise<Attachment> {
   const request: AttachmentRequest = {
     Networks,
@@ -208,8 +211,8 @@ export async function reconcileConnections(
   networking: ContainerNetworking,
   hasBindings = parsePortsLabel(change.container.labels) !== undefined,
 ): Promise<ApiResponse> {
-  const { here: context, call, container, held } = change;
-  const hasPorts = hasBindings || (held?.task.ports.length ?? 0) > 0;
+  const { context, call, container, attachedTask } = change;
+  const hasPorts = hasBindings || (attachedTask?.task.ports.length ?? 0) > 0;
   const changes = diffConnections(await inspectContainer(context, call, container.id), networking, hasPorts);
   const requests = [
     ...changes.disconnect.map((network) => ({ network, verb: "disconnect", body: {} })),

@@ -62,17 +62,17 @@ async function reserve(context: LocalContext, call: Call, container: Container):
   const hostConfig = parsePortsLabel(container.labels);
   const Bindings = hostConfig && parseBindings(hostConfig, container.exposedPorts);
   await checkHostPorts(Bindings ?? []);
-  const held = await withTimeout(times.requestMs, call.signal, (signal) =>
+  const attachedTask = await withTimeout(times.requestMs, call.signal, (signal) =>
     context.node.findAttachment(toContainerKey(container), signal),
   );
   const requestAttachment = (request: Omit<AttachmentRequest, "Ports">, timeoutMs: number): Promise<Attachment> =>
     withTimeout(timeoutMs, call.signal, (signal) =>
       context.node.attach({ ...request, Ports: [], Phase: "start", ...(Bindings && { Bindings }) }, signal),
     );
-  if (held !== undefined && !lacksStaticAddress(held)) {
+  if (attachedTask !== undefined && !lacksStaticAddress(attachedTask)) {
     try {
       await requestAttachment(
-        { Id: held.task.serviceId, Networks: held.task.spec.Networks ?? [] },
+        { Id: attachedTask.task.serviceId, Networks: attachedTask.task.spec.Networks ?? [] },
         optionalReservationMs,
       );
       return undefined;
@@ -83,7 +83,7 @@ async function reserve(context: LocalContext, call: Call, container: Container):
       if (!(error instanceof SkeinError && error.code === "NOT_FOUND")) throw error;
     }
   }
-  return await reattach({ here: context, call, container }, { held, bindings: Bindings ?? [], requestAttachment });
+  return await reattach({ context, call, container }, { attachedTask, bindings: Bindings ?? [], requestAttachment });
 }
 
 /** Error codes that come from the leader itself, as opposed to codes that mean that no leader responded. */
@@ -98,16 +98,16 @@ function lacksStaticAddress({ task }: AttachedTask): boolean {
 }
 
 interface Reattachment {
-  readonly held: AttachedTask | undefined;
+  readonly attachedTask: AttachedTask | undefined;
   readonly bindings: readonly PortBinding[];
   requestAttachment(request: Omit<AttachmentRequest, "Ports">, timeoutMs: number): Promise<Attachment>;
 }
 
 async function reattach(
-  request: { readonly here: LocalContext; readonly call: Call; readonly container: Container },
-  { held, bindings, requestAttachment }: Reattachment,
+  request: { readonly context: LocalContext; readonly call: Call; readonly container: Container },
+  { attachedTask, bindings, requestAttachment }: Reattachment,
 ): Promise<ApiResponse | undefined> {
-  const { here, container } = request;
+  const { context, container } = request;
   // Requests networks by name, because the engine removes a swarm network when none of its containers is attached.
   const Networks = container.connections
     .filter(({ isSkeins, network }) => isSkeins && !network.startsWith("skein_gateway_"))
@@ -117,21 +117,21 @@ async function reattach(
         ...toOriginalRequest(connection, container.name),
       }),
     );
-  if (held !== undefined) await here.node.detach(held.task.serviceId);
+  if (attachedTask !== undefined) await context.node.detach(attachedTask.task.serviceId);
   const { id } = await requestAttachment({ Container: container.id, Networks }, times.requestMs);
   try {
     // Ports are reserved in a second request, because they need the task that the first request creates.
     const { networking } = await requestAttachment({ Id: id, Networks }, times.requestMs);
     // A client that disconnects must not leave the container without its networks.
     const call = { ...request.call, signal: AbortSignal.timeout(4 * times.requestMs) };
-    const change = { here, call, container, body: {}, held: undefined };
+    const change = { context, call, container, body: {}, attachedTask: undefined };
     // Disconnects first, because the old connections may refer to a removed network whose name has been reused.
     const removal = await reconcileConnections(change, { attachments: [], dns: [] });
     const response =
       removal.status === 200 ? await reconcileConnections(change, networking, bindings.length > 0) : removal;
     return response.status === 200 ? undefined : response;
   } catch (error) {
-    await here.node.detach(id);
+    await context.node.detach(id);
     throw error;
   }
 }
