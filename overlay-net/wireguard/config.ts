@@ -59,7 +59,7 @@ export function parseDump(dump: string): WireguardConfig {
     .split("\n")
     .flatMap((line) => (line ? [line.split("\t")] : []));
   const peers = rows.map(([publicKey = "", presharedKey = "", endpoint = "", allowedIps = "", handshakeAt]) => {
-    return { publicKey, presharedKey, endpoint, allowedIps, hasAnswered: handshakeAt !== "0" };
+    return { publicKey, presharedKey, endpoint, allowedIps, hasHandshake: handshakeAt !== "0" };
   });
   return { privateKey, port: Number(port), peers };
 }

@@ -61,7 +61,7 @@ const addresses = {
   gateway: (network: number): string => `10.0.${network + 1}.1`,
   virtual: (network: number, service: number): string => `10.0.${network + 1}.${100 + service}`,
   task: (network: number, task: number): string => `10.0.${network + 1}.${10 + task}`,
-  leg: (host: HostName, task: number): string => `10.200.${hosts.indexOf(host) + 1}.${10 + task}`,
+  mesh: (host: HostName, task: number): string => `10.200.${hosts.indexOf(host) + 1}.${10 + task}`,
 } as const;
 
 /** The assignments that a leader would send to that node. */
@@ -111,7 +111,7 @@ function taskItem(plan: Plan, task: PlannedTask): TaskItem {
       ports: [],
     },
     attachments,
-    gatewayAddress: addresses.leg(task.host, number),
+    gatewayAddress: addresses.mesh(task.host, number),
   };
 }
 
@@ -166,7 +166,7 @@ function portItems(plan: Plan, service: PlannedService, host: HostName): readonl
         ...(service.isSticky && { isSticky: true }),
         backends: ready.map((task) => ({
           taskId: asId(task.name),
-          address: addresses.leg(task.host, plan.tasks.indexOf(task)),
+          address: addresses.mesh(task.host, plan.tasks.indexOf(task)),
           port: port.TargetPort,
         })),
       },

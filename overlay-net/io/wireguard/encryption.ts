@@ -152,9 +152,7 @@ export class Encryption {
     if (waitedMs < rotationDelayMs.least) return false;
     const rotated = new Set(peers.map(({ wireguard }) => wireguard?.generation === generation && wireguard.publicKey));
     const observed = await this.#device.observe().catch(() => undefined); // A broken device has no packets to lose.
-    const isWaiting = observed?.peers.some(
-      ({ publicKey, hasHandshake: hasAnswered }) => rotated.has(publicKey) && !hasAnswered,
-    );
+    const isWaiting = observed?.peers.some(({ publicKey, hasHandshake }) => rotated.has(publicKey) && !hasHandshake);
     return !isWaiting || waitedMs >= rotationDelayMs.most;
   }
 
