@@ -1,5 +1,5 @@
 import type { Api } from "./api/client.ts";
-import { CliError } from "./failure.ts";
+import { CliError } from "./error.ts";
 import { boolFlag, type Flags, type FlagValues, parseFlags } from "./flag.ts";
 import { formatHelp } from "./help.ts";
 import type { Terminal } from "./terminal.ts";

@@ -70,37 +70,57 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
   service: {
     summary: "Manage services",
     commands: {
-      create: entry("Create a new service", async () => (await import("./service/create.ts")).create),
-      ls: entry("List services", async () => (await import("./service/list.ts")).list, ["list"]),
-      ps: entry("List the tasks of one or more services", async () => (await import("./service/tasks.ts")).tasks),
+      create: entry("Create a new service", async () => (await import("./service/commands/create.ts")).create),
+      ls: entry("List services", async () => (await import("./service/commands/list.ts")).list, ["list"]),
+      ps: entry(
+        "List the tasks of one or more services",
+        async () => (await import("./service/commands/tasks.ts")).tasks,
+      ),
       explain: entry(
         "Explain which nodes can run a service's next task",
-        async () => (await import("./service/explain.ts")).explain,
+        async () => (await import("./service/commands/explain.ts")).explain,
       ),
       inspect: entry(
         "Display detailed information on one or more services",
-        async () => (await import("./service/inspect.ts")).inspect,
+        async () => (await import("./service/commands/inspect.ts")).inspect,
       ),
-      update: entry("Update a service with a rolling update", async () => (await import("./service/update.ts")).update),
-      scale: entry("Scale one or more replicated services", async () => (await import("./service/scale.ts")).scale),
+      update: entry(
+        "Update a service with a rolling update",
+        async () => (await import("./service/commands/update.ts")).update,
+      ),
+      scale: entry(
+        "Scale one or more replicated services",
+        async () => (await import("./service/commands/scale.ts")).scale,
+      ),
       stop: entry(
         "Stop one or more services without removing them",
-        async () => (await import("./service/stop.ts")).stop,
+        async () => (await import("./service/commands/stop.ts")).stop,
       ),
-      start: entry("Start one or more stopped services", async () => (await import("./service/stop.ts")).start),
+      start: entry(
+        "Start one or more stopped services",
+        async () => (await import("./service/commands/stop.ts")).start,
+      ),
       restart: entry(
         "Perform a rolling restart of one or more services",
-        async () => (await import("./service/stop.ts")).restart,
+        async () => (await import("./service/commands/stop.ts")).restart,
       ),
-      rebalance: entry("Rebalance tasks across nodes", async () => (await import("./service/rebalance.ts")).rebalance),
-      history: entry("List the revisions of a service", async () => (await import("./service/history.ts")).history),
+      rebalance: entry(
+        "Rebalance tasks across nodes",
+        async () => (await import("./service/commands/rebalance.ts")).rebalance,
+      ),
+      history: entry(
+        "List the revisions of a service",
+        async () => (await import("./service/commands/history.ts")).history,
+      ),
       rollback: entry(
         "Roll back a service to an earlier revision",
-        async () => (await import("./service/rollback.ts")).rollback,
+        async () => (await import("./service/commands/rollback.ts")).rollback,
       ),
-      logs: entry("Fetch the logs of a service or task", async () => (await import("./service/logs.ts")).logs),
-      runs: entry("List the runs of a scheduled job", async () => (await import("./service/runs.ts")).runs),
-      rm: entry("Remove one or more services", async () => (await import("./service/remove.ts")).remove, ["remove"]),
+      logs: entry("Fetch the logs of a service or task", async () => (await import("./service/commands/logs.ts")).logs),
+      runs: entry("List the runs of a scheduled job", async () => (await import("./service/commands/runs.ts")).runs),
+      rm: entry("Remove one or more services", async () => (await import("./service/commands/remove.ts")).remove, [
+        "remove",
+      ]),
     },
   },
   stack: {
@@ -148,8 +168,11 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         "Display detailed information on one or more volumes",
         async () => (await import("./volume/inspect.ts")).inspect,
       ),
-      use: entry("Select which node's copy of a volume to use", async () => (await import("./volume/decide.ts")).use),
-      forget: entry("Abandon a node's copy of a volume", async () => (await import("./volume/decide.ts")).forget),
+      use: entry(
+        "Select which node's copy of a volume to use",
+        async () => (await import("./volume/select-copy.ts")).use,
+      ),
+      forget: entry("Abandon a node's copy of a volume", async () => (await import("./volume/select-copy.ts")).forget),
     },
   },
   secret: secretConfigGroup("secret", "Manage secrets"),
@@ -194,7 +217,7 @@ function entry(summary: string, load: () => Promise<Command>, aliases: readonly 
 
 function secretConfigGroup(kind: "secret" | "config", summary: string): CommandGroup {
   const loadCommand = async (name: "create" | "list" | "inspect" | "remove") =>
-    (await import("./store/commands.ts")).secretConfigCommands[kind][name];
+    (await import("./secret-config/commands.ts")).secretConfigCommands[kind][name];
   return {
     summary,
     commands: {

@@ -1,9 +1,9 @@
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { openDashboard } from "../dashboard/dashboard.ts";
-import { findUiDirectory } from "../dashboard/pages.ts";
+import { openDashboard } from "../dashboard/server/local.ts";
+import { findUiDirectory } from "../dashboard/server/static-files.ts";
 import { command } from "./command.ts";
-import { CliError } from "./failure.ts";
+import { CliError } from "./error.ts";
 import { boolFlag } from "./flag.ts";
 
 export const dashboard = command({

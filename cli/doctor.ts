@@ -3,8 +3,8 @@ import { command } from "./command.ts";
 import { stringFlag } from "./flag.ts";
 import { resolveNodeName } from "./node/self.ts";
 import { printTemplate } from "./template/list.ts";
+import { escapeLine } from "./text/escape.ts";
 import { alignColumns } from "./text/table.ts";
-import { escapeLine } from "./text/visible.ts";
 
 export const doctor = command({
   usage: "doctor [OPTIONS] [NODE...]",

@@ -1,7 +1,7 @@
-import { CliError } from "./failure.ts";
+import { CliError } from "./error.ts";
 import { parseDuration } from "./text/duration.ts";
 import { parseBytes, parseCpus } from "./text/size.ts";
-import { findClosestWord } from "./text/words.ts";
+import { findClosestWord } from "./text/strings.ts";
 
 /** A command-line flag. `read` folds each occurrence into the value, starting from `initial`. */
 export interface Flag<Value> {

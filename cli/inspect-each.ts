@@ -1,5 +1,5 @@
 import type { Context } from "./command.ts";
-import { CliError } from "./failure.ts";
+import { CliError } from "./error.ts";
 import { boolFlag, stringFlag } from "./flag.ts";
 import { printTemplate } from "./template/list.ts";
 import type { Terminal } from "./terminal.ts";

@@ -1,7 +1,7 @@
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
-import { CliError } from "./failure.ts";
-import { readStdin } from "./read-whole.ts";
+import { CliError } from "./error.ts";
+import { readStdin } from "./read-limited.ts";
 import type { Terminal } from "./terminal.ts";
 
 /** Reads a line from the terminal without echo, or the first line of piped input. */

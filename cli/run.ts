@@ -3,11 +3,11 @@ import { chooseEndpoint } from "./api/endpoint.ts";
 import type { OutageOptions } from "./api/outage.ts";
 import { type Context, usageError } from "./command.ts";
 import { type CommandEntry, type CommandGroup, commands, isGroup } from "./commands.ts";
-import { CliError } from "./failure.ts";
+import { CliError } from "./error.ts";
 import { boolFlag, type FlagValues, parseFlags, stringFlag } from "./flag.ts";
 import { formatColumns } from "./help.ts";
 import type { Terminal } from "./terminal.ts";
-import { findClosestWord } from "./text/words.ts";
+import { findClosestWord } from "./text/strings.ts";
 
 /** The process dependencies of `run`. `connect` creates the API client lazily. */
 export interface Runtime extends Omit<Context, "api"> {

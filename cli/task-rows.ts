@@ -6,8 +6,8 @@ import { boolFlag, stringFlag, stringListFlag } from "./flag.ts";
 import type { Listing, Row } from "./template/list.ts";
 import { formatApproximateDuration } from "./text/duration.ts";
 import { withoutDigest } from "./text/image.ts";
+import { compareNatural } from "./text/strings.ts";
 import { capitalize, shortId, truncate } from "./text/table.ts";
-import { compareNatural } from "./text/words.ts";
 
 const errorWidthMax = 30;
 

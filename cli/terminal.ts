@@ -1,4 +1,4 @@
-import { escapeControls, escapeLine } from "./text/visible.ts";
+import { escapeControls, escapeLine } from "./text/escape.ts";
 
 interface Printer {
   print(text: string): void;

@@ -3,14 +3,14 @@ import type { Service, Task } from "../model/api/responses.ts";
 import type { TaskUsageSummary } from "../model/usage/usage.ts";
 import { encodeFilters } from "./api/filters.ts";
 import { type Context, command } from "./command.ts";
-import { CliError } from "./failure.ts";
+import { CliError } from "./error.ts";
 import { boolFlag, stringFlag } from "./flag.ts";
 import { createRedrawer } from "./redraw.ts";
 import { getTaskName, resolveNames } from "./task-rows.ts";
 import { formatList, type Listing, printList } from "./template/list.ts";
 import { formatBytes } from "./text/size.ts";
+import { compareNatural } from "./text/strings.ts";
 import { truncate } from "./text/table.ts";
-import { compareNatural } from "./text/words.ts";
 
 /** An engine takes two seconds to measure a container, so stats requests run concurrently. */
 const concurrentStatsMax = 64;

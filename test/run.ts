@@ -18,7 +18,7 @@ const staticChecks: readonly Step[] = [
   { name: "promises", what: "no floating promises", command: ["oxlint", "--type-aware", "--deny-warnings"] },
   { name: "types", what: "TypeScript, strict, without the tests", command: ["tsc", "-p", "tsconfig.source.json"] },
   { name: "dead-code", what: "no unused code", command: ["knip", "--no-progress"] },
-  { name: "page-types", what: "TypeScript of the dashboard", command: ["tsc", "-p", "web/tsconfig.json"] },
+  { name: "page-types", what: "TypeScript of the dashboard", command: ["tsc", "-p", "dashboard/ui/tsconfig.json"] },
   { name: "lint", what: "format and lint", command: ["biome", "check", "--error-on-warnings", "."] },
   { name: "generated", what: "protobuf code matches the .proto files", command: ["node", "test/generated.ts"] },
 ];

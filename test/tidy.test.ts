@@ -25,7 +25,7 @@ const mayImport: Record<string, readonly string[]> = Object.fromEntries(
  * Code in these folders may touch the clock, chance, disk, network and processes; all other is pure and synchronous.
  */
 const shell =
-  /(^|\/)io\/|^(cli|daemon|node(?!\/role\/)|dashboard|web|deploy|test|manager\/api|worker\/engine|raft\/test|raft\/bench)\//;
+  /(^|\/)io\/|^(cli|daemon|node(?!\/role\/)|dashboard|deploy|test|manager\/api|worker\/engine|raft\/test|raft\/bench)\//;
 const isTest = (file: string): boolean =>
   /\.(test|e2e|long)\.ts$|(^|\/)scenario\/|contract\.ts$|(^|\/)test\//.test(file);
 

@@ -2,7 +2,7 @@ import { basename, resolve } from "node:path";
 import type { Swarm } from "../../model/api/responses.ts";
 import { readFileIfExists } from "../api/tls.ts";
 import type { Context } from "../command.ts";
-import { CliError } from "../failure.ts";
+import { CliError } from "../error.ts";
 import { createClientCertificate } from "./certificate.ts";
 import { buildContextArchive, type ClientFiles, writeCertDirectory, writeNewFile } from "./files.ts";
 import { formatClientEnvironment, type GrantRequest, submitGrant } from "./request.ts";

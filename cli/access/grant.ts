@@ -1,13 +1,13 @@
 import { validateCallerName } from "../../base/access-name.ts";
 import { nanosPerMs } from "../../base/clock.ts";
 import { type Context, command } from "../command.ts";
-import { CliError } from "../failure.ts";
+import { CliError } from "../error.ts";
 import { boolFlag, type Flag, type FlagValues, stringFlag } from "../flag.ts";
 import { grantCertDirectory, grantContext, loadCaCertificate, pipeContext } from "./grant-certificate.ts";
 import { grantToken } from "./grant-token.ts";
+import { parsePermissions, permissionFlags } from "./permissions.ts";
 import { findRemoteHosts, parseRemoteHost } from "./remote-host.ts";
 import type { GrantRequest } from "./request.ts";
-import { parsePermissions, permissionFlags } from "./rights-flags.ts";
 import { formatPermissions } from "./rights-text.ts";
 
 const host: Flag<string | undefined> = {

@@ -3,7 +3,7 @@ import { command } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 import { type Listing, printList } from "../template/list.ts";
 import { formatApproximateDuration } from "../text/duration.ts";
-import { compareNatural } from "../text/words.ts";
+import { compareNatural } from "../text/strings.ts";
 
 export const list = command({
   usage: "access ls [OPTIONS]",

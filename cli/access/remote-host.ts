@@ -1,7 +1,7 @@
 import type { Node } from "../../model/api/responses.ts";
 import type { Api } from "../api/client.ts";
-import { CliError } from "../failure.ts";
-import { compareNatural } from "../text/words.ts";
+import { CliError } from "../error.ts";
+import { compareNatural } from "../text/strings.ts";
 
 /** The label in which a node advertises its remote API addresses, separated by commas. */
 const apiLabel = "skein.api";

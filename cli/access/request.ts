@@ -1,7 +1,7 @@
 import type { CredentialKind, ServiceCreateResponse } from "../../model/api/responses.ts";
 import type { Context } from "../command.ts";
-import { indentContinuationLines } from "../text/visible.ts";
-import type { Permissions } from "./rights-flags.ts";
+import { indentContinuationLines } from "../text/escape.ts";
+import type { Permissions } from "./permissions.ts";
 
 /** A grant to be created. */
 export interface GrantRequest {

@@ -1,7 +1,7 @@
 import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from "node:http";
 import type { Duplex, Readable } from "node:stream";
-import { CliError } from "../failure.ts";
-import { indentContinuationLines } from "../text/visible.ts";
+import { CliError } from "../error.ts";
+import { indentContinuationLines } from "../text/escape.ts";
 import { readCertificateNotice } from "./certificate-notice.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { type OutageOptions, OutageTracker, UnavailableError } from "./outage.ts";

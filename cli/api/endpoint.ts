@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { CliError } from "../failure.ts";
+import { CliError } from "../error.ts";
 import { currentContext, isTcpContext, readContextEndpoint } from "./docker-context.ts";
 import { readTls, type Tls, type TlsFlags } from "./tls.ts";
 

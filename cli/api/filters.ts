@@ -1,5 +1,5 @@
-import { CliError } from "../failure.ts";
-import { cut } from "../text/words.ts";
+import { CliError } from "../error.ts";
+import { cut } from "../text/strings.ts";
 
 /**
  * Encodes "key=value" arguments and fixed filters as the `filters` query parameter. Returns undefined if there are

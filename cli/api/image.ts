@@ -1,5 +1,5 @@
+import { indentContinuationLines } from "../text/escape.ts";
 import { isImageReference, withTag } from "../text/image.ts";
-import { indentContinuationLines } from "../text/visible.ts";
 import { type Api, ApiError } from "./client.ts";
 import type { Placement, TaskSpec } from "./service-spec.ts";
 

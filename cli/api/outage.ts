@@ -1,4 +1,4 @@
-import { CliError } from "../failure.ts";
+import { CliError } from "../error.ts";
 
 /** The managers are temporarily unavailable, for example during a leader election. */
 export class UnavailableError extends CliError {

@@ -5,9 +5,9 @@ import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { getErrorMessage } from "../../base/error.ts";
-import { CliError } from "../failure.ts";
+import { CliError } from "../error.ts";
 import { getRegistry } from "../text/image.ts";
-import { cut } from "../text/words.ts";
+import { cut } from "../text/strings.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 

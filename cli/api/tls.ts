@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { CliError } from "../failure.ts";
+import { CliError } from "../error.ts";
 
 /** The trusted CA certificates, and the client's certificate and key, in PEM format. */
 export interface Tls {

@@ -1,4 +1,4 @@
-import type { Path } from "./place.ts";
+import type { Path } from "./source-location.ts";
 
 /** Returns the value at a path of mapping keys, or undefined if there is none. */
 export function valueAt(value: unknown, path: Path): unknown {

@@ -1,6 +1,6 @@
-import { CliError } from "../failure.ts";
+import { CliError } from "../error.ts";
 import type { FlagValues } from "../flag.ts";
-import { cut, optionalField, parseKeyValues } from "../text/words.ts";
+import { cut, optionalField, parseKeyValues } from "../text/strings.ts";
 import type { networkFlags } from "./create.ts";
 import { subnetContains } from "./subnet.ts";
 

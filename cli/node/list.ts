@@ -3,8 +3,8 @@ import { encodeFilters } from "../api/filters.ts";
 import { command } from "../command.ts";
 import { boolFlag, stringFlag, stringListFlag } from "../flag.ts";
 import { type Listing, printList } from "../template/list.ts";
+import { compareNatural } from "../text/strings.ts";
 import { capitalize } from "../text/table.ts";
-import { compareNatural } from "../text/words.ts";
 
 export const list = command({
   usage: "node ls [OPTIONS]",

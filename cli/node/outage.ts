@@ -1,10 +1,10 @@
 import type { Outage, ServiceOutage } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
-import { CliError } from "../failure.ts";
+import { CliError } from "../error.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 import { type Listing, printList } from "../template/list.ts";
-import { escapeLine } from "../text/visible.ts";
-import { compareNatural } from "../text/words.ts";
+import { escapeLine } from "../text/escape.ts";
+import { compareNatural } from "../text/strings.ts";
 import { resolveNodeName } from "./self.ts";
 
 export const outage = command({

@@ -1,5 +1,5 @@
 import type { Node, Service, Task } from "../../model/api/responses.ts";
-import { compareNatural } from "../text/words.ts";
+import { compareNatural } from "../text/strings.ts";
 
 /** The state of the newest task in a slot (or on a node, for a global service). */
 export interface SlotView {

@@ -1,5 +1,5 @@
 import type { Context } from "../command.ts";
-import { escapeLine } from "../text/visible.ts";
+import { escapeLine } from "../text/escape.ts";
 import type { Convergence, WaitTarget } from "./convergence.ts";
 
 /** Returns the exit code: 1 if a service keeps its previous image, so that a CI pipeline does not report a release. */

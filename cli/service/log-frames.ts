@@ -1,5 +1,5 @@
 import { type LogFrame, LogFrameDecoder } from "../../base/docker/log-frames.ts";
-import { CliError } from "../failure.ts";
+import { CliError } from "../error.ts";
 
 const detailsLengthMax = 64 * 1024;
 const textDecoder = new TextDecoder("utf-8", { ignoreBOM: true });

@@ -1,5 +1,5 @@
+import { escapeLine } from "../text/escape.ts";
 import { truncate } from "../text/table.ts";
-import { escapeLine } from "../text/visible.ts";
 import type { Convergence, SlotView } from "./convergence.ts";
 
 const slotsShownMax = 20;

@@ -1,6 +1,6 @@
 import { command } from "../command.ts";
-import { checkStack } from "../compose/check.ts";
-import { serializeCompose } from "../compose/written.ts";
+import { checkStack } from "../compose/convert/validate-stack.ts";
+import { serializeCompose } from "../compose/export/serialize.ts";
 import { boolFlag } from "../flag.ts";
 import { composeFlags, createDataReader, loadFiles } from "./files.ts";
 

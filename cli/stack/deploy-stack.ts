@@ -1,12 +1,12 @@
 import type { Service } from "../../model/api/responses.ts";
 import type { Context } from "../command.ts";
-import { namespaceLabel } from "../compose/plan.ts";
+import { namespaceLabel } from "../compose/convert/stack-plan.ts";
 import { reportKeptImages } from "../service/kept-images.ts";
 import { waitForServices } from "../service/wait.ts";
+import { applyStack, type DeployRequest } from "./apply.ts";
+import { listStackServices } from "./deploy-services.ts";
 import { checkExternalNetworks } from "./networks.ts";
 import { pruneObjects } from "./prune.ts";
-import { listStackServices } from "./put-services.ts";
-import { applyStack, type DeployRequest } from "./put-stack.ts";
 import { removeIfExists } from "./remove.ts";
 
 export type StackRequest = DeployRequest & {

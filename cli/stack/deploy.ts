@@ -2,14 +2,14 @@ import type { Info } from "../../model/api/responses.ts";
 import type { Api } from "../api/client.ts";
 import { getRegistryAuthHeader } from "../api/registry-auth.ts";
 import { type Context, command } from "../command.ts";
-import { checkStack } from "../compose/check.ts";
-import type { Compose } from "../compose/schema.ts";
-import { CliError } from "../failure.ts";
+import { checkStack } from "../compose/convert/validate-stack.ts";
+import type { Compose } from "../compose/schema/compose-file.ts";
+import { CliError } from "../error.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
-import { waitFlags } from "../service/flags.ts";
+import { waitFlags } from "../service/spec/flags.ts";
+import { listStackServices } from "./deploy-services.ts";
 import { deployStack, type StackRequest } from "./deploy-stack.ts";
 import { composeFlags, createDataReader, loadFiles } from "./files.ts";
-import { listStackServices } from "./put-services.ts";
 import { isViewer } from "./viewer.ts";
 
 const flags = {

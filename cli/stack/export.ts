@@ -1,8 +1,8 @@
 import { command } from "../command.ts";
-import { exportCompose } from "../compose/export.ts";
-import { CliError } from "../failure.ts";
+import { exportCompose } from "../compose/export/stack.ts";
+import { CliError } from "../error.ts";
+import { listStackServices } from "./deploy-services.ts";
 import { fetchReferencedNetworks } from "./networks.ts";
-import { listStackServices } from "./put-services.ts";
 import { isViewer } from "./viewer.ts";
 
 export const exportStack = command({

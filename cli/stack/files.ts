@@ -1,13 +1,13 @@
 import { existsSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import type { Context } from "../command.ts";
-import { parseDotenv } from "../compose/dotenv.ts";
-import { createParseBudget } from "../compose/effort.ts";
-import { type LoadResult, loadCompose } from "../compose/load.ts";
-import type { Variables } from "../compose/place.ts";
-import { CliError } from "../failure.ts";
+import { parseDotenv } from "../compose/load/dotenv.ts";
+import { type LoadResult, loadCompose } from "../compose/load/loader.ts";
+import { createParseBudget } from "../compose/load/parse-budget.ts";
+import type { Variables } from "../compose/source-location.ts";
+import { CliError } from "../error.ts";
 import { type FlagValues, stringListFlag } from "../flag.ts";
-import { readFileLimited, readStdin } from "../read-whole.ts";
+import { readFileLimited, readStdin } from "../read-limited.ts";
 import { decodeText } from "../text/decode.ts";
 
 /** Flags that select the compose files and control how they are read. */

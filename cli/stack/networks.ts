@@ -1,8 +1,8 @@
 import type { Network } from "../../model/api/responses.ts";
 import { type Api, ApiError } from "../api/client.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
-import type { NetworkRequest } from "../compose/plan.ts";
-import { CliError } from "../failure.ts";
+import type { NetworkRequest } from "../compose/convert/stack-plan.ts";
+import { CliError } from "../error.ts";
 
 export async function checkExternalNetworks(api: Api, names: readonly string[]): Promise<void> {
   for (const name of names.filter((name) => !["bridge", "host", "none", "default"].includes(name))) {

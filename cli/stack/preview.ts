@@ -2,18 +2,18 @@ import type { Service } from "../../model/api/responses.ts";
 import type { Api } from "../api/client.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import type { Context } from "../command.ts";
-import { type NetworkRequest, namespaceLabel } from "../compose/plan.ts";
-import { diffService, type ServiceChange } from "../compose/service-change.ts";
-import { getRequestedFiles, toServiceSpec } from "../compose/service-spec.ts";
-import { CliError } from "../failure.ts";
-import type { RequestedFile } from "../service/attachment.ts";
-import { resolveFileReferences } from "../service/look-up.ts";
+import { diffService, type ServiceChange } from "../compose/convert/service-diff.ts";
+import { getRequestedFiles, toServiceSpec } from "../compose/convert/service-spec.ts";
+import { type NetworkRequest, namespaceLabel } from "../compose/convert/stack-plan.ts";
+import { CliError } from "../error.ts";
+import type { RequestedFile } from "../service/spec/attachment.ts";
+import { resolveFileReferences } from "../service/spec/resolve.ts";
+import { listStackServices, prepareSpec } from "./deploy-services.ts";
 import { findOrphanedServices, type StackRequest } from "./deploy-stack.ts";
 import { hasFailedRun } from "./failed-job.ts";
 import { checkExternalNetworks, findDifferingKeys, findNetwork } from "./networks.ts";
 import { findUnusedObjects } from "./prune.ts";
-import { listStackServices, prepareSpec } from "./put-services.ts";
-import { type FilePreview, previewFile } from "./store-file.ts";
+import { type FilePreview, previewFile } from "./secret-config.ts";
 
 /** The change that a deploy would make to one object. */
 export interface StackChange extends Omit<ServiceChange, "effect"> {

@@ -1,12 +1,12 @@
 import type { Service } from "../../model/api/responses.ts";
 import { type Api, ApiError } from "../api/client.ts";
 import type { Context } from "../command.ts";
-import { getObjectName } from "../compose/plan.ts";
-import { CliError } from "../failure.ts";
-import { indentContinuationLines } from "../text/visible.ts";
-import type { DeployRequest } from "./put-stack.ts";
+import { getObjectName } from "../compose/convert/stack-plan.ts";
+import { CliError } from "../error.ts";
+import { indentContinuationLines } from "../text/escape.ts";
+import type { DeployRequest } from "./apply.ts";
 import { listStackObjects, removeIfExists, type StackObject } from "./remove.ts";
-import { versionLabel } from "./store-file.ts";
+import { versionLabel } from "./secret-config.ts";
 
 /**
  * The stack's networks, secrets and configs that neither the compose file nor a service needs. An object that the file declares as

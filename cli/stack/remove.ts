@@ -4,10 +4,10 @@ import type { Labels } from "../../model/cluster/meta.ts";
 import { type Api, ApiError } from "../api/client.ts";
 import { encodeFilters } from "../api/filters.ts";
 import { type Context, command } from "../command.ts";
-import { namespaceLabel } from "../compose/plan.ts";
-import { CliError } from "../failure.ts";
+import { namespaceLabel } from "../compose/convert/stack-plan.ts";
+import { CliError } from "../error.ts";
 import { boolFlag } from "../flag.ts";
-import { compareStrings } from "../text/words.ts";
+import { compareStrings } from "../text/strings.ts";
 
 const pollMs = 200;
 /** Lower than the number of deploy attempts, so that a concurrent deploy wins. */

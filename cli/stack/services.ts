@@ -1,9 +1,9 @@
 import type { Service } from "../../model/api/responses.ts";
 import { encodeFilters } from "../api/filters.ts";
 import { command } from "../command.ts";
-import { namespaceLabel } from "../compose/plan.ts";
-import { serviceListFlags } from "../service/list.ts";
-import { buildServiceListing } from "../service/rows.ts";
+import { namespaceLabel } from "../compose/convert/stack-plan.ts";
+import { serviceListFlags } from "../service/commands/list.ts";
+import { buildServiceListing } from "../service/listing.ts";
 import { printList } from "../template/list.ts";
 
 export const services = command({

@@ -1,9 +1,9 @@
 import type { Task } from "../../model/api/responses.ts";
 import { encodeFilters } from "../api/filters.ts";
 import { command } from "../command.ts";
-import { namespaceLabel } from "../compose/plan.ts";
-import { CliError } from "../failure.ts";
-import { resolveSelfFilter } from "../service/tasks.ts";
+import { namespaceLabel } from "../compose/convert/stack-plan.ts";
+import { CliError } from "../error.ts";
+import { resolveSelfFilter } from "../service/commands/tasks.ts";
 import { printTasks } from "../task-list.ts";
 import { taskListFlags } from "../task-rows.ts";
 

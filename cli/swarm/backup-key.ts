@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { getErrorMessage } from "../../base/error.ts";
-import { CliError } from "../failure.ts";
-import { readFileLimited } from "../read-whole.ts";
+import { CliError } from "../error.ts";
+import { readFileLimited } from "../read-limited.ts";
 
 /** Extracts the age secret keys from a key file or a pasted line. `source` names the input in the error. */
 export function parseSecretKeys(text: string, source: string): readonly string[] {

@@ -6,7 +6,7 @@ import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { getErrorMessage } from "../../base/error.ts";
 import { readChunks } from "../api/client.ts";
 import { command } from "../command.ts";
-import { CliError } from "../failure.ts";
+import { CliError } from "../error.ts";
 import { stringListFlag } from "../flag.ts";
 
 export const backup = command({

@@ -1,10 +1,10 @@
 import type { Node, Swarm } from "../../model/api/responses.ts";
 import type { CaConfig } from "../../model/cluster/cluster.ts";
 import { command } from "../command.ts";
-import { CliError } from "../failure.ts";
+import { CliError } from "../error.ts";
 import { boolFlag, type FlagValues } from "../flag.ts";
+import { waitForCaRotation } from "./ca-rotation.ts";
 import { pemFileFlag } from "./pem-file.ts";
-import { waitForCaRotation } from "./root-wait.ts";
 import { specFlags } from "./spec-flags.ts";
 
 const caFlags = {

@@ -1,9 +1,9 @@
 import { command } from "../command.ts";
 import { boolFlag, stringFlag, stringListFlag, uintFlag } from "../flag.ts";
 import { applyEncryptionFlags, encryptionFlags } from "./encryption-flags.ts";
-import { formatJoinInstructions } from "./join-line.ts";
+import { formatJoinInstructions } from "./join-instructions.ts";
 import { applySwarmFlags, emptySwarmSpec, parseAvailability, parseListenAddress, specFlags } from "./spec-flags.ts";
-import { fetchUnlockInstructions } from "./unlock-line.ts";
+import { fetchUnlockInstructions } from "./unlock-instructions.ts";
 
 export const init = command({
   usage: "swarm init [OPTIONS]",

@@ -1,8 +1,8 @@
 import type { Info, Swarm } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
-import { CliError } from "../failure.ts";
+import { CliError } from "../error.ts";
 import { boolFlag } from "../flag.ts";
-import { formatJoinInstructions } from "./join-line.ts";
+import { formatJoinInstructions } from "./join-instructions.ts";
 
 export const joinToken = command({
   usage: "swarm join-token [OPTIONS] (worker|manager)",

@@ -4,11 +4,11 @@ import type { Readable } from "node:stream";
 import { getErrorMessage } from "../../base/error.ts";
 import type { RestoredNode, RestoreResult } from "../../model/cluster/backup.ts";
 import { type Context, command } from "../command.ts";
-import { CliError } from "../failure.ts";
+import { CliError } from "../error.ts";
 import { stringFlag } from "../flag.ts";
+import { readStdin } from "../read-limited.ts";
 import { readPassword } from "../read-password.ts";
-import { readStdin } from "../read-whole.ts";
-import { escapeLine } from "../text/visible.ts";
+import { escapeLine } from "../text/escape.ts";
 import { parseSecretKeys, readKeyFile } from "./backup-key.ts";
 import { parseAvailability, parseListenAddress } from "./spec-flags.ts";
 

@@ -1,8 +1,8 @@
 import type { Swarm } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
-import { CliError } from "../failure.ts";
+import { CliError } from "../error.ts";
 import { boolFlag } from "../flag.ts";
-import { fetchUnlockInstructions } from "./unlock-line.ts";
+import { fetchUnlockInstructions } from "./unlock-instructions.ts";
 
 export const unlockKey = command({
   usage: "swarm unlock-key [OPTIONS]",

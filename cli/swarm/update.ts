@@ -3,7 +3,7 @@ import { command } from "../command.ts";
 import { boolFlag } from "../flag.ts";
 import { applyEncryptionFlags, encryptionFlags } from "./encryption-flags.ts";
 import { applySwarmFlags, specFlags } from "./spec-flags.ts";
-import { fetchUnlockInstructions } from "./unlock-line.ts";
+import { fetchUnlockInstructions } from "./unlock-instructions.ts";
 
 export const update = command({
   usage: "swarm update [OPTIONS]",

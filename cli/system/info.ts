@@ -2,8 +2,8 @@ import type { Info } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { stringFlag } from "../flag.ts";
 import { printTemplate } from "../template/list.ts";
+import { escapeLine, indentContinuationLines } from "../text/escape.ts";
 import { formatBytes } from "../text/size.ts";
-import { escapeLine, indentContinuationLines } from "../text/visible.ts";
 
 export const info = command({
   usage: "info [OPTIONS]",

@@ -1,10 +1,10 @@
 import { version as clientVersion } from "../../base/version.ts";
 import { ApiError } from "../api/client.ts";
 import { command } from "../command.ts";
-import { CliError } from "../failure.ts";
+import { CliError } from "../error.ts";
 import { stringFlag } from "../flag.ts";
 import { printTemplate } from "../template/list.ts";
-import { escapeLine } from "../text/visible.ts";
+import { escapeLine } from "../text/escape.ts";
 
 interface ServerVersion {
   readonly Version: string;

@@ -1,5 +1,5 @@
-import { CliError } from "../failure.ts";
-import { escapeControls } from "../text/visible.ts";
+import { CliError } from "../error.ts";
+import { escapeControls } from "../text/escape.ts";
 import { goText, isTrue } from "./value.ts";
 
 type Inputs = readonly unknown[];

@@ -1,6 +1,6 @@
 import type { Terminal } from "../terminal.ts";
+import { escapeControls, escapeLine } from "../text/escape.ts";
 import { alignColumns } from "../text/table.ts";
-import { escapeControls, escapeLine } from "../text/visible.ts";
 import { render } from "./render.ts";
 
 /** One line of a list: docker's field names with what they show. */

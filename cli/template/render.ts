@@ -1,7 +1,7 @@
 import { type Dialect, evaluateParts } from "../../base/template/evaluator.ts";
 import { type Part, type Pipe, parseTemplate } from "../../base/template/parse.ts";
 import { TemplateProblem } from "../../base/template/problem.ts";
-import { CliError } from "../failure.ts";
+import { CliError } from "../error.ts";
 import { call, makesText } from "./functions.ts";
 import { goText, isTrue, mapTexts } from "./value.ts";
 

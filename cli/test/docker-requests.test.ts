@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { type Flags, parseFlags } from "../flag.ts";
-import { createFlags, updateFlags } from "../service/flags.ts";
+import { createFlags, updateFlags } from "../service/spec/flags.ts";
 import { type CommandLine, commandLines } from "./command-lines.ts";
 import { skein } from "./session.ts";
 import { type RecordedRequest, type Stub, startStub } from "./stub.ts";

@@ -1,4 +1,4 @@
-import { created, info, nodeExplanations, nodes, outage, swarm } from "./stub-rows.ts";
+import { created, info, nodeExplanations, nodes, outage, swarm } from "./stub-fixtures.ts";
 
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 export type Row = { readonly [key: string]: Json };

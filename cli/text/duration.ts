@@ -1,5 +1,5 @@
 import { nanosPerUnit, parseDurationNanos } from "../../base/duration.ts";
-import { CliError } from "../failure.ts";
+import { CliError } from "../error.ts";
 
 /** Parses a Go duration ("1m30s", "1.5h", "-2s", "0") to nanoseconds. */
 export function parseDuration(text: string): number {

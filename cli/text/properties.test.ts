@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { dedupeEnvironment } from "../service/environment.ts";
 import { frameReader } from "../service/log-frames.ts";
-import { escapeControls, escapeLine } from "./visible.ts";
-import { splitCsvFields, splitShellWords } from "./words.ts";
+import { dedupeEnvironment } from "../service/spec/environment.ts";
+import { escapeControls, escapeLine } from "./escape.ts";
+import { splitCsvFields, splitShellWords } from "./strings.ts";
 
 const anyText = fc.string({ unit: "binary" });
 

@@ -1,4 +1,4 @@
-import { CliError } from "../failure.ts";
+import { CliError } from "../error.ts";
 import { parseDuration } from "./duration.ts";
 
 /** Converts a `--since` timestamp or relative duration to Unix seconds for the API. */

@@ -1,5 +1,5 @@
 import { parseSize } from "../../base/size.ts";
-import { CliError } from "../failure.ts";
+import { CliError } from "../error.ts";
 
 /** Parses a binary size such as "64m" to bytes. */
 export function parseBytes(text: string): number {

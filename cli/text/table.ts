@@ -1,4 +1,4 @@
-import { escapeLine } from "./visible.ts";
+import { escapeLine } from "./escape.ts";
 
 const gap = 3;
 const columnMin = 10;

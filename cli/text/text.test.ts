@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { formatApproximateDuration, formatDuration, parseDuration } from "./duration.ts";
 import { getRegistry, isImageReference, withoutDigest, withTag } from "./image.ts";
 import { formatBytes } from "./size.ts";
-import { compareNatural, findClosestWord, splitCsvFields, splitShellWords } from "./words.ts";
+import { compareNatural, findClosestWord, splitCsvFields, splitShellWords } from "./strings.ts";
 
 const digest = `@sha256:${"a".repeat(64)}`;
 

@@ -3,7 +3,7 @@ import { command } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 import { printList } from "../template/list.ts";
 import { formatBytes } from "../text/size.ts";
-import { compareNatural } from "../text/words.ts";
+import { compareNatural } from "../text/strings.ts";
 
 export const list = command({
   usage: "volume ls [OPTIONS]",

@@ -67,7 +67,7 @@ async function bundle(program: string): Promise<readonly string[]> {
 /** Builds the dashboard UI and returns the bundled source files. */
 async function buildDashboard(): Promise<readonly string[]> {
   const built = await buildPages({
-    configFile: `${root}/web/vite.config.ts`,
+    configFile: `${root}/dashboard/ui/vite.config.ts`,
     logLevel: "error",
     build: { outDir: `${scratch}/web` },
   });

@@ -5,8 +5,8 @@ import { text } from "node:stream/consumers";
 import { connect } from "node:tls";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { WebSocket } from "ws";
-import { openDashboard } from "../../dashboard/dashboard.ts";
-import { addDashboard } from "../../dashboard/remote-dashboard.ts";
+import { openDashboard } from "../../dashboard/server/local.ts";
+import { addDashboard } from "../../dashboard/server/remote.ts";
 import { openTlsRequest, RemoteEndpoint, sha256 } from "./test/remote-endpoint.ts";
 
 /* The dashboard on the API's address. A signed-in user has the permissions of their grant, and anyone else has none. */

@@ -46,8 +46,8 @@ export async function serveRemoteApi(options: RemoteApiOptions): Promise<void> {
 /** Imports the dashboard lazily, because most nodes do not serve it. */
 async function loadDashboard(): Promise<(server: Server) => void> {
   const [{ findUiDirectory: findPages }, { addDashboard }] = await Promise.all([
-    import("../../dashboard/pages.ts"),
-    import("../../dashboard/remote-dashboard.ts"),
+    import("../../dashboard/server/static-files.ts"),
+    import("../../dashboard/server/remote.ts"),
   ]);
   const pages = findPages();
   if (pages !== undefined) return (server) => addDashboard(server, pages);

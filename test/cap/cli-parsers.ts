@@ -1,8 +1,8 @@
 import { chooseEndpoint } from "../../cli/api/endpoint.ts";
-import { parseDotenv } from "../../cli/compose/dotenv.ts";
-import { createParseBudget } from "../../cli/compose/effort.ts";
-import { loadCompose } from "../../cli/compose/load.ts";
-import { CliError } from "../../cli/failure.ts";
+import { parseDotenv } from "../../cli/compose/load/dotenv.ts";
+import { loadCompose } from "../../cli/compose/load/loader.ts";
+import { createParseBudget } from "../../cli/compose/load/parse-budget.ts";
+import { CliError } from "../../cli/error.ts";
 import {
   bytesFlag,
   cpusFlag,
@@ -13,6 +13,7 @@ import {
   stringListFlag,
   uintFlag,
 } from "../../cli/flag.ts";
+import { frameReader, parseLogLine } from "../../cli/service/log-frames.ts";
 import {
   parseCredentialSpec,
   parseFile,
@@ -21,16 +22,15 @@ import {
   parseNetwork,
   parsePreference,
   parseUlimit,
-} from "../../cli/service/attachment.ts";
-import { dedupeEnvironment, parseEnvFile } from "../../cli/service/environment.ts";
-import { frameReader, parseLogLine } from "../../cli/service/log-frames.ts";
-import { parseMount } from "../../cli/service/mount.ts";
-import { parsePublish } from "../../cli/service/publish.ts";
+} from "../../cli/service/spec/attachment.ts";
+import { dedupeEnvironment, parseEnvFile } from "../../cli/service/spec/environment.ts";
+import { parseMount } from "../../cli/service/spec/mount.ts";
+import { parsePublish } from "../../cli/service/spec/publish.ts";
 import { render } from "../../cli/template/render.ts";
+import { escapeControls, escapeLine, escapeLogText, indentContinuationLines } from "../../cli/text/escape.ts";
 import { getRegistry, isImageReference, withoutDigest, withTag } from "../../cli/text/image.ts";
+import { findClosestWord, splitCsvFields, splitShellWords } from "../../cli/text/strings.ts";
 import { alignColumns } from "../../cli/text/table.ts";
-import { escapeControls, escapeLine, escapeLogText, indentContinuationLines } from "../../cli/text/visible.ts";
-import { findClosestWord, splitCsvFields, splitShellWords } from "../../cli/text/words.ts";
 import type { StressCase } from "./hard-case.ts";
 
 /**

@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { startBrowser } from "../../web/test/browser.ts";
-import { DashboardUser } from "../../web/test/user.ts";
+import { startBrowser } from "../../dashboard/ui/test/browser.ts";
+import { DashboardUser } from "../../dashboard/ui/test/user.ts";
 import {
   docker,
   dockerTry,

@@ -4,11 +4,11 @@ import { buffer } from "node:stream/consumers";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
-import { openDashboard } from "../../dashboard/dashboard.ts";
-import { findUiDirectory } from "../../dashboard/pages.ts";
+import { openDashboard } from "../../dashboard/server/local.ts";
+import { findUiDirectory } from "../../dashboard/server/static-files.ts";
+import { startBrowser } from "../../dashboard/ui/test/browser.ts";
 import { createEngine } from "../../manager/api/engine/engine.ts";
 import type { TaskUsageSummary, UsageChart } from "../../model/usage/usage.ts";
-import { startBrowser } from "../../web/test/browser.ts";
 import {
   docker,
   eventually,

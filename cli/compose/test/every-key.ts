@@ -2,11 +2,11 @@ import { readFileSync } from "node:fs";
 import { parse } from "yaml";
 import { getErrorMessage } from "../../../base/error.ts";
 import type { ServiceSpec } from "../../api/service-spec.ts";
-import { checkStack } from "../check.ts";
-import { getStartOrder } from "../depends-on.ts";
-import { loadCompose } from "../load.ts";
-import type { StackPlan } from "../plan.ts";
-import { getRequestedFiles, toServiceSpec } from "../service-spec.ts";
+import { getRequestedFiles, toServiceSpec } from "../convert/service-spec.ts";
+import type { StackPlan } from "../convert/stack-plan.ts";
+import { checkStack } from "../convert/validate-stack.ts";
+import { loadCompose } from "../load/loader.ts";
+import { getStartOrder } from "../schema/depends-on.ts";
 import { valueAt, withValueAt } from "../tree.ts";
 
 /*

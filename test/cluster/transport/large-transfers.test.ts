@@ -9,7 +9,7 @@ import { buffer, text } from "node:stream/consumers";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { limits } from "../../../base/limit.ts";
 import { skein } from "../../../cli/test/session.ts";
-import { proxyRequest } from "../../../dashboard/api-proxy.ts";
+import { proxyRequest } from "../../../dashboard/server/api-proxy.ts";
 import { dial } from "../../../manager/api/test/dial.ts";
 import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
 import type { LiveLine } from "../../../model/api/live.ts";

@@ -1,0 +1,75 @@
+import { validateStackName } from "../../base/access-name.ts";
+import { nanosPerUnit, parseDurationNanos } from "../../base/duration.ts";
+import type { AccessRole } from "../../model/cluster/access.ts";
+import { CliError } from "../error.ts";
+import { boolFlag, type Flag, type FlagValues, parsedListFlag } from "../flag.ts";
+
+/** Flags that set a grant's permissions and expiry. */
+export const permissionFlags = {
+  role: singleValueFlag('Role to grant ("view", "deploy", "admin")', "role", parseRole),
+  stack: parsedListFlag(parseStack, "Restrict access to this stack (can be repeated)", { placeholder: "name" }),
+  privileged: boolFlag("Allow the deploy role to use options that give root access to nodes, such as bind mounts"),
+  expires: singleValueFlag("Time until the grant expires, such as 12h or 90d", "duration", parseLifetime),
+};
+
+/** Permissions in the format of `POST /skein/v1/access`. */
+export interface Permissions {
+  readonly Role: AccessRole;
+  readonly Stacks?: readonly string[];
+  readonly Privileged?: true;
+  readonly ExpiresIn?: number;
+}
+
+/** Throws if the flags conflict. */
+export function parsePermissions(name: string, values: FlagValues<typeof permissionFlags>): Permissions {
+  const { role, stack: stacks, privileged, expires } = values;
+  if (role === undefined)
+    throw new CliError(`a role is required for ${name}: specify --role view, deploy or admin`, 125);
+  if (role === "admin" && stacks.length > 0)
+    throw new CliError(
+      "--stack cannot be used with --role admin, which applies to the whole swarm: use --role deploy",
+      125,
+    );
+  if (role !== "deploy" && privileged === true)
+    throw new CliError("--privileged can only be used with --role deploy", 125);
+  return {
+    Role: role,
+    ...(stacks.length > 0 && { Stacks: stacks }),
+    ...(privileged === true && { Privileged: true }),
+    ...(expires !== undefined && { ExpiresIn: expires }),
+  };
+}
+
+function singleValueFlag<Value>(
+  help: string,
+  placeholder: string,
+  read: (text: string) => Value,
+): Flag<Value | undefined> {
+  return { help, placeholder, initial: undefined, read: (text) => read(text) };
+}
+
+const roles: readonly AccessRole[] = ["view", "deploy", "admin"];
+
+function parseRole(text: string): AccessRole {
+  const role = roles.find((known) => known === text);
+  if (role === undefined) throw new CliError("must be view, deploy or admin");
+  return role;
+}
+
+function parseStack(text: string): string {
+  const problem = validateStackName(text);
+  if (problem !== undefined) throw new CliError(problem);
+  return text;
+}
+
+/** Parses a duration to nanoseconds. Unlike Go durations, it may include days: "90d", "1d12h". */
+function parseLifetime(text: string): number {
+  const [, days = "0", rest = ""] = /^(?:(\d{1,5})d)?(.*)$/s.exec(text) ?? [];
+  const nanos = rest === "" ? 0 : parseDurationNanos(rest);
+  const totalNanos = nanos === undefined || nanos < 0 ? 0 : Number(days) * 24 * (nanosPerUnit["h"] ?? 0) + nanos;
+  if (totalNanos <= 0 || totalNanos > lifetimeMax)
+    throw new CliError("expected a duration such as 12h, 90d or 1d12h (maximum 36500d)");
+  return totalNanos;
+}
+
+const lifetimeMax = 36_500 * 24 * 3_600e9;

@@ -1,0 +1,81 @@
+import { parseAutoscale } from "../../../model/labels/autoscale.ts";
+import { parseSchedule } from "../../../model/labels/schedule.ts";
+import { isStopped } from "../../../model/labels/stopped.ts";
+import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
+import { hasSameTasks, isSameSpec, isTagOf } from "../../../model/service/canonical-spec.ts";
+import { getMode } from "../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { describeChanges } from "../../../model/service/spec-change.ts";
+import type { ServiceSpec as SentSpec } from "../../api/service-spec.ts";
+import { CliError } from "../../error.ts";
+import { imageLabel } from "./stack-plan.ts";
+
+export interface ServiceChange {
+  /** "restart" replaces all tasks. "change" keeps them running. */
+  readonly effect: "create" | "change" | "restart" | "keep";
+  /** Short descriptions of the differences. */
+  readonly details: readonly string[];
+  readonly before?: ServiceSpec;
+  readonly after?: ServiceSpec;
+}
+
+/** Predicts the effect of replacing `stored` with `sent`. Both specs must reference networks in the same way. */
+export function diffService(stored: ServiceSpec | undefined, sent: SentSpec): ServiceChange {
+  const requested = parseServiceSpec(sent);
+  if (stored === undefined)
+    return { effect: "create", details: [requested.TaskTemplate.ContainerSpec.Image], after: requested };
+  const before = parseServiceSpec(stored);
+  const [previousMode, mode] = [getMode(before.Mode), getMode(requested.Mode)];
+  if (previousMode.kind !== mode.kind) {
+    throw new CliError(
+      `cannot change the mode of service ${requested.Name} from ${previousMode.kind} to ${mode.kind}: remove the service first`,
+    );
+  }
+  const after = mode.kind === "replicated" ? withReplicas(requested, before) : requested;
+  if (isSameSpec(before, after)) return { effect: "keep", details: [] };
+  const effect = requiresRestart(before, after) ? "restart" : "change";
+  const changes = describeChanges(normalizeForDiff(before, after), normalizeForDiff(after, after));
+  const details = [
+    ...changes.map((detail) =>
+      detail === "placement" ? "placement (tasks move off nodes that no longer match)" : detail,
+    ),
+    ...(isStopped(before) && !isStopped(after) ? ["starts the stopped service"] : []),
+  ];
+  // If nothing else differs, the change is in the label that records the file's image reference.
+  return { effect, details: details.length > 0 ? details : ["labels"], before, after };
+}
+
+/** An autoscaled service keeps its replica count unless the file sets one. */
+function withReplicas(requested: ServiceSpec, before: ServiceSpec): ServiceSpec {
+  if (requested.Mode.Replicated?.Replicas !== undefined) return requested;
+  return {
+    ...requested,
+    Mode: parseAutoscale(requested) === undefined ? { Replicated: { Replicas: 1 } } : before.Mode,
+  };
+}
+
+function requiresRestart(before: ServiceSpec, after: ServiceSpec): boolean {
+  if (isStopped(after)) return false;
+  // Any change reruns a job, unless the job is scheduled.
+  if (getMode(after.Mode).kind.endsWith("job")) return parseSchedule(after.Labels) === undefined;
+  if (hasSameTasks(before, after)) return false;
+  // An image keeps its digest only if nothing else in the task spec changes.
+  return isUnpinned(before, after) || !hasSameTasks(toContainerSettings(before), toContainerSettings(after));
+}
+
+function isUnpinned(before: ServiceSpec, after: ServiceSpec): boolean {
+  return isTagOf(after.TaskTemplate.ContainerSpec.Image, before.TaskTemplate.ContainerSpec.Image);
+}
+
+/** Strips the settings that can change without restarting containers: placement and routing mesh ports. */
+function toContainerSettings(spec: ServiceSpec): ServiceSpec {
+  const Ports = spec.EndpointSpec?.Ports?.filter(({ PublishMode }) => PublishMode === "host") ?? [];
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement: {} }, EndpointSpec: { Ports } };
+}
+
+/** Normalizes the spec to hide differences from `other` that have no effect or only repeat the image change. */
+function normalizeForDiff(spec: ServiceSpec, other: ServiceSpec): ServiceSpec {
+  const { TaskTemplate, EndpointSpec } = hasSameTasks(spec, other) ? other : spec;
+  const Labels = { ...spec.Labels, [imageLabel]: "" };
+  return { ...spec, Labels, TaskTemplate, EndpointSpec: { Mode: "vip", ...EndpointSpec } };
+}

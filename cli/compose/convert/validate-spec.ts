@@ -1,0 +1,80 @@
+import { SkeinError } from "../../../base/error.ts";
+import { validateServiceSpec } from "../../../model/parse/service-check.ts";
+import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
+import { validateSchedulingSettings } from "../../../model/service/scheduling-check.ts";
+import { parseConstraints } from "../../../scheduler/constraint.ts";
+import type { ServiceSpec } from "../../api/service-spec.ts";
+import type { Path } from "../source-location.ts";
+import { valueAt, withoutValueAt } from "../tree.ts";
+
+interface SpecError {
+  readonly reason: string;
+  /** The path of the offending key within the service. */
+  readonly path: Path;
+}
+
+/** Runs the managers' validators that need only the spec. Returns undefined if the spec is valid. */
+export function findSpecError(sent: ServiceSpec): SpecError | undefined {
+  const reason = validate(sent);
+  return reason === undefined ? undefined : { reason, path: locateError(sent, reason) };
+}
+
+function validate(sent: ServiceSpec): string | undefined {
+  try {
+    const spec = parseServiceSpec(sent);
+    validateServiceSpec(spec);
+    validateSchedulingSettings(spec, parseConstraints);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof SkeinError)) throw error;
+    return error.message;
+  }
+}
+
+/**
+ * Validators do not report which field is invalid, so this looks for the field whose removal makes the error go away.
+ * Returns an empty path, meaning the whole service, if there is no such field.
+ */
+function locateError(spec: ServiceSpec, reason: string): Path {
+  // The image is required, so it is replaced instead of removed.
+  const { TaskTemplate: task } = spec;
+  const withValidImage = {
+    ...spec,
+    TaskTemplate: { ...task, ContainerSpec: { ...task.ContainerSpec, Image: "image" } },
+  };
+  if (validate(withValidImage) !== reason) return ["image"];
+  for (const [key, ...fields] of specFieldsByKey) {
+    const paths = fields.map((field) => field.split("."));
+    if (paths.every((path) => valueAt(spec, path) === undefined)) continue;
+    if (validate(paths.reduce(withoutValueAt<ServiceSpec>, spec)) !== reason) return key.split(".");
+  }
+  return [];
+}
+
+const container = "TaskTemplate.ContainerSpec";
+
+/** Compose keys and the spec fields that they set. */
+const specFieldsByKey: readonly (readonly [key: string, ...fields: string[]])[] = [
+  ["deploy.labels", "Labels"],
+  ["deploy.placement.constraints", "TaskTemplate.Placement.Constraints"],
+  // A swap limit is invalid without a memory limit, so both are removed together.
+  ["deploy.resources.limits", "TaskTemplate.Resources.Limits", "TaskTemplate.Resources.SwapBytes"],
+  ["deploy.resources.reservations", "TaskTemplate.Resources.Reservations"],
+  ["logging", "TaskTemplate.LogDriver"],
+  ["labels", `${container}.Labels`],
+  ["volumes", `${container}.Mounts`],
+  ["entrypoint", `${container}.Command`],
+  ["environment", `${container}.Env`],
+  ["working_dir", `${container}.Dir`],
+  ["user", `${container}.User`],
+  ["group_add", `${container}.Groups`],
+  ["hostname", `${container}.Hostname`],
+  ["stop_signal", `${container}.StopSignal`],
+  ["cap_add", `${container}.CapabilityAdd`],
+  ["cap_drop", `${container}.CapabilityDrop`],
+  ["ulimits", `${container}.Ulimits`],
+  ["sysctls", `${container}.Sysctls`],
+  ["oom_score_adj", `${container}.OomScoreAdj`],
+  ["extra_hosts", `${container}.Hosts`],
+  ["dns", `${container}.DNSConfig`],
+];

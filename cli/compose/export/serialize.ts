@@ -1,0 +1,56 @@
+import { stringify } from "yaml";
+import { optionalField } from "../../text/strings.ts";
+import type { Compose, Deploy, Service } from "../schema/compose-file.ts";
+import { serializeGpus } from "../schema/host-access.ts";
+import { withoutValues } from "../schema/secret-config.ts";
+import { serializeSecurityOptions } from "../schema/security.ts";
+import { serializeTmpfs } from "../schema/tmpfs.ts";
+import { isMapping } from "../tree.ts";
+
+/**
+ * Serializes a stack as a portable compose file. If `hasVariables` is set, $ still starts a variable. Otherwise it is
+ * escaped as a literal dollar sign.
+ */
+export function serializeCompose(compose: Compose, hasVariables: boolean): string {
+  const services = Object.entries(compose.services ?? {}).map(([name, service]) => [name, serializeService(service)]);
+  const document = {
+    version: "3.13",
+    ...compose,
+    services: Object.fromEntries(services) as unknown,
+    secrets: withoutValues(compose.secrets),
+    configs: withoutValues(compose.configs),
+  };
+  // Anchors would be valid but would make the output hard to read.
+  const options = { sortMapEntries: true, lineWidth: 0, aliasDuplicateObjects: false };
+  return stringify(hasVariables ? document : escapeDollars(document), options);
+}
+
+function serializeService({ tmpfs, security_opt: security, gpus, deploy, ...service }: Service): object {
+  return {
+    ...service,
+    ...optionalField(
+      "deploy",
+      deploy?.resources?.reservations?.devices === undefined ? deploy : serializeDeploy(deploy),
+    ),
+    ...optionalField("gpus", gpus === undefined || gpus === "all" ? gpus : serializeGpus(gpus)),
+    ...optionalField("security_opt", security === undefined ? undefined : serializeSecurityOptions(security)),
+    ...optionalField("tmpfs", tmpfs === undefined ? undefined : serializeTmpfs(tmpfs)),
+  };
+}
+
+function serializeDeploy({ resources, ...deploy }: Deploy): object {
+  const { devices, ...reservations } = resources?.reservations ?? {};
+  const written = {
+    ...reservations,
+    ...optionalField("devices", devices === undefined ? undefined : serializeGpus(devices)),
+  };
+  return { ...deploy, resources: { ...resources, reservations: written } };
+}
+
+/** Escapes dollar signs in values. Keys are never interpolated. */
+export function escapeDollars(value: unknown): unknown {
+  if (typeof value === "string") return value.replaceAll("$", "$$$$");
+  if (Array.isArray(value)) return value.map(escapeDollars);
+  if (!isMapping(value)) return value;
+  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, escapeDollars(item)]));
+}

@@ -1,0 +1,114 @@
+import { stringify } from "yaml";
+import type { Network } from "../../../model/api/responses.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+import { compareStrings } from "../../text/strings.ts";
+import { namespaceLabel } from "../convert/stack-plan.ts";
+import { isMapping } from "../tree.ts";
+import { escapeDollars } from "./serialize.ts";
+import { type Declarations, exportService, withoutStackLabels } from "./service.ts";
+
+type Section = "networks" | "volumes" | "secrets" | "configs";
+
+/**
+ * Exports services as a compose file. Deploying the file under the same stack name changes nothing, unless a header
+ * comment lists settings that have no compose key. Secrets and configs are declared external, so their contents are not
+ * included.
+ */
+export function exportCompose(specs: readonly ServiceSpec[], networks: readonly Network[]): string {
+  const stack = specs[0]?.Labels[namespaceLabel];
+  const file = new TopLevelDeclarations(stack, networks);
+  const comments: string[] = [];
+  const services = specs
+    .toSorted((left, right) => compareStrings(left.Name, right.Name))
+    .map((spec) => {
+      const key = file.shortName(spec.Name);
+      const service = exportService(spec, key, file);
+      const omitted = [...new Set(file.omitted.splice(0))].join(", ");
+      if (omitted !== "")
+        comments.push(`# These settings of ${key} cannot be expressed in a compose file: ${omitted}.\n`);
+      return [key, service] as const;
+    });
+  const document = withoutEmpty({ name: stack, services: Object.fromEntries(services), ...file.sections() });
+  // YAML 1.1 parsers misread unquoted values such as "no" and "22:22".
+  const options = { lineWidth: 0, aliasDuplicateObjects: false, nullStr: "", compat: "yaml-1.1" };
+  return comments.join("") + stringify(escapeDollars(document), options);
+}
+
+class TopLevelDeclarations implements Declarations {
+  readonly omitted: string[] = [];
+  readonly #stack: string | undefined;
+  readonly #networks: readonly Network[];
+  readonly #objects: { section: Section; name: string; key: string; value: object | null }[] = [];
+
+  constructor(stack: string | undefined, networks: readonly Network[]) {
+    this.#stack = stack;
+    this.#networks = networks;
+  }
+
+  shortName(name: string): string {
+    return this.#stack !== undefined && name.startsWith(`${this.#stack}_`) ? name.slice(this.#stack.length + 1) : name;
+  }
+
+  declare(section: Section, name: string, settings?: object): string {
+    const sectionObjects = this.#objects.filter((object) => object.section === section);
+    const known = sectionObjects.find((object) => object.name === name);
+    if (known !== undefined) return known.key;
+    const taken = new Set(sectionObjects.map((object) => object.key));
+    let key = this.shortName(name).replace(/[^\w.-]|^\./g, ""); // Volume names may contain templates.
+    while (key === "" || taken.has(key)) key += "_";
+    const implied = settings === undefined ? key : `${this.#stack}_${key}`;
+    const value = { ...(settings ?? { external: true }), name: name === implied ? undefined : name };
+    this.#objects.push({ section, name, key, value: isSame(value, {}) ? null : value });
+    return key;
+  }
+
+  network(target: string): string {
+    const found = this.#networks.find(({ Id }) => Id === target);
+    const isOwn = this.#stack !== undefined && found?.Labels?.[namespaceLabel] === this.#stack;
+    return this.declare("networks", found?.Name ?? target, isOwn ? exportNetworkSettings(found) : undefined);
+  }
+
+  omit(fields: object): void {
+    for (const [name, value] of Object.entries(fields)) if (!isSame(value, undefined)) this.omitted.push(name);
+  }
+
+  sections(): object {
+    const sections = (["networks", "volumes", "secrets", "configs"] as const).map((section) => {
+      const objects = this.#objects.filter((object) => object.section === section);
+      return [section, Object.fromEntries(objects.map(({ key, value }) => [key, value]))] as const;
+    });
+    return Object.fromEntries(sections);
+  }
+}
+
+/**
+ * Returns undefined for a network that a compose file cannot create. Overlay subnets and VXLAN IDs are omitted, because
+ * managers usually assign them and a copy of the stack could not reuse them.
+ */
+function exportNetworkSettings(network: Network): object | undefined {
+  const { Driver, ConfigFrom, IPAM, Internal, Attachable, EnableIPv6, Options, Labels } = network;
+  if (Driver === "bridge" || ConfigFrom.Network !== "") return undefined;
+  const config = IPAM.Config.map((pool) => ({
+    subnet: pool.Subnet,
+    gateway: pool.Gateway,
+    ip_range: pool.IPRange,
+    aux_addresses: pool.AuxiliaryAddresses,
+  }));
+  const { "com.docker.network.driver.overlay.vxlanid_list": _, ...options } = Options ?? {};
+  return {
+    ...(Driver !== "overlay" && { driver: Driver, ipam: { config } }),
+    internal: Internal || undefined,
+    attachable: Attachable || undefined,
+    enable_ipv6: EnableIPv6 || undefined,
+    driver_opts: options,
+    labels: withoutStackLabels(Labels),
+  };
+}
+
+function withoutEmpty(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withoutEmpty);
+  if (!isMapping(value)) return value;
+  const kept = Object.entries(value).filter(([, field]) => !isSame(field, undefined));
+  return Object.fromEntries(kept.map(([key, field]) => [key, withoutEmpty(field)]));
+}

@@ -1,0 +1,141 @@
+import { CliError } from "../../error.ts";
+import type { Variables } from "../source-location.ts";
+import { expandVariables } from "./interpolate.ts";
+import { consumeBudget, type ParseBudget } from "./parse-budget.ts";
+
+export interface NamedText {
+  /** The file name shown in messages. */
+  readonly name: string;
+  readonly text: string;
+}
+
+/**
+ * Parses `.env` files: KEY=VALUE lines with an optional `export`. Strips quotes, and skips comments and blank lines.
+ * Quoted values may span lines. Unless single-quoted, values may refer to the caller's environment and to earlier
+ * lines.
+ */
+export function parseDotenv(
+  files: readonly NamedText[],
+  {
+    variables,
+    warnings,
+    budget,
+  }: { readonly variables: Variables; readonly warnings: string[]; readonly budget: ParseBudget },
+): Readonly<Record<string, string>> {
+  const found = new Map<string, string>();
+  const known: Record<string, string | undefined> = { ...variables };
+  for (const { key, raw, quoted, position } of files.flatMap((file) => parseAssignments(file, budget))) {
+    const report = {
+      fail: (message: string) => failAt(position, message),
+      warn: (message: string) => void warnings.push(`${position}: ${message} Use single quotes to keep a literal $.`),
+      budget,
+    };
+    if (quoted === undefined && /^["']/.test(raw)) {
+      warnings.push(`${position}: the quotes are kept in the value, because there is text after the closing quote`);
+    }
+    const value =
+      quoted?.quote === "'" ? quoted.text : expandVariables(escapeLiteralDollars(quoted, raw), known, report);
+    found.set(key, value);
+    if (!Object.hasOwn(variables, key)) known[key] = value;
+  }
+  return Object.fromEntries(found);
+}
+
+/** The maximum file length. Linux limits a process's arguments and environment to about 2 MB. */
+const fileLengthMax = 2 * 1024 * 1024;
+
+interface QuotedValue {
+  readonly quote: string;
+  /**
+   * The text between the quotes. Escapes are still unresolved in double quotes, and already resolved in single quotes.
+   */
+  readonly text: string;
+}
+
+interface Assignment {
+  readonly key: string;
+  /** The rest of the line. */
+  readonly raw: string;
+  readonly quoted?: QuotedValue;
+  readonly position: string;
+}
+
+function parseAssignments({ name, text }: NamedText, budget: ParseBudget): readonly Assignment[] {
+  if (text.length > fileLengthMax) throw new CliError(`${name}: file is longer than ${fileLengthMax} characters`);
+  consumeBudget(budget, text.length);
+  const lines = text.replace(/^\uFEFF/, "").split(/\r\n?|\n/);
+  const found: Assignment[] = [];
+  for (let at = 0; at < lines.length; at += 1) {
+    const [, key, rest = ""] = /^\s*(?:export\s+)?([A-Za-z_][\w.-]*)\s*[=:](.*)$/s.exec(lines[at] ?? "") ?? [];
+    if (key === undefined) continue;
+    const raw = rest.trim();
+    const position = `${name}:${at + 1} ${key}`;
+    const quoted = /^["']/.test(raw) ? parseQuotedValue(raw, lines, at + 1) : undefined;
+    if (quoted === "open") failAt(position, `unterminated quoted value: add the closing ${raw[0]}`);
+    found.push({ key, raw, position, ...(quoted === undefined ? {} : { quoted }) });
+    at += quoted?.extraLines ?? 0;
+  }
+  return found;
+}
+
+/**
+ * Parses a quoted value that starts in `first` and may continue from `lines[next]`. `more` is the number of extra lines
+ * consumed. Returns "open" if the quote is never closed, and undefined if anything but a comment follows it.
+ */
+export function parseQuotedValue(
+  first: string,
+  lines: readonly string[],
+  next: number,
+): (QuotedValue & { readonly extraLines: number }) | "open" | undefined {
+  const quote = first.slice(0, 1);
+  const parts: string[] = [];
+  for (let line: string | undefined = first.slice(1); line !== undefined; line = lines[next + parts.length - 1]) {
+    const end = findClosingQuote(line, quote);
+    parts.push(end < 0 ? line : line.slice(0, end));
+    if (end < 0) continue;
+    if (!/^\s*(?:#.*)?$/s.test(line.slice(end + 1))) return undefined;
+    const text = parts.join("\n");
+    return { quote, text: quote === "'" ? text.replaceAll("\\'", "'") : text, extraLines: parts.length - 1 };
+  }
+  return "open";
+}
+
+function findClosingQuote(line: string, quote: string): number {
+  for (let at = line.indexOf(quote); at >= 0; at = line.indexOf(quote, at + 1)) {
+    // A path may end with a backslash in single quotes: C:\\data\\.
+    const isLast = quote === "'" && line.indexOf(quote, at + 1) < 0;
+    if (isLast || !isEscaped(line, at)) return at;
+  }
+  return -1;
+}
+
+function isEscaped(line: string, at: number): boolean {
+  let start = at;
+  while (line[start - 1] === "\\") start -= 1;
+  return (at - start) % 2 === 1;
+}
+
+/** Strips a trailing comment, which starts with a # after whitespace. */
+function stripComment(raw: string): string {
+  const comment = /\s#/.exec(raw);
+  return comment === null ? raw : raw.slice(0, comment.index).trimEnd();
+}
+
+function failAt(position: string, message: string): never {
+  throw new CliError(`${position}: ${message}`);
+}
+
+const escapes: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", $: "$$" };
+
+/**
+ * Prepares a value for interpolation. A dollar sign that does not start a variable is kept, because passwords may
+ * contain one.
+ */
+function escapeLiteralDollars(quoted: QuotedValue | undefined, raw: string): string {
+  const value = quoted === undefined ? stripComment(raw).replace(/\\\$/g, () => "$$") : unescapeValue(quoted.text);
+  return value.replace(/\$\$|\$(?![A-Za-z_{])/g, () => "$$");
+}
+
+function unescapeValue(text: string): string {
+  return text.replace(/\\(.)/g, (_, letter: string) => escapes[letter] ?? letter);
+}

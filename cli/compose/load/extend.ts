@@ -1,0 +1,105 @@
+import { dirname, resolve } from "node:path/posix";
+import { isDeepStrictEqual } from "node:util";
+import type { Service } from "../schema/compose-file.ts";
+import { attempt, childLocation, fail, type Path, type SourceLocation } from "../source-location.ts";
+import { valueAt, withValueAt } from "../tree.ts";
+import { mergeService } from "./merge.ts";
+import { consumeBudget } from "./parse-budget.ts";
+import { openReferencedFile, readService } from "./read-file.ts";
+import type { ParsedFile } from "./read-yaml.ts";
+import { withoutReplaced } from "./without-replaced.ts";
+
+type Services = Readonly<Record<string, Service>>;
+
+/** A file whose services can be extended. */
+interface ExtendsSource {
+  readonly file: ParsedFile;
+  readonly find: (name: string) => Service | undefined;
+  /** A cache of opened files by path, because hundreds of services may extend services from one file. */
+  readonly opened: Map<string, ExtendsSource>;
+}
+
+const chainLengthMax = 100;
+/** The budget cost of copying one line of a service, in characters. */
+const copyCost = 100;
+
+/** Resolves `extends` for all services. As in docker compose, all keys are inherited, including profiles. */
+export function resolveExtends(services: Services, file: ParsedFile): Services {
+  const find = (name: string): Service | undefined => (Object.hasOwn(services, name) ? services[name] : undefined);
+  const origin: ExtendsSource = { file, find, opened: new Map() };
+  const entries = Object.entries(services).map(([name, service]) => {
+    const resolved = attempt(getServiceLocation(name, origin), () => resolveService(service, name, origin, []));
+    return [name, resolved ?? service] as const;
+  });
+  return Object.fromEntries(entries);
+}
+
+/** `above` lists the services that extend this service, directly or indirectly. */
+function resolveService(service: Service, name: string, origin: ExtendsSource, ancestors: readonly string[]): Service {
+  const { extends: base, ...own } = service;
+  if (base === undefined) return own;
+  const location = childLocation(getServiceLocation(name, origin), "extends");
+  const chain = [...ancestors, describeService(name, origin)];
+  const from = base.file === undefined ? origin : openExtendsSource(base.file, location, origin.opened);
+  const baseName = base.service ?? fail(location, "service is required");
+  if (chain.includes(describeService(baseName, from))) {
+    fail(location, `circular extends between services: ${[...chain, describeService(baseName, from)].join(", ")}`);
+  }
+  if (chain.length > chainLengthMax) fail(location, `the extends chain is longer than ${chainLengthMax} services`);
+  const found = from.find(baseName) ?? fail(location, `service "${baseName}" not found in ${from.file.source.file}`);
+  const inherited = { services: { [name]: resolveService(found, baseName, from, chain) } };
+  consumeBudget(location.source.budget, copyCost * estimateLineCount(inherited.services[name] ?? {}));
+  // A tag on the whole service applies to earlier files, not to the extended service.
+  const replaced = origin.file.source.replaced.filter((path) => path.length > 2);
+  return removeDuplicates(mergeService(withoutReplaced(inherited, replaced).services?.[name] ?? {}, own));
+}
+
+const setPaths: readonly Path[] = [
+  ["cap_add"],
+  ["cap_drop"],
+  ["deploy", "placement", "constraints"],
+  ["deploy", "placement", "preferences"],
+  ["deploy", "resources", "reservations", "generic_resources"],
+];
+
+/** Removes list items that both services define. Otherwise an inherited GPU reservation would reserve two GPUs. */
+function removeDuplicates(service: Service): Service {
+  return setPaths.reduce((resolved: Service, path) => {
+    const items = valueAt(resolved, path);
+    if (!Array.isArray(items)) return resolved;
+    const unique = items.filter((item, index) => items.findIndex((other) => isDeepStrictEqual(other, item)) === index);
+    return withValueAt(resolved, path, unique);
+  }, service);
+}
+
+/** Relative paths in another file are resolved against that file's directory. */
+function openExtendsSource(path: string, location: SourceLocation, opened: ExtendsSource["opened"]): ExtendsSource {
+  const absolute = resolve(location.source.directory, path);
+  const known = opened.get(absolute);
+  if (known !== undefined) return known;
+  const file = openReferencedFile(absolute, location, { directory: dirname(absolute) });
+  const services = new Map<string, Service | undefined>();
+  const find = (name: string): Service | undefined => {
+    if (!services.has(name)) services.set(name, readService(file, name));
+    return services.get(name);
+  };
+  const origin = { file, find, opened };
+  opened.set(absolute, origin);
+  return origin;
+}
+
+/** Estimates the number of lines that `stack config` would print for the service. */
+function estimateLineCount(service: Service): number {
+  const counts = Object.values(service).map((value) =>
+    typeof value === "object" ? Object.keys(value ?? {}).length : 1,
+  );
+  return counts.reduce((sum, count) => sum + count, 0);
+}
+
+function getServiceLocation(name: string, { file }: ExtendsSource): SourceLocation {
+  return { path: ["services", name], source: file.source };
+}
+
+function describeService(service: string, { file }: ExtendsSource): string {
+  return `${service} in ${file.source.file}`;
+}

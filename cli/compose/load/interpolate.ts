@@ -1,0 +1,115 @@
+import { truncate } from "../../text/table.ts";
+import { attempt, childLocation, fail, type SourceLocation, type Variables, warn } from "../source-location.ts";
+import { consumeBudget, type ParseBudget } from "./parse-budget.ts";
+
+/** Interpolates ${VARIABLES} in every nested string. Keys are not interpolated. */
+export function interpolate(value: unknown, location: SourceLocation): unknown {
+  if (typeof value === "string")
+    return (
+      attempt(location, () => expandVariables(value, location.source.variables, createReporter(location))) ?? value
+    );
+  if (Array.isArray(value)) return value.map((item, index) => interpolate(item, childLocation(location, index)));
+  if (typeof value !== "object" || value === null) return value;
+  const entries = Object.entries(value).map(([key, item]) => [key, interpolate(item, childLocation(location, key))]);
+  return Object.fromEntries(entries) as unknown;
+}
+
+/** Receives interpolation errors and warnings. */
+interface Reporter {
+  readonly fail: (message: string) => never;
+  readonly warn: (message: string) => void;
+  readonly budget: ParseBudget;
+}
+
+/** The maximum nesting depth of default values. */
+const depthMax = 20;
+
+function createReporter(location: SourceLocation): Reporter {
+  return {
+    fail: (message) => fail(location, message),
+    warn: (message) => warn(location, message),
+    budget: location.source.budget,
+  };
+}
+
+/**
+ * Expands $V ${V} ${V:-d} ${V-d} ${V:?e} ${V?e} ${V:+a} ${V+a}, and $$ for a literal dollar sign. Defaults may contain
+ * variables.
+ */
+export function expandVariables(text: string, variables: Variables, report: Reporter, depth = 0): string {
+  if (depth > depthMax) report.fail(`variables are nested more than ${depthMax} levels deep`);
+  let result = "";
+  let at = 0;
+  while (at < text.length) {
+    const dollar = text.indexOf("$", at);
+    if (dollar < 0) return result + text.slice(at);
+    result += text.slice(at, dollar);
+    const token = readToken(text, dollar, report);
+    const value = token.kind === "dollar" ? "$" : resolveVariable(token, variables, { report, depth });
+    consumeBudget(report.budget, value.length);
+    result += value;
+    at = token.end;
+  }
+  return result;
+}
+
+type Token =
+  | { readonly kind: "dollar"; readonly end: number }
+  | {
+      readonly kind: "variable";
+      readonly name: string;
+      readonly operator: string;
+      readonly operand: string;
+      readonly end: number;
+    };
+
+function readToken(text: string, dollar: number, report: Reporter): Token {
+  const rest = text.slice(dollar + 1);
+  if (rest.startsWith("$")) return { kind: "dollar", end: dollar + 2 };
+  const plain = /^[_a-zA-Z][_a-zA-Z0-9]*/.exec(rest)?.[0];
+  if (plain !== undefined) {
+    return { kind: "variable", name: plain, operator: "", operand: "", end: dollar + 1 + plain.length };
+  }
+  // The Compose Specification keeps a dollar sign that does not start a variable, as in $(date), $? and $1.
+  if (!rest.startsWith("{")) return { kind: "dollar", end: dollar + 1 };
+  const closing = findClosingBrace(rest);
+  const body = rest.slice(1, Math.max(closing, 1));
+  const [, name, operator = "", operand = ""] = /^([_a-zA-Z][_a-zA-Z0-9]*)(?:(:?[-?+])([\s\S]*))?$/.exec(body) ?? [];
+  if (name === undefined)
+    return report.fail(`invalid variable in ${JSON.stringify(truncate(text, 200))}: use $$ for a literal dollar sign`);
+  return { kind: "variable", name, operator, operand, end: dollar + 1 + closing + 1 };
+}
+
+function findClosingBrace(text: string): number {
+  let depth = 0;
+  for (let at = 0; at < text.length; at += 1) {
+    if (text.startsWith("${", at)) depth += 1;
+    if (text[at] === "}") {
+      if (depth === 0) return at;
+      depth -= 1;
+    }
+  }
+  return -1;
+}
+
+function resolveVariable(
+  { name, operator, operand }: Extract<Token, { kind: "variable" }>,
+  variables: Variables,
+  { report, depth }: { readonly report: Reporter; readonly depth: number },
+): string {
+  const value = Object.hasOwn(variables, name) ? variables[name] : undefined;
+  const expandOperand = (): string => expandVariables(operand, variables, report, depth + 1);
+  const isMissing = operator.startsWith(":") ? (value ?? "") === "" : value === undefined;
+  switch (operator.at(-1)) {
+    case "-":
+      return isMissing ? expandOperand() : (value ?? "");
+    case "+":
+      return isMissing ? "" : expandOperand();
+    case "?":
+      if (isMissing) report.fail(`required variable ${name} is missing a value: ${expandOperand()}`);
+      return value ?? "";
+    default:
+      if (value === undefined) report.warn(`the "${name}" variable is not set. Defaulting to a blank string.`);
+      return value ?? "";
+  }
+}

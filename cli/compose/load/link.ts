@@ -1,0 +1,96 @@
+import { cut } from "../../text/strings.ts";
+import type { Service } from "../schema/compose-file.ts";
+import { addError, type SourceLocation, warn } from "../source-location.ts";
+
+type Services = Readonly<Record<string, Service>>;
+
+/** A service's DNS alias on some of its networks. */
+interface Alias {
+  readonly target: string;
+  readonly networks: readonly string[];
+  readonly name: string;
+}
+
+interface LinkContext {
+  readonly services: Services;
+  /** The names of services in inactive profiles. */
+  readonly disabled: readonly string[];
+  readonly locate: (service: string) => SourceLocation;
+}
+
+/**
+ * Removes `links`, because services on the same network already resolve each other by name. A link alias becomes a
+ * network alias, which is visible to every service on that network.
+ */
+export function convertLinksToAliases(context: LinkContext): Services {
+  const { services, locate } = context;
+  const links = Object.entries(services).flatMap(([from, { links: own = [] }]) =>
+    own.flatMap((link) => parseLink(from, link, context).map((alias) => ({ from, alias }))),
+  );
+  const aliases = links.map(({ alias }) => alias).filter(({ name, target }) => name !== target);
+  const owners = indexDnsNames(services, aliases);
+  for (const { from, alias } of links) {
+    const { target, networks, name } = alias;
+    const all = networks.flatMap((network) => [...(owners.get(`${network} ${name}`) ?? [])]);
+    const other = all.find((owner) => owner !== target);
+    if (other === undefined) continue;
+    addError(
+      locate(from),
+      `cannot use "${name}" as an alias for ${target}: it already refers to ${other} on their shared network`,
+    );
+  }
+  const byTarget = Map.groupBy(aliases, ({ target }) => target);
+  const entries = Object.entries(services).map(([name, { links: _, ...service }]): [string, Service] => {
+    return [name, (byTarget.get(name) ?? []).reduce(withAlias, service)];
+  });
+  return Object.fromEntries(entries);
+}
+
+function parseLink(from: string, link: string, { services, disabled, locate }: LinkContext): readonly Alias[] {
+  const { key: target, value: name = target } = cut(link, ":");
+  const linked = Object.hasOwn(services, target) ? services[target] : undefined;
+  if (linked === undefined) {
+    if (!disabled.includes(target)) addError(locate(from), `undefined service "${target}"`);
+    return [];
+  }
+  const own = getNetworkKeys(services[from] ?? {});
+  const networks = getNetworkKeys(linked).filter((network) => own.includes(network));
+  if (networks.length > 0) return [{ target, networks, name }];
+  warn(locate(from), `"${name}" will not resolve: ${from} and ${target} do not share a network`);
+  return [];
+}
+
+/** Maps "<network> <name>" to the services that have that DNS name on the network. */
+function indexDnsNames(services: Services, links: readonly Alias[]): ReadonlyMap<string, ReadonlySet<string>> {
+  const owners = new Map<string, Set<string>>();
+  const add = ({ target, networks, name }: Alias): void => {
+    for (const network of networks) {
+      const key = `${network} ${name}`;
+      owners.set(key, (owners.get(key) ?? new Set()).add(target));
+    }
+  };
+  for (const [target, service] of Object.entries(services)) {
+    for (const network of getNetworkKeys(service)) {
+      const names = [target, ...(service.networks?.[network]?.aliases ?? [])];
+      for (const name of names) add({ target, networks: [network], name });
+    }
+  }
+  links.forEach(add);
+  return owners;
+}
+
+function getNetworkKeys(service: Service): readonly string[] {
+  if (service.network_mode !== undefined) return [];
+  const named = Object.keys(service.networks ?? {});
+  return named.length === 0 ? ["default"] : named;
+}
+
+function withAlias(service: Service, { networks, name }: Alias): Service {
+  const entries = getNetworkKeys(service).map((network) => {
+    const settings = service.networks?.[network] ?? null;
+    const { aliases = [] } = settings ?? {};
+    const isNew = networks.includes(network) && !aliases.includes(name);
+    return [network, isNew ? { ...settings, aliases: [...aliases, name] } : settings] as const;
+  });
+  return { ...service, networks: Object.fromEntries(entries) };
+}

@@ -1,0 +1,93 @@
+import { compareStrings } from "../../text/strings.ts";
+import type { Compose, Service } from "../schema/compose-file.ts";
+import { isMapping } from "../tree.ts";
+
+/** Merges two files. Scalars in `right` win, mappings are merged, and lists are merged by item identity. */
+export function mergeCompose(left: Compose, right: Compose): Compose {
+  return {
+    ...left,
+    ...right,
+    services: mergeServices(left.services ?? {}, right.services ?? {}),
+    networks: deepMerge(left.networks ?? {}, right.networks ?? {}),
+    volumes: deepMerge(left.volumes ?? {}, right.volumes ?? {}),
+    secrets: deepMerge(left.secrets ?? {}, right.secrets ?? {}),
+    configs: deepMerge(left.configs ?? {}, right.configs ?? {}),
+  };
+}
+
+type Services = Readonly<Record<string, Service>>;
+
+function mergeServices(left: Services, right: Services): Services {
+  const merged = Object.entries(right).map(([name, service]) => {
+    const base = left[name];
+    return [
+      name,
+      base === undefined ? service : mergeService(dropOverriddenVariables(service.env_file, base), service),
+    ] as const;
+  });
+  return { ...left, ...Object.fromEntries(merged) };
+}
+
+/** As in docker stack deploy, a variable in a later file's env_file overrides the same variable in an earlier file. */
+function dropOverriddenVariables(later: Service["env_file"], { environment, ...base }: Service): Service {
+  const kept = Object.entries(environment ?? {}).filter(([key]) => !Object.hasOwn(later ?? {}, key));
+  return { ...base, ...(kept.length === 0 ? {} : { environment: Object.fromEntries(kept) }) };
+}
+
+/** Merges `right` over `left`. */
+export function mergeService(left: Service, right: Service): Service {
+  return omitUndefined({
+    ...deepMerge(left, right),
+    command: right.command ?? left.command,
+    entrypoint: right.entrypoint ?? left.entrypoint,
+    ports: mergeByKey(left.ports, right.ports, (port) =>
+      port.published === undefined ? `${port.target}/${port.protocol}` : `${port.published}/${port.protocol ?? "tcp"}`,
+    )?.toSorted((item, other) => (item.published ?? 0) - (other.published ?? 0)),
+    volumes: mergeByKey(left.volumes, right.volumes, (volume) => volume.target ?? "")?.toSorted((item, other) =>
+      compareStrings(item.target ?? "", other.target ?? ""),
+    ),
+    secrets: mergeByKey(left.secrets, right.secrets, (file) => file.source ?? "")?.toSorted(bySource),
+    configs: mergeByKey(left.configs, right.configs, (file) => file.source ?? "")?.toSorted(bySource),
+    ulimits: left.ulimits === undefined ? right.ulimits : { ...left.ulimits, ...right.ulimits },
+    logging: mergeLogging(left.logging, right.logging),
+    healthcheck: left.healthcheck === undefined ? right.healthcheck : { ...left.healthcheck, ...right.healthcheck },
+  });
+}
+
+function bySource(left: { readonly source?: string }, right: { readonly source?: string }): number {
+  return compareStrings(left.source ?? "", right.source ?? "");
+}
+
+/** Drops the previous driver's options when the driver changes. */
+function mergeLogging(left: Service["logging"], right: Service["logging"]): Service["logging"] {
+  if (left === undefined || right === undefined) return right ?? left;
+  const isDriverChanged = left.driver !== undefined && right.driver !== undefined && left.driver !== right.driver;
+  return isDriverChanged ? right : deepMerge(left, right);
+}
+
+function mergeByKey<Item>(
+  left: readonly Item[] | undefined,
+  right: readonly Item[] | undefined,
+  keyOf: (item: Item) => string,
+): readonly Item[] | undefined {
+  if (left === undefined || right === undefined) return right ?? left;
+  return [...new Map([...left, ...right].map((item) => [keyOf(item), item])).values()];
+}
+
+/** Merges mappings recursively, appends lists and replaces everything else. */
+function deepMerge<Value extends object>(left: Value, right: Value): Value {
+  const entries = Object.entries(right).map(([key, item]: [string, unknown]) => {
+    const before: unknown = Object.hasOwn(left, key) ? (left as Record<string, unknown>)[key] : undefined; // Any object can be indexed by a string.
+    if (Array.isArray(before) && Array.isArray(item)) return [key, [...(before as unknown[]), ...(item as unknown[])]];
+    if (isMapping(before) && isMapping(item)) return [key, deepMerge(before, item)];
+    return [key, item ?? before];
+  });
+  return { ...left, ...Object.fromEntries(entries) } as Value; // Merging preserves the keys and their types.
+}
+
+function omitUndefined<Fields extends object>(
+  fields: { readonly [Key in keyof Fields]: Fields[Key] | undefined },
+): Fields {
+  const entries = Object.entries(fields).filter(([, value]) => value !== undefined);
+  return Object.fromEntries(entries) as Fields; // Every key of a service is optional.
+}

@@ -1,0 +1,27 @@
+import { CliError } from "../../error.ts";
+
+/**
+ * The remaining work allowed for parsing a stack's files, in characters. Includes, anchors and variables can expand a
+ * tiny file into a huge document.
+ */
+export interface ParseBudget {
+  remaining: number;
+}
+
+/** Even a stack with thousands of services uses only a tenth of this budget. */
+const budgetMax = 100_000_000;
+
+export function createParseBudget(): ParseBudget {
+  return { remaining: budgetMax };
+}
+
+/** Aborts parsing of all files, unlike an error in a single value. */
+export class ParseLimitError extends CliError {}
+
+export function consumeBudget(budget: ParseBudget, characters: number): void {
+  budget.remaining -= characters;
+  if (budget.remaining < 0)
+    throw new ParseLimitError(
+      "the compose files are too large after expanding includes, extends, anchors and variables: deploy fewer files at a time",
+    );
+}

@@ -1,0 +1,129 @@
+import { isAlias, isMap, isNode, isScalar, isSeq, type YAMLMap } from "yaml";
+import type { Path } from "../source-location.ts";
+import { describeValue, isMapping } from "../tree.ts";
+import { consumeBudget, type ParseBudget } from "./parse-budget.ts";
+
+const depthMax = 100;
+const entriesMax = 10_000;
+/** The budget cost of processing one value downstream, in characters. */
+const valueCost = 100;
+
+interface ConversionContext {
+  readonly budget: ParseBudget;
+  /** Must throw. A path means that the YAML syntax is valid but the value at that path is not. */
+  readonly reject: (node: unknown, reason: string, path?: Path) => never;
+}
+
+/** A node's path as a linked list. Most paths are never used, so this avoids building arrays. */
+interface PathNode {
+  readonly key: string | number;
+  readonly ancestors: PathNode | undefined;
+  readonly depth: number;
+}
+
+interface AnchorValue {
+  readonly value: unknown;
+  readonly budget: number;
+}
+
+/**
+ * Converts a YAML node to a plain value, resolving anchors and merge keys. The library's own conversion takes cubic
+ * time on a chain of merge keys.
+ */
+export function toPlainValue(top: unknown, { budget, reject }: ConversionContext): unknown {
+  const anchors = new Map<string, AnchorValue>();
+
+  const read = (node: unknown, at: PathNode | undefined): unknown => {
+    if ((at?.depth ?? 0) > depthMax) reject(node, `lists and mappings are nested more than ${depthMax} levels deep`);
+    if (isAlias(node)) {
+      const found =
+        anchors.get(node.source) ?? reject(node, `anchor &${node.source} must be defined before it is used`);
+      consumeBudget(budget, found.budget);
+      return found.value;
+    }
+    const before = budget.remaining;
+    consumeBudget(budget, valueCost);
+    const value = isMap(node) ? mapping(node, at) : isSeq(node) ? list(node, at) : toScalar(node);
+    if (isNode(node) && "anchor" in node && typeof node.anchor === "string") {
+      anchors.set(node.anchor, { value, budget: before - budget.remaining });
+    }
+    return value;
+  };
+
+  const list = (node: { readonly items: readonly unknown[] }, at: PathNode | undefined): readonly unknown[] => {
+    checkCount(node, node.items.length);
+    return node.items.map((item, index) => read(item, childPath(at, index)));
+  };
+
+  const mapping = (node: YAMLMap, at: PathNode | undefined): object => {
+    const entries = new Map<string, unknown>();
+    const seenKeys = new Set<unknown>();
+    checkCount(node, node.items.length);
+    for (const { key, value } of node.items) {
+      if (isScalar(key) && typeof key.value === "symbol") merge(entries, { key, value }, at);
+      else {
+        const name = getKeySource(key) ?? read(key, childPath(at, "?"));
+        if (typeof name === "object" && name !== null) reject(key, "a key must be a string");
+        if (seenKeys.has(name)) reject(key, "Map keys must be unique");
+        seenKeys.add(name);
+        entries.set(String(name ?? ""), read(value, childPath(at, String(name ?? ""))));
+      }
+    }
+    checkCount(node, entries.size);
+    return Object.fromEntries(entries);
+  };
+
+  /** Applies `<<: *base` or `<<: [*one, *other]`. Existing keys take precedence. */
+  const merge = (
+    entries: Map<string, unknown>,
+    pair: { key: unknown; value: unknown },
+    at: PathNode | undefined,
+  ): void => {
+    const input = read(pair.value, childPath(at, "<<"));
+    for (const [index, source] of (Array.isArray(input) ? (input as readonly unknown[]) : [input]).entries()) {
+      const mapped = isMapping(source) ? source : rejectMerge(pair, index, at);
+      for (const [name, value] of Object.entries(mapped)) if (!entries.has(name)) entries.set(name, value);
+    }
+  };
+
+  const rejectMerge = (
+    { key, value }: { key: unknown; value: unknown },
+    index: number,
+    at: PathNode | undefined,
+  ): never => {
+    const node = isSeq(value) ? value.items[index] : value;
+    const kind = describeValue(read(node, undefined));
+    return reject(key, `<< requires a mapping, ${isAlias(node) ? `but ${node.source} is` : "not"} ${kind}`, toPath(at));
+  };
+
+  const checkCount = (node: unknown, count: number): void => {
+    if (count > entriesMax) reject(node, `a list or mapping has more than ${entriesMax} entries`);
+  };
+
+  return read(top, undefined);
+}
+
+function childPath(ancestors: PathNode | undefined, key: string | number): PathNode {
+  return { key, ancestors, depth: (ancestors?.depth ?? 0) + 1 };
+}
+
+function toPath(pathNode: PathNode | undefined): Path {
+  const path: (string | number)[] = [];
+  for (let at = pathNode; at !== undefined; at = at.ancestors) path.unshift(at.key);
+  return path;
+}
+
+/**
+ * Keys keep their source text even if they look like numbers or booleans, because a variable may be named TRUE and a
+ * label 1.10.
+ */
+export function getKeySource(key: unknown): string | undefined {
+  if (!isScalar(key)) return undefined;
+  const isText = typeof key.value === "string" || typeof key.value === "symbol" || key.value === null;
+  return isText || key.source === undefined ? undefined : key.source;
+}
+
+function toScalar(node: unknown): unknown {
+  const value = isScalar(node) ? node.value : null;
+  return typeof value === "bigint" ? Number(value) : value;
+}

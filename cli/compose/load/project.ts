@@ -1,0 +1,90 @@
+import { dirname, resolve } from "node:path/posix";
+import { isDeepStrictEqual } from "node:util";
+import type { Compose } from "../schema/compose-file.ts";
+import { attempt, childLocation, fail, type SourceFile, type SourceLocation, warn } from "../source-location.ts";
+import { parseDotenv } from "./dotenv.ts";
+import { resolveExtends } from "./extend.ts";
+import { mergeCompose } from "./merge.ts";
+import { getDisplayName, openReferencedFile, readFile } from "./read-file.ts";
+import type { ParsedFile } from "./read-yaml.ts";
+import { withoutReplaced } from "./without-replaced.ts";
+
+const depthMax = 20;
+
+type Include = NonNullable<Compose["include"]>[number];
+
+/**
+ * Merges files, resolving `extends` and `include` in each. A later file is merged over an earlier file's includes, so
+ * an override file can change included services. `above` lists the files that include these files.
+ */
+export function readProject(files: readonly ParsedFile[], ancestors: readonly SourceFile[] = []): Compose {
+  let merged: Compose | undefined;
+  for (const file of files) {
+    file.source.files.push(file.source);
+    const { include = [], ...own } = readFile(file);
+    let project: Compose = { ...own, services: resolveExtends(own.services ?? {}, file) };
+    for (const [index, entry] of include.entries()) {
+      const location: SourceLocation = { path: ["include", index], source: file.source };
+      const included = attempt(location, () => readIncluded(entry, location, [...ancestors, file.source]));
+      if (included !== undefined) project = addIncluded(project, included, location);
+    }
+    merged = merged === undefined ? project : mergeCompose(withoutReplaced(merged, file.source.replaced), project);
+  }
+  return merged ?? {};
+}
+
+/** An included project has its own directory and .env file. The including project's variables take precedence. */
+function readIncluded(entry: Include, location: SourceLocation, ancestors: readonly SourceFile[]): Compose {
+  const { source } = location;
+  const paths = entry.path.map((path) => resolve(source.directory, path));
+  const cycle = paths.find((path) => ancestors.some((other) => other.path === path));
+  if (cycle !== undefined) {
+    const first = ancestors.findIndex((other) => other.path === cycle);
+    const names = [...ancestors.slice(first), ancestors[first]].map((other) => other?.file);
+    fail(location, `include cycle: ${names.join(", ")}`);
+  }
+  if (ancestors.length > depthMax) fail(location, `includes are nested more than ${depthMax} levels deep`);
+  const directory =
+    entry.project_directory === undefined
+      ? dirname(paths[0] ?? source.path)
+      : resolve(source.directory, entry.project_directory);
+  const variables = { ...readIncludeVariables(entry, directory, location), ...source.variables };
+  return readProject(
+    paths.map((path) => openReferencedFile(path, location, { directory, variables })),
+    ancestors,
+  );
+}
+
+function readIncludeVariables(
+  { env_file: input }: Include,
+  directory: string,
+  location: SourceLocation,
+): Readonly<Record<string, string>> {
+  const { source } = location;
+  const files = input?.map((file) => ({ name: file, path: resolve(source.directory, file) }));
+  const defaultFile = { name: ".env", path: resolve(directory, ".env") };
+  const texts = (files ?? [defaultFile]).map(({ name, path }) => {
+    const text = source.readText(path);
+    if (text === undefined && files !== undefined) fail(childLocation(location, "env_file"), `${name}: no such file`);
+    return { name: getDisplayName(source, path), text: text ?? "" };
+  });
+  return parseDotenv(texts, source);
+}
+
+const sections = ["services", "networks", "volumes", "secrets", "configs"] as const;
+
+/**
+ * Adds a file's included objects. The specification says not to merge objects with the same name, because independent
+ * files define different objects.
+ */
+function addIncluded(own: Compose, included: Compose, location: SourceLocation): Compose {
+  const joined = sections.map((section) => {
+    const [ownObjects, includedObjects] = [own[section] ?? {}, included[section] ?? {}];
+    for (const [name, object] of Object.entries(includedObjects)) {
+      if (!Object.hasOwn(ownObjects, name) || isDeepStrictEqual(ownObjects[name], object)) continue;
+      warn(location, `the included ${section}.${name} is ignored, because this name is already defined`);
+    }
+    return [section, { ...includedObjects, ...ownObjects }] as const;
+  });
+  return { ...own, ...Object.fromEntries(joined) };
+}

@@ -1,0 +1,76 @@
+import { dirname, join, relative } from "node:path/posix";
+import { CliError } from "../../error.ts";
+import { type Compose, compose } from "../schema/compose-file.ts";
+import {
+  attempt,
+  childLocation,
+  fail,
+  type LoadContext,
+  type SourceFile,
+  type SourceLocation,
+  warn,
+} from "../source-location.ts";
+import { isMapping } from "../tree.ts";
+import { interpolate } from "./interpolate.ts";
+import { type ParsedFile, readYaml } from "./read-yaml.ts";
+
+const interpolatedSections = ["name", "include", "services", "volumes", "networks", "secrets", "configs"];
+
+/** Parses a whole file into long syntax, without resolving `extends` or `include`. */
+export function readFile(file: ParsedFile): Compose {
+  const top: SourceLocation = { path: [], source: file.source };
+  if (file.value === null || file.value === undefined) {
+    throw new CliError(
+      `${file.source.file}:1:1 the file is empty or has only comments: a compose file needs a services section`,
+    );
+  }
+  const read = attempt(top, () => compose(interpolateSections(file), top)) ?? {};
+  checkVersion(read.version, top);
+  return read;
+}
+
+/** Parses one service of a file, ignoring errors in the other services. */
+export function readService(file: ParsedFile, name: string): NonNullable<Compose["services"]>[string] | undefined {
+  const { value } = file;
+  const services = isMapping(value) ? value["services"] : undefined;
+  if (!isMapping(services) || !Object.hasOwn(services, name)) return undefined;
+  return readFile({ ...file, value: { services: { [name]: services[name] } } }).services?.[name];
+}
+
+/** Opens a file that another file references at `location`. `setting` overrides the referencing file's context. */
+export function openReferencedFile(
+  path: string,
+  location: SourceLocation,
+  overrides: Partial<LoadContext>,
+): ParsedFile {
+  const { source } = location;
+  const name = getDisplayName(source, path);
+  const text = source.readText(path) ?? fail(location, `${name}: no such file`);
+  return readYaml({ name, path, text }, { ...source, ...overrides });
+}
+
+/** Returns the name to show for `path` in messages, based on the displayed name of the referencing file. */
+export function getDisplayName({ file, path: own }: SourceFile, path: string): string {
+  return join(dirname(file), relative(dirname(own), path));
+}
+
+function interpolateSections({ value, source }: ParsedFile): unknown {
+  if (source.skipInterpolation === true || !isMapping(value)) return value;
+  const top: SourceLocation = { path: [], source };
+  const entries = Object.entries(value).map(([key, section]) => {
+    return [key, interpolatedSections.includes(key) ? interpolate(section, childLocation(top, key)) : section];
+  });
+  return Object.fromEntries(entries) as unknown;
+}
+
+/**
+ * The specification no longer has versions. Warn about versions that docker stack deploy never accepted, because their
+ * keys may have had other meanings.
+ */
+function checkVersion(version: string | undefined, top: SourceLocation): void {
+  if (version === undefined || /^3(\.\d+)?$/.test(version)) return;
+  warn(
+    childLocation(top, "version"),
+    `ignored: the file is parsed according to the Compose Specification, not as version ${version}`,
+  );
+}

@@ -1,0 +1,127 @@
+import { type Document, isMap, isNode, isPair, LineCounter, parseDocument, type ScalarTag } from "yaml";
+import { CliError } from "../../error.ts";
+import { type Diagnostics, formatPath, type LoadContext, type Path, type SourceFile } from "../source-location.ts";
+import { consumeBudget } from "./parse-budget.ts";
+import { getKeySource, toPlainValue } from "./plain-value.ts";
+import { findReplacedPaths } from "./replace-tag.ts";
+import { findMisreadSpace, findYamlMistake } from "./yaml-mistakes.ts";
+
+export interface ParsedFile {
+  readonly value: unknown;
+  readonly source: SourceFile;
+}
+
+interface YamlInput {
+  /** The file name shown in messages. */
+  readonly name: string;
+  readonly path: string;
+  readonly text: string;
+}
+
+/** The maximum file length. Very large real-world files are about a tenth of this size. */
+const fileLengthMax = 1024 * 1024;
+/** The fixed budget cost of each file. */
+const fileCost = 10_000;
+
+/**
+ * Parses YAML into plain values with anchors and merge keys resolved, plus a function that finds each value's position.
+ */
+export function readYaml(input: YamlInput, context: LoadContext & Diagnostics): ParsedFile {
+  const { name: file, path, text } = input;
+  if (text.length > fileLengthMax) throw new CliError(`${file}: file is longer than ${fileLengthMax} characters`);
+  consumeBudget(context.budget, fileCost + text.length);
+  const lines = new LineCounter();
+  const rejectAt = (offset: number, reason: string): never => {
+    const { line, col } = lines.linePos(offset);
+    throw new CliError(`${file}:${line}:${col} ${reason}`);
+  };
+  const reject = (node: unknown, reason: string): never => rejectAt((isNode(node) ? node.range?.[0] : 0) ?? 0, reason);
+  const document = parseYamlDocument(text, lines, rejectAt);
+  const replaced = findReplacedPaths(document.contents, (item) =>
+    reject(item, `${item.tag} can only be used on the value of a key, not on a list item`),
+  );
+  const value = toPlainValue(document.contents, {
+    budget: context.budget,
+    reject: (node, reason, at) => reject(node, `${at === undefined ? "not valid YAML" : formatPath(at)}: ${reason}`),
+  });
+  const locate = (at: Path) => {
+    const { offset, depth } = findNearestKey(document, at);
+    const { line, col } = lines.linePos(offset);
+    return { line, column: col, depth };
+  };
+  return { value, source: { ...context, file, path, replaced, locate } };
+}
+
+function parseYamlDocument(
+  text: string,
+  lines: LineCounter,
+  reject: (offset: number, reason: string) => never,
+): Document {
+  const { stackTraceLimit } = Error;
+  try {
+    Error.stackTraceLimit = 0; // Some inputs produce one error per character, and capturing their stack traces takes minutes.
+    const document = parseDocument(text, {
+      lineCounter: lines,
+      merge: true,
+      prettyErrors: false,
+      uniqueKeys: false, // The built-in check is quadratic. `toPlainValue` detects duplicate keys instead.
+      customTags: (tags) => [octal, ...tags],
+    });
+    const [problem] = document.errors;
+    if (problem === undefined && isMap(document.contents)) {
+      const misread = findMisreadSpace(document, text);
+      return misread === undefined ? document : reject(misread.offset, misread.message);
+    }
+    // Some mistakes turn the whole file into one valid string or comment.
+    const mistake = findYamlMistake(text, problem?.pos[0] ?? 0);
+    if (mistake !== undefined) return reject(mistake.offset, `not valid YAML: ${mistake.message}`);
+    if (problem?.code === "MULTIPLE_DOCS") {
+      return reject(
+        problem.pos[0],
+        "the file has several YAML documents: remove this --- line, or pass each document with its own -c",
+      );
+    }
+    return problem === undefined ? document : reject(problem.pos[0], `not valid YAML: ${problem.message}`);
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    return reject(0, "not valid YAML: nested too deeply");
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
+  }
+}
+
+/** Users and Docker's parser treat `mode: 0440` as octal, although YAML 1.2 does not. */
+const octal: ScalarTag = {
+  identify: () => false,
+  default: true,
+  tag: "tag:yaml.org,2002:int",
+  test: /^0[0-7]+$/,
+  resolve: (text) => Number.parseInt(text, 8),
+};
+
+/**
+ * Finds the position of the path's key. For a key that comes from a merge key or short syntax, uses the nearest
+ * ancestor key.
+ */
+function findNearestKey(document: Document, path: Path): { readonly offset: number; readonly depth: number } {
+  for (let depth = path.length; depth > 0; depth -= 1) {
+    const offset = findKeyOffset(document, path.slice(0, depth));
+    if (offset !== undefined) return { offset, depth };
+  }
+  return { offset: 0, depth: 0 };
+}
+
+function findKeyOffset(document: Document, path: Path): number | undefined {
+  const parent: unknown = path.length === 1 ? document.contents : document.getIn(path.slice(0, -1), true);
+  const key = path.at(-1);
+  if (typeof parent !== "object" || parent === null || !("items" in parent) || !Array.isArray(parent.items)) {
+    return undefined;
+  }
+  const items: readonly unknown[] = parent.items;
+  const found =
+    typeof key === "number"
+      ? items[key]
+      : items.find((item) => isPair(item) && (getKeySource(item.key) ?? String(item.key)) === key);
+  const node: unknown = isPair(found) ? found.key : found;
+  return isNode(node) ? node.range?.[0] : undefined;
+}

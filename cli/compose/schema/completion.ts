@@ -1,0 +1,34 @@
+import { attempt, createDiagnostics, formatPath, type Path, type SourceLocation } from "../source-location.ts";
+import { compose } from "./compose-file.ts";
+import { ignoredKeys } from "./keys.ts";
+
+/**
+ * Returns the keys or enum values allowed at this path. They are collected by running the schema on a file that
+ * contains only this path, so there is no second list to maintain.
+ */
+export function getCompletions(path: Path, kind: "key" | "value"): readonly string[] {
+  const found = new Set<string>();
+  const location: SourceLocation = {
+    path: [],
+    source: {
+      ...createDiagnostics(),
+      file: "",
+      path: "/",
+      directory: "/",
+      variables: {},
+      replaced: [],
+      readText: () => undefined,
+      locate: () => ({ line: 1, column: 1, depth: 0 }),
+      onChoice: (at, choiceKind, choices) => {
+        if (choiceKind === kind && formatPath(at) === formatPath(path)) for (const word of choices) found.add(word);
+      },
+    },
+  };
+  const file = path.reduceRight<unknown>(
+    (inner, key) => (typeof key === "number" ? Array.from({ length: key + 1 }, () => inner) : { [key]: inner }),
+    kind === "key" ? {} : "?",
+  );
+  attempt(location, () => compose(file, location));
+  const excluded = path.length === 2 && path[0] === "services" ? ignoredKeys : [""];
+  return [...found].filter((word) => !excluded.includes(word));
+}

@@ -1,0 +1,288 @@
+import { isIP } from "node:net";
+import { cut } from "../../text/strings.ts";
+import { childLocation, fail, warn } from "../source-location.ts";
+import { dependsOn } from "./depends-on.ts";
+import { environment, environmentFiles, labelFiles } from "./environment.ts";
+import { devices, gpuReservations, gpus, ipc, pid } from "./host-access.ts";
+import { explainServiceKey, explainTopKey, ignoredKeys, ignoredValue, warnIgnored } from "./keys.ts";
+import { network, networkMode, serviceNetworks } from "./network.ts";
+import {
+  between,
+  bool,
+  commandLine,
+  count,
+  decimal,
+  duration,
+  external,
+  fileMode,
+  integer,
+  isExternal,
+  listOf,
+  mapOf,
+  nullable,
+  objectName,
+  oneOfIgnoringCase,
+  oneOfStrings,
+  options,
+  type Parser,
+  type ParserOutput,
+  pairs,
+  record,
+  size,
+  stringOrList,
+  stringOrNumber,
+  text,
+} from "./parsers.ts";
+import { ports } from "./port.ts";
+import { cpus, memory, pids } from "./quantity.ts";
+import { configObject, secretObject } from "./secret-config.ts";
+import { securityOptions } from "./security.ts";
+import { expandShorthandKeys, shorthandKeys } from "./shorthand-keys.ts";
+import { skeinKeys } from "./skein-keys.ts";
+import { tmpfs } from "./tmpfs.ts";
+import { volume } from "./volume.ts";
+
+type FileReference = ParserOutput<typeof longFile>;
+export type Deploy = ParserOutput<typeof deploy>;
+export type UpdateSettings = ParserOutput<typeof updateSettings>;
+export type Service = ReturnType<typeof supportedRecord>;
+export type VolumeObject = ParserOutput<typeof volumeObject>;
+export type Compose = ParserOutput<typeof compose>;
+
+const owner: Parser<string> = (value, location) => {
+  const id = stringOrNumber(value, location);
+  return /^\d*$/.test(id)
+    ? id
+    : fail(location, `must be a numeric ID, not "${id}": names can only be resolved inside the image`);
+};
+
+const longFile = record({ source: text, target: objectName, uid: owner, gid: owner, mode: fileMode });
+const fileReference: Parser<FileReference> = (value, location) => {
+  const use = typeof value === "string" ? { source: value } : longFile(value, location);
+  return use.source === undefined ? fail(location, "source is required") : use;
+};
+
+const healthcheck = record({
+  disable: bool,
+  interval: duration,
+  timeout: duration,
+  start_period: duration,
+  start_interval: duration,
+  retries: count,
+  test: (value, location) => {
+    const args = typeof value === "string" ? ["CMD-SHELL", value] : listOf(text)(value, location);
+    const [first = "NONE"] = args;
+    if (["NONE", "CMD", "CMD-SHELL"].includes(first)) return args;
+    return fail(location, `the list must start with CMD, CMD-SHELL or NONE, not "${first}"`);
+  },
+});
+
+const updateSettings = record({
+  parallelism: count,
+  delay: duration,
+  failure_action: oneOfIgnoringCase("pause", "continue", "rollback"),
+  monitor: duration,
+  max_failure_ratio: (value, location) => {
+    const ratio = decimal(value, location);
+    return ratio >= 0 && ratio <= 1 ? ratio : fail(location, `must be between 0 and 1, not ${ratio}`);
+  },
+  order: oneOfStrings("start-first", "stop-first"),
+});
+
+const discrete = record({ kind: text, value: count });
+const longGeneric = record({ discrete_resource_spec: discrete });
+const genericResources = listOf((value, location) => {
+  const { discrete_resource_spec: spec } = longGeneric(value, location);
+  return (spec?.kind ?? "") === ""
+    ? fail(location, "requires a discrete_resource_spec with a kind")
+    : { discrete_resource_spec: spec };
+});
+
+const constraint: Parser<string> = (value, location) => {
+  const input = text(value, location);
+  if (/[=!]=/.test(input)) return input;
+  return fail(location, `invalid constraint "${input}": must contain == or !=, as in "node.role == worker"`);
+};
+
+const swarmCondition = oneOfIgnoringCase("none", "on-failure", "any");
+/** docker compose passes the condition to the engine, so it also accepts the engine's restart policies. */
+const conditionAliases: ReadonlyMap<string, string> = new Map([
+  ["always", "any"],
+  ["unless-stopped", "any"],
+  ["no", "none"],
+]);
+const restartCondition: typeof swarmCondition = (value, location) =>
+  swarmCondition(conditionAliases.get(String(value).toLowerCase()) ?? value, location);
+
+const deploy = record({
+  mode: oneOfStrings("replicated", "global", "replicated-job", "global-job"),
+  endpoint_mode: oneOfIgnoringCase("vip", "dnsrr"),
+  replicas: count,
+  labels: pairs,
+  update_config: updateSettings,
+  rollback_config: updateSettings,
+  resources: record({
+    limits: record({ cpus, memory, pids }),
+    reservations: record({ cpus, memory, generic_resources: genericResources, devices: gpuReservations }),
+  }),
+  restart_policy: record({
+    condition: restartCondition,
+    delay: duration,
+    max_attempts: count,
+    window: duration,
+  }),
+  placement: record({
+    constraints: listOf(constraint),
+    preferences: listOf(record({ spread: text })),
+    max_replicas_per_node: count,
+  }),
+});
+
+const extraHosts: Parser<readonly string[]> = (value, location) => {
+  const entries = Array.isArray(value)
+    ? listOf(text)(value, location).map((line) => cut(line, line.includes("=") ? "=" : ":"))
+    : Object.entries(mapOf(stringOrList, /./)(value, location))
+        .flatMap(([key, addresses]) => addresses.map((address) => ({ key, value: address })))
+        .toSorted((left, right) => (left.key < right.key ? -1 : 1));
+  return entries.map(({ key, value: address = "" }) => {
+    if (key.trim() === "" || address.trim() === "") fail(location, `"${key}" has no address: expected name:address`);
+    return `${key}:${address.replace(/^\[(.+)\]$/, "$1")}`;
+  });
+};
+
+const ulimit: Parser<{ readonly soft: number; readonly hard: number }> = (value, location) => {
+  if (typeof value !== "object") return { soft: integer(value, location), hard: integer(value, location) };
+  const { soft, hard } = record({ soft: integer, hard: integer })(value, location);
+  return soft === undefined || hard === undefined ? fail(location, "both soft and hard are required") : { soft, hard };
+};
+
+const pullPolicy: Parser<string | undefined> = (value, location) => {
+  const policy = text(value, location);
+  if (["always", "missing", "if_not_present"].includes(policy)) return policy;
+  if (!/^(?:|never|build|refresh|daily|weekly|every_(?:\d+[wdhms])+)$/.test(policy)) {
+    fail(location, `must be always or missing, not "${policy}"`);
+  }
+  const explanation = 'nodes resolve an image tag once per service version, or on every start with "always"';
+  return (policy === "" ? undefined : warn(location, `"${policy}" is ignored: ${explanation}`)) as undefined; // `warn` returns nothing.
+};
+
+const restart: Parser<string> = (value, location) => {
+  const policy = value === false ? "no" : text(value, location); // YAML 1.1 parsers read `no` as false.
+  if (/^(?:|no|always|unless-stopped|on-failure(?::\d+)?)$/.test(policy)) return policy;
+  return fail(location, `must be no, always, on-failure, on-failure:5 or unless-stopped, not "${policy}"`);
+};
+
+const address: Parser<string> = (value, location) => {
+  const input = text(value, location);
+  return isIP(input) === 0 ? fail(location, `must be an IP address, not "${input}"`) : input;
+};
+
+const addresses: Parser<readonly string[]> = (value, location) =>
+  Array.isArray(value) ? listOf(address)(value, location) : [address(value, location)];
+
+/** The combined limit for memory and swap. -1 means no limit. */
+const swapLimit: Parser<number> = (value, location) => (Number(value) === -1 ? -1 : size(value, location));
+
+const longExtends = record({ service: text, file: text });
+
+const supportedKeys = {
+  cap_add: listOf(text),
+  cap_drop: listOf(text),
+  command: nullable(commandLine),
+  configs: listOf(fileReference),
+  depends_on: dependsOn,
+  deploy: nullable(deploy),
+  devices,
+  dns: addresses,
+  dns_opt: listOf(text),
+  dns_search: stringOrList,
+  entrypoint: nullable(commandLine),
+  env_file: environmentFiles,
+  environment,
+  extends: ((value, location) =>
+    typeof value === "string" ? { service: value } : longExtends(value, location)) satisfies Parser<
+    ParserOutput<typeof longExtends>
+  >,
+  extra_hosts: extraHosts,
+  gpus,
+  group_add: listOf(stringOrNumber),
+  healthcheck,
+  hostname: text,
+  image: text,
+  init: bool,
+  ipc,
+  label_file: labelFiles,
+  labels: pairs,
+  links: listOf(text),
+  logging: record({ driver: text, options }),
+  mem_swappiness: between(-1, 100),
+  memswap_limit: swapLimit,
+  network_mode: networkMode,
+  networks: serviceNetworks,
+  oom_score_adj: between(-1000, 1000),
+  pid,
+  platform: text,
+  ports,
+  privileged: bool,
+  pull_policy: pullPolicy,
+  profiles: listOf(text),
+  read_only: bool,
+  restart,
+  security_opt: securityOptions,
+  shm_size: size,
+  secrets: listOf(fileReference),
+  stdin_open: bool,
+  stop_grace_period: duration,
+  stop_signal: text,
+  sysctls: pairs,
+  tmpfs,
+  tty: bool,
+  ulimits: mapOf(ulimit),
+  user: stringOrNumber,
+  volumes: listOf(volume),
+  working_dir: text,
+  "x-skein": skeinKeys,
+};
+
+const supportedRecord = record(supportedKeys);
+const serviceRecord = record(
+  { ...supportedKeys, ...shorthandKeys, ...Object.fromEntries(ignoredKeys.map((key) => [key, ignoredValue(key)])) },
+  { explain: explainServiceKey, onKey: warnIgnored },
+);
+
+const service: Parser<Service> = (value, location) =>
+  expandShorthandKeys(serviceRecord(value, location), location) as Service; // Ignored keys produce no value, so the remaining fields match this type.
+
+const volumeRecord = record({ name: objectName, driver: text, driver_opts: options, external, labels: pairs });
+const volumeObject: Parser<ParserOutput<typeof volumeRecord>> = (value, location) => {
+  if (value === null) return {};
+  const object = volumeRecord(value, location);
+  const name = object.name ?? (typeof object.external === "object" ? object.external.name : undefined);
+  if (name?.startsWith("/") === true) fail(location, `invalid volume name "${name}": use type: bind to mount a path`);
+  const extra = (["driver", "driver_opts", "labels"] as const).find((key) => object[key] !== undefined);
+  if (extra !== undefined && isExternal(object)) {
+    fail(childLocation(location, extra), "cannot be combined with external, because an external volume already exists");
+  }
+  return object;
+};
+
+const longInclude = record({ path: stringOrList, project_directory: text, env_file: stringOrList });
+const include: Parser<ParserOutput<typeof longInclude> & { readonly path: readonly string[] }> = (value, location) => {
+  const { path, ...rest } = typeof value === "string" ? { path: [value] } : longInclude(value, location);
+  return path === undefined || path.length === 0 ? fail(location, "path is required") : { ...rest, path };
+};
+
+/** Parses a whole compose file into long syntax. */
+export const compose = record(
+  {
+    version: stringOrNumber,
+    name: text,
+    include: listOf(include),
+    services: mapOf(service),
+    networks: mapOf(network),
+    volumes: mapOf(volumeObject),
+    secrets: mapOf(secretObject),
+    configs: mapOf(configObject),
+  },
+  { explain: explainTopKey },
+);

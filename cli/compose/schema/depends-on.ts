@@ -1,0 +1,113 @@
+import { addError, type SourceLocation, warn } from "../source-location.ts";
+import type { Service } from "./compose-file.ts";
+import { bool, listOf, mapOf, oneOfStrings, type Parser, type ParserOutput, record, text } from "./parsers.ts";
+
+const longDependency = record({
+  condition: oneOfStrings("service_started", "service_healthy", "service_completed_successfully"),
+  required: bool,
+  restart: bool,
+});
+
+type Dependencies = Readonly<Record<string, ParserOutput<typeof longDependency>>>;
+
+/** The services that must be running or complete before a deploy starts this service. */
+export const dependsOn: Parser<Dependencies> = (value, location) => {
+  if (Array.isArray(value)) return Object.fromEntries(listOf(text)(value, location).map((name) => [name, {}]));
+  const dependencies = mapOf(longDependency)(value, location);
+  if (Object.values(dependencies).some(({ restart }) => restart === true)) {
+    warn(location, "restart: true is ignored: running services are not restarted when a dependency is updated");
+  }
+  return dependencies;
+};
+
+type Services = Readonly<Record<string, Service>>;
+
+/** Turns a service into a job if other services wait for it to complete, unless the file sets its mode. */
+export function convertCompletionDependenciesToJobs(services: Services): Services {
+  const jobs = new Set(
+    Object.values(services).flatMap(({ depends_on = {} }) =>
+      Object.keys(depends_on).filter((name) => depends_on[name]?.condition === "service_completed_successfully"),
+    ),
+  );
+  const entries = Object.entries(services).map(([name, service]): [string, Service] => {
+    const { deploy, restart = "no" } = service;
+    if (!jobs.has(name) || (deploy?.mode ?? undefined) !== undefined) return [name, service];
+    const policy = restart === "no" ? { restart_policy: { condition: "none" as const } } : {};
+    // Files often share update_config across all services, but managers reject it for jobs.
+    const { update_config: _, ...rest } = deploy ?? {};
+    return [name, { ...service, deploy: { ...policy, ...rest, mode: "replicated-job" } }];
+  });
+  return Object.fromEntries(entries);
+}
+
+type LocateInService = (service: string, ...path: readonly string[]) => SourceLocation;
+
+/** Rejects undefined and circular dependencies. `disabled` lists the services in inactive profiles. */
+export function checkDependencies(services: Services, disabled: readonly string[], locate: LocateInService): void {
+  for (const [name, { depends_on: dependencies = {} }] of Object.entries(services)) {
+    for (const [other, { required = true }] of Object.entries(dependencies)) {
+      if (!required || Object.hasOwn(services, other) || disabled.includes(other)) continue;
+      addError(locate(name, "depends_on", other), `undefined service "${other}"`);
+    }
+  }
+  const ordered = new Set(getStartOrder(services).flat());
+  const [first, ...rest] = findCycle(services, ordered);
+  if (first === undefined) return;
+  addError(locate(first, "depends_on"), `dependency cycle between services: ${[first, ...rest].join(", ")}`);
+}
+
+/** Removes dependencies on services that are not part of this deploy, so that the deploy does not wait for them. */
+export function dropAbsentDependencies(services: Services): Services {
+  const entries = Object.entries(services).map(([name, service]): [string, Service] => {
+    const { depends_on: dependencies, ...rest } = service;
+    const all = Object.entries(dependencies ?? {});
+    const present = all.filter(([other]) => Object.hasOwn(services, other));
+    if (present.length === all.length) return [name, service];
+    return [name, present.length === 0 ? rest : { ...rest, depends_on: Object.fromEntries(present) }];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** Groups the services in topological order. Each service's dependencies are all in earlier groups. */
+export function getStartOrder(services: Services): readonly (readonly string[])[] {
+  const names = Object.keys(services);
+  const order = new Map(names.map((name, index) => [name, index]));
+  const missing = new Map(names.map((name) => [name, getDependencies(name, services).length]));
+  const waiting = Map.groupBy(
+    names.flatMap((name) => getDependencies(name, services).map((other) => ({ name, other }))),
+    ({ other }) => other,
+  );
+  const groups: (readonly string[])[] = [];
+  for (let group = names.filter((name) => missing.get(name) === 0); group.length > 0; ) {
+    groups.push(group);
+    const ready = new Set<string>();
+    for (const item of group) {
+      for (const { name } of waiting.get(item) ?? []) {
+        const left = (missing.get(name) ?? 0) - 1;
+        missing.set(name, left);
+        if (left === 0) ready.add(name);
+      }
+    }
+    group = [...ready].toSorted((left, right) => (order.get(left) ?? 0) - (order.get(right) ?? 0));
+  }
+  return groups;
+}
+
+/** Returns the named service's dependencies that are part of this deploy. */
+export function getDependencies(name: string, services: Services): readonly string[] {
+  return Object.keys(services[name]?.depends_on ?? {}).filter((other) => Object.hasOwn(services, other));
+}
+
+/** Finds a dependency cycle such as a, b, a. Returns an empty list if all services could be ordered. */
+function findCycle(services: Services, ordered: ReadonlySet<string>): readonly string[] {
+  const findUnorderedDependency = (name: string): string | undefined =>
+    Object.keys(services[name]?.depends_on ?? {}).find(
+      (other) => Object.hasOwn(services, other) && !ordered.has(other),
+    );
+  const seen = new Set<string>();
+  let name = Object.keys(services).find((item) => !ordered.has(item));
+  if (name === undefined) return [];
+  for (; name !== undefined && !seen.has(name); name = findUnorderedDependency(name)) seen.add(name);
+  const path = [...seen];
+  return [...path.slice(path.indexOf(name ?? "")), name ?? ""];
+}

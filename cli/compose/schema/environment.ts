@@ -1,0 +1,122 @@
+import { resolve } from "node:path/posix";
+import { CliError } from "../../error.ts";
+import { parseEnvFile } from "../../service/spec/environment.ts";
+import { cut, parseKeyValues } from "../../text/strings.ts";
+import { type NamedText, parseDotenv, parseQuotedValue } from "../load/dotenv.ts";
+import { consumeBudget, ParseLimitError } from "../load/parse-budget.ts";
+import { fail, type SourceLocation, type Variables, warn } from "../source-location.ts";
+import { bool, listOf, nullablePairs, oneOfStrings, type Parser, record, stringOrList, text } from "./parsers.ts";
+
+type Environment = Readonly<Record<string, string | null>>;
+
+/**
+ * Parses `environment`. A variable without a value is taken from the caller's environment. An empty string is a real
+ * value, for example to disable a proxy.
+ */
+export const environment: Parser<Environment> = (value, location) => {
+  const input = nullablePairs(value, location);
+  const paddedName = (Array.isArray(value) ? Object.keys(input) : []).find((key) => /^\s|\s$/.test(key));
+  if (paddedName !== undefined)
+    warn(location, `the variable name "${paddedName}" starts or ends with whitespace: remove the space next to the =`);
+  return fillMissingValues(input, location.source.variables);
+};
+
+const longFile = record({ path: text, required: bool, format: oneOfStrings("raw") });
+
+/** Parses `env_file`. If two files set the same variable, the later file wins. */
+export const environmentFiles: Parser<Environment> = (value, location) => {
+  const files = typeof value === "string" ? [fileLines(value, location)] : listOf(fileLines)(value, location);
+  const input = files.flat().map((line) => cut(line, "="));
+  return fillMissingValues(
+    Object.fromEntries(input.map((line) => [line.key, line.value ?? null])),
+    location.source.variables,
+  );
+};
+
+const fileLines: Parser<readonly string[]> = (value, location) => {
+  const {
+    path = fail(location, "path is required"),
+    required,
+    format,
+  } = isString(value) ? { path: value } : longFile(value, location);
+  const content = readReferencedFile(path, location);
+  if (content === undefined) return required === false ? [] : fail(location, `${path}: no such file`);
+  if (format === "raw") return parseEnvFile(content, location.source.variables, path);
+  const { singleLine, multiLine } = splitMultilineValues(content);
+  const lines = parseEnvFile(singleLine, location.source.variables, path);
+  warnIfComposeDiffers(parseKeyValues(lines), { name: path, text: singleLine }, location);
+  const extraLines = Object.entries(parseDotenv([{ name: path, text: multiLine }], location.source));
+  return [...lines, ...extraLines.map(([key, read]) => `${key}=${read}`)];
+};
+
+/**
+ * Separates a file's single-line entries from its multi-line values. Read literally, each line of a multi-line value
+ * would become a separate variable, so those values follow docker compose's rules instead. Both parts keep their line
+ * numbers for error messages.
+ */
+function splitMultilineValues(content: string): { readonly singleLine: string; readonly multiLine: string } {
+  const singleLine = content.split(/\r\n?|\n/);
+  const multiLine = singleLine.map(() => "");
+  for (let at = 0; at < singleLine.length; at += 1) {
+    const [, raw] = /^\s*[A-Za-z_][\w.-]*=(["'].*)$/s.exec(singleLine[at] ?? "") ?? [];
+    const quoted = raw === undefined ? undefined : parseQuotedValue(raw, singleLine, at + 1);
+    if (quoted === undefined || quoted === "open" || quoted.extraLines === 0) continue;
+    for (const end = at + quoted.extraLines; at <= end; at += 1) {
+      multiLine[at] = singleLine[at] ?? "";
+      singleLine[at] = "";
+    }
+    at -= 1;
+  }
+  return { singleLine: singleLine.join("\n"), multiLine: multiLine.join("\n") };
+}
+
+/**
+ * Warns about values that docker stack deploy reads literally but docker compose does not, because the value may be a
+ * password.
+ */
+function warnIfComposeDiffers(
+  literalValues: Readonly<Record<string, string>>,
+  file: NamedText,
+  location: SourceLocation,
+): void {
+  const read = tryParseDotenv(file, location);
+  const different = Object.keys(literalValues).find(
+    (key) => (read?.[key] ?? literalValues[key]) !== literalValues[key],
+  );
+  if (different === undefined) return;
+  const message = `the value of ${different} is used literally, including any quotes, comments and dollar signs`;
+  warn(location, `${file.name}: ${message}, unlike in docker compose; set format: raw if this is intended`);
+}
+
+/** Returns the variables that docker compose would read from the file, or undefined if it would reject the file. */
+function tryParseDotenv(file: NamedText, { source }: SourceLocation) {
+  try {
+    return parseDotenv([file], { ...source, warnings: [] });
+  } catch (error) {
+    if (error instanceof CliError && !(error instanceof ParseLimitError)) return undefined;
+    throw error;
+  }
+}
+
+/** Parses `label_file`. If two files set the same label, the later file wins. */
+export const labelFiles: Parser<Readonly<Record<string, string>>> = (value, location) => {
+  const files = stringOrList(value, location).map((name) => {
+    return { name, text: readReferencedFile(name, location) ?? fail(location, `${name}: no such file`) };
+  });
+  return parseDotenv(files, location.source);
+};
+
+function readReferencedFile(path: string, { source }: SourceLocation): string | undefined {
+  const text = source.readText(resolve(source.directory, path));
+  consumeBudget(source.budget, text?.length ?? 0);
+  return text;
+}
+
+function isString(value: unknown): value is string {
+  return typeof value === "string";
+}
+
+function fillMissingValues(input: Environment, variables: Variables): Environment {
+  const entries = Object.entries(input).map(([key, value]) => [key, value ?? variables[key] ?? null] as const);
+  return Object.fromEntries(entries);
+}

@@ -1,0 +1,87 @@
+import { fail, type SourceLocation, warn } from "../source-location.ts";
+import type { Parser } from "./parsers.ts";
+
+/*
+ * Service keys that a stack cannot honour. The docker CLI silently drops some of them. Here each key causes either a
+ * warning with its location or an error that suggests an alternative. docs/reference/compose.md lists all keys.
+ */
+
+const anyNodeReason = "a stack's tasks can run on any node";
+const ignoredKeyReasons: Readonly<Record<string, string>> = {
+  annotations: "not supported by services; use labels",
+  attach: "use skein service logs to view task output",
+  build: "stacks cannot build images: build and push the image first, then specify it under image",
+  cgroup_parent: "not supported by services",
+  cgroupns_mode: "not supported by services",
+  container_name: `${anyNodeReason}, so containers are named after their service, slot and task`,
+  develop: "only docker compose supports watching files",
+  domainname: "not supported by services; append the domain to hostname",
+  expose: "services on the same network can reach each other on all ports",
+  external_links: "use networks",
+  mac_address: "not supported by services",
+  pull_refresh_after: "nodes resolve an image tag once per service version",
+  userns_mode: "not supported by services",
+};
+
+/** Keys that cause an error, because ignoring them would drop behaviour that the user relies on. */
+const unsupportedKeyHints: Readonly<Record<string, string>> = {
+  blkio_config: "remove this key; all containers on a node share disk I/O equally",
+  cpu_count: "use deploy.resources.limits.cpus",
+  cpu_percent: "use deploy.resources.limits.cpus",
+  cpu_period: "use deploy.resources.limits.cpus",
+  cpu_quota: "use deploy.resources.limits.cpus",
+  cpu_rt_period: "use deploy.resources.reservations.cpus",
+  cpu_rt_runtime: "use deploy.resources.reservations.cpus",
+  cpu_shares: "use deploy.resources.reservations.cpus",
+  cpuset: "use deploy.resources",
+  credential_spec: "this requires Windows nodes; remove this key",
+  device_cgroup_rules: "list the devices under devices",
+  models: "run the model as a separate service",
+  post_start: "do this in the image's entrypoint script",
+  pre_start: "do this in the image's entrypoint script",
+  pre_stop: "handle stop_signal in the application instead",
+  provider: "run the dependency as a separate service, or outside the stack",
+  runtime: "all containers use the engine's default runtime; for GPUs, use gpus",
+  storage_opt: "set this option in the Docker Engine configuration on each node",
+  volume_driver: "set the driver in the top-level volumes section",
+  volumes_from: "declare the volume in the top-level volumes section and mount it in both services",
+};
+
+/** Keys that are accepted only with their default value. */
+const defaultOnlyKeys: Readonly<Record<string, readonly [usual: unknown, instead: string]>> = {
+  cgroup: ["private", "remove this key; containers always have a private cgroup namespace"],
+  isolation: ["default", "this requires Windows nodes; remove this key"],
+  oom_kill_disable: [false, "use deploy.resources.reservations.memory and oom_score_adj"],
+  use_api_socket: [false, "mount /var/run/docker.sock as a volume"],
+  uts: ["", "set hostname instead"],
+};
+
+/** Service keys that are accepted but have no effect. */
+export const ignoredKeys: readonly string[] = [...Object.keys(ignoredKeyReasons), ...Object.keys(defaultOnlyKeys)];
+
+/** Warns if the key has no effect. */
+export function warnIgnored(key: string, location: SourceLocation): void {
+  const reason = ignoredKeyReasons[key];
+  if (reason !== undefined) warn(location, `ignored: ${reason}`);
+}
+
+/** Validates the value of a key that is accepted but has no effect. */
+export function ignoredValue(key: string): Parser<unknown> {
+  const [defaultValue, hint] = defaultOnlyKeys[key] ?? [];
+  if (hint === undefined) return () => undefined;
+  return (value, location) => {
+    if (value !== defaultValue && String(value) !== String(defaultValue))
+      fail(location, `"${value}" is not supported by services: ${hint}`);
+  };
+}
+
+/** Returns the error message for a known unsupported service key. */
+export function explainServiceKey(key: string): string | undefined {
+  const hint = Object.hasOwn(unsupportedKeyHints, key) ? unsupportedKeyHints[key] : undefined;
+  return hint === undefined ? undefined : `not supported by services: ${hint}`;
+}
+
+/** Returns the error message for a known unsupported top-level key. */
+export function explainTopKey(key: string): string | undefined {
+  return key === "models" ? "not supported by services: run the model as a separate service" : undefined;
+}

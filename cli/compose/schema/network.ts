@@ -1,0 +1,185 @@
+import { isIP } from "node:net";
+import { childLocation, fail, type SourceLocation, warn } from "../source-location.ts";
+import { isMapping } from "../tree.ts";
+import {
+  bool,
+  external,
+  ignored,
+  listOf,
+  mapOf,
+  nullable,
+  objectName,
+  options,
+  type Parser,
+  type ParserOutput,
+  pairs,
+  record,
+  text,
+} from "./parsers.ts";
+
+export type Network = ParserOutput<typeof stackNetwork>;
+type ServiceNetwork = ParserOutput<typeof serviceNetwork>;
+
+const ignoredAddress = ignored("addresses are assigned by the swarm");
+
+const serviceNetwork = record({
+  aliases: listOf(text),
+  driver_opts: options,
+  ipv4_address: ignoredAddress,
+  ipv6_address: ignoredAddress,
+  link_local_ips: ignoredAddress,
+  mac_address: ignoredAddress,
+  interface_name: ignored("interface names are assigned by the nodes"),
+  priority: ignored("networks are attached in alphabetical order"),
+  gw_priority: ignored("outbound traffic always uses the node's default route"),
+});
+
+/** Parses a service's networks: a list of names, or a mapping with settings. */
+export const serviceNetworks: Parser<Readonly<Record<string, ServiceNetwork | null>>> = (value, location) =>
+  Array.isArray(value)
+    ? Object.fromEntries(listOf(text)(value, location).map((name) => [name, null]))
+    : mapOf(nullable(serviceNetwork))(value, location);
+
+/** Parses `network_mode`: host or none. Values that select the default network are dropped. */
+export const networkMode: Parser<string | undefined> = (value, location) => {
+  const mode = text(value, location);
+  if (mode === "host" || mode === "none") return mode;
+  if (mode === "bridge")
+    return warn(
+      location,
+      "bridge is ignored, because it is limited to one node; the stack's default network is used instead",
+    ) as undefined;
+  if (mode === "" || mode === "default") return undefined;
+  const [kind] = mode.split(":");
+  if (kind !== "service" && kind !== "container") {
+    return fail(location, `must be host or none, not "${mode}": list other networks under networks`);
+  }
+  const reason = "a task cannot share the network namespace of another task, which may run on another node";
+  return fail(
+    location,
+    `"${mode}" is not supported by services: ${reason}. Run both processes in one service, or use networks`,
+  );
+};
+
+const address: Parser<string | undefined> = (value, location) => {
+  const input = text(value, location);
+  if (input === "") return undefined;
+  return isIP(input) === 0 ? fail(location, `must be an IP address such as 10.0.9.1, not "${input}"`) : input;
+};
+
+const subnet: Parser<string | undefined> = (value, location) => {
+  const input = text(value, location);
+  const [start = "", prefix = "", ...rest] = input.split("/");
+  const lengthMax = { 0: -1, 4: 32, 6: 128 }[isIP(start)] ?? -1;
+  if (input === "") return undefined;
+  if (rest.length === 0 && /^(?:0|[1-9]\d{0,2})$/.test(prefix) && Number(prefix) <= lengthMax) return input;
+  return fail(location, `must be a subnet such as 10.0.9.0/24, not "${input}"`);
+};
+
+const pool = record({ subnet, gateway: address, ip_range: subnet, aux_addresses: mapOf(address, /./) });
+
+const pools: Parser<readonly ParserOutput<typeof pool>[]> = (value, location) => {
+  const found = listOf(pool)(value, location);
+  for (const [index, item] of found.entries()) {
+    const addresses = [item.gateway, item.ip_range, ...Object.values(item.aux_addresses ?? {})];
+    const other = addresses.find((input) => input !== undefined && input.includes(":") !== isIpv6Pool(item));
+    if (other !== undefined) fail(childLocation(location, index), `${other} is not in subnet ${item.subnet}`);
+  }
+  return found;
+};
+
+function isIpv6Pool({ subnet = "" }: ParserOutput<typeof pool>): boolean {
+  return subnet.includes(":");
+}
+
+/** Managers enable IPv6 whenever they receive an IPv6 subnet, so the subnet is dropped if the file disables IPv6. */
+function withoutDisabledPools(settings: Network, location: SourceLocation): Network {
+  const config = settings.ipam?.config ?? [];
+  if (settings.enable_ipv6 !== false || !config.some(isIpv6Pool)) return settings;
+  warn(childLocation(location, "ipam"), "the IPv6 subnet is ignored, because enable_ipv6 is false");
+  return { ...settings, ipam: { ...settings.ipam, config: config.filter((item) => !isIpv6Pool(item)) } };
+}
+
+/** Parses `driver`. Most files that specify "bridge" do not depend on it, so it is only a warning. */
+const driver: Parser<string | undefined> = (value, location) => {
+  const input = text(value, location);
+  if (["", "default", "overlay"].includes(input)) return input === "overlay" ? input : undefined;
+  if (input === "macvlan" || input === "ipvlan") return input;
+  if (input === "bridge") {
+    return warn(
+      location,
+      "bridge is ignored, because it is limited to one node; an overlay network is created instead",
+    ) as undefined;
+  }
+  const hint = input === "host" || input === "none" ? `; set network_mode: ${input} on the service instead` : "";
+  return fail(
+    location,
+    `"${input}" is not supported by services: the supported drivers are overlay, macvlan and ipvlan. Remove this key${hint}`,
+  );
+};
+
+const ipamDriver: Parser<string> = (value, location) => {
+  const input = text(value, location);
+  return input === "default" || input === ""
+    ? input
+    : fail(location, `must be default, not "${input}": remove this key`);
+};
+
+const driverOptions: Parser<Readonly<Record<string, string>>> = (value, location) => {
+  const input = Object.entries(options(value, location));
+  const [bridgeOption] = input.filter(isBridgeOption);
+  if (bridgeOption !== undefined)
+    warn(
+      childLocation(location, bridgeOption[0]),
+      "ignored: this option applies to bridge networks, not overlay networks",
+    );
+  return Object.fromEntries(input.filter((option) => !isBridgeOption(option)));
+};
+
+function isBridgeOption([key]: readonly [string, string]): boolean {
+  return /^com\.docker\.network\.(?:bridge\.|container_iface_prefix$|host_ipv4$)/.test(key);
+}
+
+const stackNetwork = record({
+  name: objectName,
+  driver,
+  driver_opts: driverOptions,
+  ipam: record({ driver: ipamDriver, config: pools, options: ignored("addresses are assigned by the managers") }),
+  external,
+  internal: bool,
+  attachable: bool,
+  enable_ipv4: alwaysIpv4,
+  enable_ipv6: bool,
+  labels: pairs,
+});
+
+const ignoredForExternal = ignored("an external network keeps its existing settings");
+const externalNetwork: Parser<Network> = record({
+  name: objectName,
+  external,
+  driver: ignoredForExternal,
+  driver_opts: ignoredForExternal,
+  ipam: ignoredForExternal,
+  internal: ignoredForExternal,
+  attachable: ignoredForExternal,
+  enable_ipv4: ignoredForExternal,
+  enable_ipv6: ignoredForExternal,
+  labels: ignoredForExternal,
+});
+
+/** Parses a top-level network. */
+export const network: Parser<Network> = (value, location) => {
+  if (value === null) return {};
+  return isExternalValue(value, location)
+    ? externalNetwork(value, location)
+    : withoutDisabledPools(stackNetwork(value, location), location);
+};
+
+function isExternalValue(value: unknown, location: SourceLocation): boolean {
+  const input = isMapping(value) ? value["external"] : undefined;
+  return isMapping(input) || (input !== undefined && bool(input, childLocation(location, "external")));
+}
+
+function alwaysIpv4(value: unknown, location: SourceLocation): boolean | undefined {
+  return bool(value, location) || (warn(location, "ignored: networks always have IPv4 addresses") as undefined);
+}

@@ -1,0 +1,148 @@
+import { isIP, isIPv4 } from "node:net";
+import { parseShortPort } from "../../service/spec/publish.ts";
+import { consumeBudget } from "../load/parse-budget.ts";
+import { addError, childLocation, fail, recordLocation, type SourceLocation, warn } from "../source-location.ts";
+import { between, listOf, oneOfIgnoringCase, type Parser, type ParserOutput, record, text } from "./parsers.ts";
+
+export type Port = ParserOutput<typeof longPort>;
+
+const portNumber = between(1, 65_535);
+
+const longPort = record({
+  mode: oneOfIgnoringCase("ingress", "host"),
+  target: portNumber,
+  published: (value, location) => {
+    if (typeof value === "string" && /^\d+-\d+$/.test(value)) {
+      fail(
+        location,
+        `publishing on any free port in a range is not supported by services; specify one port, or publish the whole range as "${value}:80"`,
+      );
+    }
+    return value === "" || Number(value) === 0 ? undefined : portNumber(value, location);
+  },
+  protocol: oneOfIgnoringCase("tcp", "udp", "sctp"),
+  host_ip: (value, location) => parseHostIp(text(value, location), location),
+  name: text,
+  app_protocol: text,
+});
+
+/** Parses published ports into long syntax. A range in short syntax expands to several ports. */
+export const ports: Parser<readonly Port[]> = (value, location) =>
+  listOf(parsePortEntry)(value, location).flatMap((entryPorts, index) => {
+    const at = childLocation(location, index);
+    return entryPorts.map((port) => recordLocation(port, at));
+  });
+
+/** The budget cost per port, in characters, because a short range can expand to many ports. */
+const portCost = 100;
+
+function parsePortEntry(value: unknown, location: SourceLocation): readonly Port[] {
+  if (typeof value === "object") {
+    const port = longPort(value, location);
+    return port.target === undefined ? fail(location, "target is required (the port in the container)") : [port];
+  }
+  const { ports: found, address } = parseShortPort(typeof value === "number" ? String(value) : text(value, location));
+  const hostIp = parseHostIp(address ?? "", location);
+  consumeBudget(location.source.budget, portCost * found.length);
+  return found.map((port) => ({
+    mode: port.PublishMode === "host" ? "host" : "ingress",
+    target: port.TargetPort === undefined ? fail(location, "ports must be numbers from 1 to 65535") : port.TargetPort,
+    ...(port.PublishedPort === undefined ? {} : { published: port.PublishedPort }),
+    protocol: port.Protocol === "udp" || port.Protocol === "sctp" ? port.Protocol : "tcp",
+    ...(hostIp === undefined ? {} : { host_ip: hostIp }),
+  }));
+}
+
+/** Returns the address to publish on, or undefined for all addresses. */
+function parseHostIp(input: string, location: SourceLocation): string | undefined {
+  const address = input.replace(/^\[(.*)\]$/, "$1");
+  if (["", "0.0.0.0", "::"].includes(address)) return undefined;
+  return isIP(address) === 0
+    ? fail(location, `invalid host IP "${input}": expected an address such as 127.0.0.1`)
+    : address;
+}
+
+type LocatePort = (port: Port) => SourceLocation;
+
+/**
+ * Returns the ports that can be published as the file specifies. All ports of a service share the same host addresses,
+ * so a port restricted to fewer addresses is dropped rather than exposed more widely. A port published on all addresses
+ * makes its address-specific entries redundant.
+ */
+export function selectPublishablePorts(all: readonly Port[], locate: LocatePort): readonly Port[] {
+  const unrestricted = new Set(all.filter((port) => port.host_ip === undefined).map(formatPort));
+  const restricted = all.filter((port) => port.host_ip !== undefined && !unrestricted.has(formatPort(port)));
+  if (unrestricted.size > 0) {
+    warnPerEntry(restricted, locate, (address) => formatUnpublishedWarning(address, "all addresses"));
+    return all.filter((port) => port.host_ip === undefined);
+  }
+  return selectCommonAddressPorts(restricted, locate);
+}
+
+/**
+ * Drops loopback ports if there are other ports. Loopback ports are reachable only from the node and are usually for
+ * debugging, so the other ports determine the addresses.
+ */
+function selectCommonAddressPorts(ports: readonly Port[], locate: LocatePort): readonly Port[] {
+  if (haveSameAddresses(ports)) return ports;
+  const ipv4 = ports.filter((port) => isIPv4(port.host_ip ?? ""));
+  if (ipv4.length > 0 && ipv4.length < ports.length) {
+    warnPerEntry(
+      ports.filter((port) => !isIPv4(port.host_ip ?? "")),
+      locate,
+      (address) => formatUnpublishedWarning(address, "the IPv4 addresses"),
+    );
+    return selectCommonAddressPorts(ipv4, locate);
+  }
+  const nonLoopback = ports.filter((port) => !isLoopback(port));
+  const [first] = nonLoopback;
+  if (first !== undefined && haveSameAddresses(nonLoopback)) {
+    const where = `${getHostAddresses(nonLoopback).join(" and ")}`;
+    warnPerEntry(ports.filter(isLoopback), locate, (address) => formatUnpublishedWarning(address, where));
+    return nonLoopback;
+  }
+  const [firstAddress, other] = getHostAddresses(first === undefined ? ports : nonLoopback);
+  const last = ports.find((port) => port.host_ip === other);
+  const message = `all ports of a service must be published on the same addresses, but some use ${firstAddress} and some use ${other}`;
+  if (last !== undefined) addError(locate(last), `${message}: split the service into two services`);
+  return ports;
+}
+
+function formatUnpublishedWarning(address: string, where: string): string {
+  return `not published: this port is restricted to ${address}, but all ports of a service must be published on the same addresses (here, ${where})`;
+}
+
+/** Warns once per entry in the file, because an entry may be a port range. */
+function warnPerEntry(ports: readonly Port[], locate: LocatePort, message: (address: string) => string): void {
+  const entries = new Map(ports.map((port) => [locate(port), port.host_ip ?? ""]));
+  for (const [location, address] of entries) warn(location, message(address));
+}
+
+function haveSameAddresses(ports: readonly Port[]): boolean {
+  const sets = Map.groupBy(ports, formatPort).values();
+  return new Set([...sets].map((same) => getHostAddresses(same).join())).size <= 1;
+}
+
+function getHostAddresses(ports: readonly Port[]): readonly string[] {
+  return [...new Set(ports.flatMap(({ host_ip: address }) => address ?? []))].toSorted();
+}
+
+function isLoopback({ host_ip: address = "" }: Port): boolean {
+  return address.startsWith("127.") || address === "::1";
+}
+
+/** Formats a port as "8080:80/tcp". Entries that differ only in their address are the same port. */
+function formatPort({ published = 0, target = 0, protocol = "tcp" }: Port): string {
+  return `${published}:${target}/${protocol}`;
+}
+
+/** Removes duplicate ports that differ only in their address. */
+export function distinctPorts(ports: readonly Port[]): readonly Port[] {
+  return [...new Map(ports.map((port) => [`${formatPort(port)} ${port.mode ?? "ingress"}`, port])).values()];
+}
+
+/** Returns the label that restricts published ports to their host addresses. */
+export function getAddressLabels(published: readonly Port[] = []): Readonly<Record<string, string>> {
+  const addresses = getHostAddresses(published);
+  return addresses.length === 0 ? {} : { "skein.publish-on": addresses.join() };
+}

@@ -1,0 +1,46 @@
+import { resolve } from "node:path/posix";
+import { optionalField } from "../../text/strings.ts";
+import { fail } from "../source-location.ts";
+import { external, objectName, oneOfStrings, type Parser, pairs, record, text } from "./parsers.ts";
+
+function unsupportedKey(reason: string): Parser<undefined> {
+  return (_, location) => fail(location, `not supported by services: ${reason}`);
+}
+
+const absolutePath: Parser<string> = (value, location) => resolve(location.source.directory, text(value, location));
+
+const fields = {
+  name: objectName,
+  file: absolutePath,
+  environment: text,
+  external,
+  labels: pairs,
+  driver: unsupportedKey("secrets are stored by the managers; remove this key and specify a file"),
+  driver_opts: unsupportedKey("remove this key"),
+  template_driver: oneOfStrings("golang"),
+};
+const secretRecord = record(fields);
+const configRecord = record({ ...fields, content: text });
+
+/**
+ * A top-level secret or config. `value` holds its environment variable's value, because an included file may have a
+ * different environment.
+ */
+export type FileObject = ReturnType<typeof configRecord> & { readonly value?: string };
+
+export const secretObject = withValue(secretRecord);
+export const configObject = withValue(configRecord);
+
+function withValue(parser: Parser<FileObject>): Parser<FileObject> {
+  return (value, location) => {
+    const read = parser(value, location);
+    if (read.environment === undefined) return read;
+    return { ...read, ...optionalField("value", location.source.variables[read.environment]) };
+  };
+}
+
+/** Strips the resolved environment variable values, which may be passwords. */
+export function withoutValues(objects: Readonly<Record<string, FileObject>> | undefined) {
+  if (objects === undefined) return undefined;
+  return Object.fromEntries(Object.entries(objects).map(([name, { value: _, ...object }]) => [name, object]));
+}

@@ -1,0 +1,34 @@
+import { isDeepStrictEqual } from "node:util";
+import type { ContainerSpec } from "../../api/service-spec.ts";
+import { warn } from "../source-location.ts";
+import { listOf, type Parser, text } from "./parsers.ts";
+
+type Privileges = NonNullable<ContainerSpec["Privileges"]>;
+
+const supportedOptions: Readonly<Record<string, Privileges>> = {
+  "no-new-privileges": { NoNewPrivileges: true },
+  "no-new-privileges:true": { NoNewPrivileges: true },
+  "no-new-privileges:false": { NoNewPrivileges: false },
+  "seccomp:unconfined": { Seccomp: { Mode: "unconfined" } },
+  "apparmor:unconfined": { AppArmor: { Mode: "disabled" } },
+  "label:disable": { SELinuxContext: { Disable: true } },
+};
+
+/** Parses `security_opt` in docker run syntax. Options that services do not support are ignored with a warning. */
+export const securityOptions: Parser<Privileges> = (value, location) => {
+  const options = listOf((item, at) => {
+    const option = supportedOptions[text(item, at).replace("=", ":")];
+    if (option === undefined) warn(at, `ignored: services support only ${Object.keys(supportedOptions).join(", ")}`);
+    return option ?? {};
+  })(value, location);
+  return Object.fromEntries(options.flatMap((option) => Object.entries(option)));
+};
+
+/** Converts privileges back to compose syntax. */
+export function serializeSecurityOptions(privileges: Privileges): readonly string[] {
+  const input = Object.entries(privileges).map((entry) => Object.fromEntries([entry]));
+  const matches = Object.entries(supportedOptions).filter(([, option]) =>
+    input.some((item) => isDeepStrictEqual(item, option)),
+  );
+  return matches.map(([word]) => word).filter((word) => word.includes(":"));
+}

@@ -1,0 +1,136 @@
+import { assert } from "../../base/assert.ts";
+import { CliError } from "../error.ts";
+import { truncate } from "../text/table.ts";
+import { createParseBudget, type ParseBudget, ParseLimitError } from "./load/parse-budget.ts";
+
+export type Path = readonly (string | number)[];
+
+/** A location in a compose file, together with the lists that collect its errors and warnings. */
+export interface SourceLocation {
+  readonly path: Path;
+  readonly source: SourceFile;
+}
+
+export type Variables = Readonly<Record<string, string | undefined>>;
+
+/** The context in which a compose file is resolved: a directory, variables and other files. */
+export interface LoadContext {
+  /** The base directory for relative paths. */
+  readonly directory: string;
+  /** Used for ${VARIABLES}, and for environment variables that a container inherits from the caller. */
+  readonly variables: Variables;
+  /** Reads a file that a compose file references. Returns undefined if the file does not exist. */
+  readonly readText: (path: string) => string | undefined;
+  readonly skipInterpolation?: boolean;
+  /** True if the text was pasted, in which case `directory` is not a real path. */
+  readonly isPasted?: boolean;
+}
+
+/** The errors, warnings and source locations collected while loading all files. */
+export interface Diagnostics {
+  readonly errors: string[];
+  readonly warnings: string[];
+  readonly budget: ParseBudget;
+  /** The source locations of list items and mapping values. Their object identity survives merging. */
+  readonly origins: WeakMap<object, SourceLocation>;
+  /** The merged files, in order. */
+  readonly files: SourceFile[];
+}
+
+export function createDiagnostics(): Diagnostics {
+  return { errors: [], warnings: [], budget: createParseBudget(), origins: new WeakMap(), files: [] };
+}
+
+/** Limits the number of messages, because finding the line for each message is slow. */
+const messagesMax = 1_000;
+const messageLengthMax = 2_000;
+
+/** A compose file that is being loaded. */
+export interface SourceFile extends LoadContext, Diagnostics {
+  /** The file name shown in messages. */
+  readonly file: string;
+  readonly path: string;
+  /** Paths at which this file replaces the values of earlier files instead of merging with them. */
+  readonly replaced: readonly Path[];
+  /**
+   * Finds the path's position in the file, or the position of its nearest existing ancestor. `depth` is the length of
+   * the path that was found.
+   */
+  readonly locate: (path: Path) => { readonly line: number; readonly column: number; readonly depth: number };
+  /** Receives the keys or enum values allowed at a path, for editor completion. */
+  readonly onChoice?: (path: Path, kind: "key" | "value", choices: readonly string[]) => void;
+}
+
+/** Thrown by parsers and caught by the enclosing record, so that one invalid key does not hide errors in other keys. */
+class ComposeError extends Error {
+  override readonly name = "ComposeProblem";
+}
+
+export function childLocation(location: SourceLocation, key: string | number): SourceLocation {
+  return { ...location, path: [...location.path, key] };
+}
+
+/** Records the value's source location for `findLocation`, and returns the value. */
+export function recordLocation<Value>(value: Value, location: SourceLocation): Value {
+  if (typeof value === "object" && value !== null) location.source.origins.set(value, location);
+  return value;
+}
+
+/** Returns the recorded location of `part`, or else the location of the path in the last file that contains it. */
+export function findLocation(files: readonly SourceFile[], path: Path, part?: unknown): SourceLocation {
+  const [first, ...rest] = files.toReversed();
+  assert(first !== undefined, "a stack must have at least one file");
+  const recorded = typeof part === "object" && part !== null ? first.origins.get(part) : undefined;
+  if (recorded !== undefined) return recorded;
+  const getMatchDepth = (source: SourceFile): number => source.locate(path).depth;
+  const source = rest.reduce((best, other) => (getMatchDepth(other) > getMatchDepth(best) ? other : best), first);
+  return { path, source };
+}
+
+/** Records an error at the location and continues. */
+export function addError(location: SourceLocation, message: string): void {
+  attempt(location, () => fail(location, message));
+}
+
+/** Stops parsing this value with an error such as `compose.yml:9:5 services.web.portz: unknown key`. */
+export function fail(location: SourceLocation, message: string): never {
+  throw new ComposeError(formatMessage(location, message));
+}
+
+/** Records a warning about a setting that has no effect or an unexpected effect. */
+export function warn(location: SourceLocation, message: string): void {
+  if (location.source.warnings.length < messagesMax) location.source.warnings.push(formatMessage(location, message));
+}
+
+/** Runs `read`. On failure, records the error and returns undefined. */
+export function attempt<Value>(location: SourceLocation, read: () => Value): Value | undefined {
+  if (location.source.errors.length >= messagesMax) {
+    throw new ParseLimitError([...location.source.errors, "too many errors; stopped checking"].join("\n"));
+  }
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof ParseLimitError) throw error;
+    if (error instanceof ComposeError) location.source.errors.push(error.message);
+    else if (error instanceof CliError) location.source.errors.push(formatMessage(location, error.message));
+    else throw error;
+    return undefined;
+  }
+}
+
+/** Formats a location as `compose.yml:9:5`. */
+export function formatLocation({ source, path }: SourceLocation): string {
+  const { line, column } = source.locate(path);
+  return `${source.file}:${line}:${column}`;
+}
+
+function formatMessage(location: SourceLocation, message: string): string {
+  return `${formatLocation(location)} ${formatPath(location.path)}: ${truncate(message, messageLengthMax)}`;
+}
+
+/** Formats a path as `services.web.ports[0]`. An empty path refers to the whole file. */
+export function formatPath(path: Path): string {
+  if (path.length === 0) return "the file";
+  const name = path.map((key) => (typeof key === "number" ? `[${key}]` : `.${key}`)).join("");
+  return name.replace(/^\./, "");
+}

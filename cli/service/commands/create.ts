@@ -1,0 +1,87 @@
+import { resolve } from "node:path";
+import type { ServiceCreateResponse } from "../../../model/api/responses.ts";
+import { pinImage } from "../../api/image.ts";
+import { getRegistryAuthHeader } from "../../api/registry-auth.ts";
+import { type Context, command } from "../../command.ts";
+import { CliError } from "../../error.ts";
+import { readFileLimited } from "../../read-limited.ts";
+import { indentContinuationLines } from "../../text/escape.ts";
+import { isImageReference, withTag } from "../../text/image.ts";
+import type { RequestedConfig } from "../spec/attachment.ts";
+import { buildServiceSpec } from "../spec/create.ts";
+import { expandBareVariable, parseEnvFile } from "../spec/environment.ts";
+import { type CreateValues, createFlags } from "../spec/flags.ts";
+import { resolveFileReferences, resolveNetworkIds } from "../spec/resolve.ts";
+import { waitForServices } from "../wait.ts";
+
+/**
+ * Resolves references, sends the request and waits. The spec itself is built by the pure function `buildServiceSpec`.
+ */
+export const create = command({
+  usage: "service create [OPTIONS] IMAGE [COMMAND] [ARG...]",
+  summary: "Create a new service",
+  about:
+    "Create a service and wait until all of its tasks are running and stable. The exit code is 1 if the service does not converge. " +
+    "Arguments after IMAGE are passed to the container.",
+  examples: [
+    [
+      "skein service create --name web --replicas 3 -p 8080:80 nginx",
+      "Run three replicas and publish port 8080 on every node",
+    ],
+    [
+      "skein service create --name agent --mode global --mount type=bind,src=/proc,dst=/host/proc,ro exporter",
+      "Run one task on every node",
+    ],
+  ],
+  next: "run 'skein service ps NAME' to list the tasks, or 'skein service logs NAME' to view their logs",
+  flags: createFlags,
+  arguments: { min: 1 },
+  stopAtArguments: true,
+  run: async (context, values, rest) => {
+    const { api, terminal } = context;
+    const image = rest[0] ?? "";
+    if (!isImageReference(withTag(image))) throw new CliError(`"${image}" is not a valid image reference`);
+    const auth =
+      values["with-registry-auth"] === true ? await getRegistryAuthHeader(image, context.environment) : undefined;
+    const spec = buildServiceSpec(values, rest, await resolveInputs(context, values));
+    const pinned =
+      values["no-resolve-image"] === true ? { task: spec.TaskTemplate } : await pinImage(api, spec.TaskTemplate, auth);
+    const response = await api.post<ServiceCreateResponse>("/services/create", {
+      body: { ...spec, TaskTemplate: pinned.task },
+      headers: auth === undefined ? {} : { "x-registry-auth": auth },
+    });
+    for (const warning of [
+      ...(response.Warnings ?? []).map(indentContinuationLines),
+      ...("warning" in pinned && pinned.warning !== undefined ? [pinned.warning] : []),
+    ]) {
+      terminal.warn(`${warning}\n`);
+    }
+    terminal.print(`${response.ID}\n`);
+    return values.detach === true ? 0 : waitForServices(context, [response.ID], values);
+  },
+});
+
+async function resolveInputs(context: Context, values: CreateValues) {
+  const { api, environment, directory } = context;
+  const lines: string[] = [];
+  for (const file of values["env-file"]) lines.push(...parseEnvFile(readEnvFile(file, directory), environment, file));
+  const credential = values["credential-spec"]?.Config;
+  const runtime: readonly RequestedConfig[] =
+    credential === undefined ? [] : [{ source: credential, reference: { Runtime: {} } }];
+  return {
+    networks: await resolveNetworkIds(api, values.network),
+    secrets: await resolveFileReferences(api, "secret", values.secret),
+    configs: await resolveFileReferences(api, "config", [...values.config, ...runtime]),
+    environment: [...lines, ...values.env.map((line) => expandBareVariable(environment, line))],
+    resolvePath: (path: string) => resolve(directory, path),
+  };
+}
+
+function readEnvFile(file: string, directory: string): string {
+  try {
+    return readFileLimited(resolve(directory, file), file).toString("utf8");
+  } catch (error) {
+    if (error instanceof CliError) throw error;
+    throw new CliError(`failed to read --env-file ${file}: ${error instanceof Error ? error.message : String(error)}`);
+  }
+}

@@ -1,0 +1,43 @@
+import type { Explanation } from "../../../model/api/responses.ts";
+import { command } from "../../command.ts";
+import { stringFlag } from "../../flag.ts";
+import { type Listing, printList } from "../../template/list.ts";
+import { compareNatural } from "../../text/strings.ts";
+
+export const explain = command({
+  usage: "service explain [OPTIONS] SERVICE",
+  summary: "Explain which nodes can run a service's next task",
+  about:
+    "Show whether each node can run another task of the service, how many tasks the node already has, and every reason " +
+    "why the node is not eligible. Pending tasks are scheduled automatically as soon as a node becomes eligible.",
+  examples: [
+    ["skein service explain web", "Find out why a task of web is pending"],
+    ["skein service explain --format '{{.Hostname}} {{.Reasons}}' web", "Show only hostnames and reasons"],
+  ],
+  next: "run 'skein service ps NAME' to list pending tasks, or 'skein node update' to change a node's labels or availability",
+  flags: {
+    format: stringFlag(
+      "Format output: 'table', 'json' or a Go template such as '{{.Hostname}} {{.Fits}} {{.Reasons}}'",
+    ),
+  },
+  arguments: { min: 1, max: 1 },
+  run: async ({ api, terminal }, values, [name = ""]) => {
+    const response = await api.get<Explanation>(`/skein/v1/services/${encodeURIComponent(name)}/explain`);
+    printList(terminal, buildExplanationListing(response), values);
+    return 0;
+  },
+});
+
+function buildExplanationListing({ Nodes }: Explanation): Listing {
+  return {
+    titles: { Hostname: "NODE", Fits: "FITS", Tasks: "TASKS", Reasons: "REASONS", NodeID: "NODE ID" },
+    table: "{{.Hostname}}\t{{.Fits}}\t{{.Tasks}}\t{{.Reasons}}",
+    rows: Nodes.toSorted((left, right) => compareNatural(left.Hostname, right.Hostname)).map((node) => ({
+      Fits: node.Fits ? "yes" : "no",
+      Hostname: node.Hostname,
+      NodeID: node.NodeID,
+      Reasons: node.Reasons.join("; "),
+      Tasks: node.Tasks,
+    })),
+  };
+}

@@ -1,0 +1,53 @@
+import type { Revision } from "../../../model/api/responses.ts";
+import { command } from "../../command.ts";
+import { boolFlag, stringFlag } from "../../flag.ts";
+import { type Listing, printList } from "../../template/list.ts";
+import { formatApproximateDuration } from "../../text/duration.ts";
+import { withoutDigest } from "../../text/image.ts";
+
+export const history = command({
+  usage: "service history [OPTIONS] SERVICE",
+  summary: "List the revisions of a service",
+  about:
+    "List a service's revisions, newest first, with the time, author and changed fields. An asterisk marks the current " +
+    "revision. Up to ten other revisions are kept. Restarting, stopping or starting a service does not create a revision.",
+  examples: [
+    ["skein service history web", "List all stored revisions"],
+    ["skein service history --format '{{.Revision}} {{.Image}}' web", "Show the image of each revision"],
+  ],
+  next: "run 'skein service rollback --to REVISION NAME' to roll back to a revision",
+  flags: {
+    format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.Revision}} {{.Changes}}'"),
+    quiet: boolFlag("Only display revision numbers", "q"),
+  },
+  arguments: { min: 1, max: 1 },
+  run: async ({ api, terminal, now }, values, [name = ""]) => {
+    const revisions = await api.get<readonly Revision[]>(`/skein/v1/services/${encodeURIComponent(name)}/history`);
+    printList(terminal, buildRevisionListing(revisions, now()), values);
+    return 0;
+  },
+});
+
+function buildRevisionListing(revisions: readonly Revision[], now: number): Listing {
+  return {
+    titles: {
+      ID: "ID",
+      Revision: "REVISION",
+      Running: "",
+      Created: "CREATED",
+      By: "BY",
+      Image: "IMAGE",
+      Changes: "CHANGES",
+    },
+    table: "{{.Revision}} {{if .Running}}*{{else}} {{end}}\t{{.Created}}\t{{.By}}\t{{.Image}}\t{{.Changes}}",
+    rows: revisions.map(({ Revision: number, CreatedAt, By = "", Running, Changes, Spec }) => ({
+      ID: number,
+      Revision: number,
+      Running,
+      Created: `${formatApproximateDuration(now - Date.parse(CreatedAt))} ago`,
+      By,
+      Image: withoutDigest(Spec.TaskTemplate.ContainerSpec.Image),
+      Changes: Changes.join(", "),
+    })),
+  };
+}

@@ -1,0 +1,34 @@
+import type { Service } from "../../../model/api/responses.ts";
+import { encodeFilters } from "../../api/filters.ts";
+import { command } from "../../command.ts";
+import { boolFlag, stringFlag, stringListFlag } from "../../flag.ts";
+import { printList } from "../../template/list.ts";
+import { buildServiceListing } from "../listing.ts";
+
+export const serviceListFlags = {
+  filter: stringListFlag("Filter output by id, label, mode or name (KEY=VALUE)", { short: "f", placeholder: "filter" }),
+  format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.Name}} {{.Replicas}}'"),
+  quiet: boolFlag("Only display IDs", "q"),
+};
+
+export const list = command({
+  usage: "service ls [OPTIONS]",
+  summary: "List services",
+  about: "List services with their running and desired task counts.",
+  examples: [
+    ["skein service ls", "List all services"],
+    [
+      "skein service ls --filter name=shop --format '{{.Name}} {{.Replicas}}'",
+      "Show the replicas of services whose name starts with shop",
+    ],
+  ],
+  next: "run 'skein service ps NAME' to list a service's tasks",
+  flags: serviceListFlags,
+  arguments: { min: 0, max: 0 },
+  run: async ({ api, terminal }, values) => {
+    const status = values.quiet === true && values.format === undefined ? undefined : "true";
+    const services = await api.get<readonly Service[]>("/services", { filters: encodeFilters(values.filter), status });
+    printList(terminal, buildServiceListing(services), values);
+    return 0;
+  },
+});

@@ -1,0 +1,153 @@
+import { StringDecoder } from "node:string_decoder";
+import type { Node, Service, Task } from "../../../model/api/responses.ts";
+import { type Api, ApiError, readChunks } from "../../api/client.ts";
+import { UnavailableError } from "../../api/outage.ts";
+import { type Context, command } from "../../command.ts";
+import { CliError } from "../../error.ts";
+import { boolFlag, type FlagValues, stringFlag } from "../../flag.ts";
+import { escapeLine, escapeLogText, indentContinuationLines } from "../../text/escape.ts";
+import { parseSinceFlag } from "../../text/since.ts";
+import { shortId } from "../../text/table.ts";
+import { followFrames } from "../follow-logs.ts";
+import { type Frame, frameReader, type LogLine, parseLogLine } from "../log-frames.ts";
+
+const flags = {
+  details: boolFlag("Show extra details provided to logs"),
+  follow: boolFlag("Follow log output, across node failures and leader changes", "f"),
+  "no-resolve": boolFlag("Do not map IDs to names"),
+  "no-task-ids": boolFlag("Do not include task IDs in output"),
+  "no-trunc": boolFlag("Do not truncate task IDs"),
+  raw: boolFlag("Print log lines without prefixes"),
+  since: stringFlag('Show logs since a timestamp (e.g. "2026-01-02T13:23:37Z") or relative time (e.g. "42m")'),
+  tail: stringFlag('Number of lines to show from the end of the logs (default "all")', "n"),
+  timestamps: boolFlag("Show timestamps", "t"),
+};
+
+export const logs = command({
+  usage: "service logs [OPTIONS] SERVICE|TASK",
+  summary: "Fetch the logs of a service or task",
+  about: "Fetch the logs of a single task, or of all tasks of a service across all nodes.",
+  examples: [
+    ["skein service logs -f --tail 20 web", "Show the last 20 lines and follow new output"],
+    ["skein service logs --raw web.1 > web.log", "Save the raw logs of one task, specified by name or ID"],
+  ],
+  next: "run 'skein service ps NAME' to list the service's tasks",
+  flags,
+  arguments: { min: 1, max: 1 },
+  run: async (context, values, [target = ""]) => {
+    const { path, isTty, slots } = await resolveLogSource(context.api, target);
+    if (isTty && values.raw !== true) throw new CliError("tty service logs only supported with --raw");
+    const query = {
+      ...(values.details === true || values.raw !== true ? { details: "1" } : {}),
+      ...(values.follow === true ? { follow: "1" } : {}),
+      ...(values.since === undefined ? {} : { since: parseSinceFlag(values.since, context.now()) }),
+      ...(values.timestamps === true ? { timestamps: "1" } : {}),
+      stderr: "1",
+      stdout: "1",
+      tail: values.tail ?? "all",
+    };
+    const printFrame = createFramePrinter(context, values, slots);
+    if (values.follow === true && !isTty) {
+      for await (const frame of followFrames(context, path, query)) await printFrame(frame);
+      return 0;
+    }
+    const print = isTty ? createRawPrinter(context) : createChunkPrinter(printFrame);
+    for await (const chunk of readChunks(await context.api.stream(path, query, context.signal))) await print(chunk);
+    return 0;
+  },
+});
+
+async function resolveLogSource(api: Api, target: string) {
+  const name = encodeURIComponent(target);
+  try {
+    const service = await api.get<Service>(`/services/${name}`);
+    const replicas = service.Spec.Mode.Replicated?.Replicas ?? 0;
+    const isTty = service.Spec.TaskTemplate.ContainerSpec.TTY === true;
+    return { path: `/services/${name}/logs`, isTty, slots: replicas };
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.status !== 404) throw error;
+  }
+  try {
+    const task = await api.get<Task>(`/tasks/${name}`);
+    return { path: `/tasks/${name}/logs`, isTty: task.Spec.ContainerSpec.TTY === true, slots: task.Slot ?? 0 };
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.status !== 404) throw error;
+    throw new CliError(`no such task or service: ${target}`);
+  }
+}
+
+function createRawPrinter({ terminal }: Context): (chunk: Buffer) => Promise<void> {
+  const decoder = new StringDecoder("utf8"); // A multi-byte character may span two chunks.
+  return async (chunk) => terminal.exact.print(decoder.write(chunk));
+}
+
+function createFramePrinter(
+  context: Context,
+  values: FlagValues<typeof flags>,
+  slots: number,
+): (frame: Frame) => Promise<void> {
+  const { terminal } = context;
+  const prefix = createPrefixer(context.api, values, String(slots).length);
+  return async (frame) => {
+    if (frame.stream === "system")
+      throw new CliError(`error from daemon in stream: ${indentContinuationLines(frame.text)}`);
+    const isError = frame.stream === "stderr";
+    const isTerminal = isError ? terminal.isStderrInteractive : terminal.isInteractive;
+    // Output from many containers is interleaved, so escape control characters that could overwrite another container's
+    // lines.
+    const show = isTerminal ? escapeLogText : (text: string): string => text;
+    const line = values.raw === true ? frame.text : await formatLogLine(frame.text, values, { prefix, show });
+    if (isError) terminal.exact.warn(line);
+    else terminal.exact.print(line);
+  };
+}
+
+function createChunkPrinter(print: (frame: Frame) => Promise<void>): (chunk: Buffer) => Promise<void> {
+  const decodeFrames = frameReader();
+  return async (chunk) => {
+    for (const frame of decodeFrames(chunk)) await print(frame);
+  };
+}
+
+async function formatLogLine(
+  text: string,
+  values: FlagValues<typeof flags>,
+  { prefix, show }: { prefix: (line: LogLine) => Promise<string>; show: (text: string) => string },
+): Promise<string> {
+  const line = parseLogLine(text, values.timestamps === true);
+  const time = line.timestamp === undefined ? "" : `${line.timestamp} `;
+  const details = values.details === true ? `${line.details} ` : "";
+  return `${escapeLine(`${time}${await prefix(line)}    | ${details}`)}${show(line.text)}`;
+}
+
+/** Builds the `<service>.<slot>.<task>@<node>` prefix. Names are resolved once per task. */
+function createPrefixer(api: Api, values: FlagValues<typeof flags>, width: number): (line: LogLine) => Promise<string> {
+  const known = new Map<string, string>();
+  const isResolved = values["no-resolve"] !== true;
+  const nodeName = async (id: string): Promise<string> => {
+    const node = isResolved ? await ignoreUnavailable(api.get<Node>(`/nodes/${id}`)) : undefined;
+    return node === undefined ? id : node.Spec.Name || (node.Description.Hostname ?? id);
+  };
+  const serviceName = async (id: string): Promise<string> =>
+    (isResolved ? await ignoreUnavailable(api.get<Service>(`/services/${id}`)) : undefined)?.Spec.Name ?? id;
+  return async (line) => {
+    const found = known.get(line.taskId);
+    if (found !== undefined) return found;
+    const slot = String((await ignoreUnavailable(api.get<Task>(`/tasks/${line.taskId}`)))?.Slot ?? 0);
+    const id = values["no-trunc"] === true ? line.taskId : shortId(line.taskId);
+    const name = `${await serviceName(line.serviceId)}.${slot}${values["no-task-ids"] === true ? "" : `.${id}`}`;
+    const prefix = `${name}@${await nodeName(line.nodeId)}${" ".repeat(Math.max(0, width - slot.length))}`;
+    known.set(line.taskId, prefix);
+    return prefix;
+  };
+}
+
+/** Returns undefined if the object was removed or the managers are unavailable, so that its logs are still shown. */
+async function ignoreUnavailable<ResponseBody>(request: Promise<ResponseBody>): Promise<ResponseBody | undefined> {
+  try {
+    return await request;
+  } catch (error) {
+    if (error instanceof UnavailableError || (error instanceof ApiError && error.status === 404)) return undefined;
+    throw error;
+  }
+}

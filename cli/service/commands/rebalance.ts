@@ -1,0 +1,85 @@
+import { setTimeout as delay } from "node:timers/promises";
+import type { Node, Rebalance, Service } from "../../../model/api/responses.ts";
+import { type Context, command, usageError } from "../../command.ts";
+import { CliError } from "../../error.ts";
+import { boolFlag } from "../../flag.ts";
+import { forEachName } from "../../for-each-name.ts";
+import { escapeLine, indentContinuationLines } from "../../text/escape.ts";
+import { alignColumns } from "../../text/table.ts";
+import { waitFlags } from "../spec/flags.ts";
+
+const usage = "service rebalance [OPTIONS] SERVICE [SERVICE...]";
+const pollMs = 200;
+const defaultTimeoutNanos = 600e9;
+
+export const rebalance = command({
+  usage,
+  summary: "Rebalance tasks across nodes",
+  about:
+    "Move the fewest tasks needed to distribute services as if they were newly scheduled, based on task counts, " +
+    "reservations, constraints and spread preferences. Each new task starts before the old task stops, and the service's update " +
+    "settings limit how many tasks move at once. Set the label skein.rebalance=auto to rebalance whenever a node joins or recovers.",
+  examples: [
+    ["skein service rebalance --dry-run --all", "Preview the moves for all services"],
+    ["skein service rebalance web", "Rebalance a service and wait for completion"],
+  ],
+  next: "run 'skein service ps NAME' to see where the tasks are running",
+  flags: {
+    all: boolFlag("Rebalance all replicated services that are not stopped"),
+    "dry-run": boolFlag("Show the planned moves without making them"),
+    ...waitFlags,
+  },
+  arguments: { min: 0 },
+  run: async (context, values, rest) => {
+    if ((values.all === true) === rest.length > 0)
+      throw usageError("skein: specify either service names or --all", usage, 1);
+    const names = values.all === true ? await listMovableServices(context) : rest;
+    if (values["dry-run"] === true) return showMoves(context, names);
+    const timeoutMs = (values.timeout ?? defaultTimeoutNanos) / 1e6;
+    return forEachName(context, names, async (name) => {
+      await context.api.post(getRebalancePath(name));
+      return values.detach === true ? name : `${name}: ${await waitForRebalance(context, name, timeoutMs)}`;
+    });
+  },
+});
+
+async function listMovableServices({ api }: Context): Promise<readonly string[]> {
+  const services = await api.get<readonly Service[]>("/services");
+  const requested = services.filter(
+    ({ Spec }) => Spec.Mode.Replicated !== undefined && Spec.Labels?.["skein.stopped"] !== "true",
+  );
+  return requested.map(({ Spec }) => Spec.Name).sort();
+}
+
+async function showMoves({ api, terminal }: Context, names: readonly string[]): Promise<number> {
+  const nodes = await api.get<readonly Node[]>("/nodes");
+  const hostnames = new Map(nodes.map((node) => [node.ID, node.Description.Hostname]));
+  const lines: string[] = [];
+  for (const name of names) {
+    const { Moves } = await api.get<Rebalance>(getRebalancePath(name));
+    for (const { Slot, From, To } of Moves) {
+      const cells = [`${name}.${Slot}`, hostnames.get(From) ?? From, hostnames.get(To) ?? To];
+      lines.push(cells.map(escapeLine).join("\t"));
+    }
+  }
+  terminal.print(lines.length === 0 ? "Nothing to move\n" : `${alignColumns(["TASK\tFROM\tTO", ...lines])}\n`);
+  return 0;
+}
+
+/** Waits for the rebalance to finish and returns its status message. */
+async function waitForRebalance({ api, now, signal }: Context, name: string, timeoutMs: number): Promise<string> {
+  const startedAt = now();
+  for (;;) {
+    const { Status } = await api.get<Rebalance>(getRebalancePath(name));
+    if (Status?.State === "stopped") throw new CliError(`${name}: ${indentContinuationLines(Status.Message)}`);
+    if (Status?.State !== "running") return Status?.Message ?? "";
+    if (timeoutMs > 0 && now() - startedAt > timeoutMs) {
+      throw new CliError(`${name}: timed out after ${timeoutMs / 1_000}s; the rebalance continues in the background`);
+    }
+    await delay(pollMs, undefined, { signal });
+  }
+}
+
+function getRebalancePath(name: string): string {
+  return `/skein/v1/services/${encodeURIComponent(name)}/rebalance`;
+}

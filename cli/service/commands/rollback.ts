@@ -1,0 +1,39 @@
+import type { Service } from "../../../model/api/responses.ts";
+import type { Api } from "../../api/client.ts";
+import { command } from "../../command.ts";
+import { uintFlag } from "../../flag.ts";
+import { waitFlags } from "../spec/flags.ts";
+import { sendSpec } from "../spec/send.ts";
+import { waitForServices } from "../wait.ts";
+
+export const rollback = command({
+  usage: "service rollback [OPTIONS] SERVICE",
+  summary: "Roll back a service to an earlier revision",
+  about:
+    "Roll back a service to its previous spec with a rolling update. Use --to to roll back to any of " +
+    "the last ten revisions. Tasks that already run the target spec are not restarted.",
+  examples: [
+    ["skein service rollback web", "Roll back the last update"],
+    ["skein service rollback --to 3 web", "Roll back to revision 3"],
+  ],
+  next: "run 'skein service history NAME' to list the revisions",
+  flags: { ...waitFlags, to: uintFlag("Revision to roll back to (default: the previous spec)") },
+  arguments: { min: 1, max: 1 },
+  run: async (context, values, [name = ""]) => {
+    const service = await context.api.get<Service>(`/services/${encodeURIComponent(name)}`);
+    const before = await requestRollback(context.api, service, values.to);
+    context.terminal.print(`${name}\n`);
+    const waitTarget = { id: service.ID, olderUpdate: before.UpdateStatus?.StartedAt, isRollback: true };
+    return values.detach === true ? 0 : waitForServices(context, [waitTarget], values);
+  },
+});
+
+/** Requests the rollback. Returns the service as it was before the request. */
+async function requestRollback(api: Api, service: Service, revision: number | undefined): Promise<Service> {
+  if (revision !== undefined) {
+    await api.post(`/skein/v1/services/${service.ID}/rollback`, { query: { to: String(revision) } });
+    return service;
+  }
+  const { before } = await sendSpec(api, service, service.Spec, { query: { rollback: "previous" } });
+  return before;
+}

@@ -1,0 +1,52 @@
+import type { Service } from "../../../model/api/responses.ts";
+import type { ServiceSpec } from "../../api/service-spec.ts";
+import { command } from "../../command.ts";
+import { CliError } from "../../error.ts";
+import type { WaitTarget } from "../convergence.ts";
+import { waitFlags } from "../spec/flags.ts";
+import { sendSpec } from "../spec/send.ts";
+import { waitForServices } from "../wait.ts";
+
+export const scale = command({
+  usage: "service scale SERVICE=REPLICAS [SERVICE=REPLICAS...]",
+  summary: "Scale one or more replicated services",
+  about:
+    "Set the number of replicas of one or more services and wait for them to converge. Existing tasks are not restarted.",
+  examples: [
+    ["skein service scale web=5", "Scale a service to five replicas"],
+    ["skein service scale web=0 worker=2", "Scale two services (0 stops all tasks but keeps the service)"],
+  ],
+  next: "run 'skein service ps NAME' to see where the tasks are running",
+  flags: waitFlags,
+  arguments: { min: 1 },
+  run: async (context, values, rest) => {
+    const { api, terminal } = context;
+    const requested = rest.map(parseScaleArgument);
+    const waitTargets: WaitTarget[] = [];
+    for (const { name, replicas } of requested) {
+      const service = await api.get<Service>(`/services/${encodeURIComponent(name)}`);
+      const { before } = await sendSpec(api, service, withReplicas(service.Spec, replicas));
+      terminal.print(`${name} scaled to ${replicas}\n`);
+      waitTargets.push({ id: service.ID, olderUpdate: before.UpdateStatus?.StartedAt });
+    }
+    return values.detach === true ? 0 : waitForServices(context, waitTargets, values);
+  },
+});
+
+/** Returns the spec with a new replica count. Throws for global services. */
+export function withReplicas(spec: ServiceSpec, replicas: number): ServiceSpec {
+  const { Mode } = spec;
+  if (Mode.Replicated !== undefined)
+    return { ...spec, Mode: { Replicated: { ...Mode.Replicated, Replicas: replicas } } };
+  if (Mode.ReplicatedJob === undefined) {
+    throw new CliError(`${spec.Name}: scale can only be used with replicated or replicated-job mode`);
+  }
+  return { ...spec, Mode: { ReplicatedJob: { ...Mode.ReplicatedJob, TotalCompletions: replicas } } };
+}
+
+function parseScaleArgument(text: string): { readonly name: string; readonly replicas: number } {
+  const [, name, replicas] = /^([^=]+)=(\d+)$/.exec(text) ?? [];
+  if (name === undefined)
+    throw new CliError(`invalid scale specifier '${text}': expected SERVICE=REPLICAS, such as web=3`);
+  return { name, replicas: Number(replicas) };
+}

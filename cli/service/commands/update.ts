@@ -1,0 +1,90 @@
+import { resolve } from "node:path";
+import type { Service } from "../../../model/api/responses.ts";
+import { pinImage } from "../../api/image.ts";
+import { getRegistryAuthHeader } from "../../api/registry-auth.ts";
+import { type Context, command } from "../../command.ts";
+import { CliError } from "../../error.ts";
+import { reportKeptImages } from "../kept-images.ts";
+import type { RequestedConfig } from "../spec/attachment.ts";
+import { expandBareVariable } from "../spec/environment.ts";
+import { type UpdateValues, updateFlags } from "../spec/flags.ts";
+import { resolveFileReferences, resolveNetworkIds, resolveRemovedNetworks } from "../spec/resolve.ts";
+import { sendSpec } from "../spec/send.ts";
+import { applyUpdateFlags } from "../spec/update.ts";
+import { waitForServices } from "../wait.ts";
+
+/** Reads the spec, applies the flags and sends the whole spec back. */
+export const update = command({
+  usage: "service update [OPTIONS] SERVICE",
+  summary: "Update a service with a rolling update",
+  about:
+    "Update a service with a rolling update (see --update-parallelism and --update-delay). Settings that you do not specify are " +
+    "unchanged. The command waits until the new tasks are running and stable, and exits with code 1 if the update is paused or rolled back.",
+  examples: [
+    ["skein service update --image nginx:1.27 web", "Roll out a new image"],
+    [
+      "skein service update --update-order start-first --update-failure-action rollback web",
+      "Configure zero-downtime updates with automatic rollback",
+    ],
+  ],
+  next: "run 'skein service rollback NAME' to revert the last update",
+  flags: updateFlags,
+  arguments: { min: 1, max: 1 },
+  run: async (context, values, [name = ""]) => {
+    const { api, terminal } = context;
+    const service = await api.get<Service>(`/services/${encodeURIComponent(name)}`);
+    if (values.rollback === true) rejectFlagsWithRollback(values);
+    const spec = applyUpdateFlags(service.Spec, values, await resolveInputs(context, values, service));
+    const sendsAuth = values["with-registry-auth"] === true;
+    const auth = sendsAuth
+      ? await getRegistryAuthHeader(spec.TaskTemplate.ContainerSpec.Image, context.environment)
+      : undefined;
+    const resolvesImage = values.image !== undefined && values["no-resolve-image"] !== true;
+    const pinned = resolvesImage ? await pinImage(api, spec.TaskTemplate, auth) : { task: spec.TaskTemplate };
+    const isRollback = values.rollback === true;
+    const query = {
+      registryAuthFrom: auth === undefined ? "spec" : undefined,
+      rollback: isRollback ? "previous" : undefined,
+    };
+    const sent = await sendSpec(api, service, { ...spec, TaskTemplate: pinned.task }, { query, auth });
+    const { keptImage } = sent;
+    const ownWarnings = "warning" in pinned && keptImage === undefined ? [pinned.warning ?? []].flat() : [];
+    for (const warning of [...sent.warnings, ...ownWarnings]) terminal.warn(`${warning}\n`);
+    terminal.print(`${name}\n`);
+    const waitTarget = { id: service.ID, olderUpdate: sent.before.UpdateStatus?.StartedAt, isRollback, keptImage };
+    return values.detach === true
+      ? reportKeptImages(context, [waitTarget])
+      : waitForServices(context, [waitTarget], values);
+  },
+});
+
+function rejectFlagsWithRollback(values: UpdateValues): void {
+  const allowed = ["rollback", "detach", "quiet", "timeout"];
+  const rest = Object.entries(values).filter(([name, value]) => {
+    const isGiven = Array.isArray(value) ? value.length > 0 : value !== undefined;
+    return isGiven && !allowed.includes(name);
+  });
+  if (rest.length > 0) throw new CliError("other flags may not be combined with --rollback");
+}
+
+async function resolveInputs(context: Context, values: UpdateValues, { Spec: before, Endpoint }: Service) {
+  const { api, environment, directory, terminal } = context;
+  const warn = (text: string): void => terminal.warn(`warning: ${text}\n`);
+  const attached = (before.TaskTemplate.Networks ?? []).map(({ Target }) => Target);
+  const credential = values["credential-spec"]?.Config;
+  const hasCredentialConfig = before.TaskTemplate.ContainerSpec.Configs?.some(
+    (file) => file.Runtime !== undefined && file.ConfigName === credential,
+  );
+  const isNew = credential !== undefined && hasCredentialConfig !== true;
+  const runtime: readonly RequestedConfig[] = isNew ? [{ source: credential, reference: { Runtime: {} } }] : [];
+  return {
+    removedNetworkIds: await resolveRemovedNetworks(api, attached, { values, warn }),
+    addedNetworks: await resolveNetworkIds(api, values["network-add"]),
+    addedSecrets: await resolveFileReferences(api, "secret", values["secret-add"]),
+    addedConfigs: await resolveFileReferences(api, "config", [...values["config-add"], ...runtime]),
+    environment: values["env-add"].map((line) => expandBareVariable(environment, line)),
+    resolvePath: (path: string) => resolve(directory, path),
+    currentPorts: Endpoint?.Ports ?? [],
+    warn,
+  };
+}

@@ -1,0 +1,54 @@
+import { compareStrings } from "../../text/strings.ts";
+
+const all = "ALL";
+const reset = "RESET";
+
+interface Capabilities {
+  readonly add: readonly string[];
+  readonly drop: readonly string[];
+}
+
+/**
+ * Normalizes a new service's capabilities to sorted CAP_X names. A capability that is both added and dropped is added.
+ * ALL replaces all other entries.
+ */
+export function resolveCapabilities(add: readonly string[], drop: readonly string[]): Capabilities {
+  const added = collapseAll(normalizeNames(add));
+  const dropped = collapseAll(normalizeNames(drop)).filter((name) => !added.includes(name));
+  return { add: sortNames(added), drop: sortNames(dropped) };
+}
+
+/**
+ * Applies --cap-add and --cap-drop to existing capabilities. Dropping an added capability only cancels the addition,
+ * and vice versa. RESET clears the existing list.
+ */
+export function updateCapabilities(
+  before: Capabilities,
+  add: readonly string[],
+  drop: readonly string[],
+): Capabilities {
+  const toAdd = normalizeNames(add);
+  const toDrop = normalizeNames(drop);
+  const added = new Set(toAdd.includes(reset) ? [] : normalizeNames(before.add));
+  const dropped = new Set(toDrop.includes(reset) ? [] : normalizeNames(before.drop));
+  for (const name of toDrop.filter((name) => name !== reset && !toAdd.includes(name))) {
+    if (!added.delete(name)) dropped.add(name);
+  }
+  for (const name of toAdd.filter((name) => name !== reset)) if (!dropped.delete(name)) added.add(name);
+  return { add: sortNames(collapseAll([...added])), drop: sortNames(collapseAll([...dropped])) };
+}
+
+function normalizeNames(names: readonly string[]): readonly string[] {
+  const upper = names.map((name) => name.trim().toUpperCase());
+  return [
+    ...new Set(upper.map((name) => (name === all || name === reset || name.startsWith("CAP_") ? name : `CAP_${name}`))),
+  ];
+}
+
+function collapseAll(names: readonly string[]): readonly string[] {
+  return names.includes(all) ? [all] : names;
+}
+
+function sortNames(names: readonly string[]): readonly string[] {
+  return names.filter((name) => name !== reset).toSorted(compareStrings);
+}

@@ -1,0 +1,92 @@
+import { CliError } from "../../error.ts";
+import { cut, splitCsvFields } from "../../text/strings.ts";
+import type { UpdateValues } from "./flags.ts";
+
+type RemovalFlag = Extract<keyof UpdateValues, `${string}-rm`>;
+
+/** A command's --X-rm flags, and a callback to warn when a value matches nothing. */
+export interface Removals {
+  readonly values: Pick<UpdateValues, RemovalFlag>;
+  readonly warn: (text: string) => void;
+}
+
+interface ItemMatcher<Item> {
+  /** Predicates that test whether a flag value refers to an item. The first predicate that matches any item is used. */
+  readonly predicates: readonly ((item: Item, value: string) => boolean)[];
+  /** Formats an item for messages. */
+  readonly text: (item: Item) => string;
+}
+
+const shownMax = 20;
+
+/**
+ * Returns the items that `flag` does not remove. An unmatched value is only a warning, because the docker CLI exits
+ * with 0 and scripts rely on that.
+ */
+export function applyRemovals<Item>(
+  current: readonly Item[],
+  flag: RemovalFlag,
+  { values, warn }: Removals,
+  { predicates, text }: ItemMatcher<Item>,
+): readonly Item[] {
+  const removed = new Set<Item>();
+  const findMatches = (value: string): readonly Item[] =>
+    predicates.map((predicate) => current.filter((item) => predicate(item, value))).find((found) => found.length > 0) ??
+    [];
+  const take = (value: string): void => {
+    const found = findMatches(value);
+    if (found.length === 0) warn(formatUnmatched(flag, value, current.map(text)));
+    for (const item of found) removed.add(item);
+  };
+  for (const value of values[flag])
+    for (const single of findMatches(value).length > 0 ? [value] : splitRemovalValue(value)) take(single);
+  return current.filter((item) => !removed.has(item));
+}
+
+/**
+ * Returns the keys that `flag` removes. Like the docker CLI, fails on a missing key unless the same command adds it.
+ */
+export function resolveRemovedKeys(
+  flag: string,
+  input: readonly string[],
+  { current, added }: { readonly current: readonly string[]; readonly added: readonly string[] },
+): readonly string[] {
+  const known = new Set([...current, ...added]);
+  const keys = input.flatMap((value) => (known.has(value) ? [value] : splitRemovalValue(value)));
+  const missing = keys.find((key) => !known.has(key));
+  if (missing !== undefined) throw new CliError(formatUnmatched(flag, missing, current));
+  return keys;
+}
+
+/** Splits "a,b" into "a" and "b". A value that contains "=" is a single item with options. */
+export function splitRemovalValue(value: string): readonly string[] {
+  return value.includes("=") ? [value] : value.split(",");
+}
+
+const sources = ["source", "src"];
+const targets = ["target", "dst", "destination"];
+
+/**
+ * Whether a value in --X-add syntax, such as "source=data,target=/data", refers to this item. Other options in the
+ * value are ignored.
+ */
+export function matchesSourceAndTarget(
+  value: string,
+  { source, target }: { readonly source: string; readonly target: string },
+): boolean {
+  if (!value.includes("=")) return false;
+  const fields = splitCsvFields(value).map((field) => cut(field, "="));
+  const relevantFields = fields.filter(({ key }) => sources.includes(key) || targets.includes(key));
+  return (
+    relevantFields.length > 0 &&
+    relevantFields.every((field) => field.value === (sources.includes(field.key) ? source : target))
+  );
+}
+
+/** Formats the warning for an unmatched value, listing the current values. */
+export function formatUnmatched(flag: string, value: string, currentValues: readonly string[]): string {
+  const known = [...new Set(currentValues)];
+  const more = known.length > shownMax ? ` and ${known.length - shownMax} more` : "";
+  const rest = known.length === 0 ? "none" : `${known.slice(0, shownMax).join(", ")}${more}`;
+  return `--${flag} ${value} matches nothing (current values: ${rest})`;
+}

@@ -1,0 +1,65 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Service, ServiceUpdateResponse } from "../../../model/api/responses.ts";
+import { type Api, ApiError } from "../../api/client.ts";
+import type { ServiceSpec } from "../../api/service-spec.ts";
+import { CliError } from "../../error.ts";
+import { indentContinuationLines } from "../../text/escape.ts";
+
+interface SendOptions {
+  readonly query?: Readonly<Record<string, string | undefined>>;
+  readonly auth?: string | undefined;
+}
+
+interface UpdateResult {
+  /** The service as it was before the update. */
+  readonly before: Service;
+  readonly warnings: readonly string[];
+  /** The pinned image that the service keeps, because the tag could not be resolved. */
+  readonly keptImage: string | undefined;
+}
+
+/**
+ * Updates the spec of a service that was read earlier. Retries if only the version changed, for example because a
+ * rolling update finished. Fails if another client changed the spec.
+ */
+export async function sendSpec(
+  api: Api,
+  original: Service,
+  spec: ServiceSpec,
+  options: SendOptions = {},
+): Promise<UpdateResult> {
+  const { query, auth } = options;
+  try {
+    const response = await api.post<ServiceUpdateResponse>(`/services/${original.ID}/update`, {
+      query: { version: String(original.Version.Index), ...query },
+      body: spec,
+      headers: auth === undefined ? {} : { "x-registry-auth": auth },
+    });
+    return {
+      before: original,
+      warnings: (response?.Warnings ?? []).map(indentContinuationLines),
+      keptImage: response?.KeptImage,
+    };
+  } catch (error) {
+    if (!(error instanceof ApiError) || !error.reason.includes("update out of sequence")) throw error;
+    const current = await api.get<Service>(`/services/${original.ID}`);
+    if (current.Version.Index === original.Version.Index) throw error;
+    if (!isSpecUnchanged(current.Spec, original.Spec)) throw concurrentUpdateError(current);
+    // Keep the autoscaler's replica count, unless this update changes it.
+    const isScaled = !isDeepStrictEqual(spec.Mode, original.Spec.Mode);
+    return await sendSpec(api, current, isScaled ? spec : { ...spec, Mode: current.Spec.Mode }, options);
+  }
+}
+
+/** Whether the spec is unchanged since it was read. Ignores the replica count of an autoscaled service. */
+function isSpecUnchanged(current: ServiceSpec, original: ServiceSpec): boolean {
+  const isAutoscaled = original.Labels?.["skein.autoscale"] !== undefined;
+  return isDeepStrictEqual(isAutoscaled ? { ...current, Mode: original.Mode } : current, original);
+}
+
+function concurrentUpdateError({ Spec: { Name } }: Service): CliError {
+  return new CliError(
+    `service ${Name} was modified concurrently by another client or a rollback, so this update was not applied. ` +
+      `For details, run: skein service history ${Name}`,
+  );
+}

@@ -1,0 +1,281 @@
+import { posix } from "node:path";
+import {
+  type ConfigReference,
+  type ContainerSpec,
+  type CredentialSpec,
+  completeCredentialSpec,
+  type Healthcheck,
+  type Mount,
+  type NetworkAttachment,
+  omitEmpty,
+  type PortConfig,
+  type SecretReference,
+} from "../../api/service-spec.ts";
+import { CliError } from "../../error.ts";
+import { compareStrings, cut, optionalField, parseKeyValues } from "../../text/strings.ts";
+import { updateCapabilities } from "./capability.ts";
+import { buildHealthcheck } from "./create.ts";
+import { containerFields, healthcheckFields } from "./flag-fields.ts";
+import type { UpdateValues } from "./flags.ts";
+import { parseMount } from "./mount.ts";
+import { applyRemovals, formatUnmatched, matchesSourceAndTarget, type Removals } from "./removal.ts";
+
+/** Values that must be resolved before a spec can be updated. */
+export interface ResolvedUpdateInputs {
+  /** The network IDs for --network-rm. */
+  readonly removedNetworkIds: readonly string[];
+  /** The --network-add values, with targets resolved to IDs. */
+  readonly addedNetworks: readonly NetworkAttachment[];
+  readonly addedSecrets: readonly SecretReference[];
+  readonly addedConfigs: readonly ConfigReference[];
+  readonly environment: readonly string[];
+  readonly resolvePath: (path: string) => string;
+  /** The service's current ports, including automatically assigned ports. */
+  readonly currentPorts: readonly PortConfig[];
+  readonly warn: Removals["warn"];
+}
+
+/** Applies the `service update` flags to a container spec. */
+export function updateContainer(
+  before: ContainerSpec,
+  values: UpdateValues,
+  resolved: ResolvedUpdateInputs,
+): ContainerSpec {
+  const removals = { values, warn: resolved.warn };
+  const after = {
+    ...before,
+    ...containerFields(values),
+    ...optionalField("Args", values.args),
+    ...optionalField("Labels", updateMap(before.Labels, "container-label", values, resolved)),
+    ...optionalField("Env", updateEnvironment(before.Env, removals, resolved.environment)),
+    ...optionalField("Groups", updateGroups(before.Groups, values, removals)),
+    ...optionalField("Mounts", updateMounts(before.Mounts, values, resolved)),
+    ...optionalField("Healthcheck", updateHealthcheck(before.Healthcheck, values)),
+    ...optionalField("Hosts", updateHosts(before.Hosts, values, removals)),
+    ...optionalField("DNSConfig", updateDns(before.DNSConfig, values, removals)),
+    ...optionalField("Sysctls", updateMap(before.Sysctls, "sysctl", values, resolved)),
+    ...optionalField("Ulimits", updateUlimits(before.Ulimits, values, removals)),
+    ...applyCapabilityFlags(before, values),
+    ...updateFileReferences(before, values, resolved),
+  };
+  const isEmptied = (value: unknown): boolean => Array.isArray(value) && value.length === 0;
+  // Like the docker CLI, omit lists that have become empty.
+  return Object.fromEntries(Object.entries(after).filter(([, value]) => !isEmptied(value))) as unknown as ContainerSpec; // Only optional lists were removed.
+}
+
+/** Applies --X-add KEY=VALUE and --X-rm KEY to a map. */
+export function updateMap(
+  before: Readonly<Record<string, string>> | undefined,
+  name: "label" | "container-label" | "sysctl",
+  values: UpdateValues,
+  { warn }: Pick<ResolvedUpdateInputs, "warn">,
+): Readonly<Record<string, string>> | undefined {
+  const kept = applyRemovals(
+    Object.entries(before ?? {}),
+    `${name}-rm`,
+    { values, warn },
+    {
+      // As in the docker CLI, --sysctl-rm also accepts KEY=VALUE.
+      predicates: [([key], value) => key === (name === "sysctl" ? cut(value, "=").key : value)],
+      text: ([key]) => key,
+    },
+  );
+  const added = Object.entries(parseKeyValues(values[`${name}-add`]));
+  return before === undefined && added.length === 0 ? undefined : Object.fromEntries([...kept, ...added]);
+}
+
+function updateEnvironment(before: readonly string[] | undefined, removals: Removals, add: readonly string[]) {
+  if (add.length + removals.values["env-rm"].length === 0) return before;
+  const nameOf = (line: string): string => cut(line, "=").key;
+  const kept = applyRemovals(before ?? [], "env-rm", removals, {
+    predicates: [(line, value) => nameOf(line) === value],
+    text: nameOf,
+  });
+  return [...new Map([...kept, ...add].map((line) => [nameOf(line), line])).values()];
+}
+
+function updateGroups(
+  before: readonly string[] | undefined,
+  values: UpdateValues,
+  removals: Removals,
+): readonly string[] | undefined {
+  const add = values["group-add"];
+  if (add.length + values["group-rm"].length === 0) return before;
+  return [...applyRemovals(before ?? [], "group-rm", removals, exactMatcher), ...add].toSorted(compareStrings);
+}
+
+function updateMounts(
+  before: readonly Mount[] | undefined,
+  values: UpdateValues,
+  { resolvePath, warn }: ResolvedUpdateInputs,
+): readonly Mount[] | undefined {
+  const add = values["mount-add"].map((text) => parseMount(text, resolvePath));
+  if (add.length + values["mount-rm"].length === 0) return before;
+  const targets = new Set(add.map((mount) => mount.Target));
+  if (targets.size < add.length) throw new CliError("duplicate mount target");
+  const targetOf = ({ Target = "" }: Mount): string => Target;
+  const kept = applyRemovals(
+    before ?? [],
+    "mount-rm",
+    { values, warn },
+    {
+      predicates: [
+        (mount, value) => targetOf(mount) === value,
+        (mount, value) => posix.join(targetOf(mount), "/") === posix.join(value, "/"),
+        (mount, value) => matchesSourceAndTarget(value, { source: mount.Source ?? "", target: targetOf(mount) }),
+      ],
+      text: targetOf,
+    },
+  );
+  return [...add, ...kept.filter((mount) => !targets.has(mount.Target))].toSorted(
+    (left, right) =>
+      compareStrings(left.Source ?? "", right.Source ?? "") || compareStrings(left.Target ?? "", right.Target ?? ""),
+  );
+}
+
+const exactMatcher = { predicates: [(item: string, value: string) => item === value], text: (item: string) => item };
+
+function updateHealthcheck(before: Healthcheck | undefined, values: UpdateValues): Healthcheck | undefined {
+  if (values["no-healthcheck"] === true) return buildHealthcheck(values);
+  const input = healthcheckFields(values);
+  const command = values["health-cmd"];
+  if (Object.keys(input).length === 0 && command === undefined) return before;
+  const kept = before?.Test?.[0] === "NONE" ? [] : before?.Test;
+  const requestedTest = command === "" ? [] : ["CMD-SHELL", command ?? ""];
+  return omitEmpty<Healthcheck>({ ...before, ...input, Test: command === undefined ? kept : requestedTest });
+}
+
+function updateHosts(
+  before: readonly string[] | undefined,
+  values: UpdateValues,
+  removals: Removals,
+): readonly string[] | undefined {
+  const add = values["host-add"];
+  if (add.length + values["host-rm"].length === 0) return before;
+  const lines = (before ?? []).map((line) => {
+    const [address = "", ...names] = line.split(/\s+/);
+    return names.map((name) => ({ name, address }));
+  });
+  const kept = new Set(
+    applyRemovals(lines.flat(), "host-rm", removals, {
+      predicates: [({ name, address }, value) => value === name || value === `${name}:${address}`],
+      text: ({ name, address }) => `${name}:${address}`,
+    }),
+  );
+  const left = lines.map((hosts) => hosts.filter((host) => kept.has(host)));
+  const written = left.flatMap((hosts) =>
+    hosts[0] === undefined ? [] : [[hosts[0].address, ...hosts.map(({ name }) => name)].join(" ")],
+  );
+  return [...new Set([...written, ...add])];
+}
+
+function updateDns(
+  before: ContainerSpec["DNSConfig"],
+  values: UpdateValues,
+  removals: Removals,
+): ContainerSpec["DNSConfig"] {
+  const changed = (current: readonly string[] | undefined, name: "dns" | "dns-search" | "dns-option") => {
+    const kept = applyRemovals(current ?? [], `${name}-rm`, removals, exactMatcher);
+    return [...new Set([...kept, ...values[`${name}-add`]])].toSorted(compareStrings);
+  };
+  const names = ["dns", "dns-search", "dns-option"] as const;
+  if (names.every((name) => values[`${name}-add`].length + values[`${name}-rm`].length === 0)) return before;
+  return omitEmpty<NonNullable<ContainerSpec["DNSConfig"]>>({
+    Nameservers: changed(before?.Nameservers, "dns"),
+    Search: changed(before?.Search, "dns-search"),
+    Options: changed(before?.Options, "dns-option"),
+  });
+}
+
+function updateUlimits(
+  before: ContainerSpec["Ulimits"],
+  values: UpdateValues,
+  removals: Removals,
+): ContainerSpec["Ulimits"] {
+  const add = values["ulimit-add"];
+  if (add.length + values["ulimit-rm"].length === 0) return before;
+  const kept = applyRemovals(before ?? [], "ulimit-rm", removals, {
+    predicates: [({ Name }, value) => Name === cut(value, "=").key],
+    text: ({ Name }) => Name,
+  });
+  const byName = new Map([...kept, ...add].map((limit) => [limit.Name, limit]));
+  return [...byName.values()].toSorted((left, right) => compareStrings(left.Name, right.Name));
+}
+
+function applyCapabilityFlags(before: ContainerSpec, values: UpdateValues) {
+  const add = values["cap-add"];
+  const drop = values["cap-drop"];
+  if (add.length + drop.length === 0) return {};
+  const current = { add: before.CapabilityAdd ?? [], drop: before.CapabilityDrop ?? [] };
+  const after = updateCapabilities(current, add, drop);
+  return { CapabilityAdd: after.add, CapabilityDrop: after.drop };
+}
+
+function updateFileReferences(
+  before: ContainerSpec,
+  values: UpdateValues,
+  resolved: ResolvedUpdateInputs,
+): Partial<ContainerSpec> {
+  const credential = values["credential-spec"];
+  const removals = { values, warn: resolved.warn };
+  const secretsKept = applyRemovals(before.Secrets ?? [], "secret-rm", removals, createFileMatcher("/run/secrets"));
+  const isRuntime = (file: ConfigReference): boolean => file.Runtime !== undefined;
+  const mounted = (before.Configs ?? []).filter((file) => !isRuntime(file));
+  const configsLeft = new Set(applyRemovals(mounted, "config-rm", removals, createFileMatcher("/")));
+  const configsKept = (before.Configs ?? []).filter((file) =>
+    isRuntime(file) ? isReferencedByCredentialSpec(credential, file, before) : configsLeft.has(file),
+  );
+  const configs = [...configsKept, ...resolved.addedConfigs];
+  if (credential !== undefined && Object.keys(credential).length === 0 && !before.Privileges?.CredentialSpec) {
+    resolved.warn(formatUnmatched("credential-spec", '""', []));
+  }
+  return {
+    Secrets: [...secretsKept, ...resolved.addedSecrets],
+    Configs: configs,
+    ...(credential === undefined ? {} : { Privileges: withCredentialSpec(before, credential, configs) }),
+  };
+}
+
+/** The length of a truncated ID. A shorter string could be the name of an object that was already removed. */
+const idLengthMin = 12;
+
+type FileReference = SecretReference | ConfigReference;
+
+/** Matches a secret or config by name, ID or target path. Relative targets are resolved against `directory`. */
+function createFileMatcher(folder: string) {
+  const idOf = (file: FileReference): string => ("SecretID" in file ? file.SecretID : file.ConfigID);
+  const nameOf = (file: FileReference): string => ("SecretName" in file ? file.SecretName : file.ConfigName);
+  return {
+    predicates: [
+      (file: FileReference, value: string): boolean => nameOf(file) === value,
+      (file: FileReference, value: string): boolean => idOf(file) === value,
+      (file: FileReference, value: string): boolean => value.length >= idLengthMin && idOf(file).startsWith(value),
+      (file: FileReference, value: string): boolean =>
+        file.File !== undefined && posix.resolve(folder, file.File.Name) === posix.resolve(folder, value),
+      (file: FileReference, value: string): boolean =>
+        matchesSourceAndTarget(value, { source: nameOf(file), target: file.File?.Name ?? "" }),
+    ],
+    text: nameOf,
+  };
+}
+
+/** Whether the credential spec refers to this config. A runtime config is kept only while it is referenced. */
+function isReferencedByCredentialSpec(
+  credential: CredentialSpec | undefined,
+  file: ConfigReference,
+  before: ContainerSpec,
+): boolean {
+  if (credential !== undefined) return file.ConfigName === credential.Config;
+  return file.ConfigID === before.Privileges?.CredentialSpec?.Config;
+}
+
+function withCredentialSpec(
+  before: ContainerSpec,
+  credential: CredentialSpec,
+  configs: readonly ConfigReference[],
+): NonNullable<ContainerSpec["Privileges"]> {
+  const { CredentialSpec: _, ...rest } = before.Privileges ?? {};
+  if (Object.keys(credential).length === 0) return rest;
+  const id = configs.find((file) => file.ConfigName === credential.Config)?.ConfigID;
+  return { ...rest, CredentialSpec: completeCredentialSpec({ ...credential, ...optionalField("Config", id) }) };
+}

@@ -1,0 +1,96 @@
+import type { Network } from "../../model/api/responses.ts";
+import { type Api, ApiError } from "../api/client.ts";
+import { encodeFilters } from "../api/filters.ts";
+import type { Context } from "../command.ts";
+import { type NetworkRequest, namespaceLabel, type StackPlan } from "../compose/convert/stack-plan.ts";
+import { CliError } from "../error.ts";
+import type { WaitTarget } from "../service/convergence.ts";
+import { type Deployment, type DeployProgress, deployServices, listStackServices } from "./deploy-services.ts";
+import { findDifferingKeys } from "./networks.ts";
+import { removeOutdated, storeFiles } from "./secret-config.ts";
+
+export type DeployRequest = Omit<Deployment, "secrets" | "configs" | "progress"> & { readonly plan: StackPlan };
+
+const attemptsMax = 5;
+
+/**
+ * Creates or updates all objects of a stack. Returns undefined if a dependency fails to start. Other clients may deploy
+ * or remove the stack concurrently, so this adopts objects that they create and recreates objects that they remove. The
+ * stack ends up either complete or absent.
+ */
+export async function applyStack(context: Context, request: DeployRequest): Promise<readonly WaitTarget[] | undefined> {
+  for (let attempts = 1; ; attempts += 1) {
+    const progress: DeployProgress = { touchedPaths: [], hasWaited: false };
+    // A removal while the deploy is waiting for a service is intentional, so do not recreate the stack.
+    const isLast = (): boolean => progress.hasWaited || attempts === attemptsMax;
+    try {
+      const waitTargets = await applyOnce(context, request, progress);
+      if (waitTargets === undefined || isLast() || !(await isPartiallyRemoved(context.api, request.stack, waitTargets)))
+        return waitTargets;
+    } catch (error) {
+      if (!(error instanceof CliError) || isLast() || !(await isAnyRemoved(context.api, progress.touchedPaths)))
+        throw error;
+    }
+    context.terminal.printLine(`Stack ${request.stack} was removed during the deploy; deploying it again`);
+  }
+}
+
+async function applyOnce(context: Context, { plan, ...request }: DeployRequest, progress: DeployProgress) {
+  await createNetworks(context, request.stack, plan.networks);
+  progress.touchedPaths.push(...plan.networks.map(({ Name }) => `/networks/${encodeURIComponent(Name)}`));
+  const secrets = await storeFiles(context, "secret", plan.secrets);
+  const configs = await storeFiles(context, "config", plan.configs);
+  for (const { kind, renamed } of [secrets, configs]) {
+    progress.touchedPaths.push(...[...renamed.values()].map((name) => `/${kind}s/${encodeURIComponent(name)}`));
+  }
+  const waitTargets = await deployServices(context, { ...request, secrets, configs, progress });
+  if (waitTargets !== undefined)
+    for (const storedVersions of [secrets, configs]) await removeOutdated(context, storedVersions);
+  return waitTargets;
+}
+
+async function createNetworks(context: Context, stack: string, requested: readonly NetworkRequest[]): Promise<void> {
+  const existing = await fetchNetworksByName(context.api, stack);
+  for (const network of requested) {
+    const found = existing.get(network.Name);
+    const keys = found === undefined ? "" : findDifferingKeys(found, network).join(", ");
+    if (keys === "") continue;
+    context.terminal.warn(
+      `network ${network.Name} differs from the file in ${keys}, but networks cannot be updated: rename it to create a new network\n`,
+    );
+  }
+  for (const network of requested.filter(({ Name }) => !existing.has(Name))) {
+    context.terminal.printLine(`Creating network ${network.Name}`);
+    try {
+      await context.api.post("/networks/create", { body: network });
+    } catch (error) {
+      // A concurrent deploy created the network first. Reuse it unchanged, like any existing network.
+      const isTaken = error instanceof ApiError && error.status === 409;
+      if (!isTaken || !(await fetchNetworksByName(context.api, stack)).has(network.Name)) throw error;
+    }
+  }
+}
+
+async function fetchNetworksByName(api: Api, stack: string): Promise<ReadonlyMap<string, Network>> {
+  const filters = encodeFilters([], { label: [`${namespaceLabel}=${stack}`] });
+  return new Map((await api.get<readonly Network[]>("/networks", { filters })).map((item) => [item.Name, item]));
+}
+
+/** Whether some but not all services were removed. If all were removed, the removal came after the deploy. */
+async function isPartiallyRemoved(api: Api, stack: string, waitTargets: readonly WaitTarget[]): Promise<boolean> {
+  const existingIds = new Set((await listStackServices(api, stack)).map(({ ID }) => ID));
+  const left = waitTargets.filter(({ id }) => existingIds.has(id));
+  return left.length > 0 && left.length < waitTargets.length;
+}
+
+async function isAnyRemoved(api: Api, paths: readonly string[]): Promise<boolean> {
+  for (const path of paths) {
+    try {
+      await api.get(path);
+    } catch (error) {
+      if (error instanceof ApiError && error.status === 404) return true;
+      throw error;
+    }
+  }
+  return false;
+}

@@ -1,0 +1,228 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Service, ServiceCreateResponse } from "../../model/api/responses.ts";
+import { type Api, ApiError } from "../api/client.ts";
+import { encodeFilters } from "../api/filters.ts";
+import { pinImage } from "../api/image.ts";
+import type { ServiceSpec } from "../api/service-spec.ts";
+import type { Context } from "../command.ts";
+import { getRequestedFiles, toServiceSpec } from "../compose/convert/service-spec.ts";
+import { imageLabel, namespaceLabel } from "../compose/convert/stack-plan.ts";
+import type { Compose } from "../compose/schema/compose-file.ts";
+import { getDependencies, getStartOrder } from "../compose/schema/depends-on.ts";
+import { CliError } from "../error.ts";
+import type { WaitTarget } from "../service/convergence.ts";
+import { resolveFileReferences } from "../service/spec/resolve.ts";
+import { sendSpec } from "../service/spec/send.ts";
+import { type WaitOptions, waitForServices } from "../service/wait.ts";
+import { indentContinuationLines } from "../text/escape.ts";
+import { withTag } from "../text/image.ts";
+import { hasFailedRun } from "./failed-job.ts";
+import { type StoredVersions, withNewestVersions } from "./secret-config.ts";
+
+/** The progress of a deploy. */
+export interface DeployProgress {
+  /** API paths of the objects that this deploy has created or updated. */
+  readonly touchedPaths: string[];
+  /** Whether the deploy has waited for a service. If so, concurrent changes to the stack are newer than this deploy. */
+  hasWaited: boolean;
+}
+
+export interface Deployment {
+  readonly stack: string;
+  readonly compose: Compose;
+  readonly secrets: StoredVersions;
+  readonly configs: StoredVersions;
+  readonly progress: DeployProgress;
+  readonly options: WaitOptions & {
+    readonly detach?: boolean | undefined;
+    readonly "resolve-image"?: string | undefined;
+  };
+  /** Returns the X-Registry-Auth header for an image. Set only with --with-registry-auth. */
+  readonly getRegistryAuth?: (image: string) => Promise<string | undefined>;
+}
+
+/**
+ * Creates or updates the services in dependency order. If a dependency fails to start, returns undefined and leaves the
+ * remaining services unchanged.
+ */
+export async function deployServices(
+  context: Context,
+  deployment: Deployment,
+): Promise<readonly WaitTarget[] | undefined> {
+  const { stack, compose, options, progress } = deployment;
+  const services = compose.services ?? {};
+  const specs = await buildSpecs(context.api, deployment);
+  const existing = new Map(
+    (await listStackServices(context.api, stack)).map((service) => [service.Spec.Name, service]),
+  );
+  const waitTargets = new Map<string, WaitTarget>();
+  const groups = options.detach === true ? [Object.keys(services)] : getStartOrder(services);
+  for (const [groupIndex, group] of groups.entries()) {
+    const needed = new Set(groupIndex === 0 ? [] : group.flatMap((key) => getDependencies(key, services)));
+    const first = [...needed].flatMap((key) => waitTargets.get(key) ?? []);
+    progress.hasWaited ||= first.length > 0;
+    if ((await waitForServices(context, first, { ...options, skipsMonitor: true })) !== 0) {
+      const left = groups
+        .slice(groupIndex)
+        .flat()
+        .map((key) => `${stack}_${key}`);
+      context.terminal.warn(`services not deployed: ${left.join(", ")}\n`);
+      return undefined;
+    }
+    for (const key of group) {
+      const spec = specs.get(key);
+      if (spec === undefined) continue;
+      const before = existing.get(spec.Name);
+      if (before !== undefined) progress.touchedPaths.push(`/services/${before.ID}`);
+      const deployed = await deployService(context, before, spec, deployment);
+      progress.touchedPaths.push(`/services/${deployed.id}`);
+      waitTargets.set(key, deployed);
+    }
+  }
+  return [...waitTargets.values()];
+}
+
+async function buildSpecs(api: Api, deployment: Deployment): Promise<ReadonlyMap<string, ServiceSpec>> {
+  const { stack, compose } = deployment;
+  const specs = new Map<string, ServiceSpec>();
+  for (const [key, service] of Object.entries(compose.services ?? {})) {
+    const requested = getRequestedFiles(stack, service, compose);
+    const secrets = await resolveFileReferences(
+      api,
+      "secret",
+      withNewestVersions(requested.secrets, deployment.secrets),
+    );
+    const configs = await resolveFileReferences(
+      api,
+      "config",
+      withNewestVersions(requested.configs, deployment.configs),
+    );
+    specs.set(key, toServiceSpec(stack, key, compose, { secrets, configs }));
+  }
+  return specs;
+}
+
+async function deployService(
+  context: Context,
+  before: Service | undefined,
+  spec: ServiceSpec,
+  { stack, options, getRegistryAuth, progress: { hasWaited } }: Deployment,
+): Promise<WaitTarget> {
+  const auth = await getRegistryAuth?.(spec.TaskTemplate.ContainerSpec.Image);
+  const resolve = options["resolve-image"] ?? "always";
+  const update = { stack, spec, auth, resolve, hasWaited };
+  if (before !== undefined) return updateService(context, before, update);
+  try {
+    return { id: await createService(context, update) };
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    if (hasWaited && error.reason.includes("update out of sequence")) throw concurrentCreateError(spec);
+    if (hasWaited || error.status !== 409) throw error;
+    // A concurrent deploy created the service first.
+    const current = (await listStackServices(context.api, stack)).find(({ Spec }) => Spec.Name === spec.Name);
+    if (current === undefined) throw error;
+    return updateService(context, current, update);
+  }
+}
+
+function concurrentCreateError({ Name }: ServiceSpec): CliError {
+  return new CliError(`service ${Name} was created by a concurrent deploy and was left unchanged`);
+}
+
+/** After a wait, a later deploy's changes must not be overwritten. */
+function getOverwriteQuery({ hasWaited }: ServiceUpdate): Readonly<Record<string, string>> {
+  return hasWaited ? { overwrite: "false" } : {};
+}
+
+async function createService(context: Context, update: ServiceUpdate): Promise<string> {
+  const { spec, auth } = update;
+  const { api, terminal } = context;
+  terminal.printLine(`Creating service ${spec.Name}`);
+  const body = await prepareSpec(context, undefined, update);
+  const { ID, Warnings } = await api.post<ServiceCreateResponse>("/services/create", {
+    query: getOverwriteQuery(update),
+    body,
+    headers: auth === undefined ? {} : { "x-registry-auth": auth },
+  });
+  for (const warning of Warnings ?? []) terminal.warn(`${indentContinuationLines(warning)}\n`);
+  return ID;
+}
+
+interface ServiceUpdate {
+  readonly stack: string;
+  readonly hasWaited: boolean;
+  readonly spec: ServiceSpec;
+  readonly auth: string | undefined;
+  readonly resolve: string;
+}
+
+async function updateService(context: Context, before: Service, update: ServiceUpdate): Promise<WaitTarget> {
+  const { spec, auth } = update;
+  const { api, terminal } = context;
+  terminal.printLine(`Updating service ${spec.Name} (id: ${before.ID})`);
+  const body = await prepareSpec(context, before, update);
+  try {
+    const rerun = before.JobStatus === undefined ? undefined : String(await hasFailedRun(api, before));
+    const query = { ...getOverwriteQuery(update), ...(rerun !== undefined && { rerun }) };
+    const sent = await sendSpec(api, before, body, { auth, query });
+    for (const warning of sent.warnings) terminal.warn(`${warning}\n`);
+    return { id: before.ID, olderUpdate: sent.before.UpdateStatus?.StartedAt, keptImage: sent.keptImage };
+  } catch (error) {
+    if (!(error instanceof CliError) || update.hasWaited) throw error;
+    // The file defines the whole service, so overwrite any change from a concurrent deploy.
+    const current = (await listStackServices(api, update.stack)).find(({ ID }) => ID === before.ID);
+    if (current === undefined || isDeepStrictEqual(current.Spec, before.Spec)) throw error;
+    return updateService(context, current, update);
+  }
+}
+
+/** Returns the file's spec with the image digest and the fields carried over from the existing service. */
+export async function prepareSpec(
+  context: Context,
+  before: Service | undefined,
+  { spec, auth, resolve }: Pick<ServiceUpdate, "spec" | "auth" | "resolve">,
+): Promise<ServiceSpec> {
+  if (before === undefined) return withImageTag(resolve === "never" ? spec : await pinSpecImage(context, spec, auth));
+  const isSameImage = before.Spec.Labels[imageLabel] === spec.Labels[imageLabel];
+  const shouldResolve = resolve === "always" || (resolve === "changed" && !isSameImage);
+  const image = before.Spec.TaskTemplate.ContainerSpec.Image;
+  const kept: ServiceSpec = {
+    ...spec,
+    TaskTemplate: {
+      ...spec.TaskTemplate,
+      // Keep the force-update counter, because changing it would restart all tasks.
+      ForceUpdate: before.Spec.TaskTemplate.ForceUpdate ?? 0,
+      ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, ...(isSameImage && !shouldResolve ? { Image: image } : {}) },
+    },
+  };
+  return withImageTag(shouldResolve ? await pinSpecImage(context, kept, auth) : kept);
+}
+
+async function pinSpecImage(
+  { api, terminal }: Context,
+  spec: ServiceSpec,
+  auth: string | undefined,
+): Promise<ServiceSpec> {
+  const { task, warning } = await pinImage(api, spec.TaskTemplate, auth);
+  if (warning !== undefined) terminal.warn(`${warning}\n`);
+  const requested = spec.TaskTemplate.Placement?.Platforms ?? [];
+  // A platform in the compose file overrides the image's platforms.
+  const placement = requested.length === 0 ? {} : { Placement: { ...task.Placement, Platforms: requested } };
+  return { ...spec, TaskTemplate: { ...task, ...placement } };
+}
+
+/** Fetches the stack's current services. */
+export function listStackServices(api: Api, stack: string): Promise<readonly Service[]> {
+  return api.get<readonly Service[]>("/services", {
+    filters: encodeFilters([], { label: [`${namespaceLabel}=${stack}`] }),
+  });
+}
+
+/** Adds the default image tag. Stored specs always have a tag, whether or not the registry was queried. */
+function withImageTag(spec: ServiceSpec): ServiceSpec {
+  const container = spec.TaskTemplate.ContainerSpec;
+  return {
+    ...spec,
+    TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: { ...container, Image: withTag(container.Image) } },
+  };
+}

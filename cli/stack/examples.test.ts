@@ -1,0 +1,118 @@
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { parse } from "yaml";
+import { parseNetworkSpec, validateNetworkSpec } from "../../model/parse/network-spec.ts";
+import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../model/parse/secret-spec.ts";
+import { validateServiceSpec } from "../../model/parse/service-check.ts";
+import { parseServiceSpec } from "../../model/parse/service-spec.ts";
+import { skein } from "../test/session.ts";
+import { type Stub, startStub } from "../test/stub.ts";
+
+/*
+ * A typical compose file from the example fixtures. `means` is the relevant subset of the `stack config` output.
+ * `problem` and `warnings` are prefixes of the expected messages.
+ */
+
+interface Example {
+  readonly compose: string;
+  /** Other files in the compose file's directory, by name. */
+  readonly files?: Readonly<Record<string, string>>;
+  readonly environment?: Readonly<Record<string, string>>;
+  readonly means?: object;
+  readonly problem?: string | readonly string[];
+  readonly warnings?: readonly string[];
+}
+
+type Objects = Readonly<
+  Record<string, { readonly external?: true | { readonly name: string }; readonly name?: string }>
+>;
+type Compose = Readonly<Record<"networks" | "secrets" | "configs", Objects | undefined>>;
+
+/** Creates the objects that the file declares as external. */
+async function makeExternal(compose: Compose): Promise<void> {
+  for (const section of ["networks", "secrets", "configs"] as const) {
+    for (const [key, { external, name = key }] of Object.entries(compose[section] ?? {})) {
+      if (external === undefined) continue;
+      const called = external === true ? name : external.name;
+      const content = section === "networks" ? ["--driver=overlay", called] : [called, fileURLToPath(import.meta.url)];
+      await skein([section.slice(0, -1), "create", ...content], { host: stub.host });
+    }
+  }
+}
+
+const fixtureDirectory = new URL("../compose/test/examples/", import.meta.url);
+const examples = readdirSync(fixtureDirectory).flatMap((name) => {
+  const entries = Object.entries(
+    parse(readFileSync(new URL(name, fixtureDirectory), "utf8")) as Readonly<Record<string, Example>>,
+  ); // The fixture format described above.
+  return entries.map(([title, example]) => [`${name}: ${title}`, example] as const);
+});
+
+let root: string;
+let stub: Stub;
+beforeAll(async () => {
+  root = mkdtempSync(join(tmpdir(), "skein-shapes-"));
+  stub = await startStub();
+});
+afterAll(async () => {
+  rmSync(root, { recursive: true, force: true });
+  await stub.stop();
+});
+
+test("covers a hundred example files", () => {
+  expect(examples.length).toBeGreaterThanOrEqual(100);
+});
+
+describe.each(examples)(
+  "%s",
+  (title, { compose, files = {}, environment = {}, means = {}, problem, warnings = [] }) => {
+    const directory = () => join(root, title.replaceAll(/\W/g, "-"), "stack");
+    const run = async (...args: readonly string[]) => {
+      const options = { host: stub.host, directory: directory(), environment: { HOME: "/home/me", ...environment } };
+      const { exitCode, stdout, stderr } = await skein(["stack", ...args], options);
+      return { exitCode, stdout, said: stderr.split("\n").filter((line) => line !== "") };
+    };
+
+    test("produces the expected output", async () => {
+      for (const [name, text] of Object.entries({ "compose.yml": compose, ...files })) {
+        mkdirSync(dirname(join(directory(), name)), { recursive: true });
+        writeFileSync(join(directory(), name), text);
+      }
+      const { exitCode, stdout, said: messages } = await run("config");
+      const expected = [...warnings, ...[problem ?? []].flat()];
+      expect(messages).toEqual(expected.map((text) => expect.stringContaining(text)));
+      expect(exitCode).toBe(problem === undefined ? 0 : 1);
+      const read = parse(stdout.replaceAll(dirname(directory()), "")) as object | null;
+      expect(read ?? {}).toMatchObject(means);
+    });
+
+    if (problem !== undefined) return; // An invalid file is neither printed nor deployed.
+
+    test("produces output that parses back to the same configuration", async () => {
+      const { stdout } = await run("config");
+      writeFileSync(join(directory(), "printed.yml"), stdout);
+      expect(await run("config", "-c", "printed.yml")).toEqual({ exitCode: 0, stdout, said: [] });
+    });
+
+    test("passes the managers' validation", async () => {
+      await makeExternal(parse((await run("config")).stdout) as Compose); // The output format of `stack config`.
+      stub.requests.length = 0;
+      const { exitCode, said: messages } = await run("deploy", "-d", "--resolve-image", "never", "test");
+      // The stub already has this network, regardless of the file's settings.
+      const fileWarnings = messages.filter((line) => !line.startsWith("network test_default differs"));
+      expect({ exitCode, said: fileWarnings }).toEqual({
+        exitCode: 0,
+        said: warnings.map((text) => expect.stringContaining(text)),
+      });
+      for (const { call, body } of stub.writes()) {
+        if (call === "POST /networks/create") validateNetworkSpec(parseNetworkSpec(body));
+        if (call === "POST /secrets/create") validateSecretOrConfigSpec("secret", parseSecretOrConfigSpec(body));
+        if (call === "POST /configs/create") validateSecretOrConfigSpec("config", parseSecretOrConfigSpec(body));
+        if (call === "POST /services/create") validateServiceSpec(parseServiceSpec(body));
+      }
+    });
+  },
+);

@@ -1,0 +1,163 @@
+import { isDeepStrictEqual } from "node:util";
+import type { SecretOrConfig } from "../../model/api/responses.ts";
+import type { SecretOrConfigSpec } from "../../model/service/secret.ts";
+import { type Api, ApiError } from "../api/client.ts";
+import { encodeFilters } from "../api/filters.ts";
+import type { Context } from "../command.ts";
+import type { RequestedFile } from "../service/spec/attachment.ts";
+import { indentContinuationLines } from "../text/escape.ts";
+import { removeIfExists } from "./remove.ts";
+
+type Kind = "secret" | "config";
+
+/** The label on later versions of a secret or config. Its value is the name of the first version. */
+export const versionLabel = "skein.version-of";
+
+/** The stored secrets or configs of a stack. */
+export interface StoredVersions {
+  readonly kind: Kind;
+  /** Maps the name in the compose file to the name of the newest version. */
+  readonly renamed: ReadonlyMap<string, string>;
+  /** All versions except the newest two, because a rollback needs the second newest. */
+  readonly outdated: readonly SecretOrConfig[];
+}
+
+/**
+ * Stores the secrets or configs. Their content is immutable, so a changed file becomes a new version with a numeric
+ * suffix. Deploying a service with the new name then triggers an update.
+ */
+export async function storeFiles(
+  context: Context,
+  kind: Kind,
+  specs: readonly SecretOrConfigSpec[],
+): Promise<StoredVersions> {
+  const renamed = new Map<string, string>();
+  const outdated: SecretOrConfig[] = [];
+  for (const spec of specs) {
+    const { name, older } = await storeFile(context, kind, spec);
+    renamed.set(spec.Name, name);
+    outdated.push(...older);
+  }
+  return { kind, renamed, outdated };
+}
+
+interface StoredFile {
+  readonly name: string;
+  /** All versions except the newest two. */
+  readonly older: readonly SecretOrConfig[];
+}
+
+async function storeFile(context: Context, kind: Kind, spec: SecretOrConfigSpec): Promise<StoredFile> {
+  const { api, terminal } = context;
+  const versions = await listVersions(api, kind, spec.Name);
+  const newest = versions.at(-1);
+  try {
+    if (newest !== undefined && (await tryUpdateLabels(api, kind, newest, spec))) {
+      return { name: newest.Spec.Name, older: versions.slice(0, -2) };
+    }
+    const next = getNextVersionName(spec, newest);
+    terminal.printLine(`Creating ${kind} ${next}`);
+    await api.post(`/${kind}s/create`, { body: toVersionSpec(spec, next) });
+    return { name: next, older: versions.slice(0, -1) };
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    // A concurrent deploy may have stored a newer version.
+    const current = (await listVersions(api, kind, spec.Name)).at(-1);
+    if (current?.ID === newest?.ID && current?.Version.Index === newest?.Version.Index) throw error;
+    return await storeFile(context, kind, spec);
+  }
+}
+
+function getNextVersionName({ Name }: SecretOrConfigSpec, newest: SecretOrConfig | undefined): string {
+  return newest === undefined ? Name : `${Name}.${getVersionNumber(newest) + 1}`;
+}
+
+export interface FilePreview extends StoredFile {
+  readonly effect: "create" | "change" | "keep";
+  /** Absent if the object does not exist yet. */
+  readonly id?: string;
+}
+
+/**
+ * Predicts the result of `storeFile`. Managers never return a secret's content, so this sends an update with the
+ * existing labels. The update changes nothing, and is rejected if the content differs.
+ */
+export async function previewFile(api: Api, kind: Kind, spec: SecretOrConfigSpec): Promise<FilePreview> {
+  const versions = await listVersions(api, kind, spec.Name);
+  const newest = versions.at(-1);
+  if (newest === undefined || !(await tryUpdateLabels(api, kind, newest, { ...spec, Labels: newest.Spec.Labels }))) {
+    return { effect: "create", name: getNextVersionName(spec, newest), older: versions.slice(0, -1) };
+  }
+  const { Name: name, Labels } = newest.Spec;
+  const effect = isDeepStrictEqual(toVersionSpec(spec, name).Labels, Labels) ? "keep" : "change";
+  return { effect, name, id: newest.ID, older: versions.slice(0, -2) };
+}
+
+/** Points a service's references at the newest versions. */
+export function withNewestVersions(
+  requested: readonly RequestedFile[],
+  { renamed }: StoredVersions,
+): readonly RequestedFile[] {
+  return requested.map((file) => ({ ...file, source: renamed.get(file.source) ?? file.source }));
+}
+
+/** Removes outdated versions after all services have been updated. Versions that another stack still uses are kept. */
+export async function removeOutdated({ api, terminal }: Context, { kind, outdated }: StoredVersions): Promise<void> {
+  for (const { ID, Spec } of outdated) {
+    try {
+      await removeIfExists(api, `/${kind}s/${ID}`);
+      terminal.printLine(`Removing outdated ${kind} ${Spec.Name}`);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      // This does not fail the deploy. The next deploy retries the removal.
+      if (!error.reason.includes("is in use"))
+        terminal.warn(`warning: failed to remove ${kind} ${Spec.Name}: ${indentContinuationLines(error.reason)}\n`);
+    }
+  }
+}
+
+/** Lists all versions, oldest first. */
+async function listVersions(api: Api, kind: Kind, name: string): Promise<readonly SecretOrConfig[]> {
+  const first = await findByName(api, kind, name);
+  const filters = encodeFilters([], { label: [`${versionLabel}=${name}`] });
+  const later = await api.get<readonly SecretOrConfig[]>(`/${kind}s`, { filters });
+  const own = later.filter(({ Spec }) => Spec.Labels[versionLabel] === name);
+  return [...(first === undefined ? [] : [first]), ...own].toSorted(
+    (left, right) => getVersionNumber(left) - getVersionNumber(right),
+  );
+}
+
+function getVersionNumber({ Spec }: SecretOrConfig): number {
+  const first = Spec.Labels[versionLabel];
+  return first === undefined ? 1 : Number(Spec.Name.slice(first.length + 1));
+}
+
+function toVersionSpec(spec: SecretOrConfigSpec, name: string): SecretOrConfigSpec {
+  return name === spec.Name ? spec : { ...spec, Name: name, Labels: { ...spec.Labels, [versionLabel]: spec.Name } };
+}
+
+/** Updates a version's labels. Returns false if the immutable content differs. */
+async function tryUpdateLabels(
+  api: Api,
+  kind: Kind,
+  { ID, Version, Spec }: SecretOrConfig,
+  spec: SecretOrConfigSpec,
+): Promise<boolean> {
+  try {
+    const query = { version: String(Version.Index) };
+    await api.post(`/${kind}s/${ID}/update`, { query, body: toVersionSpec(spec, Spec.Name) });
+    return true;
+  } catch (error) {
+    if (error instanceof ApiError && error.reason.includes("only updates to Labels are allowed")) return false;
+    throw error;
+  }
+}
+
+async function findByName(api: Api, kind: Kind, name: string): Promise<SecretOrConfig | undefined> {
+  try {
+    return await api.get<SecretOrConfig>(`/${kind}s/${encodeURIComponent(name)}`);
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 404) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,15 @@
+import type { Node, Swarm } from "../../model/api/responses.ts";
+import type { Api } from "../api/client.ts";
+import { escapeLine } from "../text/escape.ts";
+
+/** Formats the instructions for joining as a worker or manager through the manager `nodeId`. */
+export async function formatJoinInstructions(api: Api, nodeId: string, role: "worker" | "manager"): Promise<string> {
+  const node = await api.get<Node>(`/nodes/${encodeURIComponent(nodeId)}`);
+  const swarm = await api.get<Swarm>("/swarm");
+  const token = role === "worker" ? swarm.JoinTokens.Worker : swarm.JoinTokens.Manager;
+  const address = node.ManagerStatus?.Addr ?? "";
+  return (
+    `To add a ${role} to this swarm, run the following command:\n\n` +
+    `    ${escapeLine(`skein swarm join --token ${token} ${address}`)}\n\n`
+  );
+}

@@ -1,0 +1,74 @@
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import type { Duplex } from "node:stream";
+import { type ApiAccess, proxyRequest } from "./api-proxy.ts";
+import { BrowserSession } from "./session.ts";
+import { createStaticHandler } from "./static-files.ts";
+import { openTerminal } from "./terminal.ts";
+
+export interface DashboardOptions {
+  /** The directory of the built UI. */
+  readonly uiDirectory: string;
+  readonly api: ApiAccess;
+  /** Generates an unguessable random string. */
+  readonly generateSecret: () => string;
+}
+
+export interface Dashboard {
+  /** A one-time link that signs in one browser. */
+  readonly link: string;
+  close(): Promise<void>;
+}
+
+/** Serves the dashboard on localhost. Only the browser that opens the link gets API access. */
+export async function openDashboard({ uiDirectory, api, generateSecret }: DashboardOptions): Promise<Dashboard> {
+  const serveStatic = createStaticHandler(uiDirectory);
+  const server = createServer();
+  const port = await listen(server);
+  const host = `127.0.0.1:${port}`;
+  const browserSession = new BrowserSession(host, generateSecret);
+  server.on("request", (request: IncomingMessage, response: ServerResponse) => {
+    const { url = "/", method } = request;
+    if (!browserSession.hasExpectedHost(request)) response.writeHead(421).end();
+    else if (url.startsWith("/api/") && !browserSession.isAuthenticated(request)) response.writeHead(401).end();
+    else if (url.startsWith("/api/")) proxyRequest(request, response, api);
+    else if (url === "/open" && method === "POST") redeemTicket(request, response, browserSession);
+    else serveStatic(request, response);
+  });
+  const terminals = new Set<Duplex>();
+  server.on("upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {
+    terminals.add(socket);
+    socket.once("close", () => terminals.delete(socket));
+    if (!browserSession.isAuthenticated(request) || !openTerminal(request, socket, head, api)) socket.destroy();
+  });
+  return {
+    link: `http://${host}/#open=${browserSession.ticket}`,
+    close: () =>
+      new Promise((resolve) => {
+        server.close(() => resolve());
+        server.closeAllConnections();
+        for (const socket of terminals) socket.destroy();
+      }),
+  };
+}
+
+const ticketBytesMax = 100;
+
+function redeemTicket(request: IncomingMessage, response: ServerResponse, browserSession: BrowserSession): void {
+  let ticket = "";
+  request.setEncoding("utf8").on("data", (part: string) => {
+    ticket += part;
+    if (ticket.length > ticketBytesMax) request.destroy();
+  });
+  request.on("end", () => {
+    const session = browserSession.redeem(ticket);
+    response.writeHead(session === undefined ? 401 : 200, { "cache-control": "no-store" }).end(session);
+  });
+}
+
+function listen(server: Server): Promise<number> {
+  return new Promise((resolve, reject) => {
+    server.once("error", reject);
+    server.listen({ host: "127.0.0.1", port: 0 }, () => resolve((server.address() as AddressInfo).port)); // The server listens on TCP.
+  });
+}

@@ -1,0 +1,70 @@
+import { type ReactNode, useState } from "react";
+import type { Warnings } from "../../../../model/api/responses.ts";
+import { accessRoles } from "../../../../model/cluster/access.ts";
+import { callApi } from "../data/api.ts";
+import { Action } from "./action.tsx";
+import { Field } from "./field.tsx";
+import { quoteShellArgument } from "./format.ts";
+
+export interface NewToken {
+  readonly name: string;
+  readonly token: string;
+  readonly warnings: readonly string[];
+}
+
+const nanosPerDay = 86_400e9;
+
+/** Generates the token in the browser. As with the CLI, managers receive only its digest. */
+export function GrantToken({ onGranted }: { readonly onGranted: (granted: NewToken) => void }): ReactNode {
+  const [name, setName] = useState("");
+  const [role, setRole] = useState("view");
+  const [stacksInput, setStacksInput] = useState("");
+  const [days, setDays] = useState("90");
+  const stacks = role === "admin" ? [] : stacksInput.split(/[\s,]+/).filter((stack) => stack !== "");
+  const grant = async (): Promise<void> => {
+    const token = `skein_${toHex(crypto.getRandomValues(new Uint8Array(32)))}`;
+    const Digest = toHex(new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(token))));
+    const body = {
+      Name: name,
+      Role: role,
+      Credential: { Kind: "token", Digest },
+      ...(stacks.length > 0 && { Stacks: stacks }),
+      ...(days !== "" && { ExpiresIn: Number(days) * nanosPerDay }),
+    };
+    const data = await callApi<Warnings>("/skein/v1/access", { method: "POST", body });
+    onGranted({ name, token, warnings: data.Warnings ?? [] });
+    setName("");
+  };
+  const flags = [
+    `--role ${role}`,
+    ...stacks.map((stack) => `--stack ${quoteShellArgument(stack)}`),
+    ...(days === "" ? [] : [`--expires ${days}d`]),
+  ];
+  return (
+    <Action
+      requiresAdmin
+      label="Grant access"
+      description="Creates a token for the dashboard and the API. Any existing grant with the same name is replaced."
+      command={`skein access grant ${quoteShellArgument(name || "NAME")} ${flags.join(" ")} --token`}
+      run={grant}
+    >
+      <Field label="Name" required value={name} set={setName} />
+      <label className="field">
+        <span>Role</span>
+        <select value={role} onChange={({ target }) => setRole(target.value)}>
+          {accessRoles.map((item) => (
+            <option key={item}>{item}</option>
+          ))}
+        </select>
+      </label>
+      {role !== "admin" && (
+        <Field label="Restrict to stacks" placeholder="all" value={stacksInput} set={setStacksInput} />
+      )}
+      <Field label="Expires in (days)" type="number" min={1} placeholder="never" value={days} set={setDays} />
+    </Action>
+  );
+}
+
+function toHex(bytes: Uint8Array): string {
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+}

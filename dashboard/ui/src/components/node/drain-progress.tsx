@@ -1,0 +1,80 @@
+import type { ReactNode } from "react";
+import { Link } from "wouter";
+import type { LiveNode, LiveTask } from "../../../../../model/api/live.ts";
+import type { Task } from "../../../../../model/api/responses.ts";
+import { withFilters } from "../../data/api.ts";
+import { groupTasksBy, isRunning } from "../../data/derive.ts";
+import { useCluster } from "../../data/live.ts";
+import { useFetch } from "../../data/use-fetch.ts";
+import { Badge, type Tone } from "../common.tsx";
+import { pluralize } from "../format.ts";
+
+const movesShownMax = 30;
+
+/** Shows the tasks that remain on a draining node, and the moved tasks that are not running yet. */
+export function DrainProgress({ node }: { readonly node: LiveNode }): ReactNode {
+  const cluster = useCluster();
+  // A drained node gets no new tasks, so one request is enough.
+  const { data } = useFetch<readonly Task[]>(withFilters("/tasks", { node: node.id }));
+  // A user restricted to some stacks would see the node as empty too early.
+  if (data === undefined || cluster.caller?.stacks !== undefined) return undefined;
+  const tasksByService = groupTasksBy(cluster, "service");
+  const slots = new Map(data.map((task) => [`${task.ServiceID} ${task.Slot}`, task]));
+  const moves = [...slots.values()].flatMap(({ ID, ServiceID, Slot = 0 }) => {
+    const service = cluster.tables.service.get(ServiceID);
+    const tasks = (tasksByService.get(ServiceID) ?? []).filter(({ slot }) => slot === Slot);
+    const move = getMoveProgress(Slot === 0 ? tasks.filter((task) => task.node === node.id) : tasks, node.id);
+    return service === undefined || move === undefined ? [] : [{ ...move, id: ID, service, slot: Slot }];
+  });
+  const left = moves.filter(({ isOnNode }) => isOnNode).length;
+  return (
+    <section className="panel" aria-label="Drain">
+      <div className="title">
+        <h2>{left === 0 ? "Drained" : "Draining"}</h2>
+        <span role="status">
+          {left === 0 ? `No tasks are running on ${node.name}.` : `${pluralize(left, "task")} remaining.`}
+        </span>
+      </div>
+      {moves.length > 0 && <progress aria-label="Tasks moved" value={slots.size - moves.length} max={slots.size} />}
+      <ul className="steps">
+        {moves
+          .toSorted((item, other) => item.tone.localeCompare(other.tone))
+          .slice(0, movesShownMax)
+          .map(({ id, service, slot, tone, label, reason }) => (
+            <li key={id}>
+              <Link href={`/services/${service.id}`}>
+                {service.name}.{slot || node.name}
+              </Link>
+              <Badge tone={tone}>{label}</Badge>
+              <span className="said soft">{reason}</span>
+            </li>
+          ))}
+      </ul>
+    </section>
+  );
+}
+
+interface Move {
+  readonly isOnNode: boolean;
+  readonly tone: Tone;
+  readonly label: string;
+  readonly reason?: string;
+}
+
+/** Returns a slot's drain progress, or undefined once its task has moved. */
+function getMoveProgress(tasks: readonly LiveTask[], node: string): Move | undefined {
+  const alive = tasks.filter(({ state }) => !["complete", "shutdown", "failed", "rejected"].includes(state));
+  const localTask = alive.find((task) => task.node === node && task.state !== "pending" && !task.isAway);
+  const next = alive.find((task) => task !== localTask && task.desired !== "shutdown" && !isRunning(task));
+  const isOnNode = localTask !== undefined;
+  if (next?.error !== undefined)
+    return {
+      isOnNode,
+      tone: "bad",
+      label: next.state === "pending" ? "cannot be scheduled" : "failed to start",
+      reason: next.error,
+    };
+  if (localTask?.desired === "shutdown") return { isOnNode, tone: "busy", label: "stopping" };
+  if (next !== undefined) return { isOnNode, tone: "busy", label: "starting on another node" };
+  return localTask && { isOnNode, tone: "off", label: "waiting to move" };
+}

@@ -1,0 +1,70 @@
+import { type ReactNode, useState } from "react";
+import type { LiveNode } from "../../../../../model/api/live.ts";
+import type { Outage as OutageResponse, ServiceOutage } from "../../../../../model/api/responses.ts";
+import { useCluster } from "../../data/live.ts";
+import { useFetch } from "../../data/use-fetch.ts";
+import { CommandLine } from "../common.tsx";
+import { pluralize, quoteShellArgument } from "../format.ts";
+
+/** Simulates a failure of the node. The simulation is requested only when the section is expanded. */
+export function Outage({ node }: { readonly node: LiveNode }): ReactNode {
+  const [isOpen, setOpen] = useState(false);
+  const { caller } = useCluster();
+  if (caller?.role !== "admin") return undefined;
+  return (
+    <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
+      <summary>What if {node.name} fails?</summary>
+      {isOpen && <OutageImpact node={node} />}
+      <CommandLine text={`skein node outage ${quoteShellArgument(node.name)}`} />
+    </details>
+  );
+}
+
+export function OutageImpact({
+  node: { id, name },
+  isDrain = false,
+}: {
+  readonly node: LiveNode;
+  readonly isDrain?: boolean;
+}): ReactNode {
+  const { tables } = useCluster();
+  const { data, error } = useFetch<OutageResponse>(`/skein/v1/nodes/${id}/outage?drain=${isDrain}`);
+  if (error !== "") return <p className="error">{error}</p>;
+  if (data === undefined) return <p className="soft">Simulating…</p>;
+  if (isDrain && data.Drain !== true)
+    return <p className="soft">The leader's version does not support simulating a drain.</p>;
+  const { Services, KeepsMajority } = data;
+  const isGlobal = ({ ServiceID }: ServiceOutage): boolean =>
+    tables.service.get(ServiceID)?.mode.startsWith("global") === true;
+  const isStuck = (service: ServiceOutage): boolean => service.Reasons.length > 0 && !isGlobal(service);
+  return (
+    <>
+      {!KeepsMajority && (
+        <p className="error">
+          The managers would lose quorum. Running tasks would continue, but no changes or rescheduling would be possible
+          until {name} returns.
+        </p>
+      )}
+      {Services.length === 0 && <p>No service would lose a task.</p>}
+      <ul className="consequences">
+        {Services.toSorted((left, right) => Number(isStuck(right)) - Number(isStuck(left))).map((service) => (
+          <li key={service.ServiceID} className={isStuck(service) ? "error" : undefined}>
+            <b>{service.ServiceName}</b>:{" "}
+            {isGlobal(service) ? "the task on this node would stop (global service)." : describeImpact(service)}
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}
+
+function describeImpact({ Tasks, Moves, Reasons }: ServiceOutage): string {
+  const moved = Moves.reduce((sum, move) => sum + move.Tasks, 0);
+  const missing = Tasks - moved;
+  const destinations = Moves.map((move) => (move.Tasks === 1 ? move.Hostname : `${move.Hostname} (${move.Tasks})`));
+  const parts = [
+    ...(moved === 0 ? [] : [`${pluralize(moved, "task")} would start on ${destinations.join(", ")}`]),
+    ...(missing === 0 ? [] : [`${pluralize(missing, "task")} could not be scheduled: ${Reasons.join("; ")}`]),
+  ];
+  return `${parts.join("; ")}.`;
+}

@@ -1,0 +1,122 @@
+import { memo, type ReactNode } from "react";
+import { Link } from "wouter";
+import { compare, isJob, type ServiceRow } from "../../data/derive.ts";
+import { useClusterSelector } from "../../data/live.ts";
+import { Badge, getTaskTone, RelativeTime, StackLink, TaskSquares, type Tone } from "../common.tsx";
+import { stripStackPrefix } from "../format.ts";
+import { splitIntoSections, TableSection } from "../table-section.tsx";
+
+interface ServiceTableProps {
+  readonly rows: readonly ServiceRow[];
+  /** Hides the stack headings, because the page already names the stack. */
+  readonly isOneStack?: boolean;
+}
+
+/** Lists services grouped by stack. */
+export function ServiceTable({ rows, isOneStack = false }: ServiceTableProps): ReactNode {
+  const stacks = [...Map.groupBy(rows, ({ service }) => service.stack)].sort(([left], [right]) => compare(left, right));
+  let rowCount = 0;
+  const parts = stacks.flatMap(([stack, stackRows]) => {
+    const sections = splitIntoSections(stackRows, rowCount);
+    rowCount += stackRows.length;
+    return sections.map((part, at) => ({ ...part, stack, at }));
+  });
+  if (rows.length === 0) {
+    return (
+      <p className="empty">
+        No services yet. To deploy a stack, run: <code>skein stack deploy -c compose.yml NAME</code>
+      </p>
+    );
+  }
+  return (
+    <table className="services">
+      <thead>
+        <tr>
+          <th scope="col">Service</th>
+          <th scope="col">State</th>
+          <th scope="col">Tasks</th>
+          <th scope="col">Image</th>
+          <th scope="col">Ports</th>
+          <th scope="col">Updated</th>
+        </tr>
+      </thead>
+      {parts.map(({ stack, at, rows: part, before }) => (
+        <TableSection
+          key={`${stack}/${at}`}
+          rows={part}
+          before={before}
+          renderRow={renderRow}
+          heading={isOneStack || stack === "" || at > 0 ? undefined : <StackRow stack={stack} />}
+        />
+      ))}
+    </table>
+  );
+}
+
+function StackRow({ stack }: { readonly stack: string }): ReactNode {
+  return (
+    <tr className="group">
+      <th colSpan={6} scope="rowgroup">
+        Stack <StackLink name={stack} />
+      </th>
+    </tr>
+  );
+}
+
+function renderRow(row: ServiceRow): ReactNode {
+  return <Row key={row.service.id} row={row} />;
+}
+
+const Row = memo(function Row({ row }: { readonly row: ServiceRow }): ReactNode {
+  const { service, tasks, running, desired } = row;
+  const shown = stripStackPrefix(service.name, service.stack);
+  return (
+    <tr>
+      <th scope="row">
+        <Link href={`/services/${service.id}`}>{shown}</Link>
+      </th>
+      <td>
+        <ServiceState row={row} />
+      </td>
+      <td className="count">
+        {isJob(service) ? "job" : `${running}/${desired}`} <TaskSquares tasks={tasks} />
+      </td>
+      <td className="image">{service.image}</td>
+      <td>{service.ports.join(" ")}</td>
+      <td className="soft">
+        <RelativeTime at={service.updatedAt} />
+      </td>
+    </tr>
+  );
+});
+
+/** Shows a service's status as a badge. */
+export function ServiceState({ row }: { readonly row: ServiceRow }): ReactNode {
+  const { service } = row;
+  const hasProblem = useClusterSelector(({ problems }) => problems.some(({ about }) => about.id === service.id));
+  const [tone, label] =
+    isJob(service) && !service.isStopped ? getJobStatus(row, hasProblem) : getServiceStatus(row, hasProblem);
+  return <Badge tone={tone}>{label}</Badge>;
+}
+
+function getServiceStatus(
+  { service, tasks, running, desired }: ServiceRow,
+  hasProblem: boolean,
+): readonly [Tone, string] {
+  const update = service.update?.state;
+  if (service.isStopped) return ["off", "stopped"];
+  if (update === "paused" || update === "rollback_paused") return ["bad", "paused"];
+  if (update === "updating" || update === "rollback_started")
+    return ["busy", update === "updating" ? "updating" : "rolling back"];
+  if (running === 0) return tasks.length === 0 && !hasProblem ? ["off", "no tasks"] : ["bad", "not running"];
+  if (running < desired) return ["busy", "degraded"];
+  return hasProblem ? ["busy", "warning"] : ["good", "running"];
+}
+
+function getJobStatus({ service, tasks, running }: ServiceRow, hasProblem: boolean): readonly [Tone, string] {
+  if (running > 0) return ["busy", "running"];
+  if (hasProblem) return ["bad", tasks.some(({ state }) => state === "pending") ? "pending" : "failed"];
+  if (tasks.some((task) => getTaskTone(task) === "busy")) return ["busy", "starting"];
+  if (!service.isScheduled) return ["good", "complete"];
+  return ["off", service.nextRun === undefined ? "suspended" : "scheduled"];
+}

@@ -1,0 +1,101 @@
+import type { ReactNode } from "react";
+import { Link } from "wouter";
+import type { LiveService, LiveTask } from "../../../../../model/api/live.ts";
+import type { Service, Task } from "../../../../../model/api/responses.ts";
+import { callApi, withFilters } from "../../data/api.ts";
+import { isRunning, type ServiceRow } from "../../data/derive.ts";
+import { useFetch } from "../../data/use-fetch.ts";
+import { Action } from "../action.tsx";
+import { Badge, NodeLink, RelativeTime, type Tone } from "../common.tsx";
+
+const stepsShownMax = 12;
+
+export function isUpdating({ update }: LiveService): boolean {
+  return update !== undefined && !update.state.endsWith("completed");
+}
+
+interface Step {
+  /** The slot's new task, or its old task until the new task exists. */
+  readonly task: LiveTask;
+  readonly tone: Tone;
+  readonly label: string;
+}
+
+/** Shows the progress of an update or rollback for each slot. */
+export function UpdateSteps({ row: { service, tasks } }: { readonly row: ServiceRow }): ReactNode {
+  const { id, name, update, revision } = service;
+  // Tasks become outdated only when the spec changes, so the live state is enough between revisions.
+  const { data } = useFetch<readonly Task[]>(
+    withFilters("/tasks", { service: id, "_up-to-date": "false" }),
+    `${revision} ${update?.state}`,
+  );
+  if (data === undefined || update === undefined) return undefined;
+  const outdated = new Set(data.map(({ ID }) => ID));
+  const slots = Map.groupBy(
+    tasks.filter(({ desired }) => desired !== "remove"),
+    ({ slot, node }) => slot || node,
+  );
+  const steps = [...slots.values()].flatMap((slotTasks) => getSlotStep(slotTasks, outdated) ?? []);
+  const done = steps.filter(({ tone }) => tone === "good").length;
+  const shown = steps.length <= stepsShownMax ? steps : steps.filter(({ tone }) => tone === "busy" || tone === "bad");
+  const isRollback = update.state.startsWith("rollback");
+  const title = `${isRollback ? "Rollback" : "Update"} of ${name}`;
+  return (
+    <section className="panel" aria-label={title}>
+      <div className="title">
+        <h2>{title}</h2>
+        <span role="status">
+          {done} of {steps.length} tasks replaced
+        </span>
+        <span className="soft">
+          started <RelativeTime at={update.at} /> ago
+        </span>
+        <div className="actions">{!isRollback && <RollBack service={service} />}</div>
+      </div>
+      <progress aria-label="Tasks replaced" value={done} max={steps.length} />
+      <ol className="steps">
+        {shown.slice(0, stepsShownMax).map(({ task, tone, label }) => (
+          <li key={task.slot || task.node}>
+            <span>
+              <Link href={`/tasks/${task.id}`}>Task {task.slot || ""}</Link>
+              {task.node !== undefined && (
+                <>
+                  {" "}
+                  on <NodeLink id={task.node} />
+                </>
+              )}
+            </span>
+            <Badge tone={tone}>{label}</Badge>
+            {tone === "bad" && <span className="said soft">{task.error}</span>}
+          </li>
+        ))}
+      </ol>
+    </section>
+  );
+}
+
+function getSlotStep(tasks: readonly LiveTask[], outdated: ReadonlySet<string>): Step | undefined {
+  const old = tasks.find(({ id, isAway }) => outdated.has(id) && !isAway);
+  const task = tasks.find(({ id, desired }) => !outdated.has(id) && desired !== "shutdown");
+  if (task === undefined) return old && { task: old, tone: "off", label: "waiting" };
+  if (!isRunning(task) && task.error !== undefined) return { task, tone: "bad", label: "new task failed to start" };
+  if (old?.desired === "shutdown" && isRunning(old)) return { task, tone: "busy", label: "stopping old task" };
+  return isRunning(task)
+    ? { task, tone: "good", label: "replaced" }
+    : { task, tone: "busy", label: `new task is ${task.state}` };
+}
+
+export function RollBack({ service: { id, name } }: { readonly service: Pick<LiveService, "id" | "name"> }): ReactNode {
+  const run = async (): Promise<void> => {
+    const { Version, Spec } = await callApi<Service>(`/services/${id}`);
+    await callApi(`/services/${id}/update?version=${Version.Index}&rollback=previous`, { method: "POST", body: Spec });
+  };
+  return (
+    <Action
+      label="Roll back"
+      description={`Rolls ${name} back to its spec before this update.`}
+      command={`skein service rollback ${name}`}
+      run={run}
+    />
+  );
+}

@@ -1,0 +1,32 @@
+import type { CSSProperties, ReactNode } from "react";
+import { splitIntoSections, TableSection } from "./table-section.tsx";
+
+interface TableProps<Row> {
+  /** Maps column titles to CSS grid widths. */
+  readonly columns: Readonly<Record<string, string>>;
+  readonly rows: readonly Row[];
+  /** Renders a keyed `tr`. */
+  readonly renderRow: (row: Row) => ReactNode;
+  /** Shown instead of the table when there are no rows. */
+  readonly empty: ReactNode;
+}
+
+export function Table<Row>({ columns, rows, renderRow, empty }: TableProps<Row>): ReactNode {
+  if (rows.length === 0) return <p className="empty">{empty}</p>;
+  return (
+    <table style={{ "--columns": Object.values(columns).join(" ") } as CSSProperties}>
+      <thead>
+        <tr>
+          {Object.keys(columns).map((title) => (
+            <th key={title} scope="col">
+              {title}
+            </th>
+          ))}
+        </tr>
+      </thead>
+      {splitIntoSections(rows).map((part) => (
+        <TableSection key={part.before} {...part} renderRow={renderRow} />
+      ))}
+    </table>
+  );
+}

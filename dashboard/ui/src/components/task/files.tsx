@@ -1,0 +1,135 @@
+import { type ReactNode, useEffect, useRef, useState } from "react";
+import { Link, useLocation, useSearch } from "wouter";
+import {
+  downloadPath,
+  type Entry,
+  getBaseName,
+  type PathContent,
+  previewBytesMax,
+  readPath,
+} from "../../data/files.ts";
+import { formatBytes } from "../amount.ts";
+import { CommandLine } from "../common.tsx";
+import "./files.css";
+
+/** A file browser for a container, with downloads. The path is stored in the URL. */
+export function Files({ container }: { readonly container: string }): ReactNode {
+  useSearch(); // Called only to re-render, because its result is decoded twice, which breaks names that contain "%".
+  const names = new URLSearchParams(location.search).get("path")?.match(/[^/]+/g) ?? [];
+  const paths = names.map((_, at) => `/${names.slice(0, at + 1).join("/")}`);
+  const path = paths.at(-1) ?? "/";
+  return (
+    <div className="files">
+      <nav aria-label="Path">
+        <PathLink path="/">Container</PathLink>
+        {paths.map((item) => (
+          <span key={item}>
+            {" "}
+            / <PathLink path={item}>{getBaseName(item)}</PathLink>
+          </span>
+        ))}
+      </nav>
+      <Content key={`${container}${path}`} container={container} path={path} />
+    </div>
+  );
+}
+
+function PathLink({ path, children }: { readonly path: string; readonly children: ReactNode }): ReactNode {
+  const [page] = useLocation();
+  return <Link href={`${page}?path=${encodeURIComponent(path).replaceAll("%2F", "/")}`}>{children}</Link>;
+}
+
+function Content({ container, path }: { readonly container: string; readonly path: string }): ReactNode {
+  const [found, setFound] = useState<PathContent>();
+  const [error, setError] = useState<Error>();
+  const [isSaving, setSaving] = useState(false);
+  const unmountSignal = useRef(AbortSignal.abort());
+  useEffect(() => {
+    const controller = new AbortController();
+    const { signal } = controller;
+    unmountSignal.current = signal;
+    readPath({ container, path, signal }).then(setFound, (failure: Error) => signal.aborted || setError(failure));
+    return () => controller.abort();
+  }, [container, path]);
+  const failure = error && (
+    <p className="error" role="alert">
+      {error.message}
+    </p>
+  );
+  if (found === undefined) return failure ?? <p className="empty">Loading…</p>;
+  const isDirectory = found.kind === "directory";
+  const download = (): void => {
+    setSaving(true);
+    setError(undefined);
+    downloadPath({ container, path: found.path, signal: unmountSignal.current }, found.kind)
+      .then((content) => save(content, isDirectory ? `${getBaseName(path)}.tar` : getBaseName(path)))
+      .catch(setError)
+      .finally(() => setSaving(false));
+  };
+  return (
+    <>
+      <div className="download">
+        <CommandLine text={`docker cp ${shellWord(`${container.slice(0, 12)}:${found.path}`)} .`} />
+        <button type="button" disabled={isSaving} onClick={download}>
+          {isSaving ? "Downloading…" : `Download (${isDirectory ? "tar" : formatBytes(found.size)})`}
+        </button>
+      </div>
+      {failure}
+      {isDirectory ? <DirectoryListing {...found} /> : <FilePreview {...found} />}
+    </>
+  );
+}
+
+function DirectoryListing({
+  path,
+  entries,
+  isComplete: isWhole,
+}: PathContent & { readonly kind: "directory" }): ReactNode {
+  if (entries.length === 0) return <p className="empty">This directory is empty.</p>;
+  const rank = ({ kind }: Entry): number => (kind === "directory" ? 0 : 1);
+  const sorted = entries.toSorted(
+    (unmountSignal, right) => rank(unmountSignal) - rank(right) || unmountSignal.name.localeCompare(right.name),
+  );
+  const dates = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
+  return (
+    <>
+      {!isWhole && (
+        <p className="soft">
+          This directory is too large to list completely. To open a specific path, enter it in the URL.
+        </p>
+      )}
+      <ul aria-label="Files">
+        {sorted.map(({ name, kind, size, modifiedAt }) => (
+          <li key={name}>
+            <PathLink path={`${path === "/" ? "" : path}/${name}`}>
+              {kind === "directory" ? <b>{name}/</b> : name}
+            </PathLink>
+            <span>{kind === "file" ? formatBytes(size) : kind}</span>
+            <time>{new Date(modifiedAt).getTime() > 0 && dates.format(modifiedAt)}</time>
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}
+
+function FilePreview({ text, size }: PathContent & { readonly kind: "file" }): ReactNode {
+  if (!text) return <p className="empty">This file is {text === "" ? "empty" : "binary"}.</p>;
+  return (
+    <>
+      {size > previewBytesMax && <p className="soft">Showing the first {formatBytes(previewBytesMax)}.</p>}
+      <pre>{text}</pre>
+    </>
+  );
+}
+
+function save(content: Blob, name: string): void {
+  const href = URL.createObjectURL(content);
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+  URL.revokeObjectURL(href);
+}
+
+/** File names are untrusted, and users paste this command into a shell. */
+function shellWord(text: string): string {
+  return /^[\w./:-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+}

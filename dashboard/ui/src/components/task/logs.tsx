@@ -1,0 +1,141 @@
+import { memo, type ReactNode, useEffect, useMemo, useRef, useState } from "react";
+import { ApiResponseError } from "../../data/api.ts";
+import { followStream } from "../../data/follow.ts";
+import { useCluster } from "../../data/live.ts";
+import { followLogs, type LogLine } from "../../data/log-stream.ts";
+
+/** The maximum number of lines kept in memory. */
+const linesMax = 5_000;
+const bottomThresholdPixels = 40;
+const clock = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
+
+/** Streams the merged logs of a service's tasks, or the logs of one task. */
+export function Logs({ path }: { readonly path: string }): ReactNode {
+  const { tables } = useCluster();
+  const [lines, setLines] = useState<readonly LogLine[]>([]);
+  const [problem, setProblem] = useState("");
+  const [filterText, setFilterText] = useState("");
+  const [isFollowing, setFollowing] = useState(true);
+  const [hues] = useState(() => new Map<string, number>());
+  const logRef = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    const controller = new AbortController();
+    setLines([]);
+    setProblem("");
+    // A reopened stream repeats lines that are already shown.
+    const latest = new Map<string, string>();
+    const read = async (signal: AbortSignal): Promise<void> => {
+      const known = new Map(latest);
+      /** The unresolved warnings from managers, by node. Errors have no node. */
+      const problems = new Map<string, string>();
+      for await (const part of followLogs(path, signal)) {
+        const more = part.filter(({ task, at, isWarning }) => !isWarning && at > (known.get(task) ?? ""));
+        for (const { task, at } of more) if (at >= (latest.get(task) ?? "")) latest.set(task, at);
+        // Warnings and errors appear above the log, where they do not scroll out of sight.
+        for (const line of part) trackProblem(problems, line);
+        setProblem([...problems.values()].join(". "));
+        if (more.length > 0) setLines((before) => [...before, ...more].sort(byTime).slice(-linesMax));
+      }
+    };
+    void followStream(
+      read,
+      (error) => error instanceof ApiResponseError && setProblem(error.message),
+      controller.signal,
+    );
+    return () => controller.abort();
+  }, [path]);
+  const shown = useMemo(() => {
+    const text = filterText.toLowerCase();
+    return text === "" ? lines : lines.filter((line) => line.text.toLowerCase().includes(text));
+  }, [lines, filterText]);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: Each new line scrolls the log, but not the page.
+  useEffect(() => {
+    if (isFollowing) logRef.current?.scrollTo(0, logRef.current.scrollHeight);
+  }, [shown, isFollowing]);
+  const scrolledTo = useRef(0);
+  // Stop following when the user scrolls up. Dropping or filtering lines also scrolls up, but leaves the view at the
+  // end.
+  const handleScroll = ({ scrollTop, scrollHeight, clientHeight }: HTMLElement): void => {
+    if (scrollTop < scrolledTo.current && scrollHeight - scrollTop - clientHeight > bottomThresholdPixels)
+      setFollowing(false);
+    scrolledTo.current = scrollTop;
+  };
+  const nameOf = (id: string): string => {
+    const task = tables.task.get(id);
+    return task === undefined ? id.slice(0, 6) : `${task.slot || tables.node.get(task.node ?? "")?.name}`;
+  };
+  const hasHostnames = shown.some(({ task }) => tables.task.get(task)?.slot === 0);
+  return (
+    <section className="logs">
+      <div className="tools">
+        <input
+          type="search"
+          placeholder="Filter logs"
+          aria-label="Filter logs"
+          value={filterText}
+          onChange={(event) => setFilterText(event.target.value)}
+        />
+        <label>
+          <input type="checkbox" checked={isFollowing} onChange={(event) => setFollowing(event.target.checked)} />{" "}
+          Follow
+        </label>
+        <span className="soft">{shown.length} lines</span>
+      </div>
+      {problem !== "" && (
+        <p className="error" role="alert">
+          {problem}
+        </p>
+      )}
+      <div
+        ref={logRef}
+        className={hasHostnames ? "lines of-nodes" : "lines"}
+        role="log"
+        aria-label="Log lines"
+        // biome-ignore lint/a11y/noNoninteractiveTabindex: The log must be scrollable with the keyboard.
+        tabIndex={0}
+        onScroll={({ currentTarget }) => handleScroll(currentTarget)}
+      >
+        {shown.map((line) => (
+          <Line key={line.key} line={line} name={nameOf(line.task)} hue={getTaskHue(hues, line.task)} />
+        ))}
+      </div>
+    </section>
+  );
+}
+
+interface LineProps {
+  readonly line: LogLine;
+  readonly name: string;
+  readonly hue: number;
+}
+
+const Line = memo(function Line({ line, name, hue }: LineProps): ReactNode {
+  const at = new Date(line.at);
+  return (
+    <div className={line.stream}>
+      <time dateTime={line.at} title={at.toDateString()}>
+        {at.getTime() > 0 && clock.format(at)}
+      </time>
+      <b style={{ color: `light-dark(hsl(${hue} 70% 27%), hsl(${hue} 60% 70%))` }} title={name}>
+        {name}
+      </b>
+      <span>{line.text}</span>
+    </div>
+  );
+});
+
+function trackProblem(problems: Map<string, string>, { node, at, text, isWarning, isResumed }: LogLine): void {
+  if (isResumed) problems.delete(node);
+  else if (isWarning || at === "") problems.set(node, text.replace(/^skein: warning: /, ""));
+}
+
+function byTime(left: LogLine, right: LogLine): number {
+  return Number(left.at > right.at) - Number(left.at < right.at);
+}
+
+/** Offsets each new task's hue by the golden angle, so that a few tasks get clearly different colors. */
+function getTaskHue(hues: Map<string, number>, task: string): number {
+  const hue = hues.get(task) ?? (210 + hues.size * 137.5) % 360;
+  hues.set(task, hue);
+  return hue;
+}

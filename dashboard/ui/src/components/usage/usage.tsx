@@ -1,0 +1,79 @@
+import { lazy, type ReactNode, Suspense } from "react";
+import { Link, useLocation, useSearch } from "wouter";
+import type { Span, UsageChart } from "../../../../../model/usage/usage.ts";
+import { usePolling } from "../../data/use-polling.ts";
+import type { ChartKind } from "./chart.tsx";
+import "./usage.css";
+
+const Chart = lazy(() => import("./chart.tsx").then((module) => ({ default: module.Chart })));
+
+const taskCharts: readonly ChartKind[] = [
+  { title: "CPU", unit: "cores", lines: [["cpu", "of a core"]] },
+  { title: "Memory", unit: "bytes", lines: [["memory", "in use"]] },
+  {
+    title: "Network",
+    unit: "rate",
+    lines: [
+      ["received", "received"],
+      ["sent", "sent"],
+    ],
+  },
+  {
+    title: "Disk",
+    unit: "rate",
+    lines: [
+      ["written", "written"],
+      ["read", "read"],
+    ],
+  },
+];
+const nodeCharts: readonly ChartKind[] = [
+  ...taskCharts,
+  { title: "Disk space", unit: "bytes", lines: [["disk", "in use"]] },
+];
+const stepLabels: Readonly<Record<Span, string>> = { hour: "minute", day: "15 minutes" };
+
+interface UsageProps {
+  readonly subject: "services" | "nodes" | "tasks";
+  readonly id: string;
+}
+
+/** Shows resource usage charts for a service, node or task over the last hour or day. */
+export function Usage({ subject, id }: UsageProps): ReactNode {
+  const [path] = useLocation();
+  const span = new URLSearchParams(useSearch()).get("span") === "day" ? "day" : "hour";
+  const { data, error } = usePolling<UsageChart>(`/skein/v1/${subject}/${id}/usage?span=${span}`);
+  const isEmpty = data?.steps.every((step) => step === null);
+  const loading = <p className="empty">Loading…</p>;
+  return (
+    <div className={`usage of-${subject}`}>
+      <nav aria-label="Time range">
+        {Object.keys(stepLabels).map((item) => (
+          <Link key={item} replace href={`${path}?span=${item}`} aria-current={item === span || undefined}>
+            Last {item}
+          </Link>
+        ))}
+        <span className="soft">
+          Average per {stepLabels[span]}
+          {subject === "services" && ", summed across all tasks"}
+        </span>
+      </nav>
+      {error !== "" && <p className="error">{error}</p>}
+      {data === undefined && error === "" && loading}
+      {isEmpty && (
+        <p className="empty">
+          No usage data for the last {span}. While tasks are running, a data point is added every {stepLabels[span]}.
+        </p>
+      )}
+      {data !== undefined && !isEmpty && (
+        <Suspense fallback={loading}>
+          <div className="charts">
+            {(subject === "nodes" ? nodeCharts : taskCharts).map((kind) => (
+              <Chart key={kind.title} kind={kind} chart={data} />
+            ))}
+          </div>
+        </Suspense>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,54 @@
+import { type Api, ApiError } from "../../../../cli/api/client.ts";
+import { UnavailableError } from "../../../../cli/api/outage.ts";
+import type { Context } from "../../../../cli/command.ts";
+import { createTerminal } from "../../../../cli/terminal.ts";
+import { ApiResponseError, callApi, type RequestOptions, UnreachableError } from "../data/api.ts";
+
+/**
+ * Creates the CLI context for the browser: the API with the signed-in user's permissions, and no files or environment.
+ * `print` receives all output.
+ */
+export function createBrowserContext(
+  print: (text: string) => void = () => undefined,
+  signal = new AbortController().signal,
+): Context {
+  const terminal = createTerminal({
+    isInteractive: false,
+    isStderrInteractive: false,
+    width: 120,
+    height: 40,
+    exact: { print, warn: print },
+  });
+  const api: Api = {
+    endpoint: location.origin,
+    headers: {},
+    get: (path, query, headers = {}) => call(path, query, { headers, signal }),
+    poll: (path, query, until) => call(path, query, { signal: until, retryTimeoutMs: 0 }),
+    post: (path, { query, ...options } = {}) => call(path, query, { signal, ...options, method: "POST" }),
+    delete: (path, query) => call(path, query, { signal, method: "DELETE" }),
+    stream: throwSocketUnavailable,
+    connect: throwSocketUnavailable,
+  };
+  return { api, terminal, signal, environment: {}, directory: "/", now: Date.now };
+}
+
+async function call<ResponseBody>(
+  path: string,
+  query: Parameters<Api["get"]>[1],
+  options: RequestOptions,
+): Promise<ResponseBody> {
+  const given = Object.entries(query ?? {}).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]));
+  try {
+    return await callApi<ResponseBody>(
+      given.length === 0 ? path : `${path}?${new URLSearchParams(given).toString()}`,
+      options,
+    );
+  } catch (error) {
+    if (error instanceof ApiResponseError) throw new ApiError(error.status, error.message);
+    throw error instanceof UnreachableError ? new UnavailableError(error.message, { isUnapplied: false }) : error;
+  }
+}
+
+function throwSocketUnavailable(): never {
+  throw new Error("sockets are not available in the browser");
+}

@@ -1,0 +1,32 @@
+import type { Path } from "../../../../cli/compose/source-location.ts";
+
+interface Cursor {
+  readonly path: Path;
+  readonly kind: "key" | "value";
+  /** The part of the word that has been typed so far. */
+  readonly typed: string;
+}
+
+/**
+ * Finds the document path at the end of a YAML string. Uses indentation, because partially typed YAML rarely parses.
+ */
+export function getCursorContext(text: string): Cursor | undefined {
+  const lines = text.split("\n");
+  const [, lead, key, typed = ""] = /^( *(?:- +)?)(?:([\w.-]+): +)?([\w-]*)$/.exec(lines.pop() ?? "") ?? [];
+  if (lead === undefined) return undefined;
+  const path: (string | number)[] = key === undefined ? [] : [key];
+  let column = lead.length;
+  for (const line of [lead, ...lines.reverse()]) {
+    const [, indent = "", dash = "", name] = /^( *)(- +)?(?:["']?([\w.-]+)["']?:(?: |$))?/.exec(line) ?? [];
+    if (name !== undefined && indent.length + dash.length < column) {
+      path.unshift(name);
+      column = indent.length + dash.length;
+    }
+    // Count a dash as one column deeper, because it may be aligned with its parent key.
+    if (dash !== "" && indent.length + 1 < column) {
+      path.unshift(0);
+      column = indent.length + 1;
+    }
+  }
+  return { path, kind: key === undefined ? "key" : "value", typed };
+}

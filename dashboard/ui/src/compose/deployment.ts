@@ -1,0 +1,125 @@
+import { useSyncExternalStore } from "react";
+import { deployStack } from "../../../../cli/stack/deploy-stack.ts";
+import { previewStack, type StackChange } from "../../../../cli/stack/preview.ts";
+import { getErrorMessage } from "../data/api.ts";
+import { createBrowserContext } from "./context.ts";
+import { addDroppedFiles, type Draft, emptyDraft, readDraft } from "./draft.ts";
+
+export interface DeployState {
+  readonly step: "edit" | "plan" | "running" | "done" | "failed";
+  readonly draft: Draft;
+  readonly stack: string;
+  readonly changes: readonly StackChange[];
+  readonly warnings: readonly string[];
+  /** The output that the CLI would have printed. */
+  readonly output: string;
+  readonly error: string;
+  readonly isBusy: boolean;
+}
+
+const initialState: DeployState = {
+  step: "edit",
+  draft: emptyDraft,
+  stack: "",
+  changes: [],
+  warnings: [],
+  output: "",
+  error: "",
+  isBusy: false,
+};
+
+/**
+ * The deploy in this browser tab. It continues during navigation, and is never persisted because files may contain
+ * passwords.
+ */
+class Deployment {
+  #state = initialState;
+  #stop = new AbortController();
+  readonly #listeners = new Set<() => void>();
+
+  readonly snapshot = (): DeployState => this.#state;
+
+  readonly subscribe = (listener: () => void): (() => void) => {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  };
+
+  /** Returns to the editor and cancels planning. Does nothing while a deploy is running. */
+  edit(part: Partial<Draft> = {}): void {
+    if (this.#state.step === "running") return;
+    this.stop();
+    this.#set({ ...initialState, draft: { ...this.#state.draft, ...part } });
+  }
+
+  add(files: readonly File[]): void {
+    this.#attempt(async () => this.edit(await addDroppedFiles(this.#state.draft, files)));
+  }
+
+  plan(): void {
+    this.#attempt((signal) => this.#plan(signal));
+  }
+
+  /** Deploys only the plan that was shown. If the plan has changed, shows the new plan instead. */
+  deploy(): void {
+    this.#attempt(async (signal) => {
+      const reviewedPlan = JSON.stringify(this.#state.changes);
+      await this.#plan(signal);
+      if (JSON.stringify(this.#state.changes) !== reviewedPlan)
+        throw new Error("The stack has changed since this plan was created. Review the updated plan.");
+      await this.#run(signal);
+    });
+  }
+
+  /** Like Ctrl-C, this does not undo requests that were already sent. */
+  stop(): void {
+    this.#stop.abort(new Error("Deploy stopped. Changes already applied were not rolled back."));
+  }
+
+  async #plan(signal: AbortSignal): Promise<void> {
+    const { request, warnings } = readDraft(this.#state.draft);
+    const all = new Set(warnings);
+    const changes = await previewStack(
+      createBrowserContext((text) => all.add(text.trim()), signal),
+      request,
+    );
+    signal.throwIfAborted();
+    this.#set({ step: "plan", stack: request.stack, changes, warnings: [...all] });
+  }
+
+  async #run(signal: AbortSignal): Promise<void> {
+    const confirmUnload = (event: Event): void => event.preventDefault();
+    addEventListener("beforeunload", confirmUnload);
+    this.#set({ step: "running" });
+    try {
+      const context = createBrowserContext((text) => this.#set({ output: this.#state.output + text }), signal);
+      const code = await deployStack(context, readDraft(this.#state.draft).request);
+      this.#set({ step: code === 0 ? "done" : "failed" });
+    } catch (error) {
+      this.#set({ step: "failed", error: getErrorMessage(error) });
+    } finally {
+      removeEventListener("beforeunload", confirmUnload);
+    }
+  }
+
+  #attempt(work: (signal: AbortSignal) => Promise<void>): void {
+    if (this.#state.isBusy) return;
+    this.#stop = new AbortController();
+    const { signal } = this.#stop;
+    this.#set({ isBusy: true, error: "" });
+    work(signal).then(
+      () => this.#set({ isBusy: false }),
+      (error: unknown) => signal.aborted || this.#set({ isBusy: false, error: getErrorMessage(error) }),
+    );
+  }
+
+  #set(part: Partial<DeployState>): void {
+    this.#state = { ...this.#state, ...part };
+    for (const listener of this.#listeners) listener();
+  }
+}
+
+export const deployment = new Deployment();
+
+export function useDeployment(): DeployState {
+  return useSyncExternalStore(deployment.subscribe, deployment.snapshot);
+}

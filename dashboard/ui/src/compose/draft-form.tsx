@@ -1,0 +1,153 @@
+import { type ReactNode, useEffect, useState } from "react";
+import { Checkbox, Field } from "../components/field.tsx";
+import { getErrorMessage } from "../data/api.ts";
+import { getStackNames } from "../data/derive.ts";
+import { useCluster } from "../data/live.ts";
+import { deployment } from "./deployment.ts";
+import { type Draft, readDraft } from "./draft.ts";
+import { Editor, type Finding } from "./editor.tsx";
+
+const validationDelayMs = 600;
+const findingsShownMax = 10;
+
+/** The compose file editor, with inputs for the files and flags that the CLI would use. */
+export function DraftForm({ draft, hasError }: { readonly draft: Draft; readonly hasError: boolean }): ReactNode {
+  const [findings, setFindings] = useState<readonly Finding[]>([]);
+  useEffect(() => {
+    const timer = setTimeout(() => setFindings(validateDraft(draft)), validationDelayMs);
+    return () => clearTimeout(timer);
+  }, [draft]);
+  useDroppedFiles();
+  return (
+    <div className="draft">
+      <div>
+        <Field
+          label="Stack"
+          list="stacks"
+          placeholder="Stack name (default: name in the file)"
+          value={draft.stack}
+          set={(stack) => deployment.edit({ stack: stack.trim() })}
+        />
+        <StackNameList />
+        <Editor text={draft.text} findings={findings} onChange={(text) => deployment.edit({ text })} />
+        <div aria-live="polite" hidden={hasError}>
+          {findings.slice(0, findingsShownMax).map(({ severity, message }) => (
+            <p key={message} className={`error ${severity}`}>
+              {message}
+            </p>
+          ))}
+        </div>
+      </div>
+      <div className="fields">
+        <label className="field">
+          <span>Environment variables</span>
+          <textarea
+            rows={4}
+            spellCheck={false}
+            placeholder="TAG=1.4"
+            value={draft.variables}
+            onChange={({ target }) => deployment.edit({ variables: target.value })}
+          />
+        </label>
+        <DraftFiles files={draft.files} />
+        <Checkbox
+          label="Remove services that are not in the file, and unused networks, secrets and configs"
+          value={draft.shouldPrune}
+          set={(prunes) => deployment.edit({ shouldPrune: prunes })}
+        />
+        <Checkbox
+          label="Pull newer images for unchanged tags"
+          value={draft.shouldPull}
+          set={(pulls) => deployment.edit({ shouldPull: pulls })}
+        />
+        <details>
+          <summary>Registry credentials</summary>
+          <div className="fields">
+            <Field
+              label="Registry"
+              placeholder="docker.io"
+              value={draft.registry}
+              set={(registry) => deployment.edit({ registry: registry.replace(/^https?:\/\//, "").trim() })}
+            />
+            <Field label="Username" value={draft.username} set={(username) => deployment.edit({ username })} />
+            {/* Prevents browsers from autofilling the access token saved for this origin. */}
+            <Field
+              label="Password"
+              type="password"
+              autoComplete="new-password"
+              value={draft.password}
+              set={(password) => deployment.edit({ password })}
+            />
+          </div>
+        </details>
+      </div>
+    </div>
+  );
+}
+
+function validateDraft(draft: Draft): readonly Finding[] {
+  try {
+    return draft.text.trim() === ""
+      ? []
+      : readDraft(draft).warnings.map((message) => ({ severity: "warning", message }));
+  } catch (error) {
+    return getErrorMessage(error)
+      .split("\n")
+      .map((message) => ({ severity: "error", message }));
+  }
+}
+
+function StackNameList(): ReactNode {
+  const cluster = useCluster();
+  return (
+    <datalist id="stacks">
+      {(cluster.caller?.stacks ?? getStackNames(cluster)).map((name) => (
+        <option key={name} value={name} />
+      ))}
+    </datalist>
+  );
+}
+
+function DraftFiles({ files }: Pick<Draft, "files">): ReactNode {
+  const remove = (name: string): void =>
+    deployment.edit({ files: new Map([...files].filter(([other]) => other !== name)) });
+  return (
+    <div className="added">
+      <label className="button">
+        Add files
+        <input
+          type="file"
+          multiple
+          className="hidden"
+          onChange={({ target }) => {
+            deployment.add([...(target.files ?? [])]);
+            target.value = "";
+          }}
+        />
+      </label>
+      {files.size === 0 && <p className="soft">Add the compose file, its .env file, and any secret or config files.</p>}
+      {[...files.keys()].map((name) => (
+        <p key={name}>
+          <code>{name}</code>
+          <button type="button" className="quiet" aria-label={`Remove ${name}`} onClick={() => remove(name)}>
+            Remove
+          </button>
+        </p>
+      ))}
+    </div>
+  );
+}
+
+/** Accepts drops anywhere on the page, because the browser would otherwise navigate to the dropped file. */
+function useDroppedFiles(): void {
+  useEffect(() => {
+    const controller = new AbortController();
+    const handleDrag = (event: DragEvent): void => {
+      if (event.dataTransfer?.types.includes("Files") !== true) return;
+      event.preventDefault();
+      if (event.type === "drop") deployment.add([...event.dataTransfer.files]);
+    };
+    for (const type of ["dragover", "drop"] as const) addEventListener(type, handleDrag, { signal: controller.signal });
+    return () => controller.abort();
+  }, []);
+}

@@ -1,0 +1,134 @@
+import { checkStack } from "../../../../cli/compose/convert/validate-stack.ts";
+import { parseDotenv } from "../../../../cli/compose/load/dotenv.ts";
+import { loadCompose } from "../../../../cli/compose/load/loader.ts";
+import { createParseBudget } from "../../../../cli/compose/load/parse-budget.ts";
+import { CliError } from "../../../../cli/error.ts";
+import type { StackRequest } from "../../../../cli/stack/deploy-stack.ts";
+import { toBase64 } from "../../../../cli/text/base64.ts";
+import { decodeText } from "../../../../cli/text/decode.ts";
+import { getRegistry } from "../../../../cli/text/image.ts";
+import { quoteShellArgument } from "../components/format.ts";
+
+/** The user's input for a deploy. */
+export interface Draft {
+  /** If empty, the name in the file is used. */
+  readonly stack: string;
+  readonly text: string;
+  /** Environment variables in .env format. */
+  readonly variables: string;
+  /** Other files that the compose file references, by base name, because browsers do not expose directories. */
+  readonly files: ReadonlyMap<string, Uint8Array>;
+  readonly shouldPrune: boolean;
+  readonly shouldPull: boolean;
+  readonly registry: string;
+  readonly username: string;
+  readonly password: string;
+}
+
+export const emptyDraft: Draft = {
+  stack: "",
+  text: "",
+  variables: "",
+  files: new Map(),
+  shouldPrune: false,
+  shouldPull: true,
+  registry: "",
+  username: "",
+  password: "",
+};
+
+export const fileName = "compose.yml";
+const fileBytesMax = 2 ** 20;
+
+/** Loads and validates the draft like `skein stack deploy`. Throws all errors together, one per line. */
+export function readDraft(draft: Draft): { readonly request: StackRequest; readonly warnings: readonly string[] } {
+  const warnings: string[] = [];
+  const variables = parseDotenv([{ name: "variables", text: draft.variables }], {
+    variables: {},
+    warnings,
+    budget: createParseBudget(),
+  });
+  const read = createFileReader(draft.files);
+  const loaded = loadCompose({
+    files: [{ name: fileName, text: draft.text }],
+    directory: "/",
+    isPasted: true,
+    variables,
+    profiles: (variables["COMPOSE_PROFILES"] ?? "").split(",").map((name) => name.trim()),
+    stack: draft.stack || undefined,
+    readText: (path) => {
+      const bytes = read(path);
+      return bytes && decodeText(bytes);
+    },
+  });
+  const { compose, disabled } = loaded;
+  const stack = draft.stack || compose.name;
+  const plan = checkStack(loaded, stack || "stack", (path) => toBase64(read(path) ?? throwMissingFile(path)));
+  if (!stack) throw new CliError("A stack name is required. Enter it in the Stack field.");
+  if (Object.keys(compose.services ?? {}).length === 0) {
+    throw new CliError(
+      disabled.length === 0
+        ? "The file has no services."
+        : "All services belong to profiles. Set COMPOSE_PROFILES under Environment variables.",
+    );
+  }
+  const options = { prune: draft.shouldPrune, "resolve-image": draft.shouldPull ? "always" : "changed" };
+  const getRegistryAuth = (image: string): Promise<string | undefined> =>
+    Promise.resolve(getRegistryAuthHeader(draft, image));
+  return {
+    request: { stack, compose, disabled, plan, options, getRegistryAuth },
+    warnings: [...warnings, ...loaded.warnings],
+  };
+}
+
+function createFileReader(files: Draft["files"]): (path: string) => Uint8Array | undefined {
+  const paths = new Map<string, string>();
+  return (path) => {
+    const name = path.slice(path.lastIndexOf("/") + 1);
+    if ((paths.get(name) ?? path) !== path) throw new CliError(`two files are named ${name}: rename one of them`);
+    if (files.has(name)) paths.set(name, path);
+    return files.get(name);
+  };
+}
+
+function throwMissingFile(path: string): never {
+  throw new CliError(`${path.slice(1)} is missing: drop the file on this page`);
+}
+
+/** Credentials are sent only for images in the matching registry. */
+function getRegistryAuthHeader({ registry, username, password }: Draft, image: string): string | undefined {
+  const serveraddress = getRegistry(image);
+  if (username === "" || serveraddress !== getRegistry(`${registry || "docker.io"}/image`)) return undefined;
+  return toBase64(JSON.stringify({ username, password, serveraddress })).replaceAll("+", "-").replaceAll("/", "_");
+}
+
+/** Sorts dropped files into the compose file, its .env file and referenced files. */
+export async function addDroppedFiles(draft: Draft, dropped: readonly File[]): Promise<Partial<Draft>> {
+  const large = dropped.find(({ size }) => size > fileBytesMax);
+  if (large !== undefined) throw new Error(`${large.name} exceeds the 1 MiB limit for stack files.`);
+  const texts = await Promise.all(
+    dropped.map(async (file) => ({ file, text: decodeText(new Uint8Array(await file.arrayBuffer())) })),
+  );
+  // A file with services is not the main file if another file includes or extends it.
+  const isReferenced = ({ name }: File): boolean =>
+    [draft, ...texts].some(({ text }) => text.replace(/#.*/g, "").includes(name));
+  const [main, second] = texts.filter(({ file, text }) => /^(?:services|include):/m.test(text) && !isReferenced(file));
+  if (second !== undefined)
+    throw new Error("Only one compose file is supported. Merge the files first with skein stack config.");
+  const files = new Map(draft.files);
+  for (const file of dropped) if (file !== main?.file) files.set(file.name, new Uint8Array(await file.arrayBuffer()));
+  const variables = texts.find(({ file }) => file.name === ".env")?.text ?? draft.variables;
+  return { files, variables, text: main?.text ?? draft.text };
+}
+
+/** Returns the equivalent CLI command. */
+export function formatDeployCommand({ stack, shouldPrune, shouldPull, username }: Draft, isDryRun: boolean): string {
+  const flags = {
+    "--dry-run": isDryRun,
+    "--prune": shouldPrune,
+    "--resolve-image changed": !shouldPull,
+    "--with-registry-auth": username !== "",
+  };
+  const given = Object.entries(flags).flatMap(([flag, isSet]) => (isSet ? [flag] : []));
+  return ["skein stack deploy -c", fileName, ...given, ...(stack === "" ? [] : [quoteShellArgument(stack)])].join(" ");
+}

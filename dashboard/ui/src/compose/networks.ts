@@ -1,0 +1,21 @@
+import { useEffect, useState } from "react";
+import { fetchReferencedNetworks } from "../../../../cli/stack/networks.ts";
+import type { Network } from "../../../../model/api/responses.ts";
+import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { getErrorMessage } from "../data/api.ts";
+import type { FetchState } from "../data/use-fetch.ts";
+import { createBrowserContext } from "./context.ts";
+
+/** Fetches the specs' networks, because compose files refer to them by name. */
+export function useNetworks(specs: readonly ServiceSpec[]): FetchState<readonly Network[]> {
+  const [state, setState] = useState<FetchState<readonly Network[]>>({ data: undefined, error: "" });
+  useEffect(() => {
+    const controller = new AbortController();
+    fetchReferencedNetworks(createBrowserContext(undefined, controller.signal).api, specs).then(
+      (data) => setState({ data, error: "" }),
+      (error: unknown) => controller.signal.aborted || setState({ data: undefined, error: getErrorMessage(error) }),
+    );
+    return () => controller.abort();
+  }, [specs]);
+  return state;
+}

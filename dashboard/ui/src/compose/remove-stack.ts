@@ -1,0 +1,12 @@
+import { removeStack } from "../../../../cli/stack/remove.ts";
+import { createBrowserContext } from "./context.ts";
+
+/** Removes a stack. On failure, throws the output that `skein stack rm` would have printed. */
+export async function remove(stack: string): Promise<void> {
+  const printed: string[] = [];
+  const outcome = await removeStack(
+    createBrowserContext((text) => printed.push(text)),
+    stack,
+  );
+  if (outcome !== "removed") throw new Error(printed.join(""));
+}

@@ -1,0 +1,102 @@
+import { concatBytes, LogFrameDecoder } from "../../../../base/docker/log-frames.ts";
+import { toResponseError } from "./api.ts";
+import { getAuthHeaders } from "./session.ts";
+
+export interface LogLine {
+  readonly key: number;
+  readonly task: string;
+  readonly stream: "stdout" | "stderr";
+  /** RFC 3339. */
+  readonly at: string;
+  readonly text: string;
+  /** Whether a manager wrote the line, with the manager's time. */
+  readonly isWarning: boolean;
+  /** Whether the line ends the previous warning with the same node. */
+  readonly isResumed: boolean;
+  readonly node: string;
+}
+
+/** An application that draws on a terminal may never end its line. The line is shown in parts, instead of buffered without limit. */
+const lineBytesMax = 64 * 1024;
+let linesRead = 0;
+
+/**
+ * Follows the logs of a service or a task. Each line comes in a frame: one byte for the stream, three empty ones, four for
+ * the length; then details such as the task's id, the time and the text.
+ */
+export async function* followLogs(path: string, signal: AbortSignal): AsyncGenerator<readonly LogLine[]> {
+  const query = "stdout=1&stderr=1&follow=1&timestamps=1&details=1&tail=500";
+  const response = await fetch(`/api${path}/logs?${query}`, { signal, headers: getAuthHeaders() });
+  if (!response.ok || response.body === null) throw await toResponseError(response);
+  const hasFrames = !(response.headers.get("content-type") ?? "").includes("raw-stream");
+  const reader = response.body.getReader();
+  const decode = hasFrames ? createFrameReader() : createLineReader();
+  for (let part = await reader.read(); !part.done; part = await reader.read()) {
+    yield decode(part.value).map((frame) => ({ ...lineOf(frame), key: linesRead++ }));
+  }
+}
+
+interface Frame {
+  readonly stream: LogLine["stream"];
+  readonly text: string;
+}
+
+interface Frames {
+  readonly frames: readonly Frame[];
+  readonly used: number;
+}
+
+const decoder = new TextDecoder();
+
+function createFrameReader(): (chunk: Uint8Array) => readonly Frame[] {
+  const frames = new LogFrameDecoder({
+    createError: () => new Error("The log stream is not in Docker's multiplexed format."),
+  });
+  return (chunk) =>
+    frames.push(chunk).map(({ stream, payload }) => ({
+      stream: stream === "stderr" ? stream : "stdout",
+      text: decoder.decode(payload),
+    }));
+}
+
+function createLineReader(): (chunk: Uint8Array) => readonly Frame[] {
+  let rest: Uint8Array = new Uint8Array();
+  return (chunk) => {
+    const bytes = concatBytes([rest, chunk]);
+    const { frames, used } = linesOf(bytes);
+    rest = bytes.slice(used);
+    return frames;
+  };
+}
+
+function linesOf(bytes: Uint8Array): Frames {
+  const used = bytes.lastIndexOf(10) + 1;
+  if (used === 0 && bytes.length > lineBytesMax) {
+    // Cuts before the last character, which may be incomplete.
+    const end = Math.max(
+      bytes.findLastIndex((byte) => byte >> 6 !== 0b10),
+      lineBytesMax - 4,
+    );
+    return { frames: [{ stream: "stdout", text: decoder.decode(bytes.subarray(0, end)) }], used: end };
+  }
+  const lines = decoder.decode(bytes.subarray(0, used)).split("\n").slice(0, -1);
+  return { frames: lines.map((text) => ({ stream: "stdout", text })), used };
+}
+
+/** Codes that terminals obey, such as colours. They are removed, because pages show text alone. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: These are the characters that begin such codes.
+const codes = /\u001b\[[0-9;?]*[A-Za-z]|\u001b\][^\u0007]*\u0007|[\u0000-\u0008\u000b-\u001f\u007f]/g;
+
+function lineOf({ stream, text }: Frame): Omit<LogLine, "key"> {
+  const [, at = "", details = "", message = text] = /^(\S+T\S+) (\S*) ?(.*)$/s.exec(text) ?? [];
+  const task = /com\.docker\.swarm\.task\.id=(\w+)/.exec(details)?.[1] ?? "";
+  return {
+    stream,
+    task,
+    node: /com\.docker\.swarm\.node\.id=(\w+)/.exec(details)?.[1] ?? "",
+    at,
+    isWarning: details.includes("skein.warning=true"),
+    isResumed: details.includes("skein.resumed=true"),
+    text: message.replace(codes, "").trimEnd(),
+  };
+}

@@ -1,0 +1,22 @@
+import { useEffect, useState } from "react";
+import { type FetchState, useFetch } from "./use-fetch.ts";
+
+/** Nodes sample usage once a minute. */
+const pollIntervalMs = 20_000;
+
+/** Like `useFetch`, but also refetches periodically while the page is visible. */
+export function usePolling<ResponseBody>(path: string, version = ""): FetchState<ResponseBody> {
+  const [round, setRound] = useState(0);
+  useEffect(() => {
+    const next = (): void => {
+      if (!document.hidden) setRound((before) => before + 1);
+    };
+    const timer = setInterval(next, pollIntervalMs);
+    document.addEventListener("visibilitychange", next);
+    return () => {
+      clearInterval(timer);
+      document.removeEventListener("visibilitychange", next);
+    };
+  }, []);
+  return useFetch(path, `${round} ${version}`);
+}

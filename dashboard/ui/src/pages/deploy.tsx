@@ -1,0 +1,129 @@
+import { type ReactNode, useEffect, useRef } from "react";
+import { Link } from "wouter";
+import { CommandLine } from "../components/common.tsx";
+import { ServiceTable } from "../components/service/service-table.tsx";
+import { isUpdating, UpdateSteps } from "../components/service/update-steps.tsx";
+import { type DeployState, deployment, useDeployment } from "../compose/deployment.ts";
+import { emptyDraft, formatDeployCommand } from "../compose/draft.ts";
+import { DraftForm } from "../compose/draft-form.tsx";
+import { Plan } from "../compose/plan.tsx";
+import { getServiceRows } from "../data/derive.ts";
+import { useCluster } from "../data/live.ts";
+import { getStackPath, useRole } from "../data/navigation.ts";
+import "../compose/deploy.css";
+
+/**
+ * The deploy flow: edit, plan, deploy. The compose file is parsed in the browser, and managers receive ordinary API
+ * requests.
+ */
+export function DeployPage(): ReactNode {
+  const state = useDeployment();
+  const { step, stack, draft, error } = state;
+  const heading = useRef<HTMLHeadingElement>(null);
+  const title = {
+    edit: "Deploy a stack",
+    plan: `Plan for ${stack}`,
+    running: `Deploying ${stack}`,
+    done: `${stack} is deployed`,
+    failed: `Deploy of ${stack} did not finish`,
+  }[step];
+  // biome-ignore lint/correctness/useExhaustiveDependencies: Each step removes the button that had focus.
+  useEffect(() => {
+    heading.current?.focus();
+    scrollTo(0, 0);
+  }, [step]);
+  // After a successful deploy, return to the editor on the next visit.
+  useEffect(() => () => void (deployment.snapshot().step === "done" && deployment.edit()), []);
+  if (!useRole("deploy")) return <p className="empty">You need the deploy role to use this page.</p>;
+  return (
+    <>
+      <title>{`${title} · Skein`}</title>
+      <h1 ref={heading} tabIndex={-1}>
+        {title}
+      </h1>
+      {step === "edit" && <DraftForm draft={draft} hasError={error !== ""} />}
+      {step === "plan" && <Plan changes={state.changes} />}
+      {step === "plan" &&
+        state.warnings.map((warning) => (
+          <p key={warning} className="error warning">
+            {warning}
+          </p>
+        ))}
+      {step !== "edit" && step !== "plan" && <Progress state={state} />}
+      <div className="next">
+        {error !== "" && (
+          <p className="said error" role="alert">
+            {error}
+          </p>
+        )}
+        <CommandLine text={formatDeployCommand(draft, step === "edit")} />
+        <div className="actions">
+          <DeployButtons state={state} />
+        </div>
+      </div>
+    </>
+  );
+}
+
+function DeployButtons({ state: { step, stack, draft, isBusy } }: { readonly state: DeployState }): ReactNode {
+  if (step === "running")
+    return (
+      <button type="button" onClick={() => deployment.stop()}>
+        Stop deploy
+      </button>
+    );
+  if (step === "edit") {
+    return (
+      <>
+        {draft.text !== "" && (
+          <button type="button" onClick={() => deployment.edit(emptyDraft)}>
+            Clear
+          </button>
+        )}
+        <button
+          key="plan"
+          type="button"
+          className="primary"
+          disabled={draft.text === ""}
+          aria-busy={isBusy}
+          onClick={() => deployment.plan()}
+        >
+          {isBusy ? "Planning…" : "Preview changes"}
+        </button>
+      </>
+    );
+  }
+  return (
+    <>
+      <button type="button" onClick={() => deployment.edit()}>
+        Back to editor
+      </button>
+      {step === "plan" ? (
+        <button type="button" className="primary" aria-busy={isBusy} onClick={() => deployment.deploy()}>
+          Deploy
+        </button>
+      ) : (
+        <Link href={getStackPath(stack)} className="button primary">
+          View stack
+        </Link>
+      )}
+    </>
+  );
+}
+
+function Progress({ state: { stack, output } }: { readonly state: DeployState }): ReactNode {
+  const rows = getServiceRows(useCluster()).filter(({ service }) => service.stack === stack);
+  return (
+    <>
+      {rows.length > 0 && <ServiceTable rows={rows} isOneStack />}
+      {rows
+        .filter(({ service }) => isUpdating(service))
+        .map((row) => (
+          <UpdateSteps key={row.service.id} row={row} />
+        ))}
+      <pre className="spec" role="log" aria-label="Progress" hidden={output === ""}>
+        {output}
+      </pre>
+    </>
+  );
+}

@@ -1,0 +1,68 @@
+import { lazy, type ReactNode, Suspense } from "react";
+import { Link } from "wouter";
+import type { Task } from "../../../../model/api/responses.ts";
+import { NodeLink, RelativeTime, TaskState } from "../components/common.tsx";
+import { Tabs } from "../components/tabs.tsx";
+import { Logs } from "../components/task/logs.tsx";
+import { TaskEvents } from "../components/task/task-events.tsx";
+import { Usage } from "../components/usage/usage.tsx";
+import { getTasksVersion } from "../data/derive.ts";
+import { useCluster } from "../data/live.ts";
+import { useFetch } from "../data/use-fetch.ts";
+
+/** Loaded lazily, because the terminal is larger than the rest of the UI combined. */
+const Shell = lazy(() =>
+  import("../components/task/shell.tsx").then(({ Shell: component }) => ({ default: component })),
+);
+const Files = lazy(() =>
+  import("../components/task/files.tsx").then(({ Files: component }) => ({ default: component })),
+);
+
+export function TaskPage({ id, tab }: { readonly id: string; readonly tab: string }): ReactNode {
+  const { tables, caller } = useCluster();
+  // The live state omits finished tasks, so it is used only to trigger a refetch.
+  const live = tables.task.get(id);
+  const { data: task, error } = useFetch<Task>(`/tasks/${id}`, live && getTasksVersion([live]));
+  if (task === undefined || caller === undefined) return <p className="empty">{error || "Loading…"}</p>;
+  const { State: state, Timestamp, Err, ContainerStatus } = task.Status;
+  const service = tables.service.get(task.ServiceID);
+  const container = ContainerStatus?.ContainerID ?? "";
+  const mayExec = container !== "" && caller.role !== "view";
+  const names = {
+    logs: "Logs",
+    // Keep an open terminal and its output when the task exits.
+    ...(mayExec && (state === "running" || tab === "shell") && { shell: "Terminal" }),
+    ...(mayExec && { files: "Files" }),
+    use: "Usage",
+    events: "Events",
+  };
+  const activeTab = Object.hasOwn(names, tab) ? tab : "logs";
+  // A global service's task has no slot, so it is named after its node.
+  const slotOrNode = task.Slot ?? tables.node.get(task.NodeID ?? "")?.name;
+  const suffix = slotOrNode === undefined ? "" : `.${slotOrNode}`;
+  return (
+    <>
+      <title>{`${service?.name ?? `Task ${id}`}${suffix} · Skein`}</title>
+      <div className="title">
+        <h1>
+          {service === undefined ? `Task ${id}` : <Link href={`/services/${service.id}`}>{service.name}</Link>}
+          {suffix}
+        </h1>
+        <TaskState task={task} />
+      </div>
+      <p className="soft">
+        on <NodeLink id={task.NodeID} /> · {task.Spec.ContainerSpec.Image.split("@")[0]} · {state} for{" "}
+        <RelativeTime at={Date.parse(Timestamp)} />
+      </p>
+      {Err !== undefined && <p className="said error">{Err}</p>}
+      <Tabs base={`/tasks/${id}`} current={activeTab} names={names} />
+      <Suspense fallback={<p className="empty">Loading…</p>}>
+        {activeTab === "logs" && <Logs path={`/tasks/${id}`} />}
+        {activeTab === "shell" && <Shell container={container} />}
+        {activeTab === "files" && <Files container={container} />}
+        {activeTab === "use" && <Usage subject="tasks" id={id} />}
+        {activeTab === "events" && <TaskEvents task={task} />}
+      </Suspense>
+    </>
+  );
+}

@@ -1,0 +1,38 @@
+import { fileURLToPath } from "node:url";
+import { defineConfig } from "vite";
+
+const source = (path: string): string => fileURLToPath(new URL(`src/${path}`, import.meta.url));
+
+/** The UI runs the `skein stack deploy` code. These shims replace the few Node.js modules that it imports. */
+const alias = {
+  "node:net": source("node/net.ts"),
+  "node:path/posix": fileURLToPath(import.meta.resolve("pathe")),
+  "node:timers/promises": source("node/timers.ts"),
+  "node:util": source("node/util.ts"),
+};
+
+/**
+ * Fails the build on any other Node.js import. Vite would substitute an empty module, and the page would fail at deploy
+ * time.
+ */
+function rejectNodeImport(name: string, importer = ""): undefined {
+  if (name.startsWith("node:"))
+    throw new Error(`${importer} cannot import ${name}, because it also runs in the browser`);
+}
+
+/** `npm run build` writes the UI to dist/skein/web, where `skein dashboard` finds it. */
+export default defineConfig({
+  root: fileURLToPath(new URL(".", import.meta.url)),
+  resolve: { alias },
+  plugins: [{ name: "refuse-node", enforce: "pre", resolveId: rejectNodeImport }],
+  build: {
+    outDir: fileURLToPath(new URL("../../dist/skein/web", import.meta.url)),
+    emptyOutDir: true,
+    target: "es2022",
+    // For older targets, light-dark() would be rewritten to follow only the system theme and ignore the user's choice.
+    cssTarget: ["chrome123", "firefox120", "safari17.5"],
+    // Disable inlining, because the Content Security Policy blocks data URLs.
+    assetsInlineLimit: 0,
+    modulePreload: { polyfill: false },
+  },
+});

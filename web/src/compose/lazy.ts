@@ -1,7 +1,0 @@
-import { lazy } from "react";
-
-/* Components that depend on the compose code are loaded lazily. */
-
-export const ComposeText = lazy(async () => ({ default: (await import("./compose-text.tsx")).ComposeText }));
-export const SpecDiff = lazy(async () => ({ default: (await import("./difference.tsx")).SpecDiff }));
-export const DeployPage = lazy(async () => ({ default: (await import("../pages/deploy.tsx")).DeployPage }));
