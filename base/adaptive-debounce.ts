@@ -3,7 +3,7 @@ import type { MonotonicTime } from "./clock.ts";
 export interface DebounceLimits {
   /** The delay after a quiet period. */
   readonly firstMs: number;
-  readonly mostMs: number;
+  readonly maxMs: number;
 }
 
 /**
@@ -21,9 +21,9 @@ export class AdaptiveDebounce {
 
   /** Call this on the first event of each batch. Returns the delay for that batch. */
   begin(now: MonotonicTime): number {
-    const { firstMs, mostMs } = this.#limits;
-    const isQuiet = now - this.#endsAt > mostMs;
-    this.#lastMs = isQuiet ? firstMs : Math.min(this.#lastMs * 2, mostMs);
+    const { firstMs, maxMs } = this.#limits;
+    const isQuiet = now - this.#endsAt > maxMs;
+    this.#lastMs = isQuiet ? firstMs : Math.min(this.#lastMs * 2, maxMs);
     this.#endsAt = now + this.#lastMs;
     return this.#lastMs;
   }

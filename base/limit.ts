@@ -5,12 +5,12 @@ export const limits = {
   /** Maximum number of commands and reports queued for the leader's next planning cycle. */
   inboxMax: 10_000,
   /** Maximum number of inputs (commands, reports, events) per planning cycle. */
-  turnInputsMax: 2_000,
+  cycleInputsMax: 2_000,
   /**
    * Maximum number of task reports per planning cycle. Each report adds a task row of about 600 bytes to the cycle's
    * Raft entry.
    */
-  turnReportsMax: 2_000,
+  cycleReportsMax: 2_000,
   /** Target size in bytes of the Raft entry of one planning cycle. A single change may exceed this. */
   entryBytesMax: 1_500_000,
   /** Maximum size in bytes of a proposed Raft entry. */
@@ -31,15 +31,15 @@ export const limits = {
    * Maximum total size of a service's secrets and configs. A node keeps them in memory and writes them out for each
    * task.
    */
-  servicePayloadBytesMax: 128 * 1024 * 1024,
+  serviceSecretBytesMax: 128 * 1024 * 1024,
   /** Maximum total size of the rows of a service's networks. The entry that creates a task rewrites these rows. */
   serviceNetworkBytesMax: 2 * 1024 * 1024,
   /** Maximum JSON size of a service's ports and network attachments, multiplied by its task count. */
   serviceEndpointBytesMax: 32 * 1024 * 1024,
   /** Maximum number of finished tasks deleted per service and planning cycle. */
-  taskDropsPerTurnMax: 20_000,
+  taskDeletionsPerCycleMax: 20_000,
   /** Maximum number of tasks placed per planning cycle. The next cycle places the rest. */
-  placementsPerTurnMax: 5_000,
+  placementsPerCycleMax: 5_000,
   requestBytesMax: 16 * 1024 * 1024,
   /** Maximum rows and JSON characters of a list response to serialize per event loop iteration (about 5 ms of work). */
   listBatchRowsMax: 1_000,
@@ -52,11 +52,11 @@ export const limits = {
    * Maximum length of a string in a request. Linux rejects arguments and environment variables longer than 131,072
    * bytes.
    */
-  textLengthMax: 1024 * 1024,
+  stringLengthMax: 1024 * 1024,
   /** Maximum length of an IP address or subnet: 45 characters for IPv6, plus 4 for the prefix length. */
   addressLengthMax: 49,
   /** Maximum number of array items or object fields in a request. */
-  membersMax: 10_000,
+  collectionSizeMax: 10_000,
   /** Maximum number of published ports per service, which is the size of the port range. */
   portsMax: 65_535,
   /**
@@ -92,7 +92,7 @@ export const limits = {
   /** Maximum nesting depth of blocks and parentheses in a template. Each {{else if}} adds one level. */
   templateDepthMax: 500,
   /** Maximum total number of actions and tokens in the templates of a task spec. */
-  templateWordsMax: 50_000,
+  templateTokensMax: 50_000,
   /**
    * Maximum total number of evaluation steps for the templates of a task spec. Each operand, each range iteration and
    * every 128 characters that a function processes count as one step.
@@ -165,29 +165,29 @@ export const limits = {
    * Maximum number of denied requests in the audit log, in addition to successful changes. Similar denials share one
    * record.
    */
-  auditedRefusalsMax: 200,
+  auditedDenialsMax: 200,
   /** Maximum length of each string in an audit record. */
   auditedTextMax: 300,
   /** Number of previous unlock keys that the swarm keeps for managers that were offline during key rotations. */
   unlockKeysMax: 100,
   /** Maximum number of stored results of idempotent requests. */
-  keyedChangesMax: 5_000,
+  idempotencyKeysMax: 5_000,
   /** Number of past runs of a scheduled job that are kept in the service row. */
   jobRunsMax: 10,
   /**
    * Maximum number of concurrent DNS queries per container and per node. Each query may use up to four sockets. A mail
    * server that sends 1,000 queries per second, 5% of which time out, has about 300 in flight.
    */
-  nameQuestionsPerTaskMax: 500,
-  nameQuestionsMax: 1_000,
+  dnsQueriesPerTaskMax: 500,
+  dnsQueriesMax: 1_000,
   /** Maximum number of DNS-over-TCP connections per container and per node. Clients use TCP for large responses. */
-  nameConnectionsPerTaskMax: 64,
-  nameConnectionsMax: 256,
+  dnsConnectionsPerTaskMax: 64,
+  dnsConnectionsMax: 256,
   /**
    * Maximum bytes of DNS responses per TCP connection, after which the client must reconnect. Without this limit, the
    * kernel would buffer 4 MB for a client that never reads.
    */
-  nameConnectionBytesMax: 512 * 1024,
+  dnsConnectionBytesMax: 512 * 1024,
 } as const;
 
 /**
@@ -213,7 +213,7 @@ export const times = {
    * Extra reconnect spread for each node beyond the first thousand, because a manager cannot handle a longer accept
    * queue.
    */
-  spreadMsPerNodeMore: 9,
+  spreadMsPerExtraNode: 9,
   /** Number of missed heartbeats after which a node is marked down. */
   heartbeatGrace: 3,
   /**
@@ -222,14 +222,14 @@ export const times = {
    */
   restartingHeartbeatMs: 5_000,
   /** If there is no leader for longer than this, nodes start to back off between connection attempts. */
-  quickSuccessionMs: 5_000,
+  leaderlessBackoffAfterMs: 5_000,
   /**
    * Multiplies the grace period after a long time without a leader, to cover one failed connection attempt and its
    * backoff.
    */
   lateLeaderGraceFactor: 4,
   /** While nodes keep reconnecting, a new leader extends the reconnect grace period by up to this factor. */
-  rollCallFactorMax: 10,
+  reconnectGraceFactorMax: 10,
   restartDelayMs: 5_000,
   /** Swarm has no backoff and uses the same delay before every restart. */
   restartDelayMaxMs: 5 * 60_000,
@@ -239,7 +239,7 @@ export const times = {
   stopGraceMs: 10_000,
   requestMs: 20_000,
   /** How long the result of an idempotent request is kept for retries. */
-  keyedChangeMs: 10 * 60_000,
+  idempotencyKeyTtlMs: 10 * 60_000,
   /** A stopping task is removed from all load balancers this long before it receives its stop signal. */
   drainMs: 500,
   /**
@@ -248,8 +248,8 @@ export const times = {
    */
   unkillableMs: 60_000,
   /** Cooldown between two rebalancing moves of the same service. */
-  rebalanceRestMs: 60_000,
-  rebalanceLookMs: 1_000,
+  rebalanceCooldownMs: 60_000,
+  rebalanceCheckMs: 1_000,
   orphanMs: 24 * 3_600_000,
   /**
    * A scheduled run that is later than this is a misfire, and is handled according to the skein.schedule.misfire label.

@@ -1,5 +1,5 @@
 import type { NetworkId, TaskId } from "../base/id.ts";
-import { familyOf } from "../base/ip/address.ts";
+import { getFamily } from "../base/ip/address.ts";
 import { bareAddress } from "../base/ip/ipv4.ts";
 import type { Addressing } from "../model/network/addressing.ts";
 import { getVni, isEncrypted } from "../model/network/encryption.ts";
@@ -98,7 +98,7 @@ export function computeDesiredState(
 
 /** Returns the MTU inside the VXLAN. It applies to the mesh and to overlay networks without an MTU option. */
 export function getInnerMtu(underlayMtu: number, self: Pick<SelfItem, "dataPathAddress">): number {
-  return underlayMtu - vxlanOverhead[familyOf(self.dataPathAddress)];
+  return underlayMtu - vxlanOverhead[getFamily(self.dataPathAddress)];
 }
 
 /** Returns the endpoint items. Endpoints on encrypted networks use their node's WireGuard tunnel address. */

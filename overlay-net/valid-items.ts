@@ -1,5 +1,5 @@
 import { getErrorMessage, invalid } from "../base/error.ts";
-import { familyOf, type IpFamily } from "../base/ip/address.ts";
+import { getFamily, type IpFamily } from "../base/ip/address.ts";
 import { parseSubnet } from "../base/ip/ipv4.ts";
 import { getVni, isWireguardKey } from "../model/network/encryption.ts";
 import { type AssignmentItem, type Assignments, getItemKey, type NamedTask } from "../model/task/assignment.ts";
@@ -19,7 +19,7 @@ export type ReportInvalid = (message: string) => void;
  */
 export function filterValidItems(assignments: Assignments, reportInvalid: ReportInvalid): readonly AssignmentItem[] {
   const self = assignments.get("self");
-  const family = familyOf(self?.kind === "self" ? self.dataPathAddress : "");
+  const family = getFamily(self?.kind === "self" ? self.dataPathAddress : "");
   return [...assignments.values()].flatMap((item) => {
     const isValid: IsValid = (part, check) => {
       try {
@@ -47,7 +47,7 @@ function hasAddress(item: AssignmentItem): boolean {
 }
 
 function checkFamily(item: AssignmentItem, family: IpFamily): void {
-  if (!("dataPathAddress" in item) || familyOf(item.dataPathAddress) === family) return;
+  if (!("dataPathAddress" in item) || getFamily(item.dataPathAddress) === family) return;
   throw invalid(`this node's tunnels use IPv${family} and cannot reach ${item.dataPathAddress}`);
 }
 
@@ -107,7 +107,7 @@ function withValidParts(item: AssignmentItem, isValid: IsValid): AssignmentItem 
     }
     case "port": {
       const addresses = item.on?.filter((entry) =>
-        isValid("an address of ", () => familyKeywords[familyOf(entry)].subnet(entry)),
+        isValid("an address of ", () => familyKeywords[getFamily(entry)].subnet(entry)),
       );
       const backends = item.backends.filter(
         ({ address, port }) =>

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { spokenMinor } from "./api-version.ts";
+import { negotiateMinorVersion } from "./api-version.ts";
 
 test.each([
   ["1.40", 40],
@@ -8,6 +8,6 @@ test.each([
   ["1.99", 52],
   ["2.0", undefined],
   [undefined, undefined],
-])("negotiates with an engine that offers API %s and uses version 1.%s", (offered, spoken) => {
-  expect(spokenMinor(offered)).toBe(spoken);
+])("negotiates with an engine that offers API %s and uses version 1.%s", (offered, negotiated) => {
+  expect(negotiateMinorVersion(offered)).toBe(negotiated);
 });

@@ -7,7 +7,7 @@ const engineMinorMax = 52;
  * Negotiates the API minor version from the Api-Version header of the engine's ping response. Returns undefined if the
  * header is missing, which means that the engine is not ready.
  */
-export function spokenMinor(apiVersion: unknown): number | undefined {
+export function negotiateMinorVersion(apiVersion: unknown): number | undefined {
   const [, minor] = /^1\.(\d+)$/.exec(String(apiVersion)) ?? [];
   return minor === undefined ? undefined : Math.min(Number(minor), engineMinorMax);
 }

@@ -7,7 +7,7 @@ import type { EngineNetwork } from "../../model/network/container-networking.ts"
 import type { ContainerSpec } from "../../model/service/spec.ts";
 import { DockerEngine } from "../../worker/engine/docker/client.ts";
 import { taskWith } from "../../worker/test/sample.ts";
-import { brokenCall } from "../docker/retryable-error.ts";
+import { retryableDriverError } from "../docker/retryable-error.ts";
 
 /* A fake engine on a Unix socket. It offers the API version `offered`, and records all requests. */
 
@@ -16,25 +16,25 @@ let socketPath: string;
 let server: Server;
 let engine: DockerEngine;
 let offered: string | undefined;
-let asked: string[];
+let requests: string[];
 let body: unknown;
 /** Requests whose URL contains this string get no response, unless a test responds through `unanswered`. */
 let ignored: string | undefined;
-let unanswered: ServerResponse;
+let pendingResponse: ServerResponse;
 /** The open event stream. */
 let stream: ServerResponse;
 
 beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), "skein-engine-"));
-  asked = [];
+  requests = [];
   ignored = undefined;
   server = createServer(async (request, response) => {
     let text = "";
     for await (const chunk of request) text += String(chunk);
-    asked.push(`${request.method} ${request.url}`);
+    requests.push(`${request.method} ${request.url}`);
     if (text !== "") body = JSON.parse(text);
     if (ignored !== undefined && request.url?.includes(ignored)) {
-      unanswered = response;
+      pendingResponse = response;
       return;
     }
     if (request.url?.includes("/events")) {
@@ -57,7 +57,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true });
 });
 
-const started: Partial<ContainerSpec> = { Healthcheck: { Test: ["CMD", "true"], StartInterval: 5_000_000 } };
+const withStartInterval: Partial<ContainerSpec> = { Healthcheck: { Test: ["CMD", "true"], StartInterval: 5_000_000 } };
 
 function create(container: Partial<ContainerSpec>): Promise<string> {
   const { spec } = taskWith("t1", container);
@@ -68,8 +68,8 @@ test("sends a field that the engine supports", async () => {
   offered = "1.45";
   const bind = { Type: "bind", Source: "/a", Target: "/b", BindOptions: { CreateMountpoint: true } } as const;
   const volume = { Type: "volume", Source: "v", Target: "/v", VolumeOptions: { Subpath: "p" } } as const;
-  await create({ ...started, Mounts: [bind, volume] });
-  expect(asked).toEqual(["GET /_ping", "POST /v1.45/containers/create?name=web.1.t1"]);
+  await create({ ...withStartInterval, Mounts: [bind, volume] });
+  expect(requests).toEqual(["GET /_ping", "POST /v1.45/containers/create?name=web.1.t1"]);
   expect(body).toMatchObject({
     Healthcheck: { StartInterval: 5_000_000 },
     HostConfig: { Mounts: [{ BindOptions: { CreateMountpoint: true } }, { VolumeOptions: { Subpath: "p" } }] },
@@ -78,17 +78,17 @@ test("sends a field that the engine supports", async () => {
 
 test("rejects an unsupported field with its name and the required API version", async () => {
   offered = "1.41";
-  await expect(create(started)).rejects.toThrow(
+  await expect(create(withStartInterval)).rejects.toThrow(
     "Healthcheck.StartInterval needs engine API 1.44 (Docker Engine 25); this node's engine supports 1.41",
   );
-  expect(asked).toEqual(["GET /_ping"]);
+  expect(requests).toEqual(["GET /_ping"]);
 });
 
 test("uses the newest supported API version with a newer engine", async () => {
   offered = "1.99";
   await create({});
   await create({});
-  expect(asked.map((line) => line.replace(/\?.*/, ""))).toEqual([
+  expect(requests.map((line) => line.replace(/\?.*/, ""))).toEqual([
     "GET /_ping",
     "POST /v1.52/containers/create",
     "POST /v1.52/containers/create",
@@ -100,8 +100,8 @@ test("negotiates the API version again after the engine was replaced", async () 
   await create({});
   offered = "1.44";
   await engine.events("skein.managed", AbortSignal.timeout(5_000));
-  await create(started);
-  expect(asked.at(-1)).toContain("/v1.44/containers/create");
+  await create(withStartInterval);
+  expect(requests.at(-1)).toContain("/v1.44/containers/create");
 });
 
 test.each([
@@ -115,41 +115,41 @@ test.each([
 });
 
 describe("an unresponsive engine", () => {
-  let impatient: DockerEngine;
-  const silent = { kind: "away", message: "the engine did not respond" };
-  const events = () => impatient.events("skein.managed", AbortSignal.timeout(20_000));
+  let shortTimeoutEngine: DockerEngine;
+  const timeoutError = { kind: "away", message: "the engine did not respond" };
+  const events = () => shortTimeoutEngine.events("skein.managed", AbortSignal.timeout(20_000));
 
   beforeEach(() => {
     offered = "1.45";
-    impatient = new DockerEngine(socketPath, { pingMs: 300, callMs: 300 });
+    shortTimeoutEngine = new DockerEngine(socketPath, { pingMs: 300, callMs: 300 });
   });
-  afterEach(() => impatient.close());
+  afterEach(() => shortTimeoutEngine.close());
 
   test.each(["/_ping", "/events"])("is reported as unavailable when %s times out", async (path) => {
     ignored = path;
-    await expect(events()).rejects.toMatchObject(silent);
+    await expect(events()).rejects.toMatchObject(timeoutError);
   });
 
   test("does not time out on an idle event stream", async () => {
-    const told = (await events())[Symbol.asyncIterator]();
-    const telling = stream;
+    const eventIterator = (await events())[Symbol.asyncIterator]();
+    const eventStream = stream;
     ignored = "/info";
-    await expect(impatient.info()).rejects.toMatchObject(silent); // Now more than callMs has passed.
-    telling.write('{"Type":"container","Action":"die","Actor":{"ID":"c1"}}\n');
-    expect((await told.next()).value).toMatchObject({ containerId: "c1", action: "die" });
+    await expect(shortTimeoutEngine.info()).rejects.toMatchObject(timeoutError); // Now more than callMs has passed.
+    eventStream.write('{"Type":"container","Action":"die","Actor":{"ID":"c1"}}\n');
+    expect((await eventIterator.next()).value).toMatchObject({ containerId: "c1", action: "die" });
   });
 });
 
 test("caches the engine's info until the engine reloads its configuration", async () => {
   offered = "1.41";
-  const describes = (): number => asked.filter((line) => line.endsWith("/info")).length;
+  const countInfoRequests = (): number => requests.filter((line) => line.endsWith("/info")).length;
   await Promise.all([engine.info(), engine.info()]);
   await engine.info();
-  expect(describes()).toBe(1);
+  expect(countInfoRequests()).toBe(1);
   stream.write('{"Type":"daemon","Action":"reload","Actor":{"ID":"e1"}}\n');
   await vi.waitFor(async () => {
     await engine.info();
-    expect(describes()).toBe(2);
+    expect(countInfoRequests()).toBe(2);
   });
 });
 
@@ -157,55 +157,55 @@ test("treats a broken call between the engine and the network driver as retryabl
   offered = "1.41";
   ignored = "/start";
   const start = engine.start("c1");
-  await vi.waitFor(() => expect(asked).toContain("POST /v1.41/containers/c1/start"));
-  unanswered.writeHead(500).end(JSON.stringify({ message: `NetworkDriver.Join: ${brokenCall}` }));
+  await vi.waitFor(() => expect(requests).toContain("POST /v1.41/containers/c1/start"));
+  pendingResponse.writeHead(500).end(JSON.stringify({ message: `NetworkDriver.Join: ${retryableDriverError}` }));
   await expect(start).rejects.toMatchObject({ kind: "away", message: expect.stringContaining("try again") });
 });
 
 test("lets a pull go without progress for longer than the request timeout", async () => {
   offered = "1.45";
   ignored = "/images/create";
-  const impatient = new DockerEngine(socketPath, { callMs: 20 });
-  const pull = impatient.pull("large:1", {
+  const shortTimeoutEngine = new DockerEngine(socketPath, { callMs: 20 });
+  const pull = shortTimeoutEngine.pull("large:1", {
     registryAuth: undefined,
     signal: AbortSignal.timeout(20_000),
   });
   pull.catch(() => undefined); // Awaited below.
-  await vi.waitFor(() => expect(asked.at(-1)).toContain(ignored));
-  const pulling = unanswered;
+  await vi.waitFor(() => expect(requests.at(-1)).toContain(ignored));
+  const pulling = pendingResponse;
   ignored = "/info";
-  await expect(impatient.info()).rejects.toMatchObject({ kind: "away" }); // Now more than callMs has passed.
+  await expect(shortTimeoutEngine.info()).rejects.toMatchObject({ kind: "away" }); // Now more than callMs has passed.
   pulling.end('{"status":"Pull complete"}');
   await pull;
-  impatient.close();
+  shortTimeoutEngine.close();
 });
 
 test("times out a pull when the registry does not respond", async () => {
   ignored = "/images/create";
   const request = { registryAuth: undefined, signal: new AbortController().signal };
-  const impatient = new DockerEngine(socketPath, { pullMs: 1 });
-  await expect(impatient.pull("app:1", request)).rejects.toMatchObject({ kind: "away" });
-  impatient.close();
+  const shortTimeoutEngine = new DockerEngine(socketPath, { pullMs: 1 });
+  await expect(shortTimeoutEngine.pull("app:1", request)).rejects.toMatchObject({ kind: "away" });
+  shortTimeoutEngine.close();
 });
 
 describe("a slow container start", () => {
-  let impatient: DockerEngine;
-  let wanted: AbortController;
+  let shortTimeoutEngine: DockerEngine;
+  let controller: AbortController;
   let start: Promise<void>;
 
   beforeEach(async () => {
     offered = "1.45";
     ignored = "/start";
-    impatient = new DockerEngine(socketPath, { pingMs: 20_000, callMs: 20 });
-    wanted = new AbortController();
-    start = impatient.start("c1", wanted.signal);
+    shortTimeoutEngine = new DockerEngine(socketPath, { pingMs: 20_000, callMs: 20 });
+    controller = new AbortController();
+    start = shortTimeoutEngine.start("c1", controller.signal);
     start.catch(() => undefined); // The tests await it.
-    await vi.waitFor(() => expect(asked.filter((line) => line === "GET /_ping").length).toBeGreaterThan(3));
+    await vi.waitFor(() => expect(requests.filter((line) => line === "GET /_ping").length).toBeGreaterThan(3));
   });
-  afterEach(() => impatient.close());
+  afterEach(() => shortTimeoutEngine.close());
 
   test("keeps waiting while the engine responds to pings, and returns the result", async () => {
-    unanswered.writeHead(500).end('{"message":"failed to mount local volume: connection timed out"}');
+    pendingResponse.writeHead(500).end('{"message":"failed to mount local volume: connection timed out"}');
     await expect(start).rejects.toMatchObject({
       kind: "refused",
       message: expect.stringContaining("connection timed out"),
@@ -213,7 +213,7 @@ describe("a slow container start", () => {
   });
 
   test("is canceled when its signal aborts", async () => {
-    wanted.abort();
+    controller.abort();
     await expect(start).rejects.toMatchObject({ kind: "away" });
   });
 
@@ -232,8 +232,8 @@ test.each(['{"errorDetail":{"message":"no space left"}}', '{"error":"no space le
     const request = { registryAuth: undefined, signal: AbortSignal.timeout(20_000) };
     const pull = engine.pull("app:1", request);
     pull.catch(() => undefined); // Awaited below.
-    await vi.waitFor(() => expect(asked.at(-1)).toContain(ignored));
-    unanswered.end(`{"status":"Pulling"}\n${line}\n`);
+    await vi.waitFor(() => expect(requests.at(-1)).toContain(ignored));
+    pendingResponse.end(`{"status":"Pulling"}\n${line}\n`);
     await expect(pull).rejects.toMatchObject({ kind: "refused", message: "no space left" });
   },
 );

@@ -1,11 +1,11 @@
 import { Agent, type ClientRequest, type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
-import { engineMinorMin, spokenMinor } from "../docker/api-version.ts";
+import { engineMinorMin, negotiateMinorVersion } from "../docker/api-version.ts";
 import { EngineError, type EngineFailure } from "../docker/error.ts";
-import { brokenCall } from "../docker/retryable-error.ts";
+import { retryableDriverError } from "../docker/retryable-error.ts";
 import { getErrorMessage } from "../error.ts";
 
 /** Idle timeouts after which the engine is considered unavailable. */
-export interface SilenceMax {
+export interface IdleTimeouts {
   /** The timeout for a ping. */
   readonly pingMs: number;
   /** The timeout for a container inspection. The engine does not respond at all while the container is busy. */
@@ -16,7 +16,7 @@ export interface SilenceMax {
   readonly pullMs: number;
 }
 
-const usualSilenceMax: SilenceMax = { pingMs: 10_000, inspectMs: 10_000, callMs: 60_000, pullMs: 300_000 };
+const defaultIdleTimeouts: IdleTimeouts = { pingMs: 10_000, inspectMs: 10_000, callMs: 60_000, pullMs: 300_000 };
 
 export interface HttpRequest {
   readonly method?: "GET" | "POST" | "DELETE";
@@ -26,11 +26,11 @@ export interface HttpRequest {
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
   /** The response is a stream that may stay idle indefinitely once it has started. */
-  readonly endless?: boolean;
+  readonly isLongLived?: boolean;
   /** The timeout that applies to this request. Defaults to `callMs`. */
-  readonly silence?: keyof SilenceMax;
+  readonly timeout?: keyof IdleTimeouts;
   /** If set, the call has no timeout while the engine responds to pings and this signal has not aborted. */
-  readonly patience?: AbortSignal | undefined;
+  readonly keepWaiting?: AbortSignal | undefined;
 }
 
 /**
@@ -39,35 +39,35 @@ export interface HttpRequest {
  */
 export class DockerHttp {
   readonly #socketPath: string;
-  readonly #silenceMax: SilenceMax;
+  readonly #idleTimeouts: IdleTimeouts;
   #minor: Promise<number> | undefined;
   readonly #agent = new Agent({ keepAlive: true, scheduling: "lifo" });
 
-  constructor(socketPath: string, silenceMax: Partial<SilenceMax> = {}) {
+  constructor(socketPath: string, idleTimeouts: Partial<IdleTimeouts> = {}) {
     this.#socketPath = socketPath;
-    this.#silenceMax = { ...usualSilenceMax, ...silenceMax };
+    this.#idleTimeouts = { ...defaultIdleTimeouts, ...idleTimeouts };
   }
 
   /** Sends a request and returns the parsed JSON response. */
-  async call(wanted: HttpRequest): Promise<unknown> {
-    const response = await this.open(wanted);
+  async call(httpRequest: HttpRequest): Promise<unknown> {
+    const response = await this.open(httpRequest);
     const text = await readAll(response);
     return text === "" ? undefined : JSON.parse(text);
   }
 
   /** Returns the response as a stream, which the caller must consume or destroy. */
-  async open(wanted: HttpRequest): Promise<IncomingMessage> {
-    const response = await this.#send(wanted, `/v1.${await this.minorVersion()}`);
+  async open(httpRequest: HttpRequest): Promise<IncomingMessage> {
+    const response = await this.#send(httpRequest, `/v1.${await this.minorVersion()}`);
     const status = response.statusCode ?? 0;
     if (status < 400) return response;
     const text = await readAll(response);
-    const reason = reasonOf(text) ?? `the engine responded with status ${status}`;
-    throw new EngineError(reason.includes(brokenCall) ? "away" : kindOf(status), reason);
+    const reason = parseErrorMessage(text) ?? `the engine responded with status ${status}`;
+    throw new EngineError(reason.includes(retryableDriverError) ? "away" : toErrorKind(status), reason);
   }
 
   /** Pings the engine and returns the response headers, which include its API version. */
   async ping(): Promise<IncomingHttpHeaders> {
-    const response = await this.#send({ path: "/_ping", silence: "pingMs" }, "");
+    const response = await this.#send({ path: "/_ping", timeout: "pingMs" }, "");
     await readAll(response);
     if (response.statusCode !== 200) throw new EngineError("away", "the engine is not ready");
     return response.headers;
@@ -86,7 +86,7 @@ export class DockerHttp {
   }
 
   /** Makes the next call renegotiate the API version, because the engine may have been replaced. */
-  forgetVersion(): void {
+  resetVersion(): void {
     this.#minor = undefined;
   }
 
@@ -96,7 +96,7 @@ export class DockerHttp {
 
   async #negotiate(): Promise<number> {
     const headers = await this.ping();
-    const minor = spokenMinor(headers["api-version"]);
+    const minor = negotiateMinorVersion(headers["api-version"]);
     if (minor === undefined) throw new EngineError("away", "the engine is not ready");
     if (minor >= engineMinorMin) return minor;
     throw new EngineError(
@@ -105,13 +105,13 @@ export class DockerHttp {
     );
   }
 
-  #send(wanted: HttpRequest, prefix: string): Promise<IncomingMessage> {
-    const { method = "GET", path, query, body, headers, signal, endless } = wanted;
+  #send(httpRequest: HttpRequest, prefix: string): Promise<IncomingMessage> {
+    const { method = "GET", path, query, body, headers, signal, isLongLived } = httpRequest;
     const payload = body === undefined ? undefined : JSON.stringify(body);
     const options = {
       socketPath: this.#socketPath,
       // Each long-lived stream gets a dedicated connection. All other calls share a pool.
-      agent: endless ? false : this.#agent,
+      agent: isLongLived ? false : this.#agent,
       method,
       path: `${prefix}${path}${query === undefined ? "" : `?${new URLSearchParams(query)}`}`,
       headers: {
@@ -126,34 +126,34 @@ export class DockerHttp {
     } as const;
     return new Promise((resolve, reject) => {
       const outgoing = request(options, (response) => {
-        if (endless) outgoing.setTimeout(0);
+        if (isLongLived) outgoing.setTimeout(0);
         resolve(response);
       });
-      this.#limit(outgoing, wanted);
-      outgoing.on("error", (error) => reject(awayError(error)));
+      this.#applyTimeout(outgoing, httpRequest);
+      outgoing.on("error", (error) => reject(toUnavailableError(error)));
       outgoing.end(payload);
     });
   }
 
   /** Aborts the request if it is idle for too long. */
-  #limit(outgoing: ClientRequest, { silence = "callMs", patience }: HttpRequest): void {
-    const silenceMs = this.#silenceMax[silence];
-    const hangUp = (): void => void outgoing.destroy(new Error("the engine did not respond"));
-    if (patience === undefined) return void outgoing.setTimeout(silenceMs, hangUp);
-    const doubt = setInterval(() => {
-      if (patience.aborted) return hangUp();
-      patience.addEventListener("abort", hangUp, { once: true });
-      this.ping().catch(hangUp);
-    }, silenceMs);
+  #applyTimeout(outgoing: ClientRequest, { timeout = "callMs", keepWaiting }: HttpRequest): void {
+    const timeoutMs = this.#idleTimeouts[timeout];
+    const abortRequest = (): void => void outgoing.destroy(new Error("the engine did not respond"));
+    if (keepWaiting === undefined) return void outgoing.setTimeout(timeoutMs, abortRequest);
+    const pingTimer = setInterval(() => {
+      if (keepWaiting.aborted) return abortRequest();
+      keepWaiting.addEventListener("abort", abortRequest, { once: true });
+      this.ping().catch(abortRequest);
+    }, timeoutMs);
     outgoing.once("close", () => {
-      clearInterval(doubt);
-      patience.removeEventListener("abort", hangUp);
+      clearInterval(pingTimer);
+      keepWaiting.removeEventListener("abort", abortRequest);
     });
   }
 }
 
 /** Treats any socket error as an unavailable engine. */
-export function awayError(error: unknown): EngineError {
+export function toUnavailableError(error: unknown): EngineError {
   return error instanceof EngineError ? error : new EngineError("away", getErrorMessage(error), error);
 }
 
@@ -163,17 +163,17 @@ async function readAll(response: IncomingMessage): Promise<string> {
     for await (const chunk of response) chunks.push(chunk as Buffer); // No encoding is set, so the chunks are buffers.
     return Buffer.concat(chunks).toString();
   } catch (error) {
-    throw awayError(error);
+    throw toUnavailableError(error);
   }
 }
 
-function kindOf(status: number): EngineFailure {
+function toErrorKind(status: number): EngineFailure {
   if (status === 404) return "absent";
   if (status === 409) return "conflict";
   return status === 503 ? "away" : "refused";
 }
 
-function reasonOf(text: string): string | undefined {
+function parseErrorMessage(text: string): string | undefined {
   try {
     return (JSON.parse(text) as { readonly message?: string }).message; // All Docker API errors have this form.
   } catch {

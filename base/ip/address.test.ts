@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { expect, test } from "vitest";
-import { isIpAddress, isMachineAddress } from "./address.ts";
+import { isHostAddress, isIpAddress } from "./address.ts";
 
 test.each([
   ...["10.0.1.3", "0.0.0.0", "255.255.255.255", "::", "::1", "fe80::1", "1:2:3:4:5:6:7:8", "1:2:3:4:5:6:7::"],
@@ -26,7 +26,7 @@ test("rejects addresses that Go and Node parse differently", () => {
 test.each(["10.0.1.3", "127.0.0.1", "192.0.2.255", "223.0.0.1", "240.0.0.1"])(
   "accepts %s as a host address",
   (text) => {
-    expect(isMachineAddress(text)).toBe(true);
+    expect(isHostAddress(text)).toBe(true);
   },
 );
 
@@ -34,5 +34,5 @@ test.each([
   ...["", "0.0.0.0", "255.255.255.255", "224.0.0.1", "239.1.2.3", "::1", "10.0.1", "010.0.1.3", "10.0.1.3/24", "node1"],
   ...["10.0.1.3\n", "\n10.0.1.3", "10.0.1.3 ", "10.0.1.3\0", "10.0.1.3; flush ruleset", "10.0.1.\u0663", "1e1.0.1.3"],
 ])("rejects %j as a host address", (text) => {
-  expect(isMachineAddress(text)).toBe(false);
+  expect(isHostAddress(text)).toBe(false);
 });

@@ -31,7 +31,7 @@ export function isIpAddress(text: string): boolean {
  * Checks for a unicast address that can identify a node. An IPv6 address must be global or unique local, and in the
  * canonical form that the kernel reports.
  */
-export function isMachineAddress(text: string): boolean {
+export function isHostAddress(text: string): boolean {
   if (/^(?:[23].|f[cd])..:/.test(text)) return isIpv6(text) && canonicalAddress(text) === text;
   return isIpv4(text) && text !== "0.0.0.0" && text !== "255.255.255.255" && !/^(22[4-9]|23\d)\./.test(text);
 }
@@ -52,22 +52,22 @@ function isBlock(text: string, isAddress: (text: string) => boolean, maxPrefix: 
 }
 
 /** Returns the family of a valid address or subnet. */
-export function familyOf(address: string): IpFamily {
+export function getFamily(address: string): IpFamily {
   return address.includes(":") ? 6 : 4;
 }
 
 /** Normalizes a valid address, so that equal addresses are equal strings. */
 export function canonicalAddress(address: string): string {
-  return familyOf(address) === 4 ? address : ipv6Text(ipv6Groups(address));
+  return getFamily(address) === 4 ? address : formatIpv6Groups(parseIpv6Groups(address));
 }
 
 /** Returns the eight 16-bit groups of a valid IPv6 address. */
-export function ipv6Groups(address: string): readonly number[] {
+export function parseIpv6Groups(address: string): readonly number[] {
   return ipaddr.IPv6.parse(toHexNotation(address)).parts;
 }
 
 /** Formats eight 16-bit groups in the canonical form of RFC 5952. */
-export function ipv6Text(groups: readonly number[]): string {
+export function formatIpv6Groups(groups: readonly number[]): string {
   return new ipaddr.IPv6([...groups]).toRFC5952String();
 }
 

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { contains, formatAddress, macOf, overlaps, parseAddress, parseSubnet, sizeOf } from "./ipv4.ts";
+import { contains, deriveMac, formatAddress, overlaps, parseAddress, parseSubnet, subnetSize } from "./ipv4.ts";
 
 test("round-trips an address between string and number", () => {
   fc.assert(
@@ -34,7 +34,7 @@ test("reports an overlap exactly when one subnet contains an endpoint of the oth
     .map(({ prefix, address }) => ({ prefix, base: address - (address % 2 ** (32 - prefix)) }));
   fc.assert(
     fc.property(subnet, subnet, (left, right) => {
-      const end = (one: typeof left): number => one.base + sizeOf(one) - 1;
+      const end = (candidate: typeof left): number => candidate.base + subnetSize(candidate) - 1;
       const touching = contains(left, right.base) || contains(left, end(right)) || contains(right, left.base);
       expect(overlaps(left, right)).toBe(touching);
     }),
@@ -42,10 +42,10 @@ test("reports an overlap exactly when one subnet contains an endpoint of the oth
 });
 
 test("supports the subnet 0.0.0.0/0", () => {
-  expect(sizeOf(parseSubnet("0.0.0.0/0"))).toBe(2 ** 32);
+  expect(subnetSize(parseSubnet("0.0.0.0/0"))).toBe(2 ** 32);
   expect(contains(parseSubnet("0.0.0.0/0"), parseAddress("255.255.255.255"))).toBe(true);
 });
 
 test("derives the MAC address from the IP address", () => {
-  expect(macOf("10.0.1.255")).toBe("02:42:0a:00:01:ff");
+  expect(deriveMac("10.0.1.255")).toBe("02:42:0a:00:01:ff");
 });

@@ -11,7 +11,7 @@ export interface Subnet {
 /** Parses "10.0.1.0/24". Rejects host bits, because 10.0.1.5/24 is usually a typo. */
 export function parseSubnet(text: string): Subnet {
   const subnet = parseInterface(text);
-  const base = baseOf(parseAddress(text.slice(0, text.indexOf("/"))), subnet.prefix);
+  const base = getNetworkAddress(parseAddress(text.slice(0, text.indexOf("/"))), subnet.prefix);
   if (formatAddress(base) !== text.slice(0, text.indexOf("/"))) {
     throw invalid(`subnet "${text}" has host bits set: did you mean ${formatAddress(base)}/${subnet.prefix}?`);
   }
@@ -25,7 +25,7 @@ export function parseInterface(text: string): Subnet {
   if (address === undefined || rest.length > 0 || !/^\d{1,2}$/.test(prefixText ?? "") || prefix > 32) {
     throw invalid(`"${text}" is not an IPv4 subnet such as 10.0.1.0/24`);
   }
-  return { base: baseOf(parseAddress(address), prefix), prefix };
+  return { base: getNetworkAddress(parseAddress(address), prefix), prefix };
 }
 
 export function formatSubnet({ base, prefix }: Subnet): string {
@@ -35,14 +35,14 @@ export function formatSubnet({ base, prefix }: Subnet): string {
 /** Parses "10.0.1.3" to a number. Rejects leading zeros, which some tools read as octal. */
 export function parseAddress(text: string): number {
   if (!isIpv4(text)) throw invalid(`"${text}" is not an IPv4 address such as 10.0.1.3`);
-  let [above, byte] = [0, 0];
+  let [highBytes, byte] = [0, 0];
   // Written as a loop for speed, because every change parses the addresses of thousands of peers.
   for (let at = 0; at < text.length; at += 1) {
     const digit = text.charCodeAt(at) - 48;
-    if (digit < 0) [above, byte] = [above * 256 + byte, 0];
+    if (digit < 0) [highBytes, byte] = [highBytes * 256 + byte, 0];
     else byte = byte * 10 + digit;
   }
-  return above * 256 + byte;
+  return highBytes * 256 + byte;
 }
 
 export function formatAddress(address: number): string {
@@ -55,27 +55,27 @@ export function bareAddress(address: string): string {
 }
 
 /** Returns the number of addresses in the subnet, including the network and broadcast addresses. */
-export function sizeOf({ prefix }: Subnet): number {
+export function subnetSize({ prefix }: Subnet): number {
   return 2 ** (32 - prefix);
 }
 
 export function contains(subnet: Subnet, address: number): boolean {
-  return address >= subnet.base && address < subnet.base + sizeOf(subnet);
+  return address >= subnet.base && address < subnet.base + subnetSize(subnet);
 }
 
 export function overlaps(left: Subnet, right: Subnet): boolean {
-  return left.base < right.base + sizeOf(right) && right.base < left.base + sizeOf(left);
+  return left.base < right.base + subnetSize(right) && right.base < left.base + subnetSize(left);
 }
 
 /**
  * Returns a task's MAC address: 02:42 followed by the four bytes of its IP address, so that every node can compute it.
  */
-export function macOf(address: string): string {
+export function deriveMac(address: string): string {
   const number = parseAddress(address);
   const bytes = [24, 16, 8, 0].map((shift) => (number >>> shift) & 255);
   return ["02", "42", ...bytes.map((byte) => byte.toString(16).padStart(2, "0"))].join(":");
 }
 
-function baseOf(address: number, prefix: number): number {
+function getNetworkAddress(address: number, prefix: number): number {
   return address - (address % 2 ** (32 - prefix));
 }

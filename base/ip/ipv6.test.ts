@@ -8,7 +8,7 @@ import {
   parseAddress6,
   parseInterface6,
   parseSubnet6,
-  sizeOf6,
+  subnetSize6,
 } from "./ipv6.ts";
 
 test("normalizes every spelling of an address to the form used in URLs", () => {
@@ -41,9 +41,9 @@ test("allows host bits only in an interface address", () => {
 
 test("computes the size, membership and overlap at subnet boundaries", () => {
   const subnet = parseSubnet6("fd00::100/120");
-  expect(sizeOf6(subnet)).toBe(256n);
+  expect(subnetSize6(subnet)).toBe(256n);
   const inside = ["ff", "100", "1ff", "200"].filter((end) => contains6(subnet, parseAddress6(`fd00::${end}`)));
   expect(inside).toEqual(["100", "1ff"]);
-  const others = ["::/0", "fd00::180/121", "fd00::200/120"].map(parseSubnet6);
-  expect(others.map((other) => overlaps6(subnet, other))).toEqual([true, true, false]);
+  const otherSubnets = ["::/0", "fd00::180/121", "fd00::200/120"].map(parseSubnet6);
+  expect(otherSubnets.map((other) => overlaps6(subnet, other))).toEqual([true, true, false]);
 });

@@ -1,5 +1,5 @@
 import { invalid } from "../error.ts";
-import { ipv6Groups, ipv6Text, isIpv6, isIpv6Block } from "./address.ts";
+import { formatIpv6Groups, isIpv6, isIpv6Block, parseIpv6Groups } from "./address.ts";
 
 /** An IPv6 subnet. Addresses are unsigned 128-bit numbers, so that plain arithmetic works on them. */
 export interface Subnet6 {
@@ -31,20 +31,20 @@ export function formatSubnet6({ base, prefix }: Subnet6): string {
 
 export function parseAddress6(text: string): bigint {
   if (!isIpv6(text)) throw invalid(`"${text}" is not an IPv6 address such as fd00:1::3`);
-  return ipv6Groups(text).reduce((above, group) => (above << 16n) | BigInt(group), 0n);
+  return parseIpv6Groups(text).reduce((highBits, group) => (highBits << 16n) | BigInt(group), 0n);
 }
 
 /** Formats an address canonically, so that equal addresses are equal strings. */
 export function formatAddress6(address: bigint): string {
-  return ipv6Text(Array.from({ length: 8 }, (_, at) => Number((address >> BigInt(112 - 16 * at)) & 0xffffn)));
+  return formatIpv6Groups(Array.from({ length: 8 }, (_, at) => Number((address >> BigInt(112 - 16 * at)) & 0xffffn)));
 }
 
-export function sizeOf6({ prefix }: Subnet6): bigint {
+export function subnetSize6({ prefix }: Subnet6): bigint {
   return 1n << BigInt(128 - prefix);
 }
 
 export function contains6(subnet: Subnet6, address: bigint): boolean {
-  return address >= subnet.base && address < subnet.base + sizeOf6(subnet);
+  return address >= subnet.base && address < subnet.base + subnetSize6(subnet);
 }
 
 export function overlaps6(left: Subnet6, right: Subnet6): boolean {

@@ -1,5 +1,5 @@
 import ipaddr from "ipaddr.js";
-import { ipv6Groups, isIpv4, isIpv6 } from "./address.ts";
+import { isIpv4, isIpv6, parseIpv6Groups } from "./address.ts";
 
 type Address = ipaddr.IPv4 | ipaddr.IPv6;
 
@@ -30,6 +30,6 @@ export function isInRange(text: string, range: IpRange): boolean {
 function parseAddress(text: string): Address | undefined {
   if (isIpv4(text)) return ipaddr.IPv4.parse(text);
   if (!isIpv6(text)) return undefined;
-  const address = new ipaddr.IPv6([...ipv6Groups(text)]);
+  const address = new ipaddr.IPv6([...parseIpv6Groups(text)]);
   return address.isIPv4MappedAddress() ? address.toIPv4Address() : address;
 }

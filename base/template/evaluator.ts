@@ -1,5 +1,5 @@
 import type { Part, Pipe, Term } from "./parse.ts";
-import { TemplateProblem } from "./problem.ts";
+import { TemplateError } from "./problem.ts";
 
 /**
  * The values, functions and limits of one kind of template. Templates in service specs follow SwarmKit, where a missing
@@ -63,7 +63,7 @@ class Evaluator<Data> {
         return this.#emit(part.text);
       case "output": {
         const value = this.#evaluatePipe(part.pipe, scope);
-        return part.pipe.keeps.length > 0 ? "" : this.#emit(this.#dialect.format(value, part.pipe));
+        return part.pipe.variables.length > 0 ? "" : this.#emit(this.#dialect.format(value, part.pipe));
       }
       case "if":
       case "with": {
@@ -78,12 +78,12 @@ class Evaluator<Data> {
   }
 
   #renderRange({ pipe, body, otherwise }: Block, scope: Scope<Data | Literal>): string {
-    const entries = this.#dialect.getEntries(this.#evaluatePipe({ ...pipe, keeps: [] }, scope));
+    const entries = this.#dialect.getEntries(this.#evaluatePipe({ ...pipe, variables: [] }, scope));
     if (entries.length === 0) return this.render(otherwise, this.#enterBlock(scope));
     this.#dialect.countSteps(entries.length);
     const iterations = entries.map(([key, value]) => {
       const inner = this.#enterBlock({ ...scope, dot: value });
-      assignVariables(pipe, pipe.keeps.length === 2 ? [key, value] : [value], inner);
+      assignVariables(pipe, pipe.variables.length === 2 ? [key, value] : [value], inner);
       return this.render(body, inner);
     });
     return iterations.join("");
@@ -118,11 +118,11 @@ class Evaluator<Data> {
             );
       piped = { value, isLiteral: false };
     }
-    if (piped === undefined) throw new TemplateProblem("missing value for command");
+    if (piped === undefined) throw new TemplateError("missing value for command");
     const { value } = piped;
     assignVariables(
       pipe,
-      pipe.keeps.map(() => value),
+      pipe.variables.map(() => value),
       scope,
     );
     return value;
@@ -150,7 +150,11 @@ class Evaluator<Data> {
   }
 }
 
-function assignVariables<Value>({ keeps, declares }: Pipe, values: readonly Value[], scope: Scope<Value>): void {
+function assignVariables<Value>(
+  { variables: keeps, declares }: Pipe,
+  values: readonly Value[],
+  scope: Scope<Value>,
+): void {
   for (const [index, value] of values.entries()) {
     const name = keeps[index];
     if (name === undefined) return;
@@ -161,6 +165,6 @@ function assignVariables<Value>({ keeps, declares }: Pipe, values: readonly Valu
 
 function getVariable<Value>(name: string, { variables }: Scope<Value>): { value: Value } {
   const variable = variables.get(name);
-  if (variable === undefined) throw new TemplateProblem(`undefined variable "${name}"`);
+  if (variable === undefined) throw new TemplateError(`undefined variable "${name}"`);
   return variable;
 }

@@ -1,6 +1,6 @@
 import { limits } from "../limit.ts";
-import { lex, type Piece, type Word, type WordBudget } from "./lex.ts";
-import { TemplateProblem } from "./problem.ts";
+import { lex, type Segment, type Token, type TokenBudget } from "./lex.ts";
+import { TemplateError } from "./problem.ts";
 
 export type Part =
   | { readonly kind: "text"; readonly text: string }
@@ -17,7 +17,7 @@ export type Part =
  * variables. `declares` is true for ":=" and false for "=".
  */
 export interface Pipe {
-  readonly keeps: readonly string[];
+  readonly variables: readonly string[];
   readonly declares: boolean;
   readonly commands: readonly (readonly Term[])[];
 }
@@ -32,11 +32,11 @@ export type Term =
 /** Parses Go's text/template syntax, except for define, template, block, break and continue. Throws TemplateError. */
 export function parseTemplate(
   source: string,
-  budget: WordBudget = { words: limits.templateWordsMax },
+  budget: TokenBudget = { words: limits.templateTokensMax },
 ): readonly Part[] {
-  const pieces = new Cursor(lex(source, budget));
-  const { nodes, end } = readNodes(pieces);
-  if (end !== undefined) throw new TemplateProblem(`unexpected {{${textOf(end)}}}`);
+  const segments = new Cursor(lex(source, budget));
+  const { nodes, end } = readNodes(segments);
+  if (end !== undefined) throw new TemplateError(`unexpected {{${joinTokens(end)}}}`);
   return nodes;
 }
 
@@ -59,10 +59,10 @@ class Cursor<Item> {
   }
 
   /** Reads a nested block or parenthesis, and limits the depth. */
-  inner<Result>(read: () => Result): Result {
+  nested<Result>(read: () => Result): Result {
     this.#depth += 1;
     if (this.#depth > limits.templateDepthMax) {
-      throw new TemplateProblem(`blocks or parentheses are nested more than ${limits.templateDepthMax} levels deep`);
+      throw new TemplateError(`blocks or parentheses are nested more than ${limits.templateDepthMax} levels deep`);
     }
     const result = read();
     this.#depth -= 1;
@@ -71,130 +71,130 @@ class Cursor<Item> {
 }
 
 /** Reads until the end of the template, or until an {{end}} or {{else …}}, which is returned as `end`. */
-function readNodes(pieces: Cursor<Piece>): { readonly nodes: readonly Part[]; readonly end?: readonly Word[] } {
+function readNodes(segments: Cursor<Segment>): { readonly nodes: readonly Part[]; readonly end?: readonly Token[] } {
   const nodes: Part[] = [];
   for (;;) {
-    const piece = pieces.next();
-    if (piece === undefined) return { nodes };
-    if (piece.kind === "text") {
-      if (piece.text !== "") nodes.push(piece);
+    const segment = segments.next();
+    if (segment === undefined) return { nodes };
+    if (segment.kind === "text") {
+      if (segment.text !== "") nodes.push(segment);
       continue;
     }
-    const [first] = piece.words;
+    const [first] = segment.words;
     const keyword = first?.kind === "name" ? first.text : "";
-    if (keyword === "end" || keyword === "else") return { nodes, end: piece.words };
+    if (keyword === "end" || keyword === "else") return { nodes, end: segment.words };
     if (keyword === "if" || keyword === "with" || keyword === "range") {
-      nodes.push(pieces.inner(() => readBranch(keyword, piece.words.slice(1), pieces)));
-    } else if (refusedWords.has(keyword)) throw new TemplateProblem(`{{${keyword}}} is not supported`);
-    else nodes.push({ kind: "output", pipe: readPipe(piece.words) });
+      nodes.push(segments.nested(() => readBranch(keyword, segment.words.slice(1), segments)));
+    } else if (unsupportedKeywords.has(keyword)) throw new TemplateError(`{{${keyword}}} is not supported`);
+    else nodes.push({ kind: "output", pipe: readPipe(segment.words) });
   }
 }
 
-const refusedWords = new Set(["define", "template", "block", "break", "continue"]);
+const unsupportedKeywords = new Set(["define", "template", "block", "break", "continue"]);
 
 function readBranch(
   kind: "if" | "with" | "range",
-  condition: readonly Word[],
-  pieces: Cursor<Piece>,
+  condition: readonly Token[],
+  segments: Cursor<Segment>,
 ): Part & { readonly kind: "if" | "with" | "range" } {
   const pipe = readPipe(condition);
-  const body = readNodes(pieces);
-  if (body.end === undefined) throw new TemplateProblem(`{{${kind}}} without {{end}}`);
-  return { kind, pipe, body: body.nodes, otherwise: readElse(body.end, kind, pieces) };
+  const body = readNodes(segments);
+  if (body.end === undefined) throw new TemplateError(`{{${kind}}} without {{end}}`);
+  return { kind, pipe, body: body.nodes, otherwise: readElse(body.end, kind, segments) };
 }
 
-function readElse(end: readonly Word[], kind: string, pieces: Cursor<Piece>): readonly Part[] {
-  const [word, next, ...rest] = end;
-  if (word?.text === "end") return [];
+function readElse(end: readonly Token[], kind: string, segments: Cursor<Segment>): readonly Part[] {
+  const [token, next, ...rest] = end;
+  if (token?.text === "end") return [];
   // {{else if …}} shares the {{end}} of its {{if}}.
   if (next?.kind === "name" && (next.text === "if" || next.text === "with")) {
     const { text } = next;
-    return [pieces.inner(() => readBranch(text, rest, pieces))];
+    return [segments.nested(() => readBranch(text, rest, segments))];
   }
-  if (next !== undefined) throw new TemplateProblem(`unexpected {{${textOf(end)}}}`);
-  const last = readNodes(pieces);
-  if (last.end === undefined) throw new TemplateProblem(`{{${kind}}} without {{end}}`);
-  if (last.end[0]?.text !== "end") throw new TemplateProblem("{{else}} after {{else}}");
+  if (next !== undefined) throw new TemplateError(`unexpected {{${joinTokens(end)}}}`);
+  const last = readNodes(segments);
+  if (last.end === undefined) throw new TemplateError(`{{${kind}}} without {{end}}`);
+  if (last.end[0]?.text !== "end") throw new TemplateError("{{else}} after {{else}}");
   return last.nodes;
 }
 
-function readPipe(words: readonly Word[]): Pipe {
-  const cursor = new Cursor(words);
-  const pipe = readCommands(cursor, readKept(cursor));
-  if (cursor.peek() !== undefined) throw new TemplateProblem(`unexpected "${cursor.peek()?.text}" in an action`);
+function readPipe(tokens: readonly Token[]): Pipe {
+  const cursor = new Cursor(tokens);
+  const pipe = readCommands(cursor, readAssignment(cursor));
+  if (cursor.peek() !== undefined) throw new TemplateError(`unexpected "${cursor.peek()?.text}" in an action`);
   return pipe;
 }
 
 /** Reads "$x :=" or "$x =", or the two-variable form for a range. */
-function readKept(cursor: Cursor<Word>): Pick<Pipe, "keeps" | "declares"> {
+function readAssignment(cursor: Cursor<Token>): Pick<Pipe, "variables" | "declares"> {
   const count = cursor.peek(1)?.text === "," ? 2 : 1;
   const equals = cursor.peek(count * 2 - 1);
-  const isKept = equals?.kind === "mark" && (equals.text === ":=" || equals.text === "=");
-  if (cursor.peek()?.kind !== "variable" || !isKept) return { keeps: [], declares: false };
-  const keeps = Array.from({ length: count }, () => {
+  const isAssignment = equals?.kind === "mark" && (equals.text === ":=" || equals.text === "=");
+  if (cursor.peek()?.kind !== "variable" || !isAssignment) return { variables: [], declares: false };
+  const variables = Array.from({ length: count }, () => {
     const name = cursor.next()?.text ?? "";
     cursor.next();
     return name;
   });
-  return { keeps, declares: equals.text === ":=" };
+  return { variables, declares: equals.text === ":=" };
 }
 
-function readCommands(cursor: Cursor<Word>, kept: Pick<Pipe, "keeps" | "declares">): Pipe {
+function readCommands(cursor: Cursor<Token>, assignment: Pick<Pipe, "variables" | "declares">): Pipe {
   const commands: (readonly Term[])[] = [];
   do commands.push(readTerms(cursor));
-  while (takes(cursor, "|"));
-  return { ...kept, commands };
+  while (accept(cursor, "|"));
+  return { ...assignment, commands };
 }
 
-function takes(cursor: Cursor<Word>, mark: string): boolean {
-  const word = cursor.peek();
-  if (word?.kind !== "mark" || word.text !== mark) return false;
+function accept(cursor: Cursor<Token>, mark: string): boolean {
+  const token = cursor.peek();
+  if (token?.kind !== "mark" || token.text !== mark) return false;
   cursor.next();
   return true;
 }
 
-function readTerms(cursor: Cursor<Word>): readonly Term[] {
+function readTerms(cursor: Cursor<Token>): readonly Term[] {
   const terms: Term[] = [];
   for (;;) {
-    const word = cursor.peek();
-    if (word === undefined || (word.kind === "mark" && word.text !== "(")) break;
+    const token = cursor.peek();
+    if (token === undefined || (token.kind === "mark" && token.text !== "(")) break;
     cursor.next();
-    terms.push(readTerm(word, cursor));
+    terms.push(readTerm(token, cursor));
   }
-  if (terms.length === 0) throw new TemplateProblem("missing value for command");
+  if (terms.length === 0) throw new TemplateError("missing value for command");
   return terms;
 }
 
-function readTerm(word: Word, cursor: Cursor<Word>): Term {
-  switch (word.kind) {
+function readTerm(token: Token, cursor: Cursor<Token>): Term {
+  switch (token.kind) {
     case "string":
-      return { kind: "literal", value: word.text };
+      return { kind: "literal", value: token.text };
     case "number":
-      return { kind: "literal", value: Number(word.text) };
+      return { kind: "literal", value: Number(token.text) };
     case "field":
-      return { kind: "path", names: namesIn(word.text) };
+      return { kind: "path", names: splitFieldPath(token.text) };
     case "variable": {
-      const [variable = "", ...names] = word.text.split(".");
+      const [variable = "", ...names] = token.text.split(".");
       return { kind: "path", variable, names };
     }
     case "name":
-      if (word.text === "true" || word.text === "false") return { kind: "literal", value: word.text === "true" };
-      return { kind: "call", name: word.text };
+      if (token.text === "true" || token.text === "false") return { kind: "literal", value: token.text === "true" };
+      return { kind: "call", name: token.text };
     case "mark": {
-      const pipe = cursor.inner(() => readCommands(cursor, { keeps: [], declares: false }));
+      const pipe = cursor.nested(() => readCommands(cursor, { variables: [], declares: false }));
       const closing = cursor.next();
       if (closing?.kind !== "mark" || !closing.text.startsWith(")")) {
-        throw new TemplateProblem("unclosed left parenthesis");
+        throw new TemplateError("unclosed left parenthesis");
       }
-      return { kind: "pipe", pipe, names: namesIn(closing.text.slice(1)) };
+      return { kind: "pipe", pipe, names: splitFieldPath(closing.text.slice(1)) };
     }
   }
 }
 
-function namesIn(field: string): readonly string[] {
+function splitFieldPath(field: string): readonly string[] {
   return field.split(".").filter((name) => name !== "");
 }
 
-function textOf(words: readonly Word[]): string {
-  return words.map(({ text }) => text).join(" ");
+function joinTokens(tokens: readonly Token[]): string {
+  return tokens.map(({ text }) => text).join(" ");
 }

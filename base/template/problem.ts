@@ -2,6 +2,6 @@
  * An error in a template. The caller adds the template's location. The message never contains the template text, which
  * may be a secret.
  */
-export class TemplateProblem extends Error {
+export class TemplateError extends Error {
   override readonly name = "TemplateProblem";
 }

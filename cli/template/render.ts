@@ -1,6 +1,6 @@
 import { type Dialect, evaluateParts } from "../../base/template/evaluator.ts";
 import { type Part, type Pipe, parseTemplate } from "../../base/template/parse.ts";
-import { TemplateProblem } from "../../base/template/problem.ts";
+import { TemplateError } from "../../base/template/problem.ts";
 import { CliError } from "../error.ts";
 import { call, makesText } from "./functions.ts";
 import { goText, isTrue, mapTexts } from "./value.ts";
@@ -24,7 +24,7 @@ export function render(source: string, data: unknown, { strict = false, show }: 
   try {
     return evaluateParts(parts, strict ? rejectUnknownFields(data) : data, createDialect(show));
   } catch (error) {
-    throw error instanceof TemplateProblem ? new CliError(`template: ${error.message}`, 64) : error;
+    throw error instanceof TemplateError ? new CliError(`template: ${error.message}`, 64) : error;
   }
 }
 
@@ -32,7 +32,7 @@ function parse(source: string): readonly Part[] {
   try {
     return parseTemplate(source);
   } catch (error) {
-    throw error instanceof TemplateProblem ? new CliError(`template parsing error: ${error.message}`, 64) : error;
+    throw error instanceof TemplateError ? new CliError(`template parsing error: ${error.message}`, 64) : error;
   }
 }
 
@@ -40,8 +40,7 @@ function createDialect(sanitize: Sanitizer | undefined): Dialect<unknown> {
   let cost = 0;
   const addCost = (characters: number): void => {
     cost += characters;
-    if (cost > maxCost)
-      throw new TemplateProblem("the output is too large: nest fewer ranges, or shorten the template");
+    if (cost > maxCost) throw new TemplateError("the output is too large: nest fewer ranges, or shorten the template");
   };
   return {
     isTrue,
@@ -75,19 +74,19 @@ function getEntries(value: unknown): readonly (readonly [unknown, unknown])[] {
   if (typeof value === "object" && value !== null) {
     return Object.entries(value).sort(([left], [right]) => (left < right ? -1 : 1));
   }
-  throw new TemplateProblem(`range can't iterate over ${goText(value)}`);
+  throw new TemplateError(`range can't iterate over ${goText(value)}`);
 }
 
 function getField(value: unknown, name: string): unknown {
   if (value === null || value === undefined) return undefined;
-  if (typeof value !== "object") throw new TemplateProblem(`can't evaluate field ${name} in ${goText(value)}`);
+  if (typeof value !== "object") throw new TemplateError(`can't evaluate field ${name} in ${goText(value)}`);
   return Reflect.get(value, name);
 }
 
 /** Some fields of a table row are methods, such as `{{.Label "key"}}`. */
 function callMethod(value: unknown, args: readonly unknown[]): unknown {
   if (typeof value === "function") return Reflect.apply(value, undefined, args);
-  if (args.length > 0) throw new TemplateProblem("a field takes no arguments");
+  if (args.length > 0) throw new TemplateError("a field takes no arguments");
   return value;
 }
 
@@ -97,7 +96,7 @@ function rejectUnknownFields(data: unknown): unknown {
     get: (target, name): unknown => {
       if (typeof name === "symbol" || name === "toJSON" || Object.hasOwn(target, name))
         return Reflect.get(target, name);
-      throw new TemplateProblem(`unknown field .${name}; available fields: ${Object.keys(target).join(", ")}`);
+      throw new TemplateError(`unknown field .${name}; available fields: ${Object.keys(target).join(", ")}`);
     },
   });
 }

@@ -22,9 +22,9 @@ export function applyOnce(draft: Draft, key: IdempotencyKey, now: Instant, chang
 export function evictIdempotencyKeys(draft: Draft, now: Instant): void {
   // Rows are ordered by creation.
   const stored: readonly IdempotencyRecord[] = [...draft.all("keyedChange")];
-  const surplus = stored.length - limits.keyedChangesMax;
+  const surplus = stored.length - limits.idempotencyKeysMax;
   for (const [at, { id, meta }] of stored.entries()) {
-    if (at >= surplus && meta.createdAt > now - times.keyedChangeMs) return;
+    if (at >= surplus && meta.createdAt > now - times.idempotencyKeyTtlMs) return;
     draft.drop("keyedChange", id);
   }
 }

@@ -61,7 +61,7 @@ const serviceLimits: readonly ServiceLimit[] = [
   },
   {
     subject: "total size of the service's secrets and configs",
-    bytesMax: limits.servicePayloadBytesMax,
+    bytesMax: limits.serviceSecretBytesMax,
     fix: "put large files into the image or a volume",
     measure: measureSecretsAndConfigs,
   },

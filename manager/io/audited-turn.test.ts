@@ -103,7 +103,7 @@ test("does not evict other users' entries when one user floods the log with reje
     turns.run(...Array.from({ length: size }, (_, at) => remove(`${turn}-${at}`, "mallory")));
   const of = (name: string) => turns.audited.filter(({ by }) => by === name).map(({ asked }) => asked);
   expect(of("alice")).toEqual(["secret create key", "secret rm nothing"]);
-  expect(of("mallory")).toHaveLength(limits.auditedRefusalsMax - 1);
+  expect(of("mallory")).toHaveLength(limits.auditedDenialsMax - 1);
   expect(of("mallory").at(-1)).toBe(`secret rm 3-${size - 1}`);
 });
 

@@ -151,7 +151,7 @@ test("deletes a long task history over several planning cycles", () => {
   leader.create(serviceSpec("web", []));
   const task = assertPresent([...leader.state.tasks()][0], "a task");
   const ended = { ...task, desiredState: "shutdown", status: { ...task.status, state: "shutdown" } } as const;
-  const ids = Array.from({ length: limits.taskDropsPerTurnMax + 100 }, (_, at) => asId<"task">(`old${at}`));
+  const ids = Array.from({ length: limits.taskDeletionsPerCycleMax + 100 }, (_, at) => asId<"task">(`old${at}`));
   const index = leader.state.index;
   leader.inherit(ids.map((id) => ({ table: "task", id, row: { ...ended, id } })));
   expect(leader.count(() => true)).toBe(6);

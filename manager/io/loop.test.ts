@@ -272,7 +272,7 @@ describe("a new leader", () => {
     });
 
     test("waits four times as long after a leaderless period, because nodes reconnect with backoff", async () => {
-      await succeed({ leaderlessMs: times.quickSuccessionMs + 1 });
+      await succeed({ leaderlessMs: times.leaderlessBackoffAfterMs + 1 });
       for (const at of [2_800, 5_600, 8_400, 11_200]) {
         keepAlive();
         expect(await states(at)).toEqual({ m1: "ready", w1: "unknown", w2: "unknown" });

@@ -145,7 +145,7 @@ export class LeaderLoop {
   /** The period over which nodes spread their reconnects when all sessions are lost at once. */
   get spreadMs(): number {
     const nodes = this.#options.store.state.count("node");
-    return nodes * times.spreadMsPerNode + Math.max(0, nodes - 1_000) * times.spreadMsPerNodeMore;
+    return nodes * times.spreadMsPerNode + Math.max(0, nodes - 1_000) * times.spreadMsPerExtraNode;
   }
 
   /** Marks the nodes as unknown. Each node must connect to this leader before it is ready again. */
@@ -153,7 +153,7 @@ export class LeaderLoop {
     const { store, clock } = this.#options;
     const unknown: QueuedInput[] = [];
     const expected: NodeId[] = [];
-    let isLate = this.#options.leaderlessMs > times.quickSuccessionMs;
+    let isLate = this.#options.leaderlessMs > times.leaderlessBackoffAfterMs;
     for (const { id, status } of store.state.nodes()) {
       if (status?.state === "down") continue; // A row written by an older version may lack any field.
       const isNew = status?.address === "";
@@ -167,7 +167,7 @@ export class LeaderLoop {
       unknown.push(ownInput({ kind: "nodeStatus", nodeId: id, state: "unknown", message }));
     }
     const timeoutMs = this.heartbeatMs * times.heartbeatGrace * (isLate ? times.lateLeaderGraceFactor : 1);
-    const timeoutMsMax = timeoutMs * times.rollCallFactorMax;
+    const timeoutMsMax = timeoutMs * times.reconnectGraceFactorMax;
     const now = clock.monotonic();
     const [quietMs, graceMs] = [this.heartbeatMs, this.heartbeatMs * times.heartbeatGrace];
     this.#reconnectGrace = new ReconnectGrace(expected, {
@@ -217,7 +217,7 @@ export class LeaderLoop {
   }
 
   #take(): readonly QueuedInput[] {
-    return this.#queue.splice(0, limits.turnInputsMax).filter((queued) => !queued.isAborted);
+    return this.#queue.splice(0, limits.cycleInputsMax).filter((queued) => !queued.isAborted);
   }
 
   async #runCycle(taken: readonly QueuedInput[]): Promise<void> {

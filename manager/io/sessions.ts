@@ -112,4 +112,4 @@ export class Sessions {
 }
 
 /** How long to defer announcing additional backends of a service that already has backends. */
-const deferralMs = { firstMs: 20, mostMs: 1_000 } as const;
+const deferralMs = { firstMs: 20, maxMs: 1_000 } as const;

@@ -24,7 +24,7 @@ test("defers reports that do not fit into one entry to the next cycle, before pl
     plans += 1;
     return never;
   };
-  const half = limits.turnReportsMax / 2;
+  const half = limits.cycleReportsMax / 2;
   expect(
     runPlanningCycle(createState(), [half, half, 1].map(reports), { context, plan, setAside: onMistake, onMistake })
       .outcomes,
@@ -106,9 +106,9 @@ test("evicts old idempotency keys by age and by count when a new key is stored",
     const meta = { version: 1, createdAt, updatedAt: createdAt };
     return { table: "keyedChange", id, row: { id, meta, digest: "d", result: { warnings: [] } } };
   };
-  const now = 10 * times.keyedChangeMs;
-  const old = row("old", now - times.keyedChangeMs);
-  const young = Array.from({ length: limits.keyedChangesMax }, (_, at) => row(`k${at}`, now - 1));
+  const now = 10 * times.idempotencyKeyTtlMs;
+  const old = row("old", now - times.idempotencyKeyTtlMs);
+  const young = Array.from({ length: limits.idempotencyKeysMax }, (_, at) => row(`k${at}`, now - 1));
   const spec = { Name: "s", Labels: {}, Data: "" };
   const changed = (committed: readonly Change[], key: object) => {
     const inputs: readonly Input[] = [{ kind: "command", command: { kind: "createSecret", spec, ...key } }];

@@ -109,7 +109,7 @@ function countFittingInputs(inputs: readonly Input[]): number {
   const tooMany = inputs.findIndex((input) => {
     if (input.kind === "observation" && input.observation.kind === "reports")
       reports += input.observation.reports.length;
-    return reports > limits.turnReportsMax;
+    return reports > limits.cycleReportsMax;
   });
   return tooMany < 0 ? inputs.length : Math.max(1, tooMany);
 }

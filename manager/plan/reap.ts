@@ -20,7 +20,7 @@ export function reapService(draft: Draft, service: Service, tasks: readonly Task
   if (!orphanOnRemovedNodes(draft, tasks, cycle)) return false;
   const ended = tasks.filter((task) => task.desiredState === "remove" && isOver(draft, task));
   const due = [...ended, ...pastHistory(draft, service, tasks)];
-  const gone = due.slice(0, limits.taskDropsPerTurnMax);
+  const gone = due.slice(0, limits.taskDeletionsPerCycleMax);
   const homes = getHomesToSave(gone, { view: draft, service, tasks });
   if (homes !== undefined && !cycle.budget.spendService(service)) return false;
   for (const task of gone) draft.drop("task", task.id);

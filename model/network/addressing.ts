@@ -1,4 +1,4 @@
-import { familyOf, type IpFamily } from "../../base/ip/address.ts";
+import { getFamily, type IpFamily } from "../../base/ip/address.ts";
 import type { NetworkSpec } from "./network.ts";
 
 /** A network's subnet, such as "10.0.1.0/24", and its gateway address (without a prefix length). */
@@ -44,7 +44,7 @@ export function getExtraSubnets({ morePools, ipv6 }: ExtraSubnets): ExtraSubnets
 
 /** Returns the IPAM.Config entries for one address family, in the same order as the network's pools. */
 export function getIpamConfigs({ IPAM }: NetworkSpec, family: IpFamily): NetworkSpec["IPAM"]["Config"] {
-  return IPAM.Config.filter(({ Subnet = "" }) => familyOf(Subnet) === family);
+  return IPAM.Config.filter(({ Subnet = "" }) => getFamily(Subnet) === family);
 }
 
 /** An IPv6 subnet implies IPv6, because `docker stack deploy` cannot send EnableIPv6. */

@@ -1,5 +1,5 @@
 import { asId, type NodeId } from "../../base/id.ts";
-import { familyOf } from "../../base/ip/address.ts";
+import { getFamily } from "../../base/ip/address.ts";
 import type { View } from "../cluster/view.ts";
 import type { Node } from "../node/node.ts";
 import { connectsThroughNat, findFallbackManager, getUnreachableReason } from "../node/reachability.ts";
@@ -47,7 +47,7 @@ const requirements = {
       }),
     lack({ dataPathAddress, description }) {
       const mtu = description?.pathMtu ?? ipv6PathMin;
-      if (familyOf(dataPathAddress) === 4 || mtu >= ipv6PathMin) return undefined;
+      if (getFamily(dataPathAddress) === 4 || mtu >= ipv6PathMin) return undefined;
       return `its path MTU is ${mtu}, but dual-stack networks over IPv6 need ${ipv6PathMin}; raise the MTU, or encrypt the swarm and the network`;
     },
   },

@@ -1,5 +1,5 @@
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
-import { isIpv4, isIpv4Block, isMachineAddress } from "../../base/ip/address.ts";
+import { isHostAddress, isIpv4, isIpv4Block } from "../../base/ip/address.ts";
 import { limits } from "../../base/limit.ts";
 import { toPrintable } from "../../base/printable.ts";
 import type { Labels } from "../cluster/meta.ts";
@@ -44,7 +44,7 @@ export function parseReport(json: Uint8Array): TaskReport {
 
 /** Parses the node's data path address, which is "" until the node reports one. Throws BAD_REQUEST. */
 export function parseDataPathAddress(address: string): string {
-  if (address === "" || isMachineAddress(address)) return address;
+  if (address === "" || isHostAddress(address)) return address;
   throw badRequest(
     `a node's data path address must be an IPv4 address such as 192.0.2.7 or an IPv6 address such as 2001:db8::7, not ${quote(address)}`,
   );
@@ -134,7 +134,7 @@ const ipv4Address: Field<string> = {
   ...text,
   read(value, path) {
     const address = text.read(value, path) ?? "";
-    if (isIpv4(address) && isMachineAddress(address)) return address;
+    if (isIpv4(address) && isHostAddress(address)) return address;
     throw badRequest(`invalid JSON: ${path} must be a host's IPv4 address, not ${quote(address)}`);
   },
 };

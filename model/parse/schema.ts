@@ -70,7 +70,7 @@ export function boundedString(lengthMax: number): Field<string> {
   return { expected: "a string", expectedPlural: "strings", read, isZero: (value) => value === "" };
 }
 
-export const text = boundedString(limits.textLengthMax);
+export const text = boundedString(limits.stringLengthMax);
 
 export const flag: Field<boolean> = {
   expected: "true or false",
@@ -148,7 +148,7 @@ export function choice<Word extends string>(...allowedValues: readonly Word[]): 
 }
 
 /** A list of at most `lengthMax` items. */
-export function list<Item>(item: Field<Item>, lengthMax: number = limits.membersMax): Field<readonly Item[]> {
+export function list<Item>(item: Field<Item>, lengthMax: number = limits.collectionSizeMax): Field<readonly Item[]> {
   const expected = `a list of ${item.expectedPlural}`;
   const read = (value: unknown, path: string): readonly Item[] => {
     if (!Array.isArray(value)) return throwTypeError(path, expected);
@@ -181,8 +181,8 @@ function throwTypeError(path: string, expected: string): never {
 function readEntries(value: unknown, path: string): [string, unknown][] {
   if (typeof value !== "object" || value === null || Array.isArray(value)) return throwTypeError(path, "an object");
   const entries = Object.entries(value);
-  return entries.length > limits.membersMax
-    ? throwTypeError(path, `an object of at most ${limits.membersMax} fields`)
+  return entries.length > limits.collectionSizeMax
+    ? throwTypeError(path, `an object of at most ${limits.collectionSizeMax} fields`)
     : entries;
 }
 

@@ -1,8 +1,8 @@
 import { limits } from "../../base/limit.ts";
 import { type Dialect, evaluateParts } from "../../base/template/evaluator.ts";
-import type { WordBudget } from "../../base/template/lex.ts";
+import type { TokenBudget } from "../../base/template/lex.ts";
 import { parseTemplate } from "../../base/template/parse.ts";
-import { TemplateProblem } from "../../base/template/problem.ts";
+import { TemplateError } from "../../base/template/problem.ts";
 import { builtins, type Functions, isTrue } from "./functions.ts";
 import { tooLong } from "./too-long.ts";
 import { textOf, type Value } from "./value.ts";
@@ -10,14 +10,14 @@ import { textOf, type Value } from "./value.ts";
 /**
  * The remaining budget for one or more templates. Without limits, a short template could exhaust CPU time or memory.
  */
-export interface Budget extends WordBudget {
+export interface Budget extends TokenBudget {
   steps: number;
   /** The remaining output length in characters. */
   length: number;
 }
 
 export function wholeBudget(): Budget {
-  return { words: limits.templateWordsMax, steps: limits.templateStepsMax, length: limits.expandedLengthMax };
+  return { words: limits.templateTokensMax, steps: limits.templateStepsMax, length: limits.expandedLengthMax };
 }
 
 export interface Surroundings {
@@ -36,7 +36,7 @@ function createDialect(functions: Functions, budget: Budget): Dialect<Value> {
   const countSteps = (steps: number): void => {
     budget.steps -= steps;
     if (budget.steps >= 0) return;
-    throw new TemplateProblem(
+    throw new TemplateError(
       `evaluation takes more than ${limits.templateStepsMax} steps: nest fewer ranges, or shorten the template`,
     );
   };
@@ -51,13 +51,13 @@ function createDialect(functions: Functions, budget: Budget): Dialect<Value> {
       if (budget.length < 0) throw tooLong();
     },
     callMethod: (value, args) => {
-      if (args.length > 0) throw new TemplateProblem("can't give argument to non-function");
+      if (args.length > 0) throw new TemplateError("can't give argument to non-function");
       return value;
     },
     callFunction: (name, args) => {
       const callee = Object.hasOwn(functions, name) ? functions[name] : undefined;
-      if (callee === undefined) throw new TemplateProblem(`function "${name}" not defined`);
-      if (args.length < callee.length) throw new TemplateProblem(`wrong number of args for ${name}`);
+      if (callee === undefined) throw new TemplateError(`function "${name}" not defined`);
+      if (args.length < callee.length) throw new TemplateError(`wrong number of args for ${name}`);
       const values = args.map(({ value }) => value);
       for (const value of values) countSteps(getStringCost(value));
       const result = callee(...values);
@@ -70,7 +70,7 @@ function createDialect(functions: Functions, budget: Budget): Dialect<Value> {
 
 /** Only maps are iterable. Their keys are already sorted, which is the order that Go uses. */
 function getEntries(value: Value): readonly (readonly [Value, Value])[] {
-  if (!(value instanceof Map)) throw new TemplateProblem("range can only iterate over a map");
+  if (!(value instanceof Map)) throw new TemplateError("range can only iterate over a map");
   return [...(value as ReadonlyMap<string, Value>)];
 }
 
@@ -78,11 +78,11 @@ function getField(subject: Value, name: string): Value {
   if (subject instanceof Map) {
     // As in SwarmKit, a missing key is an error here, while `index` returns "".
     const value = (subject as ReadonlyMap<string, Value>).get(name);
-    if (value === undefined) throw new TemplateProblem(`map has no entry for key "${name}"`);
+    if (value === undefined) throw new TemplateError(`map has no entry for key "${name}"`);
     return value;
   }
   if (typeof subject !== "object" || !Object.hasOwn(subject, name)) {
-    throw new TemplateProblem(`can't evaluate field ${name}: no such field is available to tasks`);
+    throw new TemplateError(`can't evaluate field ${name}: no such field is available to tasks`);
   }
   return (subject as Readonly<Record<string, Value>>)[name]; // Any other object is a struct.
 }

@@ -1,5 +1,5 @@
 import { invalid } from "../../base/error.ts";
-import { TemplateProblem } from "../../base/template/problem.ts";
+import { TemplateError } from "../../base/template/problem.ts";
 import type { Labels } from "../cluster/meta.ts";
 import type { ContainerSpec, Mount, TaskSpec } from "../service/spec.ts";
 import type { TaskItem } from "../task/assignment.ts";
@@ -42,7 +42,7 @@ export function expandText(
   try {
     return evaluateTemplate(text, { root: context, functions, budget });
   } catch (error) {
-    if (error instanceof TemplateProblem) throw invalid(`expanding ${what} failed: template: ${error.message}`);
+    if (error instanceof TemplateError) throw invalid(`expanding ${what} failed: template: ${error.message}`);
     if (error instanceof RangeError) throw invalid(`expanding ${what} failed: template: it is nested too deeply`);
     throw error;
   }

@@ -1,5 +1,5 @@
 import { limits } from "../../base/limit.ts";
-import { TemplateProblem } from "../../base/template/problem.ts";
+import { TemplateError } from "../../base/template/problem.ts";
 import { formatted } from "./printf.ts";
 import { tooLong } from "./too-long.ts";
 import { textOf, type Value } from "./value.ts";
@@ -44,12 +44,12 @@ export function isTrue(value: Value): boolean {
 
 /** Checks an operand of a function that accepts only strings. */
 export function stringOf(name: string, value: Value): string {
-  if (typeof value !== "string") throw new TemplateProblem(`wrong type of value for ${name}: a string is expected`);
+  if (typeof value !== "string") throw new TemplateError(`wrong type of value for ${name}: a string is expected`);
   return value;
 }
 
 function indexed(subject: Value, key: Value): Value {
-  if (!(subject instanceof Map)) throw new TemplateProblem("index can only be used on a map");
+  if (!(subject instanceof Map)) throw new TemplateError("index can only be used on a map");
   return subject.get(stringOf("index", key)) ?? "";
 }
 
@@ -69,7 +69,7 @@ function printed(operands: readonly Value[]): string {
 
 function compare(left: Value, right: Value): number {
   if (typeof left !== typeof right || left === undefined || right === undefined || typeof left === "object") {
-    throw new TemplateProblem("incompatible types for comparison");
+    throw new TemplateError("incompatible types for comparison");
   }
   if (left === right) return 0;
   return left < right ? -1 : 1;

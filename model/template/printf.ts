@@ -1,5 +1,5 @@
 import { limits } from "../../base/limit.ts";
-import { TemplateProblem } from "../../base/template/problem.ts";
+import { TemplateError } from "../../base/template/problem.ts";
 import { tooLong } from "./too-long.ts";
 import { textOf, type Value } from "./value.ts";
 
@@ -10,7 +10,7 @@ export function formatted(format: string, operands: readonly Value[]): string {
     /%([-+# 0]*)((?:[1-9]\d*)?)(?:\.(\d*))?([a-zA-Z%])/g,
     (_, flags: string, width: string, precision: string | undefined, verb: string) => {
       if (verb === "%") return "%";
-      if (used === operands.length) throw new TemplateProblem("printf: an operand is missing");
+      if (used === operands.length) throw new TemplateError("printf: an operand is missing");
       const how = { verb, flags, ...(precision === undefined ? {} : { precision: sizeOf(precision) }) };
       const operand = operands[used];
       used += 1;
@@ -20,7 +20,7 @@ export function formatted(format: string, operands: readonly Value[]): string {
       return text;
     },
   );
-  if (used < operands.length) throw new TemplateProblem("printf: too many operands");
+  if (used < operands.length) throw new TemplateError("printf: too many operands");
   return text;
 }
 
@@ -37,7 +37,7 @@ interface How {
 
 function verbed(how: How, operand: Value): string {
   const text = typeof operand === "number" ? numbered(how, operand) : texted(how, operand);
-  if (text === undefined) throw new TemplateProblem(`printf: %${how.verb} is not supported for that operand`);
+  if (text === undefined) throw new TemplateError(`printf: %${how.verb} is not supported for that operand`);
   return text;
 }
 

@@ -1,4 +1,4 @@
-import { familyOf } from "../../base/ip/address.ts";
+import { getFamily } from "../../base/ip/address.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import { getHost } from "../../model/network/host-port.ts";
 import { apiLabel } from "../../model/node/node.ts";
@@ -18,7 +18,7 @@ export function remoteLabel(
   const ownAddress = getHost(identity.advertiseAddress);
   const reachable = hosts
     .filter((host) => host.kind === "tcp")
-    .filter(({ address }) => address !== "0.0.0.0" || familyOf(ownAddress) === 4)
+    .filter(({ address }) => address !== "0.0.0.0" || getFamily(ownAddress) === 4)
     .map(({ address, port }) => ({ address: isWildcard(address) ? ownAddress : address, port }))
     .filter(({ address }) => !isLoopback(address));
   return reachable.length === 0 ? {} : { [apiLabel]: reachable.map(urlOf).join(",") };

@@ -1,7 +1,7 @@
 import { createSocket } from "node:dgram";
 import { existsSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
-import { canonicalAddress, type IpFamily, ipv6Groups, isMachineAddress } from "../../base/ip/address.ts";
+import { canonicalAddress, type IpFamily, isHostAddress, parseIpv6Groups } from "../../base/ip/address.ts";
 
 export interface InterfaceAddress {
   readonly name: string;
@@ -13,7 +13,7 @@ export function interfaceAddresses(): readonly InterfaceAddress[] {
   const expiring = expiringAddresses();
   return Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>
     addresses
-      .filter(({ address, internal }) => !internal && isMachineAddress(address) && !expiring.has(address))
+      .filter(({ address, internal }) => !internal && isHostAddress(address) && !expiring.has(address))
       .map(({ address }) => ({ name, address })),
   );
 }
@@ -30,7 +30,7 @@ export async function findSourceAddress(host: string, family: IpFamily): Promise
 }
 
 function subnetOf(address: string): string {
-  return ipv6Groups(address).slice(0, 4).join();
+  return parseIpv6Groups(address).slice(0, 4).join();
 }
 
 /** Queries the kernel's routing table. Connecting a UDP socket sends no packets, so the port is arbitrary. */

@@ -1,6 +1,6 @@
 import { networkInterfaces } from "node:os";
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
-import { canonicalAddress, familyOf, type IpFamily, isIpAddress, isMachineAddress } from "../../base/ip/address.ts";
+import { canonicalAddress, getFamily, type IpFamily, isHostAddress, isIpAddress } from "../../base/ip/address.ts";
 import { getHost, joinHostPort, splitHostPort } from "../../model/network/host-port.ts";
 import { isWildcard } from "../api/hosts.ts";
 import { findSourceAddress, type InterfaceAddress, interfaceAddresses } from "./address-source.ts";
@@ -46,9 +46,9 @@ export async function chooseAddresses(request: AddressRequest): Promise<Addresse
       : resolveHostPort(requestedAdvertise, { what: "advertise address", family }, listen.port);
   if (isWildcard(advertise.host))
     throw badRequest("advertise address must be a non-zero IP address or network interface");
-  const own = familyOf(advertise.host);
+  const own = getFamily(advertise.host);
   const dataPath = resolveAddress(requestedDataPath ?? advertise.host, { what: "data path address", family: own });
-  if (!isMachineAddress(dataPath)) {
+  if (!isHostAddress(dataPath)) {
     throw badRequest(
       `invalid data path address "${dataPath}": it is not reachable from other nodes - specify one with --data-path-addr`,
     );
@@ -76,15 +76,15 @@ export function withDefaultPort(address: string): string {
 
 /** Returns the IP family of the first non-wildcard address, or IPv4 if there is none. */
 function detectFamily(addresses: readonly (string | undefined)[]): IpFamily {
-  return familyOf(
+  return getFamily(
     addresses.map((text = "") => getHost(text)).find((host) => isIpAddress(host) && !isWildcard(host)) ?? "",
   );
 }
 
 function requireFamily(advertised: string, byFlag: Readonly<Record<string, string>>): void {
-  const family = familyOf(advertised);
+  const family = getFamily(advertised);
   for (const [flag, address] of Object.entries(byFlag)) {
-    if (isWildcard(address) || familyOf(address) === family) continue;
+    if (isWildcard(address) || getFamily(address) === family) continue;
     throw badRequest(
       `the advertise address ${advertised} is IPv${family} but ${address} is not: all nodes in a swarm must use the same IP family - ` +
         `specify an IPv${family} address with ${flag}`,
@@ -116,7 +116,7 @@ function resolveAddress(text: string, { what, family }: AddressField): string {
 }
 
 function preferFamily(family: IpFamily, all: readonly InterfaceAddress[]): readonly InterfaceAddress[] {
-  const preferred = all.filter(({ address }) => familyOf(address) === family);
+  const preferred = all.filter(({ address }) => getFamily(address) === family);
   return preferred.length > 0 ? preferred : all;
 }
 
@@ -141,7 +141,7 @@ async function detectLocalAddress(peer: string | undefined, family: IpFamily): P
 async function findAddressForPeer(peer: string, preferred: IpFamily): Promise<string> {
   const host = getHost(peer);
   // A hostname may resolve to either IP family.
-  const families = isIpAddress(host) ? [familyOf(host)] : new Set([preferred, 4, 6] as const);
+  const families = isIpAddress(host) ? [getFamily(host)] : new Set([preferred, 4, 6] as const);
   const reasons: string[] = [];
   for (const family of families) {
     try {

@@ -1,6 +1,6 @@
 import { assertPresent } from "../../base/assert.ts";
 import { SkeinError } from "../../base/error.ts";
-import { familyOf } from "../../base/ip/address.ts";
+import { getFamily } from "../../base/ip/address.ts";
 import type { InitRequest } from "../../manager/api/backend.ts";
 import { getValidity } from "../../manager/ca/io/validity.ts";
 import type { Manager } from "../../manager/io/manager.ts";
@@ -37,8 +37,8 @@ export async function prepareRecovery(
   options: NodeOptions,
 ): Promise<Recovery> {
   const cluster = requireLostQuorum(manager);
-  const family = familyOf(identity.dataPathAddress);
-  if (familyOf(addresses.dataPath) !== family) {
+  const family = getFamily(identity.dataPathAddress);
+  if (getFamily(addresses.dataPath) !== family) {
     const reason = `this swarm uses IPv${family} between nodes: specify an IPv${family} address with --advertise-addr`;
     throw new SkeinError("BAD_REQUEST", { reason });
   }

@@ -1,4 +1,4 @@
-import { familyOf } from "../../base/ip/address.ts";
+import { getFamily } from "../../base/ip/address.ts";
 import { encodeAddress } from "../netlink/address.ts";
 import { type DnsQuery, headerBytes, isQuery, recordTypes } from "./message.ts";
 import { lookUpAddresses, lookUpPointer, type Zone } from "./zone.ts";
@@ -73,7 +73,7 @@ export function encodeResponse(
   { protocol, rotation }: ResponseOptions,
 ): Uint8Array {
   const { addresses = [], pointer } = answer;
-  const [type, bytes] = familyOf(addresses[0] ?? "") === 4 ? [recordTypes.A, 4] : [recordTypes.AAAA, 16];
+  const [type, bytes] = getFamily(addresses[0] ?? "") === 4 ? [recordTypes.A, 4] : [recordTypes.AAAA, 16];
   const addressRecordBytes = recordHeaderBytes + bytes;
   const capacity = Math.floor(
     ((protocol === "udp" ? datagramMax : messageBytesMax) - head.length) / addressRecordBytes,

@@ -1,4 +1,4 @@
-import { bareAddress, contains, formatAddress, parseAddress, parseSubnet, sizeOf } from "../../base/ip/ipv4.ts";
+import { bareAddress, contains, formatAddress, parseAddress, parseSubnet, subnetSize } from "../../base/ip/ipv4.ts";
 import { formatAddress6, parseAddress6 } from "../../base/ip/ipv6.ts";
 import { type Addressing, getIpv4Pools, ipv6MtuMin } from "../../model/network/addressing.ts";
 
@@ -18,7 +18,7 @@ export function createIpv6Mapper(network: Addressing): (address: string) => stri
     let offset = 0;
     for (const subnet of subnets) {
       if (contains(subnet, number)) return formatAddress6(first + BigInt(offset + number - subnet.base));
-      offset += sizeOf(subnet);
+      offset += subnetSize(subnet);
     }
     return undefined;
   };
@@ -30,8 +30,8 @@ export function mapToIpv4(network: Addressing, address: string): string | undefi
   let index = Number(parseAddress6(address) - parseAddress6(network.ipv6.first));
   for (const pool of getIpv4Pools(network)) {
     const subnet = parseSubnet(pool.subnet);
-    if (index >= 0 && index < sizeOf(subnet)) return formatAddress(subnet.base + index);
-    index -= sizeOf(subnet);
+    if (index >= 0 && index < subnetSize(subnet)) return formatAddress(subnet.base + index);
+    index -= subnetSize(subnet);
   }
   return undefined;
 }

@@ -1,5 +1,5 @@
 import { invalid } from "../../base/error.ts";
-import { contains, formatAddress, parseAddress, parseSubnet, sizeOf } from "../../base/ip/ipv4.ts";
+import { contains, formatAddress, parseAddress, parseSubnet, subnetSize } from "../../base/ip/ipv4.ts";
 import { getIpamConfigs, getIpv4Pools, type Pool } from "../../model/network/addressing.ts";
 import type { Network } from "../../model/network/network.ts";
 import { createIpv6Mapper, mapToIpv4 } from "./dual-stack.ts";
@@ -54,7 +54,7 @@ export function resolveRequestedIpv6(network: Network, ip6: string, ip: string |
   const address = mapToIpv4(network, ip6);
   const ranges = getIpv4Pools(network)
     .map(({ subnet }) => parseSubnet(subnet))
-    .map((subnet) => [subnet.base + 1, subnet.base + sizeOf(subnet) - 2] as const);
+    .map((subnet) => [subnet.base + 1, subnet.base + subnetSize(subnet) - 2] as const);
   if (
     address === undefined ||
     !ranges.some(([low, high]) => low <= parseAddress(address) && parseAddress(address) <= high)

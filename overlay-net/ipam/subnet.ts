@@ -9,7 +9,7 @@ import {
   parseInterface,
   parseSubnet,
   type Subnet,
-  sizeOf,
+  subnetSize,
 } from "../../base/ip/ipv4.ts";
 
 /** The smallest subnet that fits a gateway, a virtual IP and a task. */
@@ -91,7 +91,7 @@ export function allocateAddress(request: AddressRequest): AllocatedAddress | und
   const { base, prefix } = parseSubnet(subnet);
   const part = parseSubnet(range);
   const first = Math.max(part.base - base, 1);
-  const last = Math.min(part.base - base + sizeOf(part) - 1, sizeOf({ base, prefix }) - 2);
+  const last = Math.min(part.base - base + subnetSize(part) - 1, subnetSize({ base, prefix }) - 2);
   const hosts = last - first + 1;
   const start = nextHost >= first && nextHost <= last ? nextHost : first;
   for (let step = 0; step < hosts; step += 1) {
@@ -125,19 +125,19 @@ function validateRequestedSubnet(text: string, existing: readonly Subnet[]): str
 
 function findFirstFree(pool: Subnet, prefix: number, existing: readonly Subnet[]): Subnet | undefined {
   const step = 2 ** (32 - prefix);
-  const end = pool.base + sizeOf(pool);
+  const end = pool.base + subnetSize(pool);
   let { base } = pool;
   // One pass in address order. Comparing each candidate with each of thousands of networks would block the leader for seconds.
   for (const other of existing.toSorted((left, right) => left.base - right.base)) {
     if (other.base >= base + step) break;
     // Skips the entire overlapping subnet, which may be much larger than the requested size.
-    base = Math.max(base, alignUp(other.base + sizeOf(other), step));
+    base = Math.max(base, alignUp(other.base + subnetSize(other), step));
   }
   return base < end ? { base, prefix } : undefined;
 }
 
 function isHost(range: Subnet, address: number): boolean {
-  return contains(range, address) && address !== range.base && address !== range.base + sizeOf(range) - 1;
+  return contains(range, address) && address !== range.base && address !== range.base + subnetSize(range) - 1;
 }
 
 function alignUp(value: number, step: number): number {

@@ -7,7 +7,7 @@ import {
   parseAddress6,
   parseSubnet6,
   type Subnet6,
-  sizeOf6,
+  subnetSize6,
 } from "../../base/ip/ipv6.ts";
 import type { Ipv6Pool } from "../../model/network/addressing.ts";
 import type { NetworkSpec } from "../../model/network/network.ts";
@@ -31,7 +31,7 @@ export function allocateIpv6Pool({ clusterId, config, size, taken }: Ipv6Request
   const range = config.IPRange ? parseSubnet6(config.IPRange) : pool;
   if (range.prefix < pool.prefix || !contains6(pool, range.base))
     throw invalid(`IPRange ${config.IPRange} is not inside ${subnet}`);
-  if (sizeOf6(range) < size) {
+  if (subnetSize6(range) < size) {
     const hint = `use /${128 - Math.ceil(Math.log2(size))} or larger`;
     throw invalid(`${formatSubnet6(range)} has fewer addresses than the network's IPv4 subnets; ${hint}`);
   }

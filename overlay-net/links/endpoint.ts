@@ -1,4 +1,4 @@
-import { macOf } from "../../base/ip/ipv4.ts";
+import { deriveMac } from "../../base/ip/ipv4.ts";
 import type { KernelChange } from "../netlink/change.ts";
 import { gatewayGroup, getGatewayMac, linkNames } from "./names.ts";
 
@@ -15,7 +15,7 @@ export interface Endpoint {
  */
 export function planOverlayEndpoint({ endpointId, address, mtu }: Endpoint, namespace: string) {
   const port = linkNames.port(endpointId);
-  const mac = macOf(address);
+  const mac = deriveMac(address);
   const host: KernelChange = {
     do: "addVeth",
     link: linkNames.container(endpointId),
@@ -31,7 +31,7 @@ export function planOverlayPort({ endpointId, address }: Omit<Endpoint, "mtu">):
   const link = linkNames.port(endpointId);
   return [
     { do: "up", link, master: linkNames.bridge },
-    { do: "replaceForwarding", link, mac: macOf(address) },
+    { do: "replaceForwarding", link, mac: deriveMac(address) },
   ];
 }
 
@@ -41,7 +41,7 @@ export function planOverlayPort({ endpointId, address }: Omit<Endpoint, "mtu">):
  */
 export function planGatewayEndpoint({ endpointId, address, mtu }: Endpoint, slice: number): readonly KernelChange[] {
   const link = linkNames.gateway(endpointId);
-  const mac = macOf(address);
+  const mac = deriveMac(address);
   return [
     {
       do: "addVeth",
@@ -60,7 +60,7 @@ export function planGatewayRoute({ endpointId, address }: Omit<Endpoint, "mtu">)
   const link = linkNames.gateway(endpointId);
   return [
     { do: "up", link },
-    { do: "replaceNeighbour", link, address, mac: macOf(address) },
+    { do: "replaceNeighbour", link, address, mac: deriveMac(address) },
     { do: "replaceRoute", to: `${address}/32`, link },
   ];
 }

@@ -1,4 +1,4 @@
-import { macOf } from "../../base/ip/ipv4.ts";
+import { deriveMac } from "../../base/ip/ipv4.ts";
 import type { DesiredNetwork, RemoteEndpoint } from "../desired-state.ts";
 import type { KernelChange } from "../netlink/change.ts";
 import type { Link } from "../netlink/observed.ts";
@@ -65,7 +65,7 @@ export function planOverlaySetup(
 /** The tasks on other nodes, as peers of the overlay's VXLAN. */
 export function getOverlayPeers(remotes: readonly RemoteEndpoint[]): readonly Peer[] {
   return remotes.flatMap(({ address, ipv6Address, dataPathAddress }) => {
-    const peer = { address, mac: macOf(address), tunnel: dataPathAddress };
+    const peer = { address, mac: deriveMac(address), tunnel: dataPathAddress };
     return ipv6Address === undefined ? peer : [peer, { ...peer, address: ipv6Address }];
   });
 }

@@ -1,4 +1,4 @@
-import { bareAddress, contains, formatSubnet, parseAddress, parseInterface, sizeOf } from "../../base/ip/ipv4.ts";
+import { bareAddress, contains, formatSubnet, parseAddress, parseInterface, subnetSize } from "../../base/ip/ipv4.ts";
 import type { KernelChange } from "../netlink/change.ts";
 import { replaceTable } from "../nft/builders.ts";
 import { joinScripts, type Script, script, token } from "../nft/script.ts";
@@ -29,7 +29,7 @@ export function planContainerRoutes(
   const via = bareAddress(ownGateway);
   const halves = gateways.map(parseInterface).flatMap(({ base, prefix }) => {
     const half = { base, prefix: prefix + 1 };
-    return prefix >= 30 ? [] : [half, { ...half, base: base + sizeOf(half) }];
+    return prefix >= 30 ? [] : [half, { ...half, base: base + subnetSize(half) }];
   });
   return [
     // Docker Engine sets a default route only if the gateway is directly reachable.

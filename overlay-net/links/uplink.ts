@@ -1,4 +1,4 @@
-import { familyOf, type IpFamily } from "../../base/ip/address.ts";
+import { getFamily, type IpFamily } from "../../base/ip/address.ts";
 import type { SelfItem } from "../../model/task/assignment.ts";
 import { getNextHop6, toMesh6 } from "../ipam/dual-stack.ts";
 import { getNodeGateway } from "../ipam/node-index.ts";
@@ -109,7 +109,7 @@ export function planTaskRouteRemoval(mesh: string, vni: number): readonly Kernel
 }
 
 function toHostRoute(address: string): string {
-  return `${address}/${familyOf(address) === 4 ? 32 : 128}`;
+  return `${address}/${getFamily(address) === 4 ? 32 : 128}`;
 }
 
 function getTableName(family: IpFamily): Script {
@@ -122,7 +122,7 @@ function getTableName(family: IpFamily): Script {
  */
 export function buildNatRules(all: readonly AddressMapping[], family: IpFamily = 4): Script {
   const { ip, type } = familyKeywords[family];
-  const mappings = all.filter(({ mesh }) => familyOf(mesh) === family);
+  const mappings = all.filter(({ mesh }) => getFamily(mesh) === family);
   const exit = script`"${linkNames.exit}"`;
   return replaceTable(getTableName(family), [
     script`map inward { type ${type} : ${type}; ${formatElements(mappings.map(formatInboundElement))} }`,
@@ -152,8 +152,8 @@ export function diffNatRules(before: readonly AddressMapping[], next: readonly A
   const added = next.filter((mapping) => !has(before, mapping));
   const lines = (verb: Script, mappings: readonly AddressMapping[]): readonly Script[] =>
     mappings.flatMap((mapping) => [
-      script`${verb} element ${getTableName(familyOf(mapping.mesh))} inward { ${formatInboundElement(mapping)} }`,
-      script`${verb} element ${getTableName(familyOf(mapping.mesh))} outward { ${formatOutboundElement(mapping)} }`,
+      script`${verb} element ${getTableName(getFamily(mapping.mesh))} inward { ${formatInboundElement(mapping)} }`,
+      script`${verb} element ${getTableName(getFamily(mapping.mesh))} outward { ${formatOutboundElement(mapping)} }`,
     ]);
   return joinScripts([...lines(script`delete`, removed), ...lines(script`add`, added)], "\n");
 }

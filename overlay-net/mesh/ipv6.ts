@@ -1,4 +1,4 @@
-import { familyOf } from "../../base/ip/address.ts";
+import { getFamily } from "../../base/ip/address.ts";
 import { ipv6MtuMin } from "../../model/network/addressing.ts";
 import type { PortItem } from "../../model/task/assignment.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
@@ -56,7 +56,7 @@ export function planMeshSetup6({ self, peers }: DesiredDataPlane, observed: Obse
   const hops = new Map(peers.map(({ slice }) => [toMesh6(getNodeSubnet(self.meshPool, slice)), getNextHop6(slice)]));
   const neighbours = new Set(
     observed.neighbours.flatMap(({ address = "", mac, isPermanent, link: index }) =>
-      isPermanent && index === observed.link?.index && familyOf(address) === 6 && mac !== legacyMac ? [address] : [],
+      isPermanent && index === observed.link?.index && getFamily(address) === 6 && mac !== legacyMac ? [address] : [],
     ),
   );
   const routes = new Set(observed.routes.flatMap(({ to, via }) => (via !== undefined && isOnMesh6(to) ? [to] : [])));

@@ -1,4 +1,4 @@
-import { familyOf } from "../../base/ip/address.ts";
+import { getFamily } from "../../base/ip/address.ts";
 import { contains6, parseAddress6, parseInterface6 } from "../../base/ip/ipv6.ts";
 import type { PortItem } from "../../model/task/assignment.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
@@ -18,7 +18,7 @@ export function getRelayedPorts(
   listAddresses: () => readonly string[],
 ): readonly RelayedPort[] {
   const candidates = ports.filter(({ protocol, ipv6, on = [] }) => {
-    const isChosen = ipv6 !== undefined || [self.dataPathAddress, ...on].some((address) => familyOf(address) === 6);
+    const isChosen = ipv6 !== undefined || [self.dataPathAddress, ...on].some((address) => getFamily(address) === 6);
     return isChosen && protocol !== "sctp";
   });
   if (candidates.length === 0) return [];
@@ -33,6 +33,6 @@ export function getRelayedPorts(
 }
 
 function covers(block: string, address: string): boolean {
-  if (familyOf(block) === 4) return false;
+  if (getFamily(block) === 4) return false;
   return contains6(parseInterface6(block.includes("/") ? block : `${block}/128`), parseAddress6(address));
 }

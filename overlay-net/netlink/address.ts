@@ -1,4 +1,4 @@
-import { familyOf, type IpFamily, ipv6Text } from "../../base/ip/address.ts";
+import { formatIpv6Groups, getFamily, type IpFamily } from "../../base/ip/address.ts";
 import { formatAddress, parseAddress, parseInterface } from "../../base/ip/ipv4.ts";
 import { parseAddress6, parseInterface6 } from "../../base/ip/ipv6.ts";
 import { toDataView } from "./wire.ts";
@@ -8,7 +8,7 @@ export const kernelFamily: Readonly<Record<IpFamily, number>> = { 4: 2, 6: 10 };
 
 /** Encodes an address as 4 or 16 bytes. */
 export function encodeAddress(address: string): Uint8Array {
-  if (familyOf(address) === 6) {
+  if (getFamily(address) === 6) {
     const number = parseAddress6(address);
     return Uint8Array.from({ length: 16 }, (_, at) => Number((number >> BigInt(120 - 8 * at)) & 255n));
   }
@@ -21,12 +21,12 @@ export function decodeAddress(bytes: Uint8Array | undefined): string | undefined
   if (bytes?.length === 4) return formatAddress(toDataView(bytes).getUint32(0));
   if (bytes?.length !== 16) return undefined;
   const view = toDataView(bytes);
-  return ipv6Text(Array.from({ length: 8 }, (_, at) => view.getUint16(2 * at)));
+  return formatIpv6Groups(Array.from({ length: 8 }, (_, at) => view.getUint16(2 * at)));
 }
 
 /** Returns the prefix length of a subnet, or the full length for a single address. */
 export function getPrefixLength(block: string): number {
-  if (familyOf(block) === 6) return block.includes("/") ? parseInterface6(block).prefix : 128;
+  if (getFamily(block) === 6) return block.includes("/") ? parseInterface6(block).prefix : 128;
   return block.includes("/") ? parseInterface(block).prefix : 32;
 }
 

@@ -1,4 +1,4 @@
-import { familyOf, type IpFamily } from "../../base/ip/address.ts";
+import { getFamily, type IpFamily } from "../../base/ip/address.ts";
 import { bareAddress } from "../../base/ip/ipv4.ts";
 import { encodeAddress, encodeMac, getPrefixLength, kernelFamily } from "./address.ts";
 import {
@@ -262,7 +262,7 @@ function buildNewLink(change: NewLink, handles: KernelHandles): readonly Attribu
   }
   const data: Attribute[] = [
     [vxlanAttribute.id, encodeUint32(change.vni)],
-    [familyOf(change.local) === 6 ? vxlanAttribute.local6 : vxlanAttribute.local, encodeAddress(change.local)],
+    [getFamily(change.local) === 6 ? vxlanAttribute.local6 : vxlanAttribute.local, encodeAddress(change.local)],
     [vxlanAttribute.learning, byte(0)],
     [vxlanAttribute.port, bigEndian16(change.port)],
   ];
@@ -302,7 +302,7 @@ function buildAddressParts(
   change: Extract<KernelChange, { readonly do: `${string}Address` }>,
   handles: KernelHandles,
 ): MessageParts {
-  const family = familyOf(change.address);
+  const family = getFamily(change.address);
   const value = encodeAddress(bareAddress(change.address));
   const head = Uint8Array.of(kernelFamily[family], getPrefixLength(change.address), family === 6 ? noDad : 0, 0);
   return {
@@ -339,7 +339,7 @@ function buildRouteParts(change: RouteChange, handles: KernelHandles): MessagePa
   const bytes = new Uint8Array(12);
   const type = isBlackhole ? routeType.blackhole : routeType.unicast;
   bytes.set([
-    kernelFamily[familyOf(via ?? change.to)],
+    kernelFamily[getFamily(via ?? change.to)],
     prefix,
     0,
     0,
@@ -401,7 +401,7 @@ function buildNeighbourParts(change: NeighbourChange, handles: KernelHandles): M
   const isFdbEntry = change.do.endsWith("Tunnel") || change.do.endsWith("Forwarding");
   const bytes = new Uint8Array(12);
   const view = toDataView(bytes);
-  bytes[0] = "address" in change ? kernelFamily[familyOf(change.address)] : addressFamily.bridge;
+  bytes[0] = "address" in change ? kernelFamily[getFamily(change.address)] : addressFamily.bridge;
   view.setInt32(4, handles.indexOf(change.link), true);
   view.setUint16(8, isFdbEntry ? staticState : permanent, true);
   bytes[10] = isFdbEntry ? (change.do.endsWith("Tunnel") ? selfFlag : masterFlag) : 0;

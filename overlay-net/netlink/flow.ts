@@ -1,4 +1,4 @@
-import { familyOf, type IpFamily } from "../../base/ip/address.ts";
+import { getFamily, type IpFamily } from "../../base/ip/address.ts";
 import type { UdpFlow } from "../nft/udp-flow.ts";
 import { decodeAddress, kernelFamily } from "./address.ts";
 import { encodeMessage, parseAttributes, toDataView } from "./wire.ts";
@@ -35,7 +35,7 @@ export function parseFlowCount(body: Uint8Array): number {
 
 /** Builds the request that deletes the flow's conntrack entry. */
 export function buildDeleteFlowRequest({ identity, address }: TrackedFlow, sequence: number): Uint8Array {
-  return encodeMessage({ type: remove, flags: 0x5, sequence }, encodeHeader(familyOf(address)), [
+  return encodeMessage({ type: remove, flags: 0x5, sequence }, encodeHeader(getFamily(address)), [
     [attribute.original | nested, identity],
   ]);
 }

@@ -1,4 +1,4 @@
-import { familyOf } from "../../base/ip/address.ts";
+import { getFamily } from "../../base/ip/address.ts";
 import { parseAddress } from "../../base/ip/ipv4.ts";
 import { parseAddress6 } from "../../base/ip/ipv6.ts";
 import { familyKeywords, toAddressToken } from "./family-words.ts";
@@ -41,7 +41,7 @@ export function buildDnat(backends: readonly Backend[], isSticky = false): Scrip
   const [first, second] = backends;
   if (first !== undefined && second === undefined) return script`dnat to ${formatSingleTarget(first)}`;
   const targets = backends.map(formatTarget);
-  const { ip } = familyKeywords[familyOf(first?.address ?? "")];
+  const { ip } = familyKeywords[getFamily(first?.address ?? "")];
   // nftables 0.9.8 does not infer that a map's values are an address and a port.
   const dnat = first?.port === undefined ? script`dnat` : script`dnat ${ip} addr . port`;
   if (!isSticky)
@@ -62,13 +62,13 @@ function formatTarget({ address, port }: Backend): Script {
 
 function formatSingleTarget({ address, port }: Backend): Script {
   if (port === undefined) return toAddressToken(address);
-  const host = familyOf(address) === 4 ? token.address(address) : script`[${token.address6(address)}]`;
+  const host = getFamily(address) === 4 ? token.address(address) : script`[${token.address6(address)}]`;
   return script`${host}:${token.port(port)}`;
 }
 
 /** Returns the low 32 bits of the address, which are unique within a network in both families. */
 function getBackendKey({ address }: Backend): number {
-  return familyOf(address) === 4 ? parseAddress(address) : Number(parseAddress6(address) & 0xffffffffn);
+  return getFamily(address) === 4 ? parseAddress(address) : Number(parseAddress6(address) & 0xffffffffn);
 }
 
 function formatIndexedMap(targets: readonly Script[]): Script {

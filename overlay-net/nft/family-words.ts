@@ -1,4 +1,4 @@
-import { familyOf } from "../../base/ip/address.ts";
+import { getFamily } from "../../base/ip/address.ts";
 import { type Script, script, token } from "./script.ts";
 
 /** The nftables keywords that differ between IPv4 and IPv6. */
@@ -9,5 +9,5 @@ export const familyKeywords = {
 
 /** Validates an IPv4 or IPv6 address and returns it as a script token. */
 export function toAddressToken(address: string): Script {
-  return familyKeywords[familyOf(address)].address(address);
+  return familyKeywords[getFamily(address)].address(address);
 }

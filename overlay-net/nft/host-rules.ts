@@ -1,4 +1,4 @@
-import { familyOf, type IpFamily, isIpv4 } from "../../base/ip/address.ts";
+import { getFamily, type IpFamily, isIpv4 } from "../../base/ip/address.ts";
 import { contains, parseAddress, parseSubnet } from "../../base/ip/ipv4.ts";
 import { isMeshEncrypted } from "../../model/network/encryption.ts";
 import type { PeerItem, PortItem } from "../../model/task/assignment.ts";
@@ -328,7 +328,7 @@ export function buildPortChains(port: PortItem, family: IpFamily): readonly Scri
   const restrictedChain = getRestrictedChainName(port);
   const { ip, subnet } = familyKeywords[family];
   const rules = port.on
-    .filter((address) => familyOf(address) === family)
+    .filter((address) => getFamily(address) === family)
     .map((address) => script`${ip} daddr ${subnet(address)} goto ${restrictedChain};`);
   return [
     script`chain ${restrictedChain} { ${dnat} }`,

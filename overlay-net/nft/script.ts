@@ -1,5 +1,5 @@
 import { invalid } from "../../base/error.ts";
-import { isIpv4, isIpv4Block, isIpv6, isIpv6Block, isMachineAddress } from "../../base/ip/address.ts";
+import { isHostAddress, isIpv4, isIpv4Block, isIpv6, isIpv6Block } from "../../base/ip/address.ts";
 
 /**
  * Script text for nft, `ip -batch` and `bridge -batch`. It contains only source literals and values validated by
@@ -21,7 +21,7 @@ export function joinScripts(parts: readonly Script[], separator: "\n" | ", " | "
 export const token = {
   address: (text: string): Script => requireValid(text, isIpv4(text), "an IPv4 address"),
   /** A valid tunnel endpoint address. */
-  machine: (text: string): Script => requireValid(text, isMachineAddress(text), "a valid host address"),
+  machine: (text: string): Script => requireValid(text, isHostAddress(text), "a valid host address"),
   /** A single address or a subnet. */
   subnet: (text: string): Script => requireValid(text, isIpv4Block(text), "an IPv4 address or subnet"),
   address6: (text: string): Script => requireValid(text, isIpv6(text), "an IPv6 address"),

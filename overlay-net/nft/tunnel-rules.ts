@@ -1,4 +1,4 @@
-import { familyOf } from "../../base/ip/address.ts";
+import { getFamily } from "../../base/ip/address.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
 import { meshVni } from "../ipam/vni.ts";
 import { defineTable, formatElements, replaceTable } from "./builders.ts";
@@ -38,7 +38,7 @@ export function buildTunnelTable6(tunnels: Tunnels): readonly Script[] {
 }
 
 export function isOverIpv6({ self }: Pick<Tunnels, "self">): boolean {
-  return familyOf(self.dataPathAddress) === 6;
+  return getFamily(self.dataPathAddress) === 6;
 }
 
 function buildSenderFilter(tunnels: Tunnels): readonly Script[] {
@@ -70,7 +70,7 @@ const hook = script`type filter hook input priority -300;`;
 function buildNodeSet({ self, peers }: Tunnels): Script {
   const sources = peers.flatMap(({ dataPathAddress, sourceAddresses = [] }) => [
     dataPathAddress,
-    ...sourceAddresses.filter((address) => familyOf(address) === familyOf(dataPathAddress)),
+    ...sourceAddresses.filter((address) => getFamily(address) === getFamily(dataPathAddress)),
   ]);
   const addresses = [...new Set(sources)].map(token.machine);
   const type = isOverIpv6({ self }) ? script`ipv6_addr` : script`ipv4_addr`;

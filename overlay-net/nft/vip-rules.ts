@@ -1,5 +1,5 @@
 import type { NetworkId } from "../../base/id.ts";
-import { familyOf, type IpFamily } from "../../base/ip/address.ts";
+import { getFamily, type IpFamily } from "../../base/ip/address.ts";
 import type { ServiceItem } from "../../model/task/assignment.ts";
 import type { DesiredNetwork } from "../desired-state.ts";
 import { getIpv6Services } from "../ipam/ipv6-services.ts";
@@ -17,7 +17,7 @@ import { joinScripts, type Script, script, token } from "./script.ts";
  */
 export function buildVipRules(services: readonly VirtualService[], isNew = false): Script {
   const tables = getFamilies(services).map((family) => {
-    const familyServices = services.filter(({ address }) => familyOf(address) === family);
+    const familyServices = services.filter(({ address }) => getFamily(address) === family);
     return buildTable(family, familyServices, isNew);
   });
   return joinScripts(tables, "\n");
@@ -25,7 +25,7 @@ export function buildVipRules(services: readonly VirtualService[], isNew = false
 
 /** Returns the address families that need a table for these services. */
 export function getFamilies(services: readonly VirtualService[]): readonly IpFamily[] {
-  return services.some(({ address }) => familyOf(address) === 6) ? [4, 6] : [4];
+  return services.some(({ address }) => getFamily(address) === 6) ? [4, 6] : [4];
 }
 
 export const vipTable6 = script`ip6 skein`;

@@ -1,4 +1,4 @@
-import { familyOf, type IpFamily } from "../../base/ip/address.ts";
+import { getFamily, type IpFamily } from "../../base/ip/address.ts";
 import { defineTable, deleteTable, getStickyBuckets } from "./builders.ts";
 import { familyKeywords, toAddressToken } from "./family-words.ts";
 import { joinScripts, type Script, script, token } from "./script.ts";
@@ -74,13 +74,13 @@ export function diffVipTable(before: VipTable, after: VipTable): Script | undefi
 }
 
 function getFamilies(table: VipTable): readonly IpFamily[] {
-  return [...table.keys()].some((address) => familyOf(address) === 6) ? [4, 6] : [4];
+  return [...table.keys()].some((address) => getFamily(address) === 6) ? [4, 6] : [4];
 }
 
 function diffFamily(family: IpFamily, before: VipTable, after: VipTable): readonly Script[] {
   const table = script`${familyKeywords[family].ip} skein`;
   const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
-    (address) => before.get(address) !== after.get(address) && familyOf(address) === family,
+    (address) => before.get(address) !== after.get(address) && getFamily(address) === family,
   );
   const elementLines = (verb: Script, from: VipTable, other: VipTable): readonly Script[] => {
     const elements = changed.flatMap((address) => findMissingElements(address, from.get(address), other.get(address)));
@@ -129,7 +129,7 @@ function findMissingElements(
 
 /** One entry for each chain that the table needs, by the chain's name. */
 function getPickers(family: IpFamily, table: VipTable): ReadonlyMap<Script, VipEntry> {
-  const served = [...table].filter(([address, { slots }]) => slots.length > 0 && familyOf(address) === family);
+  const served = [...table].filter(([address, { slots }]) => slots.length > 0 && getFamily(address) === family);
   return new Map(served.map(([, entry]) => [getPickerName(entry), entry]));
 }
 

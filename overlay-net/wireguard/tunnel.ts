@@ -1,4 +1,4 @@
-import { familyOf } from "../../base/ip/address.ts";
+import { getFamily } from "../../base/ip/address.ts";
 import { isMeshEncrypted } from "../../model/network/encryption.ts";
 import type { Assignments, PeerItem, SelfItem } from "../../model/task/assignment.ts";
 
@@ -36,7 +36,7 @@ export interface VxlanSender extends SelfItem {
 /** The source address of this node's VXLAN packets. With the wildcard address, the routing table chooses the source. */
 export function getVxlanSource(self: VxlanSender, isEncrypted: boolean | undefined): string {
   if (isEncrypted === true || self.isBehindNat !== true) return getVxlanEndpoint(self, isEncrypted);
-  return familyOf(self.dataPathAddress) === 6 ? "::" : "0.0.0.0";
+  return getFamily(self.dataPathAddress) === 6 ? "::" : "0.0.0.0";
 }
 
 /** Returns the MTU inside a VXLAN, given the MTU of an unencrypted VXLAN. */

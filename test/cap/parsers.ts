@@ -83,11 +83,11 @@ export const hardCases: readonly StressCase[] = [
       ['{{printf "%.', "9", 'd" 1 | len}}'],
     ],
   },
-  { name: "variable", length: limits.textLengthMax, parse: (text) => service({ Env: [text] }) },
-  { name: "variables", length: limits.membersMax, parse: (text) => service({ Env: [...text] }) },
+  { name: "variable", length: limits.stringLengthMax, parse: (text) => service({ Env: [text] }) },
+  { name: "variables", length: limits.collectionSizeMax, parse: (text) => service({ Env: [...text] }) },
   {
     name: "container",
-    length: limits.textLengthMax,
+    length: limits.stringLengthMax,
     parse: (text) => service({ Labels: { [text]: text }, Hosts: [text], DNSConfig: { Nameservers: [text] } }),
   },
   ...["Dir", "User", "StopSignal", "Hostname"].map((field) => ofField(field, (text) => text)),
@@ -98,7 +98,7 @@ export const hardCases: readonly StressCase[] = [
   ofField("Mounts", (text) => [{ Type: "tmpfs", Target: "/a", TmpfsOptions: { Options: [["size", text], [text]] } }]),
   {
     name: "log driver",
-    length: limits.textLengthMax,
+    length: limits.stringLengthMax,
     parse: (text) => validateLogDriver({ Name: "local", Options: { "max-size": text, "max-file": text } }),
   },
   { name: "image", length: limits.imageLengthMax, parse: (Image) => service({ Image }) },
@@ -112,19 +112,19 @@ export const hardCases: readonly StressCase[] = [
   },
   { name: "constraint", length: limits.constraintLengthMax, parse: (text) => parseConstraints([`a==${text}`]) },
   { name: "address range", length: limits.constraintLengthMax, parse: parseIpRange },
-  { name: "address", length: limits.textLengthMax, parse: isIpAddress },
-  { name: "name", length: limits.textLengthMax, parse: validateName },
+  { name: "address", length: limits.stringLengthMax, parse: isIpAddress },
+  { name: "name", length: limits.stringLengthMax, parse: validateName },
   { name: "base64", length: longLength, parse: isBase64 },
   ...[...scheduleLabels, ...affinityLabels, ...autoscaleLabels, publishOnLabel, minAvailableLabel].map(ofService),
   ...["skein.devices", "skein.shm-size"].map(ofContainer),
   {
     name: "network",
-    length: limits.textLengthMax,
+    length: limits.stringLengthMax,
     parse: (Subnet) => validateNetworkSpec(parseNetworkSpec({ Name: "a", IPAM: { Config: [{ Subnet }] } })),
   },
   {
     name: "secret",
-    length: limits.textLengthMax,
+    length: limits.stringLengthMax,
     parse: (text) => validateSecretOrConfigSpec("secret", parseSecretOrConfigSpec({ Name: text, Data: text })),
   },
   ...[parseDescription, parseReport].map((parse) => ({
@@ -142,14 +142,14 @@ export const hardCases: readonly StressCase[] = [
     ],
   },
   { name: "join token", length: longLength, parse: parseJoinToken },
-  { name: "node", length: limits.textLengthMax, parse: (Role) => parseNodeSpec({ Role }) },
+  { name: "node", length: limits.stringLengthMax, parse: (Role) => parseNodeSpec({ Role }) },
   {
     name: "swarm",
-    length: limits.textLengthMax,
+    length: limits.stringLengthMax,
     parse: (Name) => validateSwarmSpec(parseSwarmSpec({ Name }), undefined),
   },
-  { name: "init", length: limits.textLengthMax, parse: (text) => parseInitRequest({ DefaultAddrPool: [text] }) },
-  { name: "join", length: limits.textLengthMax, parse: (JoinToken) => parseJoinRequest({ JoinToken }) },
+  { name: "init", length: limits.stringLengthMax, parse: (text) => parseInitRequest({ DefaultAddrPool: [text] }) },
+  { name: "join", length: limits.stringLengthMax, parse: (JoinToken) => parseJoinRequest({ JoinToken }) },
   { name: "body", length: longLength, parse: bodyOf },
   {
     name: "standalone container",
@@ -222,7 +222,7 @@ function service(container: object): void {
 
 function ofField(field: string, toValue: (text: string) => unknown): StressCase {
   const parse = (text: string): void => service({ [field]: toValue(text) });
-  return { name: `container's ${field}`, length: limits.textLengthMax, parse };
+  return { name: `container's ${field}`, length: limits.stringLengthMax, parse };
 }
 
 function ofService(label: string): StressCase {

@@ -126,7 +126,7 @@ export function trimAuditLog(draft: Draft, now: Instant): void {
     if (kept >= limits.auditedChangesMax && meta.createdAt < now) draft.drop("audit", id);
     kept += changes.length;
   }
-  if (rows.length - successful.length > limits.auditedRefusalsMax) trimRejections(draft, rows.filter(isRejection));
+  if (rows.length - successful.length > limits.auditedDenialsMax) trimRejections(draft, rows.filter(isRejection));
 }
 
 function isRejection({ changes }: AuditBatch): boolean {
@@ -136,7 +136,7 @@ function isRejection({ changes }: AuditBatch): boolean {
 function trimRejections(draft: Draft, rejected: readonly AuditBatch[]): void {
   const sorted = rejected.toSorted((left, right) => left.meta.updatedAt - right.meta.updatedAt);
   const users = [...Map.groupBy(sorted, ({ changes }) => changes[0]?.by).values()].map((rows) => ({ rows, gone: 0 }));
-  for (let surplus = rejected.length - limits.auditedRefusalsMax; surplus > 0; surplus -= 1) {
+  for (let surplus = rejected.length - limits.auditedDenialsMax; surplus > 0; surplus -= 1) {
     const left = (user: (typeof users)[number]): number => user.rows.length - user.gone;
     const busiest = users.reduce((most, user) => (left(user) > left(most) ? user : most));
     draft.drop("audit", busiest.rows[busiest.gone]?.id ?? "");

@@ -1,6 +1,6 @@
 import type { Instant } from "../../../base/clock.ts";
 import { nanosPerMs } from "../../../base/clock.ts";
-import { familyOf } from "../../../base/ip/address.ts";
+import { getFamily } from "../../../base/ip/address.ts";
 import { overlaps, parseSubnet } from "../../../base/ip/ipv4.ts";
 import { limits } from "../../../base/limit.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
@@ -146,8 +146,8 @@ function rejectOtherIpFamily(draft: Draft, address: string): void {
   if (address === "") return;
   for (const { role, dataPathAddress } of draft.nodes()) {
     if (role !== "manager" || dataPathAddress === "") continue;
-    const family = familyOf(dataPathAddress);
-    if (family === familyOf(address)) return;
+    const family = getFamily(dataPathAddress);
+    if (family === getFamily(address)) return;
     const hint = `join with an IPv${family} address as --advertise-addr`;
     throw precondition(`cannot use ${address}, because the nodes of this swarm communicate over IPv${family}: ${hint}`);
   }

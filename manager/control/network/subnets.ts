@@ -1,6 +1,6 @@
 import { invalid } from "../../../base/error.ts";
 import { isIpv6 } from "../../../base/ip/address.ts";
-import { contains, overlaps, parseSubnet, sizeOf } from "../../../base/ip/ipv4.ts";
+import { contains, overlaps, parseSubnet, subnetSize } from "../../../base/ip/ipv4.ts";
 import { contains6, parseAddress6, parseSubnet6 } from "../../../base/ip/ipv6.ts";
 import {
   type Addressing,
@@ -31,7 +31,7 @@ export function allocateSubnets(draft: Draft, spec: NetworkSpec): Addressing {
   const ipv6 = allocateIpv6Pool({
     clusterId: getCluster(draft).id,
     config: getIpamConfigs(spec, 6)[0] ?? {},
-    size: pools.reduce((sum, { subnet }) => sum + sizeOf(parseSubnet(subnet)), 0),
+    size: pools.reduce((sum, { subnet }) => sum + subnetSize(parseSubnet(subnet)), 0),
     taken: listCompetingNetworks(draft, getIpamConfigs(spec, 6)[0]?.Subnet).flatMap(
       (network) => network.ipv6?.subnet ?? [],
     ),

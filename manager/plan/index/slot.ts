@@ -34,7 +34,7 @@ export function slotsByNumber(tasks: readonly Task[]): readonly Slot[] {
  * next cycle continues from there.
  */
 export function lowestUnused(first: number, count: number, isUsed: (number: number) => boolean): readonly number[] {
-  const wanted = Math.min(count, limits.placementsPerTurnMax);
+  const wanted = Math.min(count, limits.placementsPerCycleMax);
   const numbers: number[] = [];
   for (let number = first; numbers.length < wanted; number += 1) if (!isUsed(number)) numbers.push(number);
   return numbers;

@@ -34,14 +34,14 @@ export function reconcileRebalance(service: Service, context: RebalanceContext):
   if (status?.state === "running") return proceed(service, status, context);
   if (!getServiceSettings(spec).isRebalancedAlone || getRebalanceBlocker(service) !== undefined) return noActions;
   if (!isUneven(service, context)) return noActions;
-  const cooldownUntil = (status?.endedAt ?? 0) + times.rebalanceRestMs;
+  const cooldownUntil = (status?.endedAt ?? 0) + times.rebalanceCooldownMs;
   if (cooldownUntil > context.now) return { actions: [], wakeAt: cooldownUntil };
   const tasks = [...context.view.tasksOfService(service.id)].filter(isLive);
   const isStable = tasks.every((task) => task.status.state === "running" || task.away !== undefined);
   if (!isStable) return noActions;
   // Other services' tasks block the moves, and their removal triggers no event here, so check again later.
   if (movesOf(service, tasks, context).length === 0)
-    return { actions: [], wakeAt: context.now + times.rebalanceRestMs };
+    return { actions: [], wakeAt: context.now + times.rebalanceCooldownMs };
   const begun: RebalanceStatus = { state: "running", startedAt: context.now, message: "moving tasks", auto: true };
   return { actions: [{ kind: "rebalance", status: begun }], wakeAt: never };
 }
@@ -78,7 +78,7 @@ function proceed(service: Service, status: RebalanceStatus, context: RebalanceCo
   }
   const freeSlots = Parallelism === 0 ? moves.length : Math.max(0, Parallelism - busy.length);
   // New tasks are placed later in this cycle, so check shortly afterwards whether they got a node.
-  const recheckAt = created.some(isUnplaced) ? now + times.rebalanceLookMs : never;
+  const recheckAt = created.some(isUnplaced) ? now + times.rebalanceCheckMs : never;
   return { actions: moves.slice(0, freeSlots).map(start), wakeAt: minOf([recheckAt, ...busy]) };
 }
 

@@ -117,7 +117,7 @@ describe.runIf(isRoot)("with an unresponsive nameserver", () => {
       await arrived.promise;
     }
     const sockets = process.getActiveResourcesInfo().filter((name) => name === "UDPWrap");
-    expect(sockets.length).toBeLessThanOrEqual(limits.nameQuestionsPerTaskMax + 5);
+    expect(sockets.length).toBeLessThanOrEqual(limits.dnsQueriesPerTaskMax + 5);
     const beside = await udp(neighbour);
     beside.send(sendQuery("beside.example"), 53, own);
     while (asked.at(-1) !== "beside.example") await once(server, "message");
@@ -150,8 +150,8 @@ describe.runIf(isRoot)("over TCP", () => {
       const sizes: number[] = [];
       for await (const chunk of stream as AsyncIterable<Buffer>) sizes.push(chunk.length);
       const sum = sizes.reduce((total, size) => total + size);
-      expect(sum).toBeGreaterThan(limits.nameConnectionBytesMax); // Every response that was sent is received.
-      expect(sum).toBeLessThan(limits.nameConnectionBytesMax + 20_000);
+      expect(sum).toBeGreaterThan(limits.dnsConnectionBytesMax); // Every response that was sent is received.
+      expect(sum).toBeLessThan(limits.dnsConnectionBytesMax + 20_000);
     }
   });
 
@@ -172,7 +172,7 @@ describe.runIf(isRoot)("over TCP", () => {
 
   test("closes a task's connections over the per-task limit and still accepts another task's connections", async () => {
     assigned.resolve(zone);
-    for (let count = 0; count < limits.nameConnectionsPerTaskMax; count += 1) await tcp(task);
+    for (let count = 0; count < limits.dnsConnectionsPerTaskMax; count += 1) await tcp(task);
     const next = await tcp(task);
     next.resume();
     await once(next, "end");

@@ -40,12 +40,12 @@ export interface Listener {
 export class Resolver {
   readonly #options: ResolverOptions;
   readonly #queries = new FairLimiter({
-    perClientMax: limits.nameQuestionsPerTaskMax,
-    totalMax: limits.nameQuestionsMax,
+    perClientMax: limits.dnsQueriesPerTaskMax,
+    totalMax: limits.dnsQueriesMax,
   });
   readonly #connections = new FairLimiter({
-    perClientMax: limits.nameConnectionsPerTaskMax,
-    totalMax: limits.nameConnectionsMax,
+    perClientMax: limits.dnsConnectionsPerTaskMax,
+    totalMax: limits.dnsConnectionsMax,
   });
   /** Aborted when the first assignments have arrived. */
   readonly #assigned = new AbortController();

@@ -102,7 +102,7 @@ export class SandboxResolver {
       this.#streams.add(stream.on("close", () => this.#streams.delete(stream)));
       void serveStream(stream, (message) => this.#handleQuery(message, "tcp"));
     });
-    server.maxConnections = limits.nameConnectionsPerTaskMax;
+    server.maxConnections = limits.dnsConnectionsPerTaskMax;
     server.on("error", () => {}); // If a connection cannot be accepted, the client reconnects.
     this.#closed.signal.addEventListener("abort", () => server.close());
     await once(server.listen({ fd: this.#socket("stream") }), "listening");
@@ -115,7 +115,7 @@ export class SandboxResolver {
     // Uses the random query id to choose which address comes first.
     const respond = (answer: DnsAnswer): Uint8Array =>
       encodeResponse(query, answer, { protocol, rotation: toDataView(message).getUint16(0) });
-    if (this.#pendingQueries >= limits.nameQuestionsPerTaskMax) return respond({ code: "refused" });
+    if (this.#pendingQueries >= limits.dnsQueriesPerTaskMax) return respond({ code: "refused" });
     this.#pendingQueries += 1;
     try {
       return await withTimeout(queryTimeoutMs, this.#closed.signal, async (signal) => {

@@ -36,7 +36,7 @@ async function serveQueries(stream: Stream, handleQuery: QueryHandler): Promise<
       if (reply === undefined) throw new Error("received a message that is not a DNS query");
       await writeAll(stream, frameMessage(reply));
       bytes += reply.length;
-      if (bytes > limits.nameConnectionBytesMax) return;
+      if (bytes > limits.dnsConnectionBytesMax) return;
       await turn(); // Yields to other clients, because one chunk can contain thousands of queries.
     }
   }

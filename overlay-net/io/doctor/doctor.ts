@@ -1,4 +1,4 @@
-import { familyOf } from "../../../base/ip/address.ts";
+import { getFamily } from "../../../base/ip/address.ts";
 import type { DoctorStep, ProbeResult, ProbeStep } from "../../../model/network/doctor.ts";
 import { isMeshEncrypted } from "../../../model/network/encryption.ts";
 import { joinHostPort } from "../../../model/network/host-port.ts";
@@ -115,7 +115,7 @@ export class Doctor {
         readNameservers({ resolvConf, isSkeinResolver }).servers,
         egress,
         namespace,
-        familyOf(self.dataPathAddress),
+        getFamily(self.dataPathAddress),
       ),
     ]);
     return [

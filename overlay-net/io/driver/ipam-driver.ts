@@ -1,5 +1,5 @@
 import { SkeinError } from "../../../base/error.ts";
-import { familyOf } from "../../../base/ip/address.ts";
+import { getFamily } from "../../../base/ip/address.ts";
 import { parseInterface } from "../../../base/ip/ipv4.ts";
 import { parseInterface6 } from "../../../base/ip/ipv6.ts";
 import type { PluginMethod } from "./plugin-server.ts";
@@ -41,12 +41,15 @@ function requestAddress(
   const forGateway = options?.RequestAddressType !== undefined;
   // Mesh addresses get a /32 because they are routed. On the gateway network, a task can reach only its own node
   // directly.
-  return { Address: `${address}/${familyOf(address) === 4 && isMesh(address) && !forGateway ? 32 : prefix}`, Data: {} };
+  return {
+    Address: `${address}/${getFamily(address) === 4 && isMesh(address) && !forGateway ? 32 : prefix}`,
+    Data: {},
+  };
 }
 
 /** Throws INVALID if the string is not a subnet. */
 function parsePrefix(pool: string): number {
-  return (familyOf(pool) === 4 ? parseInterface(pool) : parseInterface6(pool)).prefix;
+  return (getFamily(pool) === 4 ? parseInterface(pool) : parseInterface6(pool)).prefix;
 }
 
 function asString(value: unknown): string {

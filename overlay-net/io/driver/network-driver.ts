@@ -1,7 +1,7 @@
 import { SkeinError } from "../../../base/error.ts";
 import { asId } from "../../../base/id.ts";
-import { familyOf, isIpv4 } from "../../../base/ip/address.ts";
-import { bareAddress, contains, formatSubnet, macOf, parseAddress, parseInterface } from "../../../base/ip/ipv4.ts";
+import { getFamily, isIpv4 } from "../../../base/ip/address.ts";
+import { bareAddress, contains, deriveMac, formatSubnet, parseAddress, parseInterface } from "../../../base/ip/ipv4.ts";
 import { connectedOption, defaultRouteOption, reconnectedOption } from "../../../model/labels/attachment.ts";
 import type { Pool } from "../../../model/network/addressing.ts";
 import type { EngineNetwork } from "../../../model/network/container-networking.ts";
@@ -90,8 +90,8 @@ type EngineNetworkInfo = Pick<EngineNetwork, "options" | "subnet" | "gateway" | 
 
 /** Groups a network's pools by address family. */
 export function groupPoolsByFamily(pools: readonly Pool[]): Omit<EngineNetworkInfo, "options"> {
-  const [first = { subnet: "", gateway: "" }, ...morePools] = pools.filter(({ subnet }) => familyOf(subnet) === 4);
-  const ipv6 = pools.find(({ subnet }) => familyOf(subnet) === 6);
+  const [first = { subnet: "", gateway: "" }, ...morePools] = pools.filter(({ subnet }) => getFamily(subnet) === 4);
+  const ipv6 = pools.find(({ subnet }) => getFamily(subnet) === 6);
   return { ...first, morePools, ...(ipv6 !== undefined && { ipv6 }) };
 }
 
@@ -136,7 +136,7 @@ export function formatGatewayCidr({ subnet, gateway }: Pick<EngineNetworkInfo, "
 async function createEndpoint(store: AttachmentStore, handler: EndpointHandler, call: PluginRequest): Promise<unknown> {
   const { NetworkID, EndpointID, Interface, Options } = call;
   const address = bareAddress(Interface?.Address ?? "");
-  const mac = macOf(address);
+  const mac = deriveMac(address);
   const requestedMac = Interface?.MacAddress ?? "";
   if (requestedMac !== "" && requestedMac !== mac) {
     // The MAC address must be derived from the IP address, because other nodes compute it.

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setImmediate } from "node:timers/promises";
 import { afterAll, expect, test } from "vitest";
-import { brokenCall } from "../../../base/docker/retryable-error.ts";
+import { retryableDriverError } from "../../../base/docker/retryable-error.ts";
 import { EngineClient } from "../test/engine-client.ts";
 import { listenAsPlugin, type PluginMethod } from "./plugin-server.ts";
 
@@ -109,7 +109,7 @@ test("rejects a retried call with a missing body, but serves calls that take no 
     server.closeAllConnections(); // Simulates the process being killed.
   });
   const answer = await engine.call(joinCall, { EndpointID: "e1" }, async () => undefined);
-  expect(answer).toEqual({ status: 500, body: { Err: brokenCall } });
+  expect(answer).toEqual({ status: 500, body: { Err: retryableDriverError } });
   expect(calls).toEqual([{ EndpointID: "e1" }]);
   expect(await engine.call("/NetworkDriver.GetCapabilities")).toEqual({ status: 200, body: { Scope: "local" } });
   await once(server.close(), "close");

@@ -1,7 +1,7 @@
 import { mkdirSync, renameSync, rmSync } from "node:fs";
 import { type IncomingMessage, request, Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { brokenCall } from "../../../base/docker/retryable-error.ts";
+import { retryableDriverError } from "../../../base/docker/retryable-error.ts";
 import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import { removeStaleSocket } from "../../../base/io/stale-socket.ts";
 import { contentType, encodePluginResponse, parsePluginCall } from "../../plugin-call.ts";
@@ -163,6 +163,6 @@ async function dispatch(methods: PluginServerOptions["methods"], path: string, b
   const method = methods[path];
   if (method === undefined) return {}; // Some calls in the protocol are optional, and an empty response is valid for them.
   if (callsWithoutBody.has(path)) return await method({});
-  if (body.trim() === "") throw new SkeinError("UNAVAILABLE", { reason: brokenCall });
+  if (body.trim() === "") throw new SkeinError("UNAVAILABLE", { reason: retryableDriverError });
   return await method(JSON.parse(body) as Record<string, unknown>); // Plugin requests are always JSON objects.
 }

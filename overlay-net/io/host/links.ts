@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
-import { isIpv4, isMachineAddress } from "../../../base/ip/address.ts";
+import { isHostAddress, isIpv4 } from "../../../base/ip/address.ts";
 
 /** The names of all interfaces in the host's namespace. */
 export function listHostLinks(): readonly string[] {
@@ -49,7 +49,7 @@ export class UnderlayLink {
 export function getAddressBehindNat(dataPathAddress: string): string | undefined {
   if (!isIpv4(dataPathAddress) || findLinkByAddress(dataPathAddress) !== undefined) return undefined;
   const rows = networkInterfaces()[getDefaultRouteLink() ?? ""] ?? [];
-  return rows.find(({ address }) => isIpv4(address) && isMachineAddress(address))?.address;
+  return rows.find(({ address }) => isIpv4(address) && isHostAddress(address))?.address;
 }
 
 /** Capped at 1500, because cloud NAT gateways do not carry jumbo frames even if the interface does. */

@@ -1,4 +1,4 @@
-import { familyOf } from "../../../base/ip/address.ts";
+import { getFamily } from "../../../base/ip/address.ts";
 import type { NetworkStack } from "../kernel/network-stack.ts";
 
 const localTable = 255;
@@ -36,7 +36,7 @@ export class VxlanSource {
    * accepts any address with `ip_nonlocal_bind`.
    */
   async #hasAddress(address: string): Promise<boolean> {
-    const family = familyOf(address);
+    const family = getFamily(address);
     const hostRoute = `${address}/${family === 4 ? 32 : 128}`;
     return (await this.#host.routes(family)).some(({ table, to }) => table === localTable && to === hostRoute);
   }

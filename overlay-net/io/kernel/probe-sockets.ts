@@ -1,4 +1,4 @@
-import { familyOf } from "../../../base/ip/address.ts";
+import { getFamily } from "../../../base/ip/address.ts";
 import { parseAddress } from "../../../base/ip/ipv4.ts";
 import { encodeAddress, kernelFamily } from "../../netlink/address.ts";
 import { bigEndian16, concatBytes, encodeString, encodeUint32 } from "../../netlink/wire.ts";
@@ -15,8 +15,8 @@ const getLinkIndex = 0x8933;
 
 /** Opens a UDP socket on the address that never fragments its packets. */
 export function openDontFragmentSocket(address: string): number {
-  const [level, option] = discovery[familyOf(address)];
-  return openSocket(kernelFamily[familyOf(address)], (socket) => {
+  const [level, option] = discovery[getFamily(address)];
+  return openSocket(kernelFamily[getFamily(address)], (socket) => {
     checkResult("setsockopt", libc().setOption(socket, level, option, encodeUint32(pmtuProbeMode), 4));
     return encodeSocketAddress(address, 0);
   });
@@ -68,7 +68,7 @@ function openSocket(family: number, prepare: (socket: number) => Uint8Array): nu
 }
 
 function encodeSocketAddress(address: string, port: number): Uint8Array {
-  const family = familyOf(address);
+  const family = getFamily(address);
   const bytes = new Uint8Array(28);
   bytes.set([kernelFamily[family], 0, ...bigEndian16(port)]);
   bytes.set(encodeAddress(address), family === 6 ? 8 : 4);

@@ -1,5 +1,5 @@
 import { networkInterfaces } from "node:os";
-import { familyOf } from "../../../base/ip/address.ts";
+import { getFamily } from "../../../base/ip/address.ts";
 import { isMeshEncrypted } from "../../../model/network/encryption.ts";
 import type { DesiredDataPlane } from "../../desired-state.ts";
 import { linkNames } from "../../links/names.ts";
@@ -133,7 +133,9 @@ export class Mesh {
     setSysctls({ ...meshSysctls, ...getIpv6Sysctls(linkNames.mesh, routesIpv6(desired)) });
     const found = await host.peers();
     // IPv6 neighbours are managed by Ipv6Router.
-    const neighbours = found.neighbours.filter(({ address = "", mac }) => familyOf(address) === 4 && mac !== legacyMac);
+    const neighbours = found.neighbours.filter(
+      ({ address = "", mac }) => getFamily(address) === 4 && mac !== legacyMac,
+    );
     await host.change(
       diffPeerTable(observePeerTable({ ...found, neighbours }, meshLinks), getMeshPeers(desired), meshLinks),
     );

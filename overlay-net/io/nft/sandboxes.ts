@@ -13,7 +13,7 @@ import { detectVipTableSupport, VipScripts } from "./vip-scripts.ts";
 /** The maximum number of namespaces updated concurrently. */
 const parallelMax = 4;
 /** The debounce delay for adding new tasks to the rules. */
-const debounceMs = { firstMs: 250, mostMs: 2_000 } as const;
+const debounceMs = { firstMs: 250, maxMs: 2_000 } as const;
 /**
  * The minimum debounce delay per local container, capped at the maximum delay, because each container's rules are
  * written separately.
@@ -131,7 +131,7 @@ export class Sandboxes {
   }
 
   #getDebounceMs(): number {
-    const minimumMs = Math.min(this.#applied.size * debounceMsPerSandbox, debounceMs.mostMs);
+    const minimumMs = Math.min(this.#applied.size * debounceMsPerSandbox, debounceMs.maxMs);
     return Math.max(this.#debounce.begin(performance.now()), minimumMs);
   }
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
-import { macOf } from "../../../base/ip/ipv4.ts";
+import { deriveMac } from "../../../base/ip/ipv4.ts";
 import type { DesiredDataPlane, DesiredNetwork } from "../../desired-state.ts";
 import { routingThreshold } from "../../links/subnet-routes.ts";
 import { AttachmentStore } from "../driver/attachment-store.ts";
@@ -40,7 +40,7 @@ beforeAll(async () => {
   sh("overlay", "ip link set lo up; ip link add br0 up type bridge");
   await store.setNetwork("engine-id", { kind: "overlay", network, vni: 4_097, moreGateways: ["10.0.2.1/24"] });
   for (const [at, address] of addresses.entries()) {
-    const peer = `eth0 address ${macOf(address)} netns ${prefix}-${address}`;
+    const peer = `eth0 address ${deriveMac(address)} netns ${prefix}-${address}`;
     sh("overlay", `ip link add port${at} up master br0 type veth peer name ${peer}`);
     const other = address.startsWith("10.0.1.") ? "10.0.2.0/24" : "10.0.1.0/24";
     sh(

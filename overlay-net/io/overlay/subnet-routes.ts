@@ -1,4 +1,4 @@
-import { macOf } from "../../../base/ip/ipv4.ts";
+import { deriveMac } from "../../../base/ip/ipv4.ts";
 import type { DesiredDataPlane } from "../../desired-state.ts";
 import { linkNames } from "../../links/names.ts";
 import { planContainerRoutes, routingThreshold } from "../../links/subnet-routes.ts";
@@ -70,7 +70,7 @@ export class SubnetRoutes {
     if (gateways.includes("") || !isNamespace(sandbox)) return false;
     const stack = new NetworkStack(sandbox);
     try {
-      const link = (await stack.links()).find(({ mac }) => mac === macOf(address));
+      const link = (await stack.links()).find(({ mac }) => mac === deriveMac(address));
       if (link === undefined || !link.isUp || link.name === linkNames.container(id)) return false;
       await this.#options.overlayOf(network).enableRouting(gateways);
       await stack.change(planContainerRoutes(link.name, address, gateways));

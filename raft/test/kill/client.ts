@@ -47,9 +47,9 @@ export class Client {
     const late = (response: Response): void => {
       if (request.kind === "read") history.record(id, request, call, toOutcome(response));
     };
-    const answer = await member.call({ kind: "request", request }, this.#pickTimeoutMs(), late);
-    history.record(id, request, call, toOutcome(answer));
-    this.#leaderId = answer.kind === "done" ? member.id : answer.kind === "refused" ? answer.leaderId : 0;
+    const reply = await member.call({ kind: "request", request }, this.#pickTimeoutMs(), late);
+    history.record(id, request, call, toOutcome(reply));
+    this.#leaderId = reply.kind === "done" ? member.id : reply.kind === "refused" ? reply.leaderId : 0;
   }
 
   /**

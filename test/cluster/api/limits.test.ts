@@ -76,13 +76,13 @@ const cases: Readonly<Record<string, Case>> = {
     limits.jsonDepthMax,
     (depth) => post("/services/create", JSON.parse("[".repeat(depth) + "]".repeat(depth))),
   ],
-  "Characters of a string": [limits.textLengthMax, (length) => service({}, {}, { Args: ["x".repeat(length)] })],
+  "Characters of a string": [limits.stringLengthMax, (length) => service({}, {}, { Args: ["x".repeat(length)] })],
   "Items of a list (mounts, secrets, configs, environment variables)": [
-    limits.membersMax,
+    limits.collectionSizeMax,
     (count) => service({}, {}, { Mounts: many(count, (at) => ({ Type: "tmpfs", Target: `/${at}` })) }),
   ],
   "Labels of an object": [
-    limits.membersMax,
+    limits.collectionSizeMax,
     (count) => service({ Labels: Object.fromEntries(many(count, (at) => [at, ""])) }),
   ],
   "Values of a filter": [
@@ -114,7 +114,7 @@ const cases: Readonly<Record<string, Case>> = {
     (Replicas) => service({ Mode: { Replicated: { Replicas } } }),
   ],
   "Data of all secrets and configs of a service": [
-    limits.servicePayloadBytesMax,
+    limits.serviceSecretBytesMax,
     async (bytes) => {
       const reference = {
         ConfigID: await create("/configs/create", { Name: "large", Data: dataOf(100_000) }),

@@ -1,5 +1,5 @@
 import { EngineError, type EngineFailure, isEngineError } from "../../../base/docker/error.ts";
-import { awayError, DockerHttp, type SilenceMax } from "../../../base/io/docker-client.ts";
+import { DockerHttp, type IdleTimeouts, toUnavailableError } from "../../../base/io/docker-client.ts";
 import type { EngineAttachment, EngineNetwork } from "../../../model/network/container-networking.ts";
 import type { ContainerStatus } from "../../container.ts";
 import { findDiscardedLimit, findUnsupportedField } from "../container/api-requirements.ts";
@@ -46,7 +46,7 @@ export class DockerEngine implements Engine {
   readonly #closed = new AbortController();
   #info: Promise<EngineInfo> | undefined;
 
-  constructor(socketPath: string, silenceMax?: Partial<SilenceMax>) {
+  constructor(socketPath: string, silenceMax?: Partial<IdleTimeouts>) {
     this.#http = new DockerHttp(socketPath, silenceMax);
     this.volumeStore = new DockerVolumeStore(this.#http, async () => (await this.info()).volumeStoreId ?? "");
   }
@@ -73,7 +73,7 @@ export class DockerEngine implements Engine {
   async #fetchInfo(): Promise<EngineInfo> {
     const event = ["reload", "enable", "disable", "remove"];
     const query = { filters: JSON.stringify({ type: ["daemon", "plugin"], event }) };
-    const events = await this.#http.open({ path: "/events", query, signal: this.#closed.signal, endless: true });
+    const events = await this.#http.open({ path: "/events", query, signal: this.#closed.signal, isLongLived: true });
     // Invalidates the cache on any event, and when the stream closes.
     const invalidate = (): void => {
       this.#info = undefined;
@@ -129,7 +129,7 @@ export class DockerEngine implements Engine {
   }
 
   async start(containerId: string, waitSignal?: AbortSignal): Promise<void> {
-    await this.#http.call({ method: "POST", path: `/containers/${containerId}/start`, patience: waitSignal });
+    await this.#http.call({ method: "POST", path: `/containers/${containerId}/start`, keepWaiting: waitSignal });
   }
 
   async signal(containerId: string, signal: string): Promise<void> {
@@ -150,7 +150,7 @@ export class DockerEngine implements Engine {
   }
 
   async inspect(containerIdOrName: string): Promise<ContainerStatus | undefined> {
-    const call = this.#http.call({ path: `/containers/${containerIdOrName}/json`, silence: "inspectMs" });
+    const call = this.#http.call({ path: `/containers/${containerIdOrName}/json`, timeout: "inspectMs" });
     const response = await ignoreError("absent", call);
     return response === undefined ? undefined : toContainerStatus(response as InspectResponse);
   }
@@ -163,7 +163,7 @@ export class DockerEngine implements Engine {
 
   events(label: string, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>> {
     // A new subscription may follow an engine upgrade.
-    this.#http.forgetVersion();
+    this.#http.resetVersion();
     return this.#events({ label: [label] }, signal);
   }
 
@@ -175,7 +175,7 @@ export class DockerEngine implements Engine {
     const event = ["start", "die", "destroy", "rename", "health_status"];
     const query = { filters: JSON.stringify({ type: ["container"], event, ...filters }) };
     // The engine sends the headers once it has subscribed, so no later event is missed.
-    return parseEvents(await this.#http.open({ path: "/events", query, signal, endless: true }));
+    return parseEvents(await this.#http.open({ path: "/events", query, signal, isLongLived: true }));
   }
 
   async *logs(containerId: string, request: LogRequest, signal: AbortSignal): AsyncIterable<LogLine> {
@@ -192,12 +192,17 @@ export class DockerEngine implements Engine {
       tail: tail || "all",
       ...(since !== "" && { since }),
     };
-    const response = await this.#http.open({ path: `/containers/${containerId}/logs`, query, signal, endless: true });
+    const response = await this.#http.open({
+      path: `/containers/${containerId}/logs`,
+      query,
+      signal,
+      isLongLived: true,
+    });
     const frames = new LogFrames(tty);
     try {
       for await (const chunk of response) yield* frames.push(chunk as Buffer);
     } catch (error) {
-      throw awayError(error);
+      throw toUnavailableError(error);
     }
   }
 

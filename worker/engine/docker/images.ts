@@ -21,8 +21,8 @@ export async function pullImage(http: DockerHttp, image: string, request: PullRe
     path: "/images/create",
     query: pullQuery(image),
     signal,
-    silence: "pullMs",
-    endless: true,
+    timeout: "pullMs",
+    isLongLived: true,
     ...(registryAuth !== undefined && { headers: { "X-Registry-Auth": registryAuth } }),
   });
   // The engine reports a failed pull in the body of a response with status 200.

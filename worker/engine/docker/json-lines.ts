@@ -1,5 +1,5 @@
 import { EngineError } from "../../../base/docker/error.ts";
-import { awayError } from "../../../base/io/docker-client.ts";
+import { toUnavailableError } from "../../../base/io/docker-client.ts";
 import { limits } from "../../../base/limit.ts";
 
 /**
@@ -25,6 +25,6 @@ export async function* jsonLines(stream: AsyncIterable<unknown>): AsyncIterable<
     }
     if (rest.trim() !== "") yield JSON.parse(rest);
   } catch (error) {
-    throw awayError(error);
+    throw toUnavailableError(error);
   }
 }

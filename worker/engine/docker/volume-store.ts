@@ -45,7 +45,7 @@ export class DockerVolumeStore implements VolumeStore {
     const filters = { type: ["volume", "container"], event: ["create", "destroy", "start", "die"] };
     const query = { filters: JSON.stringify(filters) };
     // The stream is opened before the first listing, so that no change is missed in between.
-    const stream = await this.#http.open({ path: "/events", query, signal, endless: true });
+    const stream = await this.#http.open({ path: "/events", query, signal, isLongLived: true });
     const changes = new VolumeEvents(stream);
     let listed: readonly ListedVolume[] = [];
     let listedAt = Number.NEGATIVE_INFINITY;
