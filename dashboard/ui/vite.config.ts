@@ -5,10 +5,10 @@ const source = (path: string): string => fileURLToPath(new URL(`src/${path}`, im
 
 /** The UI runs the `skein stack deploy` code. These shims replace the few Node.js modules that it imports. */
 const alias = {
-  "node:net": source("node/net.ts"),
+  "node:net": source("shims/net.ts"),
   "node:path/posix": fileURLToPath(import.meta.resolve("pathe")),
-  "node:timers/promises": source("node/timers.ts"),
-  "node:util": source("node/util.ts"),
+  "node:timers/promises": source("shims/timers.ts"),
+  "node:util": source("shims/util.ts"),
 };
 
 /**

@@ -13,7 +13,7 @@ import { DashboardUser } from "./user.ts";
  * also captures the empty, read-only and disconnected states.
  */
 
-const [link = "", outputDirectory = "dist/pictures"] = process.argv.slice(2);
+const [link = "", outputDirectory = "dist/screenshots"] = process.argv.slice(2);
 const sizes = { wide: { width: 1280, height: 800 }, narrow: { width: 390, height: 844 } } as const;
 
 mkdirSync(outputDirectory, { recursive: true });

@@ -212,7 +212,7 @@ async function openDashboard(): Promise<void> {
 }
 
 /** The dashboard UI is a separate TypeScript project with browser types. */
-const importFromDashboard = (name: string) => import(join(import.meta.dirname, "../../../web/src/data", name));
+const importFromDashboard = (name: string) => import(join(import.meta.dirname, "../../../dashboard/ui/src/data", name));
 
 test("the dashboard reads a live stream whose rows exceed one line", async () => {
   await leader.request("POST", "/services/create", {
@@ -227,9 +227,9 @@ test("the dashboard reads a live stream whose rows exceed one line", async () =>
   });
   await follower.request("GET", "/nodes"); // Returns when the follower has applied the update.
   await openDashboard();
-  const { jsonLines } = await importFromDashboard("api.ts");
+  const { readJsonLines } = await importFromDashboard("api.ts");
   const lines: LiveLine[] = [];
-  for await (const more of jsonLines(await fetch("/api/skein/v1/live"))) {
+  for await (const more of readJsonLines(await fetch("/api/skein/v1/live"))) {
     lines.push(...more);
     if (lines.some(({ kind }) => kind === "complete")) break;
   }
