@@ -1,8 +1,16 @@
-import type { Task } from "../model/api/responses.ts";
+import type { Node, Service, Task } from "../model/api/responses.ts";
+import type { Api } from "./api/client.ts";
+import { encodeFilters } from "./api/filters.ts";
+import type { PortConfig } from "./api/service-spec.ts";
 import type { Context } from "./command.ts";
 import type { FlagValues } from "./flag.ts";
-import { buildTaskListing, resolveNames, type taskListFlags } from "./task-rows.ts";
+import { boolFlag, stringFlag, stringListFlag } from "./flag.ts";
+import type { Listing, Row } from "./template/list.ts";
 import { printList } from "./template/list.ts";
+import { formatApproximateDuration } from "./text/duration.ts";
+import { withoutDigest } from "./text/image.ts";
+import { compareNatural } from "./text/strings.ts";
+import { capitalize, shortId, truncate } from "./text/table.ts";
 
 /** Prints tasks according to the flags, with service and node names resolved. */
 export async function printTasks(
@@ -15,4 +23,96 @@ export async function printTasks(
   const isTable = (values.format ?? "table").startsWith("table");
   const listing = buildTaskListing(tasks, { now: now(), isTruncated, isTable, ...names });
   printList(terminal, listing, values);
+}
+
+const errorWidthMax = 30;
+
+/** Flags of every command that lists tasks. */
+export const taskListFlags = {
+  filter: stringListFlag("Filter output by id, name, node or desired-state (KEY=VALUE)", {
+    short: "f",
+    placeholder: "filter",
+  }),
+  format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.Name}} {{.CurrentState}}'"),
+  "no-resolve": boolFlag("Do not map IDs to names"),
+  "no-trunc": boolFlag("Do not truncate output"),
+  quiet: boolFlag("Only display IDs", "q"),
+};
+
+export interface TaskListOptions {
+  readonly now: number;
+  readonly isTruncated: boolean;
+  /** Table output marks the older tasks of each slot. */
+  readonly isTable: boolean;
+  readonly serviceNames: ReadonlyMap<string, string>;
+  readonly nodeNames: ReadonlyMap<string, string>;
+}
+
+/** Builds the same table as `docker service ps`: sorted by name, newest task first, with older tasks marked ` \_ `. */
+export function buildTaskListing(tasks: readonly Task[], options: TaskListOptions): Listing {
+  const named = tasks
+    .map((task) => ({ task, name: getTaskName(task, options.serviceNames) }))
+    .toSorted(
+      (left, right) =>
+        compareNatural(left.name, right.name) || Date.parse(right.task.CreatedAt) - Date.parse(left.task.CreatedAt),
+    );
+  return {
+    titles: {
+      ID: "ID",
+      Name: "NAME",
+      Image: "IMAGE",
+      Node: "NODE",
+      DesiredState: "DESIRED STATE",
+      CurrentState: "CURRENT STATE",
+      Error: "ERROR",
+      Ports: "PORTS",
+    },
+    table: "{{.ID}}\t{{.Name}}\t{{.Image}}\t{{.Node}}\t{{.DesiredState}}\t{{.CurrentState}}\t{{.Error}}\t{{.Ports}}",
+    rows: named.map(({ task, name }, index) => {
+      const isOlder = options.isTable && named[index - 1]?.name === name;
+      return toRow(task, isOlder ? ` \\_ ${name}` : name, options);
+    }),
+  };
+}
+
+/** Resolves the service and node names for the tasks. Removed services and nodes are shown by ID. */
+export async function resolveNames(api: Api, tasks: readonly Task[], isResolved: boolean) {
+  if (!isResolved || tasks.length === 0)
+    return { serviceNames: new Map<string, string>(), nodeNames: new Map<string, string>() };
+  const ids = [...new Set(tasks.map((task) => task.ServiceID))];
+  const services = await api.get<readonly Service[]>("/services", { filters: encodeFilters([], { id: ids }) });
+  const nodes = await api.get<readonly Node[]>("/nodes");
+  return {
+    serviceNames: new Map(services.map((service) => [service.ID, service.Spec.Name])),
+    nodeNames: new Map(nodes.map((node) => [node.ID, node.Spec.Name || (node.Description.Hostname ?? node.ID)])),
+  };
+}
+
+/** The name of a task, as `service ps` shows it. */
+export function getTaskName(task: Task, serviceNames: ReadonlyMap<string, string>): string {
+  const service = serviceNames.get(task.ServiceID) ?? task.ServiceID;
+  return `${service}.${(task.Slot ?? 0) === 0 ? (task.NodeID ?? "") : task.Slot}`;
+}
+
+function toRow(task: Task, name: string, options: TaskListOptions): Row {
+  const error = task.Status.Err ?? "";
+  const cutError = options.isTruncated ? truncate(error, errorWidthMax) : error;
+  const image = task.Spec.ContainerSpec?.Image ?? "";
+  const since = formatApproximateDuration(options.now - Date.parse(task.Status.Timestamp)).toLowerCase();
+  return {
+    CurrentState: `${capitalize(task.Status.State)} ${since} ago`,
+    DesiredState: capitalize(task.DesiredState),
+    Error: cutError === "" ? "" : `"${cutError}"`,
+    ID: options.isTruncated ? shortId(task.ID) : task.ID,
+    Image: options.isTruncated ? withoutDigest(image) : image,
+    Name: name,
+    Node: options.nodeNames.get(task.NodeID ?? "") ?? task.NodeID ?? "",
+    Ports: formatHostPorts(task.Status.PortStatus?.Ports ?? []),
+  };
+}
+
+function formatHostPorts(ports: readonly PortConfig[]): string {
+  return ports
+    .map((port) => `*:${port.PublishedPort ?? 0}->${port.TargetPort ?? 0}/${port.Protocol ?? "tcp"}`)
+    .join(",");
 }

@@ -1,6 +1,6 @@
+import { createHash, randomBytes } from "node:crypto";
 import type { Context } from "../command.ts";
 import { formatClientEnvironment, type GrantRequest, submitGrant } from "./request.ts";
-import { generateToken } from "./token.ts";
 
 /** Creates a token. Only the token goes to stdout, so that scripts can capture it. */
 export async function grantToken(context: Context, request: GrantRequest): Promise<void> {
@@ -17,4 +17,13 @@ export async function grantToken(context: Context, request: GrantRequest): Promi
       `  ${variables} DOCKER_CUSTOM_HEADERS="Authorization=Bearer $TOKEN" docker service ls\n\n`,
   );
   context.terminal.print(`${token}\n`);
+}
+
+/** Lets secret scanners recognize a leaked token. */
+const prefix = "skein_";
+
+/** Generates a 256-bit bearer token and its hex SHA-256 digest. Managers receive only the digest. */
+export function generateToken(): { readonly token: string; readonly digest: string } {
+  const token = `${prefix}${randomBytes(32).toString("hex")}`;
+  return { token, digest: createHash("sha256").update(token).digest("hex") };
 }

@@ -5,10 +5,9 @@ import { CliError } from "../error.ts";
 import { boolFlag, type Flag, type FlagValues, stringFlag } from "../flag.ts";
 import { grantCertDirectory, grantContext, loadCaCertificate, pipeContext } from "./grant-certificate.ts";
 import { grantToken } from "./grant-token.ts";
-import { parsePermissions, permissionFlags } from "./permissions.ts";
+import { formatPermissions, parsePermissions, permissionFlags } from "./permissions.ts";
 import { findRemoteHosts, parseRemoteHost } from "./remote-host.ts";
 import type { GrantRequest } from "./request.ts";
-import { formatPermissions } from "./rights-text.ts";
 
 const host: Flag<string | undefined> = {
   help: "Manager address that the client connects to, tcp://HOST:PORT (default: a manager's remote API address)",

@@ -2,7 +2,7 @@ import type { Whoami } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { stringFlag } from "../flag.ts";
 import { printTemplate } from "../template/list.ts";
-import { formatPermissions } from "./rights-text.ts";
+import { formatPermissions } from "./permissions.ts";
 
 export const whoami = command({
   usage: "access whoami [OPTIONS]",

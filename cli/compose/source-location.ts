@@ -63,7 +63,7 @@ export interface SourceFile extends LoadContext, Diagnostics {
 
 /** Thrown by parsers and caught by the enclosing record, so that one invalid key does not hide errors in other keys. */
 class ComposeError extends Error {
-  override readonly name = "ComposeProblem";
+  override readonly name = "ComposeError";
 }
 
 export function childLocation(location: SourceLocation, key: string | number): SourceLocation {

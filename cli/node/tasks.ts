@@ -1,8 +1,7 @@
 import type { Node, Task } from "../../model/api/responses.ts";
 import { encodeFilters } from "../api/filters.ts";
 import { command } from "../command.ts";
-import { printTasks } from "../task-list.ts";
-import { taskListFlags } from "../task-rows.ts";
+import { printTasks, taskListFlags } from "../task-list.ts";
 import { resolveNodeName } from "./self.ts";
 
 export const tasks = command({

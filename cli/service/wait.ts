@@ -4,7 +4,7 @@ import { encodeFilters } from "../api/filters.ts";
 import { UnavailableError } from "../api/outage.ts";
 import type { Context } from "../command.ts";
 import { CliError } from "../error.ts";
-import { createRedrawer } from "../redraw.ts";
+import { createRedrawer } from "../terminal.ts";
 import { escapeLine } from "../text/escape.ts";
 import { type Convergence, computeConvergence, type WaitTarget } from "./convergence.ts";
 import { reportKeptImages, warnAboutCachedImages } from "./kept-images.ts";

@@ -8,7 +8,7 @@ import type { Variables } from "../compose/source-location.ts";
 import { CliError } from "../error.ts";
 import { type FlagValues, stringListFlag } from "../flag.ts";
 import { readFileLimited, readStdin } from "../read-limited.ts";
-import { decodeText } from "../text/decode.ts";
+import { decodeText } from "../text/encoding.ts";
 
 /** Flags that select the compose files and control how they are read. */
 export const composeFlags = {

@@ -4,8 +4,7 @@ import { command } from "../command.ts";
 import { namespaceLabel } from "../compose/convert/stack-plan.ts";
 import { CliError } from "../error.ts";
 import { resolveSelfFilter } from "../service/commands/tasks.ts";
-import { printTasks } from "../task-list.ts";
-import { taskListFlags } from "../task-rows.ts";
+import { printTasks, taskListFlags } from "../task-list.ts";
 
 export const tasks = command({
   usage: "stack ps [OPTIONS] STACK",

@@ -1,6 +1,6 @@
 import type { SecretOrConfigSpec } from "../../../model/service/secret.ts";
 import { omitEmpty } from "../../api/service-spec.ts";
-import { toBase64 } from "../../text/base64.ts";
+import { toBase64 } from "../../text/encoding.ts";
 import { optionalField } from "../../text/strings.ts";
 import type { Compose } from "../schema/compose-file.ts";
 import type { Network } from "../schema/network.ts";

@@ -3,11 +3,10 @@ import { isDeepStrictEqual } from "node:util";
 import type { Service } from "../schema/compose-file.ts";
 import { attempt, childLocation, fail, type Path, type SourceLocation } from "../source-location.ts";
 import { valueAt, withValueAt } from "../tree.ts";
-import { mergeService } from "./merge.ts";
+import { mergeService, withoutReplaced } from "./merge.ts";
 import { consumeBudget } from "./parse-budget.ts";
 import { openReferencedFile, readService } from "./read-file.ts";
 import type { ParsedFile } from "./read-yaml.ts";
-import { withoutReplaced } from "./without-replaced.ts";
 
 type Services = Readonly<Record<string, Service>>;
 

@@ -1,6 +1,8 @@
 import { compareStrings } from "../../text/strings.ts";
 import type { Compose, Service } from "../schema/compose-file.ts";
-import { isMapping } from "../tree.ts";
+import { getCanonicalPath } from "../schema/shorthand-keys.ts";
+import type { Path } from "../source-location.ts";
+import { isMapping, withoutValueAt } from "../tree.ts";
 
 /** Merges two files. Scalars in `right` win, mappings are merged, and lists are merged by item identity. */
 export function mergeCompose(left: Compose, right: Compose): Compose {
@@ -90,4 +92,12 @@ function omitUndefined<Fields extends object>(
 ): Fields {
   const entries = Object.entries(fields).filter(([, value]) => value !== undefined);
   return Object.fromEntries(entries) as Fields; // Every key of a service is optional.
+}
+
+/** Removes from the earlier files' result the values that a later file overrides or resets. */
+export function withoutReplaced(earlier: Compose, replaced: readonly Path[]): Compose {
+  const kept = replaced.map((path) =>
+    path[0] === "services" ? [...path.slice(0, 2), ...getCanonicalPath(path.slice(2))] : path,
+  );
+  return kept.reduce(withoutValueAt<Compose>, earlier);
 }

@@ -4,10 +4,9 @@ import type { Compose } from "../schema/compose-file.ts";
 import { attempt, childLocation, fail, type SourceFile, type SourceLocation, warn } from "../source-location.ts";
 import { parseDotenv } from "./dotenv.ts";
 import { resolveExtends } from "./extend.ts";
-import { mergeCompose } from "./merge.ts";
+import { mergeCompose, withoutReplaced } from "./merge.ts";
 import { getDisplayName, openReferencedFile, readFile } from "./read-file.ts";
 import type { ParsedFile } from "./read-yaml.ts";
-import { withoutReplaced } from "./without-replaced.ts";
 
 const depthMax = 20;
 

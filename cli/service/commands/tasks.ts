@@ -3,8 +3,7 @@ import type { Api } from "../../api/client.ts";
 import { encodeFilters } from "../../api/filters.ts";
 import { command } from "../../command.ts";
 import { CliError } from "../../error.ts";
-import { printTasks } from "../../task-list.ts";
-import { taskListFlags } from "../../task-rows.ts";
+import { printTasks, taskListFlags } from "../../task-list.ts";
 
 export const tasks = command({
   usage: "service ps [OPTIONS] SERVICE [SERVICE...]",

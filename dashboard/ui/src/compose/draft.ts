@@ -4,8 +4,7 @@ import { loadCompose } from "../../../../cli/compose/load/loader.ts";
 import { createParseBudget } from "../../../../cli/compose/load/parse-budget.ts";
 import { CliError } from "../../../../cli/error.ts";
 import type { StackRequest } from "../../../../cli/stack/deploy-stack.ts";
-import { toBase64 } from "../../../../cli/text/base64.ts";
-import { decodeText } from "../../../../cli/text/decode.ts";
+import { decodeText, toBase64 } from "../../../../cli/text/encoding.ts";
 import { getRegistry } from "../../../../cli/text/image.ts";
 import { quoteShellArgument } from "../components/format.ts";
 

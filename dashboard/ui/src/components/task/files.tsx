@@ -8,8 +8,8 @@ import {
   previewBytesMax,
   readPath,
 } from "../../data/files.ts";
-import { formatBytes } from "../amount.ts";
 import { CommandLine } from "../common.tsx";
+import { formatBytes } from "../format.ts";
 import "./files.css";
 
 /** A file browser for a container, with downloads. The path is stored in the URL. */

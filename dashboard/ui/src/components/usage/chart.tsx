@@ -2,7 +2,7 @@ import { type ReactNode, useEffect, useRef, useState, useSyncExternalStore } fro
 import Plot from "uplot";
 import "uplot/dist/uPlot.min.css";
 import type { Usage, UsageChart } from "../../../../../model/usage/usage.ts";
-import { formatBytes, formatPercent } from "../amount.ts";
+import { formatBytes, formatPercent } from "../format.ts";
 
 export interface ChartKind {
   readonly title: string;

@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import type { LiveNode } from "../../../../../model/api/live.ts";
 import type { NodeUsageSummary } from "../../../../../model/usage/usage.ts";
-import { formatBytes, formatPercent } from "../amount.ts";
+import { formatBytes, formatPercent } from "../format.ts";
 import "./usage.css";
 
 /** Shows a node's CPU, memory and disk usage. Keeps its size without data, to avoid layout shifts. */
