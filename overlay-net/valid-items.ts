@@ -6,8 +6,7 @@ import { type AssignmentItem, type Assignments, getItemKey, type NamedTask } fro
 import { mtuOption } from "./container-networking.ts";
 import { createIpv6Mapper } from "./ipam/dual-stack.ts";
 import { validateNodeIndex } from "./ipam/node-index.ts";
-import { familyKeywords } from "./nft/family-words.ts";
-import { token } from "./nft/script.ts";
+import { familyKeywords, token } from "./nft/script.ts";
 
 /** Called with a message that names the skipped part and the reason. */
 export type ReportInvalid = (message: string) => void;

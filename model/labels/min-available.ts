@@ -14,7 +14,7 @@ export function getMinAvailable({ Labels, Mode }: Pick<ServiceSpec, "Labels" | "
   if (mode.kind !== "replicated" || requested === undefined) return 0;
   return Math.min(
     mode.replicas,
-    requested.isShare ? Math.ceil((mode.replicas * requested.value) / 100) : requested.value,
+    requested.isPercentage ? Math.ceil((mode.replicas * requested.value) / 100) : requested.value,
   );
 }
 
@@ -34,12 +34,12 @@ export function isValidMinAvailable(text: string): boolean {
 interface Amount {
   readonly value: number;
   /** Whether `value` is a percentage of the replicas. */
-  readonly isShare: boolean;
+  readonly isPercentage: boolean;
 }
 
 function parseAmount(text: string): Amount | undefined {
   const [, digits, percent] = /^(\d{1,9})(%?)$/.exec(text) ?? [];
   if (digits === undefined) return undefined;
-  const amount = { value: Number(digits), isShare: percent === "%" };
-  return amount.isShare && amount.value > 100 ? undefined : amount;
+  const amount = { value: Number(digits), isPercentage: percent === "%" };
+  return amount.isPercentage && amount.value > 100 ? undefined : amount;
 }

@@ -21,3 +21,17 @@ export function isValidPublishOn(text: string): boolean {
 function isBlock(text: string): boolean {
   return text.length <= limits.addressLengthMax && (isIpv4Block(text) || isIpv6Block(text));
 }
+
+/** Service label: `client-ip` sends all connections from one address to the same task for as long as that task runs. */
+export const stickyLabel = "skein.sticky";
+
+export function isSticky(labels: Labels): boolean {
+  return labels[stickyLabel] === "client-ip";
+}
+
+/** Service label: with "relay", nodes accept IPv6 clients and proxy them to the tasks over IPv4. */
+export const publishIpv6Label = "skein.publish-ipv6";
+
+export function isRelayed(labels: Labels): boolean {
+  return labels[publishIpv6Label] === "relay";
+}

@@ -5,10 +5,8 @@ import type { Labels } from "../cluster/meta.ts";
 import { affinityLabels } from "./affinity.ts";
 import { autoscaleLabels } from "./autoscale.ts";
 import { isValidMinAvailable, minAvailableLabel } from "./min-available.ts";
-import { publishIpv6Label } from "./publish-ipv6.ts";
-import { isValidPublishOn, publishOnLabel } from "./publish-on.ts";
+import { isValidPublishOn, publishIpv6Label, publishOnLabel, stickyLabel } from "./publish-on.ts";
 import { scheduleLabels } from "./schedule.ts";
-import { stickyLabel } from "./sticky.ts";
 import { stoppedLabel } from "./stopped.ts";
 import { volumeAffinityLabel } from "./volume-affinity.ts";
 

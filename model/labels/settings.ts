@@ -2,11 +2,9 @@ import type { ServiceSpec } from "../service/spec.ts";
 import { type Affinity, parseAffinity } from "./affinity.ts";
 import { type Autoscale, parseAutoscale } from "./autoscale.ts";
 import { getMinAvailable, requiresAllReplicas } from "./min-available.ts";
-import { isRelayed } from "./publish-ipv6.ts";
-import { parsePublishOn } from "./publish-on.ts";
+import { isRelayed, isSticky, parsePublishOn } from "./publish-on.ts";
 import { parseSchedule, type Schedule } from "./schedule.ts";
 import { type BackOff, type NodeLossPolicy, parseBackOff, parseOnLost, rebalanceLabel } from "./service.ts";
-import { isSticky } from "./sticky.ts";
 import { isStopped } from "./stopped.ts";
 import { keepsVolumes } from "./volume-affinity.ts";
 

@@ -10,9 +10,9 @@ import { lacksLocalNetworks, needsLocalNetworks } from "./local.ts";
 import type { Network } from "./network.ts";
 
 interface Requirement {
-  concerns(spec: TaskSpec, view: View, ports: readonly PortConfig[]): boolean;
+  appliesTo(spec: TaskSpec, view: View, ports: readonly PortConfig[]): boolean;
   /** Returns the reason shown by `service explain` if the node does not meet the requirement, otherwise undefined. */
-  lack(node: Node): string | undefined;
+  check(node: Node): string | undefined;
 }
 
 /**
@@ -24,58 +24,58 @@ const ipv6PathMin = ipv6MtuMin + 70;
 /** Network requirements that not every node meets. */
 const requirements = {
   subnets: {
-    concerns: ({ Networks = [] }, view) =>
+    appliesTo: ({ Networks = [] }, view) =>
       Networks.some(({ Target }) => hasMultipleSubnets(view.network(asId(Target)))),
-    lack: ({ description }) =>
+    check: ({ description }) =>
       description?.hasIpv6 === undefined
         ? "its Skein version does not support networks with IPv6 or multiple subnets; upgrade the node"
         : undefined,
   },
   ipv6: {
-    concerns: ({ Networks = [] }, view) =>
+    appliesTo: ({ Networks = [] }, view) =>
       Networks.some(({ Target }) => view.network(asId(Target))?.ipv6 !== undefined),
-    lack: ({ description }) =>
+    check: ({ description }) =>
       description?.hasIpv6 === false
         ? "IPv6 is disabled in its kernel; boot the node without ipv6.disable=1"
         : undefined,
   },
   widePath: {
-    concerns: ({ Networks = [] }, view) =>
+    appliesTo: ({ Networks = [] }, view) =>
       Networks.some(({ Target }) => {
         const network = view.network(asId(Target));
         return network?.ipv6 !== undefined && !(isEncrypted(network) && isMeshEncrypted(view.cluster()));
       }),
-    lack({ dataPathAddress, description }) {
+    check({ dataPathAddress, description }) {
       const mtu = description?.pathMtu ?? ipv6PathMin;
       if (getFamily(dataPathAddress) === 4 || mtu >= ipv6PathMin) return undefined;
       return `its path MTU is ${mtu}, but dual-stack networks over IPv6 need ${ipv6PathMin}; raise the MTU, or encrypt the swarm and the network`;
     },
   },
   encryption: {
-    concerns: needsEncryption,
-    lack(node) {
+    appliesTo: needsEncryption,
+    check(node) {
       const problem = getEncryptionProblem(node);
       return problem && `cannot encrypt: ${problem}`;
     },
   },
   reachability: {
     // Probes use the routing mesh, so they apply to an encrypted network only if the mesh is encrypted too.
-    concerns: (spec, view, ports) =>
+    appliesTo: (spec, view, ports) =>
       ports.some(({ PublishMode }) => PublishMode === "ingress") ||
       getOverlays(spec, view).some((network) => !isEncrypted(network) || isMeshEncrypted(view.cluster())),
-    lack: getUnreachableReason,
+    check: getUnreachableReason,
   },
   unencryptedPath: {
-    concerns: (spec, view) =>
+    appliesTo: (spec, view) =>
       getOverlays(spec, view).some((network) => !isEncrypted(network)) && isMeshEncrypted(view.cluster()),
-    lack: (node) =>
+    check: (node) =>
       connectsThroughNat(node) && node.description?.localAddress === undefined
         ? `it is behind NAT (${node.status.address}) and can only use encrypted networks; recreate the network with encryption`
         : undefined,
   },
   localNetworks: {
-    concerns: needsLocalNetworks,
-    lack: (node) =>
+    appliesTo: needsLocalNetworks,
+    check: (node) =>
       lacksLocalNetworks(node)
         ? "its Skein version cannot attach tasks to these networks; upgrade the node"
         : undefined,
@@ -99,7 +99,7 @@ export function getNetworkRequirements(
   nodes: () => Iterable<Node> = () => view.nodes(),
 ): readonly NetworkRequirement[] {
   return names
-    .filter((name) => requirements[name].concerns(spec, view, ports))
+    .filter((name) => requirements[name].appliesTo(spec, view, ports))
     .map((name) => {
       const fallback = name === "reachability" ? findFallbackManager(nodes()) : undefined;
       return fallback === undefined ? name : { reachableOr: fallback.id };
@@ -109,7 +109,7 @@ export function getNetworkRequirements(
 /** Returns a reason for each requirement that the node does not meet. */
 export function findUnmetRequirements(required: readonly NetworkRequirement[], node: Node): readonly string[] {
   return required.flatMap((requirement) => {
-    if (typeof requirement === "string") return requirements[requirement].lack(node) ?? [];
+    if (typeof requirement === "string") return requirements[requirement].check(node) ?? [];
     return requirement.reachableOr === node.id ? [] : (getUnreachableReason(node) ?? []);
   });
 }

@@ -74,7 +74,7 @@ export function sanitizeText(freeText: string): string {
   return toPrintable(freeText.length > max ? `${freeText.slice(0, max - 1)}…` : freeText);
 }
 
-const words: Field<string> = { ...text, read: (value, path) => sanitizeText(text.read(value, path) ?? "") };
+const freeText: Field<string> = { ...text, read: (value, path) => sanitizeText(text.read(value, path) ?? "") };
 
 const sanitizedLabels: Field<Labels> = {
   ...labels,
@@ -141,18 +141,18 @@ const ipv4Address: Field<string> = {
 
 const description: Field<NodeDescription> = objectSchema<NodeDescription>(
   {
-    hostname: words,
-    architecture: words,
-    os: words,
+    hostname: freeText,
+    architecture: freeText,
+    os: freeText,
     nanoCpus: keepZero(count),
     memoryBytes: keepZero(count),
     genericResources: list(advertisedResource),
-    engineVersion: words,
+    engineVersion: freeText,
     engineLabels: keepZero(sanitizedLabels),
     plugins: keepZero(
       list(
         objectSchema<NodeDescription["plugins"][number]>(
-          { type: words, name: words },
+          { type: freeText, name: freeText },
           { defaults: { type: "", name: "" } },
         ),
       ),
@@ -162,14 +162,14 @@ const description: Field<NodeDescription> = objectSchema<NodeDescription>(
     pathMtu: count,
     localAddress: ipv4Address,
     meshReach: choice(...meshReachabilities),
-    fullDisks: list(words),
-    exhaustedDisks: list(words),
-    unsupportedLimits: list(words),
+    fullDisks: list(freeText),
+    exhaustedDisks: list(freeText),
+    unsupportedLimits: list(freeText),
     canLock: flag,
     hasIpv6: keepZero(flag),
     hasLocalNetworks: flag,
     encryption: keepZero(
-      objectSchema<NodeEncryption>({ problem: words, publicKey, generation: count }, { defaults: { problem: "" } }),
+      objectSchema<NodeEncryption>({ problem: freeText, publicKey, generation: count }, { defaults: { problem: "" } }),
     ),
     tls: objectSchema<NonNullable<NodeDescription["tls"]>>(
       { trustRoot: text, issuerSubject: text, issuerPublicKey: text },
@@ -204,16 +204,16 @@ const report: Field<TaskReport> = objectSchema<TaskReport>(
     taskId: text as Field<TaskReport["taskId"]>, // The caller checks that the task belongs to the node.
     state: choice(...(Object.keys(taskStates) as TaskState[])), // Object.keys returns exactly these keys.
     timestamp: decimal,
-    message: words,
-    error: words,
-    imageWarning: words,
-    containerId: words,
+    message: freeText,
+    error: freeText,
+    imageWarning: freeText,
+    containerId: freeText,
     pid: count,
     exitCode: keepZero(integer),
     hostPorts: list(boundPort),
     isStarted: flag,
-    hostname: words,
-    containerName: words,
+    hostname: freeText,
+    containerName: freeText,
     isStopped: keepZero(flag),
   },
   { defaults: { taskId: "" as TaskReport["taskId"], state: "new", timestamp: 0, message: "" } },

@@ -1,10 +1,11 @@
+import { invalid } from "../../base/error.ts";
+import { limits } from "../../base/limit.ts";
 import { validateAffinity } from "../labels/affinity.ts";
 import { validateAutoscale } from "../labels/autoscale.ts";
 import { validateSchedule } from "../labels/schedule.ts";
 import { validateMinAvailable } from "../labels/update-order.ts";
 import { validateVolumeAffinity } from "../labels/volume-affinity.ts";
 import type { ServiceSpec } from "./spec.ts";
-import { validateTaskCount } from "./task-count.ts";
 
 /**
  * Validates the settings that control how many tasks a service has, and where and when they run. Throws SkeinError for
@@ -24,4 +25,17 @@ export function validateSchedulingSettings(
   validateAffinity(spec);
   validateMinAvailable(spec);
   validateAutoscale(spec);
+}
+
+/** Throws INVALID with the name of the offending field if the service would exceed the task limit. */
+function validateTaskCount({ Mode: { Replicated, ReplicatedJob } }: Pick<ServiceSpec, "Mode">): void {
+  const counts = {
+    "Replicated.Replicas": Replicated?.Replicas,
+    "ReplicatedJob.MaxConcurrent": ReplicatedJob?.MaxConcurrent,
+    "ReplicatedJob.TotalCompletions": ReplicatedJob?.TotalCompletions,
+  };
+  for (const [field, count = 0] of Object.entries(counts)) {
+    if (count > limits.serviceTasksMax)
+      throw invalid(`Mode.${field}: ${count} exceeds the limit of ${limits.serviceTasksMax} tasks per service`);
+  }
 }

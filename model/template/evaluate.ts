@@ -4,8 +4,7 @@ import type { TokenBudget } from "../../base/template/lex.ts";
 import { parseTemplate } from "../../base/template/parse.ts";
 import { TemplateError } from "../../base/template/problem.ts";
 import { builtins, type Functions, isTrue } from "./functions.ts";
-import { tooLong } from "./too-long.ts";
-import { textOf, type Value } from "./value.ts";
+import { textOf, tooLong, type Value } from "./value.ts";
 
 /**
  * The remaining budget for one or more templates. Without limits, a short template could exhaust CPU time or memory.
@@ -27,7 +26,7 @@ export interface Surroundings {
   readonly budget: Budget;
 }
 
-/** Evaluates a template of a service spec, secret or config, with `root` as its `.`. Throws TemplateProblem. */
+/** Evaluates a template of a service spec, secret or config, with `root` as its `.`. Throws TemplateError. */
 export function evaluateTemplate(source: string, { root, functions, budget }: Surroundings): string {
   return evaluateParts(parseTemplate(source, budget), root, createDialect({ ...builtins, ...functions }, budget));
 }

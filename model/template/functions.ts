@@ -1,8 +1,7 @@
 import { limits } from "../../base/limit.ts";
 import { TemplateError } from "../../base/template/problem.ts";
 import { formatted } from "./printf.ts";
-import { tooLong } from "./too-long.ts";
-import { textOf, type Value } from "./value.ts";
+import { textOf, tooLong, type Value } from "./value.ts";
 
 type TemplateFunction = (...operands: readonly Value[]) => Value;
 export type Functions = Readonly<Record<string, TemplateFunction>>;

@@ -1,9 +1,8 @@
 import { limits } from "../../base/limit.ts";
 import { TemplateError } from "../../base/template/problem.ts";
-import { tooLong } from "./too-long.ts";
-import { textOf, type Value } from "./value.ts";
+import { textOf, tooLong, type Value } from "./value.ts";
 
-/** Implements Go's fmt.Sprintf for strings, integers and booleans. Throws TemplateProblem for other types. */
+/** Implements Go's fmt.Sprintf for strings, integers and booleans. Throws TemplateError for other types. */
 export function formatted(format: string, operands: readonly Value[]): string {
   let [used, length] = [0, 0];
   const text = format.replace(

@@ -1,3 +1,6 @@
+import { limits } from "../../base/limit.ts";
+import { TemplateError } from "../../base/template/problem.ts";
+
 /** A template value. A struct is a plain object. Reading a missing struct field or map key is an error. */
 export type Value = string | number | boolean | undefined | ReadonlyMap<string, Value> | Struct;
 export interface Struct {
@@ -9,4 +12,9 @@ export function textOf(value: Value): string {
   if (value === undefined) return "<no value>";
   if (value instanceof Map) return `map[${[...value].map(([key, member]) => `${key}:${textOf(member)}`).join(" ")}]`;
   return typeof value === "object" ? `{${Object.values(value).map(textOf).join(" ")}}` : String(value);
+}
+
+/** Returns the error for template or function output that exceeds the length limit. */
+export function tooLong(): TemplateError {
+  return new TemplateError(`the result has more than ${limits.expandedLengthMax} characters`);
 }

@@ -250,7 +250,7 @@ test("moves continuously sending UDP clients to another task when theirs exits, 
     outside,
     startUdpClient(cluster, { address: "10.0.1.100", port: 53, task: "rr1" }),
   ]);
-  for (const server of ["web1", "web2", "nobody", "web1"]) {
+  for (const server of ["web1", "web2", "none", "web1"]) {
     const isReady = (task: PlannedTask): boolean => task.service !== "web" || task.name === server;
     await cluster.apply({
       ...base,

@@ -5,8 +5,7 @@ import { getNodeGateway } from "../ipam/node-index.ts";
 import type { KernelChange } from "../netlink/change.ts";
 import type { Link } from "../netlink/observed.ts";
 import { formatElements, replaceTable } from "../nft/builders.ts";
-import { familyKeywords, toAddressToken } from "../nft/family-words.ts";
-import { joinScripts, type Script, script, token } from "../nft/script.ts";
+import { familyKeywords, joinScripts, type Script, script, toAddressToken, token } from "../nft/script.ts";
 import { gatewayGroup, getGatewayMac, getUplinkMac, linkNames } from "./names.ts";
 import { planMtuChange } from "./vxlan.ts";
 

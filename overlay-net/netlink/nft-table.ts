@@ -1,4 +1,4 @@
-import { decodeString, encodeMessage, parseAttributes } from "./wire.ts";
+import { decodeString, encodeMessage, parseAttributes, toDataView } from "./wire.ts";
 
 const listTables = 0xa01;
 const families: Readonly<Record<number, string>> = {
@@ -18,4 +18,19 @@ export function buildTablesRequest(sequence: number): Uint8Array {
 /** Returns a table's family and name, such as "ip skein". */
 export function parseTableName(body: Uint8Array): string {
   return `${families[body[0] ?? 0] ?? "unknown"} ${decodeString(parseAttributes(body, 4).get(1))}`;
+}
+
+const getGeneration = 0xa10;
+const idAttribute = 1;
+
+/**
+ * Builds the request for the ruleset generation, which the kernel increments on each nft or iptables-nft transaction.
+ */
+export function buildGenerationRequest(sequence: number): Uint8Array {
+  return encodeMessage({ type: getGeneration, flags: 1, sequence }, new Uint8Array(4), []);
+}
+
+export function parseGeneration(body: Uint8Array): number {
+  const id = parseAttributes(body, 4).get(idAttribute);
+  return id?.length === 4 ? toDataView(id).getUint32(0) : 0;
 }

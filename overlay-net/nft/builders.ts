@@ -1,9 +1,8 @@
 import { getFamily } from "../../base/ip/address.ts";
 import { parseAddress } from "../../base/ip/ipv4.ts";
 import { parseAddress6 } from "../../base/ip/ipv6.ts";
-import { familyKeywords, toAddressToken } from "./family-words.ts";
 import { assignBuckets } from "./rendezvous-hash.ts";
-import { joinScripts, type Script, script, token } from "./script.ts";
+import { familyKeywords, joinScripts, type Script, script, toAddressToken, token } from "./script.ts";
 
 /* Building blocks of all nft scripts. */
 

@@ -8,10 +8,9 @@ import { gatewayGroup, getMeshMac, linkNames } from "../links/names.ts";
 import { getLegacyHop } from "../mesh/legacy-reply-path.ts";
 import { formatReplyMark, replyMarkMask, replyMarkRest, replyMarkTag } from "../mesh/reply-mark.ts";
 import { buildDnat, defineTable, deleteTable, formatElements, replaceTable } from "./builders.ts";
-import { familyKeywords, toAddressToken } from "./family-words.ts";
 import { mssClamp } from "./mss-clamp.ts";
 import { buildResolverRules } from "./resolver-rules.ts";
-import { joinScripts, type Script, script, token } from "./script.ts";
+import { familyKeywords, joinScripts, type Script, script, toAddressToken, token } from "./script.ts";
 import { buildTunnelRules, buildTunnelTable6, isOverIpv6, type Tunnels } from "./tunnel-rules.ts";
 
 const tables = { ip: script`ip skein`, ip6: script`ip6 skein` } as const;

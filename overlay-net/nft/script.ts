@@ -1,5 +1,5 @@
 import { invalid } from "../../base/error.ts";
-import { isHostAddress, isIpv4, isIpv4Block, isIpv6, isIpv6Block } from "../../base/ip/address.ts";
+import { getFamily, isHostAddress, isIpv4, isIpv4Block, isIpv6, isIpv6Block } from "../../base/ip/address.ts";
 
 /**
  * Script text for nft, `ip -batch` and `bridge -batch`. It contains only source literals and values validated by
@@ -54,4 +54,15 @@ function isWithin(value: number, first: number, last: number): boolean {
 function requireValid(text: string, isValid: boolean, expected: string): Script {
   if (!isValid) throw invalid(`${JSON.stringify(text.slice(0, 100))} is not ${expected}`);
   return text as Script;
+}
+
+/** The nftables keywords that differ between IPv4 and IPv6. */
+export const familyKeywords = {
+  4: { ip: script`ip`, type: script`ipv4_addr`, icmp: script`icmp`, address: token.address, subnet: token.subnet },
+  6: { ip: script`ip6`, type: script`ipv6_addr`, icmp: script`icmpv6`, address: token.address6, subnet: token.subnet6 },
+} as const;
+
+/** Validates an IPv4 or IPv6 address and returns it as a script token. */
+export function toAddressToken(address: string): Script {
+  return familyKeywords[getFamily(address)].address(address);
 }

@@ -4,8 +4,7 @@ import type { ServiceItem } from "../../model/task/assignment.ts";
 import type { DesiredNetwork } from "../desired-state.ts";
 import { getIpv6Services } from "../ipam/ipv6-services.ts";
 import { buildDnat, defineTable, deleteTable, formatElements, replaceTable } from "./builders.ts";
-import { familyKeywords, toAddressToken } from "./family-words.ts";
-import { joinScripts, type Script, script, token } from "./script.ts";
+import { familyKeywords, joinScripts, type Script, script, toAddressToken, token } from "./script.ts";
 
 /**
  * Builds the nft rules that DNAT virtual IPs to ready tasks inside one container. The rules are in the container's

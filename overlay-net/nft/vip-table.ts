@@ -1,7 +1,6 @@
 import { getFamily, type IpFamily } from "../../base/ip/address.ts";
 import { defineTable, deleteTable, getStickyBuckets } from "./builders.ts";
-import { familyKeywords, toAddressToken } from "./family-words.ts";
-import { joinScripts, type Script, script, token } from "./script.ts";
+import { familyKeywords, joinScripts, type Script, script, toAddressToken, token } from "./script.ts";
 import { buildBaseChains, type VirtualService } from "./vip-rules.ts";
 
 /*

@@ -28,7 +28,7 @@ const mismatchedResponses = [
 
 describe.runIf(isRoot)("in an isolated network namespace", () => {
   test.each([
-    ["gets no response from an unreachable nameserver", "true", "nameserver 127.0.0.1", [], "nobody"],
+    ["gets no response from an unreachable nameserver", "true", "nameserver 127.0.0.1", [], "none"],
     ["queries an IPv6 nameserver", "ip link set lo up", "nameserver ::1", ["::1"], "::1"],
     [
       "queries an IPv6 nameserver with a zone",

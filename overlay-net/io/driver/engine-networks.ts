@@ -3,7 +3,7 @@ import { DockerHttp, type HttpRequest } from "../../../base/io/docker-client.ts"
 import { managedLabel } from "../../../model/labels/attachment.ts";
 import { driverName, networkOption } from "../../container-networking.ts";
 
-/** A network as the Engine API shows it. `Containers` has the running ones by id. */
+/** A network in an Engine API response. `Containers` lists the running containers by id. */
 interface EngineNetworkRow {
   readonly Id: string;
   readonly Options?: Readonly<Record<string, string>>;
@@ -18,7 +18,10 @@ const ofDriver = { driver: [driverName] };
 /** Also finds the swarm's macvlan, ipvlan and bridge networks. */
 const ofSwarm = { label: [managedLabel, networkOption.network] };
 
-/** The engine's networks that pass the filter; without one, those of driver `skein`. For one that is being removed, only the id may be set. */
+/**
+ * Yields the engine networks that match the filter (by default, networks with the `skein` driver). A network that is
+ * being removed may have only its id set.
+ */
 export async function* engineNetworks(socketPath: string, filter: object = ofDriver): AsyncGenerator<EngineNetworkRow> {
   using engine = connect(socketPath);
   const query = { filters: JSON.stringify(filter) };
@@ -28,15 +31,15 @@ export async function* engineNetworks(socketPath: string, filter: object = ofDri
   }
 }
 
-/** A running container as the engine shows it. */
+/** The network details of a running container. */
 export interface EngineContainer {
   /** The path of its network namespace. */
   readonly sandbox: string;
-  /** The driver options of its connections, by endpoint. */
+  /** The driver options of each endpoint, by endpoint id. */
   readonly options: ReadonlyMap<string, Readonly<Record<string, unknown>>>;
 }
 
-/** Undefined for a container that has ended. */
+/** Returns undefined if the container is no longer running. */
 export async function engineContainer(socketPath: string, containerId: string): Promise<EngineContainer | undefined> {
   using engine = connect(socketPath);
   const { NetworkSettings } = (await engine.call({ path: `/containers/${containerId}/json` })) as ContainerAnswer;
@@ -55,7 +58,7 @@ interface ContainerAnswer {
   };
 }
 
-/** Removes all of Skein's networks from the engine, after it has disconnected their containers. */
+/** Disconnects all containers from Skein's networks and removes those networks from the engine. */
 export async function removeEngineNetworks(socketPath: string): Promise<void> {
   using engine = connect(socketPath);
   for (const filter of [ofDriver, ofSwarm]) {

@@ -60,5 +60,5 @@ test("restores the lost records of running containers and their networks, and ke
 test("does not query the engine when all endpoints are known", async () => {
   const store = new AttachmentStore(join(directory, "known"));
   store.setEndpoint("e1", { network: "gateway", address: "10.200.3.10" });
-  expect(await recoverEndpoints(store, join(directory, "nobody.sock"), ["eth0", "skge1"])).toBe(false);
+  expect(await recoverEndpoints(store, join(directory, "missing.sock"), ["eth0", "skge1"])).toBe(false);
 });

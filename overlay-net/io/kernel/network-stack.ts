@@ -11,7 +11,12 @@ import {
   parseFlowCount,
   type TrackedFlow,
 } from "../../netlink/flow.ts";
-import { buildTablesRequest, parseTableName } from "../../netlink/nft-table.ts";
+import {
+  buildGenerationRequest,
+  buildTablesRequest,
+  parseGeneration,
+  parseTableName,
+} from "../../netlink/nft-table.ts";
 import {
   dumpRequests,
   type Link,
@@ -23,7 +28,6 @@ import {
   type RouteRow,
   type RuleRow,
 } from "../../netlink/observed.ts";
-import { buildGenerationRequest, parseGeneration } from "../../netlink/rule-generation.ts";
 import { SequenceNumbers } from "../../netlink/sequence-numbers.ts";
 import { concatBytes, type Message, parseError, parseMessages } from "../../netlink/wire.ts";
 import type { Script } from "../../nft/script.ts";

@@ -24,5 +24,5 @@ const query = parseQuery(message);
 if (query === undefined) throw new Error("failed to parse the test query");
 const options = { resolvConf, systemdResolvConf, isSkeinResolver: () => false };
 const reply = await queryUpstream({ query, message, protocol: "udp" }, options, new AbortController().signal);
-process.stdout.write(reply === undefined ? "nobody" : Buffer.from(reply).subarray(response.length).toString());
+process.stdout.write(reply === undefined ? "none" : Buffer.from(reply).subarray(response.length).toString());
 for (const socket of sockets) socket.close();

@@ -10,7 +10,7 @@ export async function startUdpEcho(cluster: LabCluster, task: string): Promise<v
 }
 
 export interface UdpClient {
-  /** Resolves when the named task has responded to the last packet. Pass "nobody" to wait for no response. */
+  /** Resolves when the named task has responded to the last packet. Pass "none" to wait for no response. */
   answeredBy(name: string): Promise<void>;
   stop(): Promise<void>;
 }
@@ -30,11 +30,11 @@ export async function startUdpClient(
 ): Promise<UdpClient> {
   const file = `/run/udp-client-${task ?? "outside"}`;
   const script = `const socket = require("dgram").createSocket("udp4");
-    let server = "nobody";
+    let server = "none";
     socket.on("message", (text) => { server = String(text).split(" ")[0]; });
     setInterval(() => {
       require("fs").writeFileSync("${file}", server);
-      server = "nobody";
+      server = "none";
       socket.send("hello", ${port}, "${address}", () => {});
     }, 100);`;
   const { host, pid } = await startNode(cluster, { script, ...(task !== undefined && { task }) });

@@ -108,14 +108,15 @@ export class WireguardDevice {
   async #configure(config: WireguardConfig): Promise<void> {
     const observed = await this.observe();
     if (observed.port !== config.port) await requireFreePort(config.port);
-    const { text, removedKeys: gone } = diffConfig(observed, config, this.#configured);
+    const { text, removedKeys } = diffConfig(observed, config, this.#configured);
     if (text !== "") {
       // Uses a file, because command-line arguments are visible to all users.
       const file = `${this.#options.keyDir}/change.conf`;
       writeFileSync(file, text, { mode: 0o600 });
       await this.#wg(this.#path, "addconf", link, file).finally(() => rmSync(file, { force: true }));
     }
-    if (gone.length > 0) await this.#wg(this.#path, "set", link, ...gone.flatMap((key) => ["peer", key, "remove"]));
+    if (removedKeys.length > 0)
+      await this.#wg(this.#path, "set", link, ...removedKeys.flatMap((key) => ["peer", key, "remove"]));
     this.#configured = config;
   }
 
