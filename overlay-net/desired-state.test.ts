@@ -238,7 +238,7 @@ describe("rules inside a container", () => {
 });
 
 describe("mesh", () => {
-  const nothing = { link: undefined, routes: [], blackholes: [], rules: [], replyRoutes: [] };
+  const emptyMesh = { link: undefined, routes: [], blackholes: [], rules: [], replyRoutes: [] };
   const vxlan = { vni: 4_095, local: "192.0.2.1", port: 4_789 };
   const route = { isBlackhole: false, table: 254, link: 9, via: undefined };
   const built = {
@@ -272,18 +272,18 @@ describe("mesh", () => {
     { ...anyReply, priority: 5_079, from: "mesh0", table: 254 },
     { ...anyReply, priority: 5_078, unmarkedGoto: 5_081 },
   ];
-  const toOthers = [
+  const peerRoutes = [
     { do: "replaceRoute", to: "10.200.2.0/24", via: "10.200.2.1", link: "mesh0" },
     { do: "replaceRoute", to: "10.200.254.0/24", via: "10.200.254.1", link: "mesh0" },
   ];
 
   test("sets up the mesh from scratch and then makes no further changes", () => {
-    expect(planMeshSetup(desired, 1_450, nothing)).toEqual([
+    expect(planMeshSetup(desired, 1_450, emptyMesh)).toEqual([
       { do: "addVxlan", link: "mesh0", mac: "02:ee:00:00:00:01", mtu: 1_450, ...vxlan },
       { do: "addAddress", link: "mesh0", address: "10.200.1.1/32" },
       up,
       { do: "addBlackhole", to: "10.200.1.0/24" },
-      ...toOthers,
+      ...peerRoutes,
       ...replyRouting,
     ]);
     expect(planMeshSetup(desired, 1_450, built)).toEqual([]);
@@ -291,7 +291,7 @@ describe("mesh", () => {
 
   test("restores what a network manager removed, starting with the link state", () => {
     const left = { ...built, link: { ...built.link, isUp: false }, routes: [], rules: [], replyRoutes: [] };
-    expect(planMeshSetup(desired, 1_450, left)).toEqual([up, ...toOthers, ...replyRouting]);
+    expect(planMeshSetup(desired, 1_450, left)).toEqual([up, ...peerRoutes, ...replyRouting]);
   });
 
   test("removes the route of a departed node and leftovers from a previous node index", () => {
@@ -326,7 +326,7 @@ describe("mesh", () => {
 
 describe("DNS names", () => {
   const zone = buildZone(desired);
-  const ask = (name: string, client = "10.200.1.10") => lookUpAddresses(zone, client, name);
+  const lookUp = (name: string, client = "10.200.1.10") => lookUpAddresses(zone, client, name);
 
   test.each([
     ["web", ["10.0.1.100"]],
@@ -339,13 +339,13 @@ describe("DNS names", () => {
     ["example.org", undefined],
     ["web.back", undefined],
   ])("resolves %s", (name, addresses) => {
-    expect(ask(name)).toEqual(addresses);
+    expect(lookUp(name)).toEqual(addresses);
   });
 
   test("resolves names according to the client's networks", () => {
-    expect(ask("web", "10.200.1.11")).toBeUndefined();
-    expect(ask("rr", "10.200.1.11")).toEqual(["10.0.2.30"]);
-    expect(ask("rr", "10.200.1.99")).toBeUndefined();
+    expect(lookUp("web", "10.200.1.11")).toBeUndefined();
+    expect(lookUp("rr", "10.200.1.11")).toEqual(["10.0.2.30"]);
+    expect(lookUp("rr", "10.200.1.99")).toBeUndefined();
   });
 
   test("resolves reverse lookups", () => {
@@ -409,13 +409,13 @@ describe("container network configuration", () => {
   });
 
   test("gives a standalone container its own gateway network so that its name does not leak to other networks", () => {
-    const byHand = { ...job, spec: { ...job.spec, Runtime: "attachment" as const } };
-    const gatewayOf = (task: typeof job) => getContainerNetworking(task, assignments).attachments.at(-1);
-    const [shared, own] = [gatewayOf(job), gatewayOf(byHand)];
-    expect(own?.network.name).toBe(`skein_gateway_${job.id}`);
-    expect(own).toEqual({
+    const standalone = { ...job, spec: { ...job.spec, Runtime: "attachment" as const } };
+    const getGateway = (task: typeof job) => getContainerNetworking(task, assignments).attachments.at(-1);
+    const [shared, dedicated] = [getGateway(job), getGateway(standalone)];
+    expect(dedicated?.network.name).toBe(`skein_gateway_${job.id}`);
+    expect(dedicated).toEqual({
       ...shared,
-      network: { ...shared?.network, name: own?.network.name, labels: own?.network.labels },
+      network: { ...shared?.network, name: dedicated?.network.name, labels: dedicated?.network.labels },
     });
   });
 
@@ -434,8 +434,8 @@ describe("container network configuration", () => {
   });
 
   test("renames a network whose name is reserved by the engine", () => {
-    expect(renamed("bridge")).toBe("bridge_n-back");
-    expect(renamed("skein_gateway")).toBe("skein_gateway_n-back");
+    expect(getEngineName("bridge")).toBe("bridge_n-back");
+    expect(getEngineName("skein_gateway")).toBe("skein_gateway_n-back");
   });
 
   test("attaches no other networks to a task on a predefined network", () => {
@@ -456,7 +456,7 @@ describe("container network configuration", () => {
   });
 });
 
-function renamed(name: string): string | undefined {
+function getEngineName(name: string): string | undefined {
   const all = items.map((item): AssignmentItem => (item.kind === "network" ? { ...item, name } : item));
   return getContainerNetworking(job, toAssignments(all)).attachments[0]?.network.name;
 }

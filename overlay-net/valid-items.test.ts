@@ -101,16 +101,16 @@ const other = new RegExp(`^(${allowedTokens.join("|")})$`);
 test("generates scripts without injected tokens for any field value", () => {
   const start = fc.constantFrom("", "10.0.1.3", "192.0.2.0/24", "tcp", "n-app", "1500");
   const text = fc.tuple(start, fc.string({ unit: "binary" })).map((parts) => `${parts.join("")}\nevil`);
-  const place = fc.constantFrom(
+  const location = fc.constantFrom(
     ...items.flatMap((item, index) => findLeafPaths(item).map((path) => ({ index, path }))),
   );
   const known = new Set(tokenize(baseline));
   fc.assert(
-    fc.property(place, text, fc.oneof(fc.double(), fc.integer()), ({ index, path }, someText, someNumber) => {
+    fc.property(location, text, fc.oneof(fc.double(), fc.integer()), ({ index, path }, someText, someNumber) => {
       const made = buildAllRules(
         items.map((item, at) => (at === index ? withValueAt(item, path, { someText, someNumber }) : item)),
       );
-      expect(tokenize(made).filter((word) => !known.has(word) && !other.test(word))).toEqual([]);
+      expect(tokenize(made).filter((text) => !known.has(text) && !other.test(text))).toEqual([]);
     }),
     { numRuns: 500 },
   );
@@ -118,28 +118,28 @@ test("generates scripts without injected tokens for any field value", () => {
 
 test("skips a node with an invalid address, logs the reason, and serves all other nodes", () => {
   const bad = { ...peer(4), dataPathAddress: "192.0.2.4\nflush ruleset" };
-  const heard: string[] = [];
-  expect(buildAllRules([...items, bad], (sentence) => heard.push(sentence))).toBe(baseline);
-  expect(heard).toEqual([
+  const messages: string[] = [];
+  expect(buildAllRules([...items, bad], (message) => messages.push(message))).toBe(baseline);
+  expect(messages).toEqual([
     'ignoring peer n4 in the data plane: "192.0.2.4\\nflush ruleset" is not a valid host address',
   ]);
 });
 
 test("skips only the invalid part of an item, such as an out-of-range MTU", () => {
-  const heard: string[] = [];
+  const messages: string[] = [];
   const bad = items.map((item): AssignmentItem => {
     if (item.kind === "network") return { ...item, options: { "com.docker.network.driver.mtu": "1e9" } };
     if (item.kind !== "port") return item;
     return {
       ...item,
       on: ["here", "10.0.0.0/8"],
-      backends: [...item.backends, ...item.backends.slice(0, 1).map((one) => ({ ...one, port: 0 }))],
+      backends: [...item.backends, ...item.backends.slice(0, 1).map((backend) => ({ ...backend, port: 0 }))],
     };
   });
-  const desired = computeDesiredState(toAssignments(bad), 1_500, (sentence) => heard.push(sentence));
+  const desired = computeDesiredState(toAssignments(bad), 1_500, (message) => messages.push(message));
   expect(desired?.ports).toEqual(items.filter((item) => item.kind === "port"));
   expect(desired?.networks.get(networkId)?.mtu).toBe(1_450);
-  expect(heard).toEqual([
+  expect(messages).toEqual([
     'ignoring the MTU of network n-app in the data plane: "1000000000" is not an MTU from 68 to 65535',
     'ignoring an address of port tcp 8080 in the data plane: "here" is not an IPv4 address or subnet',
     'ignoring a task of port tcp 8080 in the data plane: "0" is not a port',
@@ -160,14 +160,14 @@ function toAssignments(list: readonly AssignmentItem[]): Assignments {
 function buildAllRules(list: readonly AssignmentItem[], reportInvalid?: ReportInvalid): string {
   const desired = computeDesiredState(toAssignments(list), 1_500, reportInvalid);
   if (desired === undefined) return "";
-  const nothing = { link: undefined, routes: [], blackholes: [], rules: [], replyRoutes: [] };
+  const emptyMesh = { link: undefined, routes: [], blackholes: [], rules: [], replyRoutes: [] };
   const empty = { neighbours: new Map(), tunnels: new Map(), bridged: new Set<string>() };
   const overlays = [...desired.networks.values()].flatMap((network) => {
     const setup = planOverlaySetup(network, desired.self, { namespace: `/run/${network.id}`, links: [] });
     const peers = diffPeerTable(empty, getOverlayPeers(network.remotes), overlayLinks);
     return [...Object.values(setup).flat(), ...peers];
   });
-  const mesh = [...planMeshSetup(desired, 1_450, nothing), ...diffPeerTable(empty, getMeshPeers(desired), meshLinks)];
+  const mesh = [...planMeshSetup(desired, 1_450, emptyMesh), ...diffPeerTable(empty, getMeshPeers(desired), meshLinks)];
   const numbers = { indexOf: () => 1, descriptorOf: () => 1 };
   for (const change of [...mesh, ...overlays]) encodeChange(change, 1, numbers);
   return [

@@ -1,8 +1,8 @@
 import { invalid, SkeinError } from "../base/error.ts";
 import type { Assignments, SecretOrConfigItem, TaskItem } from "../model/task/assignment.ts";
-import { type TemplateNode, templateContext } from "../model/template/context.ts";
+import { createTemplateContext, type TemplateNode } from "../model/template/context.ts";
 import { expandTemplates, expandText } from "../model/template/expand.ts";
-import { stringOf } from "../model/template/functions.ts";
+import { requireString } from "../model/template/functions.ts";
 import type { Struct, Value } from "../model/template/value.ts";
 
 /** The content of a secret or config, as seen by one task. */
@@ -32,12 +32,12 @@ export function renderContent(
   const functions = {
     secret: (target: Value) => {
       isSecret = true;
-      return readByTarget("secret", stringOf("secret", target), task, assignments);
+      return readByTarget("secret", requireString("secret", target), task, assignments);
     },
-    config: (target: Value) => readByTarget("config", stringOf("config", target), task, assignments),
-    env: (name: Value) => variables.get(stringOf("env", name)) ?? "",
+    config: (target: Value) => readByTarget("config", requireString("config", target), task, assignments),
+    env: (name: Value) => variables.get(requireString("env", name)) ?? "",
   };
-  const context = byteStrings(templateContext(task, node));
+  const context = byteStrings(createTemplateContext(task, node));
   const text = expandText(`${item.kind} ${item.name}`, data, context, functions);
   return { bytes: bytesOf(text), isSecret };
 }

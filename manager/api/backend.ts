@@ -9,7 +9,7 @@ import type { PreparedCa } from "../../model/cluster/root-ca.ts";
 import type { Change, View } from "../../model/cluster/view.ts";
 import type { ContainerNetworking } from "../../model/network/container-networking.ts";
 import type { Availability } from "../../model/node/node.ts";
-import type { NodeVerdict } from "../../model/node/node-verdict.ts";
+import type { NodeFit } from "../../model/node/node-verdict.ts";
 import type { OutageCause, ServiceOutage } from "../../model/node/outage.ts";
 import type { Move } from "../../model/service/rebalance.ts";
 import type { Service } from "../../model/service/service.ts";
@@ -232,7 +232,7 @@ export interface ManagerBackend extends ReadBackend {
   /** The moves that would spread a service's tasks evenly. */
   moves(id: ServiceId): readonly Move[];
   /** Reports for each node whether it could run the service's next task, and if not, why. */
-  explain(service: Service): readonly NodeVerdict[];
+  explain(service: Service): readonly NodeFit[];
   /** Predicts what would happen to each service's tasks on the node if the node failed. */
   outage(node: NodeId, cause: OutageCause): readonly ServiceOutage[];
   /** Returns undefined while the node has no session. */

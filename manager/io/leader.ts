@@ -10,7 +10,7 @@ import type { Observation } from "../../model/cluster/observation.ts";
 import { getTrustedRoots, type PreparedCa } from "../../model/cluster/root-ca.ts";
 import type { View } from "../../model/cluster/view.ts";
 import type { Node } from "../../model/node/node.ts";
-import type { NodeVerdict } from "../../model/node/node-verdict.ts";
+import type { NodeFit } from "../../model/node/node-verdict.ts";
 import type { OutageCause, ServiceOutage } from "../../model/node/outage.ts";
 import type { Move } from "../../model/service/rebalance.ts";
 import type { Service } from "../../model/service/service.ts";
@@ -247,7 +247,7 @@ export class Leader implements ManagerBackend {
     return service === undefined ? [] : previewMoves(this.view(), service, this.#options.clock.now());
   }
 
-  explain(service: Service): readonly NodeVerdict[] {
+  explain(service: Service): readonly NodeFit[] {
     return explainService(this.view(), service);
   }
 

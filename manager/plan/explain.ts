@@ -5,7 +5,7 @@ import { startsReplacementFirst } from "../../model/labels/update-order.ts";
 import { getNetworkRequirements } from "../../model/network/requirements.ts";
 import { getHostname } from "../../model/node/description.ts";
 import { isImmediateDrain, type Node } from "../../model/node/node.ts";
-import type { NodeVerdict } from "../../model/node/node-verdict.ts";
+import type { NodeFit } from "../../model/node/node-verdict.ts";
 import { findSchemaViolation } from "../../model/node/schema-check.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import { isAvailable, type Task } from "../../model/task/task.ts";
@@ -23,12 +23,12 @@ import { taskSpecOf } from "./reconcile/outdated.ts";
  * Explains, for every node, why it would reject the service's next task or pending successor. It recomputes all loads
  * from the rows, which is slow, so it runs only on user request and never in a planning cycle.
  */
-export function explainService(view: View, service: Service): readonly NodeVerdict[] {
+export function explainService(view: View, service: Service): readonly NodeFit[] {
   const told = [...view.tasksOfService(service.id)].map((task) => getQuarantineReason(task.status?.error));
   const quarantine = told.find((reason) => reason !== undefined);
-  let evaluate: ((node: Node) => NodeVerdict) | undefined;
+  let evaluate: ((node: Node) => NodeFit) | undefined;
   return [...view.nodes()].map((node) => {
-    const reject = (reason: string): NodeVerdict => {
+    const reject = (reason: string): NodeFit => {
       return { nodeId: node.id, hostname: getHostname(node), tasks: 0, reasons: [reason] };
     };
     const why = quarantine ?? getQuarantineReason(node.status?.message);
@@ -42,7 +42,7 @@ export function explainService(view: View, service: Service): readonly NodeVerdi
   });
 }
 
-function createNodeEvaluator(view: View, service: Service): (node: Node) => NodeVerdict {
+function createNodeEvaluator(view: View, service: Service): (node: Node) => NodeFit {
   const clusterIndex = new ClusterIndex(view);
   const serviceLoad = clusterIndex.serviceLoad(view, service.id);
   const neighbours = resolveAffinityRules(service, clusterIndex.affinityLookup(view));

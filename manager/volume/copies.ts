@@ -10,7 +10,7 @@ import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
-import { type TemplateNode, type TemplateTask, templateContext } from "../../model/template/context.ts";
+import { createTemplateContext, type TemplateNode, type TemplateTask } from "../../model/template/context.ts";
 import { expandText } from "../../model/template/expand.ts";
 
 /** Whether placement follows the service's volumes. A global service uses the copy on each node. */
@@ -25,7 +25,7 @@ export function followsVolumes({ spec }: Pick<Service, "spec">): boolean {
 export function expandVolumeName(source: string, task: TemplateTask, node: TemplateNode): string | undefined {
   if (!source.includes("{{")) return source;
   try {
-    return expandText("mount Source", source, templateContext(task, node));
+    return expandText("mount Source", source, createTemplateContext(task, node));
   } catch (error) {
     if (error instanceof SkeinError) return undefined;
     throw error;

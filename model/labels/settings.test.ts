@@ -3,7 +3,7 @@ import type { Labels } from "../cluster/meta.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 import { getServiceSettings } from "./settings.ts";
 
-function specWith(labels: Labels): ServiceSpec {
+function makeSpec(labels: Labels): ServiceSpec {
   return {
     Name: "web",
     Labels: labels,
@@ -14,19 +14,19 @@ function specWith(labels: Labels): ServiceSpec {
 
 test("parses labels into settings and uses defaults for missing labels", () => {
   const labels = { "skein.on-lost": "replace", "skein.lost-after": "30s", "skein.min-available": "50%" };
-  const { onLost, minAvailable, isSticky } = getServiceSettings(specWith(labels));
+  const { onLost, minAvailable, isSticky } = getServiceSettings(makeSpec(labels));
   expect({ onLost, minAvailable, isSticky }).toEqual({
     onLost: { kind: "replace", afterMs: 30_000 },
     minAvailable: 2,
     isSticky: false,
   });
-  expect(getServiceSettings(specWith({})).onLost).toEqual({ kind: "replace", afterMs: 0 });
+  expect(getServiceSettings(makeSpec({})).onLost).toEqual({ kind: "replace", afterMs: 0 });
 });
 
 test("parses each label lazily and only once per spec", () => {
   const read: string[] = [];
   const labels = new Proxy<Labels>({}, { get: (_, name) => void read.push(String(name)) });
-  const spec = specWith(labels);
+  const spec = makeSpec(labels);
   getServiceSettings(spec);
   expect(read).toEqual([]);
   for (let time = 0; time < 3; time += 1) expect(getServiceSettings(spec).onLost.kind).toBe("replace");
@@ -34,7 +34,7 @@ test("parses each label lazily and only once per spec", () => {
 });
 
 test("throws on every read of a setting with an invalid label, without affecting other settings", () => {
-  const settings = getServiceSettings(specWith({ "skein.affinity": "near db" }));
+  const settings = getServiceSettings(makeSpec({ "skein.affinity": "near db" }));
   for (let time = 0; time < 2; time += 1) expect(() => settings.affinity).toThrow("label skein.affinity");
   expect(settings.isStopped).toBe(false);
 });

@@ -4,11 +4,11 @@ import { validateServiceSpec } from "./service-check.ts";
 import { parseServiceSpec } from "./service-spec.ts";
 
 type Loose = Record<string, unknown>;
-const task = (more: Loose): Loose => ({
+const task = (overrides: Loose): Loose => ({
   Name: "web",
-  TaskTemplate: { ContainerSpec: { Image: "busybox" }, ...more },
+  TaskTemplate: { ContainerSpec: { Image: "busybox" }, ...overrides },
 });
-const container = (more: Loose): Loose => task({ ContainerSpec: { Image: "busybox", ...more } });
+const container = (overrides: Loose): Loose => task({ ContainerSpec: { Image: "busybox", ...overrides } });
 const file = (Name: string): Loose => ({ Name, UID: "0", GID: "0", Mode: 292 });
 
 /** Specs that a node would have to partly ignore, or for which it would reject every task. */
@@ -170,7 +170,7 @@ const invalidSpecs: readonly (readonly [what: string, spec: Loose, text: string]
 ];
 
 test.each(invalidSpecs)("responds with 400 for %s", (_, spec, text) => {
-  const take = (): void => validateServiceSpec(parseServiceSpec(spec));
-  expect(take).toThrow(SkeinError);
-  expect(take).toThrow(expect.objectContaining({ http: 400, clientText: expect.stringContaining(text) }));
+  const validate = (): void => validateServiceSpec(parseServiceSpec(spec));
+  expect(validate).toThrow(SkeinError);
+  expect(validate).toThrow(expect.objectContaining({ http: 400, clientText: expect.stringContaining(text) }));
 });

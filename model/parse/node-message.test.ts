@@ -49,8 +49,8 @@ describe("node description", () => {
     ["engineLabels", { a: 1 }, "engineLabels.a must be a string"],
     ["plugins", [5], "plugins[0] must be an object"],
     ["tls", "x", "tls must be an object"],
-  ])("rejects the field %s with value %j and gives the reason", (field, value, why) => {
-    expect(() => parseDescription(bytes({ ...validDescription, [field]: value }))).toThrow(why);
+  ])("rejects the field %s with value %j and gives the reason", (field, value, reason) => {
+    expect(() => parseDescription(bytes({ ...validDescription, [field]: value }))).toThrow(reason);
   });
 
   test("replaces control characters so that they cannot reach node listings", () => {
@@ -66,15 +66,15 @@ describe("node description", () => {
   });
 
   test("rejects arbitrary input with a validation error instead of crashing", () => {
-    const anything = fc.oneof(
+    const arbitraryInput = fc.oneof(
       fc.uint8Array({ maxLength: 50 }),
       fc.json().map((text) => Buffer.from(text)),
       fc
         .tuple(fc.constantFrom(...Object.keys(validDescription)), fc.jsonValue())
         .map(([field, value]) => bytes({ ...validDescription, [field]: value })),
     );
-    fc.assert(fc.property(anything, (message) => isParsedOrRejected(() => parseDescription(message))));
-    fc.assert(fc.property(anything, (message) => isParsedOrRejected(() => parseReport(message))));
+    fc.assert(fc.property(arbitraryInput, (message) => isParsedOrRejected(() => parseDescription(message))));
+    fc.assert(fc.property(arbitraryInput, (message) => isParsedOrRejected(() => parseReport(message))));
   });
 });
 
@@ -105,14 +105,14 @@ describe("task report", () => {
     [{ taskId: 5 }, "taskId must be a string"],
     [{ exitCode: "0" }, "exitCode must be a whole number"],
     [{ hostPorts: 5 }, "hostPorts must be a list of objects"],
-  ])("rejects %j and gives the reason", (field, why) => {
-    expect(() => parseReport(bytes({ ...report, ...field }))).toThrow(why);
+  ])("rejects %j and gives the reason", (field, reason) => {
+    expect(() => parseReport(bytes({ ...report, ...field }))).toThrow(reason);
   });
 });
 
 test("accepts an IPv4 address or an empty string as the data path address", () => {
   expect(["", "192.0.2.7"].map(parseDataPathAddress)).toEqual(["", "192.0.2.7"]);
-  for (const wrong of [
+  for (const address of [
     "10.0.0.1\nadd rule ip skein",
     " 10.0.0.1",
     "10.0.0.1/24",
@@ -122,7 +122,7 @@ test("accepts an IPv4 address or an empty string as the data path address", () =
     "0.0.0.0",
     "239.0.0.1",
   ]) {
-    expect(() => parseDataPathAddress(wrong)).toThrow("must be an IPv4 address such as 192.0.2.7");
+    expect(() => parseDataPathAddress(address)).toThrow("must be an IPv4 address such as 192.0.2.7");
   }
 });
 

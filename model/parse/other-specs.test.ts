@@ -16,7 +16,7 @@ function captureError(run: () => unknown): { readonly http: number; readonly tex
 }
 
 describe("networks", () => {
-  const take = (json: unknown) => captureError(() => validateNetworkSpec(parseNetworkSpec(json)));
+  const validate = (json: unknown) => captureError(() => validateNetworkSpec(parseNetworkSpec(json)));
 
   test("parses the request sent by docker network create -d overlay", () => {
     const sent = {
@@ -28,8 +28,10 @@ describe("networks", () => {
       Labels: {},
       Name: "net",
     };
-    expect(take(sent)).toBeUndefined();
-    expect(take({ ...sent, Options: { "com.docker.network.driver.mtu": "0", encrypted: "false" } })).toBeUndefined();
+    expect(validate(sent)).toBeUndefined();
+    expect(
+      validate({ ...sent, Options: { "com.docker.network.driver.mtu": "0", encrypted: "false" } }),
+    ).toBeUndefined();
     expect(parseNetworkSpec(sent)).toEqual({
       Name: "net",
       Labels: {},
@@ -68,8 +70,8 @@ describe("networks", () => {
     [{ IPAM: { Config: [{ Gateway: "10.0.0.1" }] } }, 400, "Subnet must be provided"],
     [{ IPAM: { Driver: "weave" } }, 501, "IPAM.Driver"],
     [{ ConfigFrom: { Network: "x" } }, 400, "ConfigFrom"],
-  ])("rejects %j", (more, http, text) => {
-    const found = take({ Name: "net", ...more });
+  ])("rejects %j", (overrides, http, text) => {
+    const found = validate({ Name: "net", ...overrides });
     expect(found?.http).toBe(http);
     expect(found?.text).toContain(text);
   });
@@ -102,42 +104,45 @@ describe("nodes", () => {
 });
 
 describe("secrets and configs", () => {
-  const take = (json: unknown) =>
+  const validate = (json: unknown) =>
     captureError(() => validateSecretOrConfigSpec("secret", parseSecretOrConfigSpec(json)));
   const bytes = (count: number) => Buffer.alloc(count, "x").toString("base64");
 
   test.each(["a", "a.b-c_d", "A".repeat(64)])("accepts the name %s", (Name) => {
-    expect(take({ Name, Data: "eA==" })).toBeUndefined();
+    expect(validate({ Name, Data: "eA==" })).toBeUndefined();
   });
 
   test("requires a name", () => {
-    expect(take({ Data: "eA==" })?.text).toBe("rpc error: code = InvalidArgument desc = name must be provided");
+    expect(validate({ Data: "eA==" })?.text).toBe("rpc error: code = InvalidArgument desc = name must be provided");
   });
 
   test.each(["-a", "a-", "a b", "a".repeat(65)])('rejects the name "%s"', (Name) => {
-    expect(take({ Name, Data: "eA==" })?.text).toContain("invalid name, only 64 [a-zA-Z0-9-_.] characters allowed");
+    expect(validate({ Name, Data: "eA==" })?.text).toContain("invalid name, only 64 [a-zA-Z0-9-_.] characters allowed");
   });
 
   test("enforces the exact size limit", () => {
-    expect(take({ Name: "a", Data: bytes(511_999) })).toBeUndefined();
+    expect(validate({ Name: "a", Data: bytes(511_999) })).toBeUndefined();
     const text = "secret data must be larger than 0 and less than 512000 bytes";
-    expect(take({ Name: "a", Data: bytes(512_000) })?.text).toContain(text);
-    expect(take({ Name: "a" })?.text).toContain(text);
+    expect(validate({ Name: "a", Data: bytes(512_000) })?.text).toContain(text);
+    expect(validate({ Name: "a" })?.text).toContain(text);
     expect(
       captureError(() => validateSecretOrConfigSpec("config", { Name: "a", Labels: {}, Data: bytes(512_000) })),
     ).toBeUndefined();
   });
 
   test("rejects data that is not base64", () => {
-    expect(take({ Name: "a", Data: "%%" })).toEqual({ http: 400, text: "invalid JSON: Data must be standard base64" });
+    expect(validate({ Name: "a", Data: "%%" })).toEqual({
+      http: 400,
+      text: "invalid JSON: Data must be standard base64",
+    });
   });
 
   test.each([
     [{ Driver: { Name: "vault" } }, 501, "Driver"],
     [{ Templating: { Name: "jinja" } }, 400, 'Templating.Name: "jinja" is not "golang"'],
     [{ Templating: { Name: "golang", Options: { a: "b" } } }, 400, "Templating.Options"],
-  ])("rejects %j instead of silently ignoring it", (more, http, text) => {
-    const found = take({ Name: "a", Data: "eA==", ...more });
+  ])("rejects %j instead of silently ignoring it", (overrides, http, text) => {
+    const found = validate({ Name: "a", Data: "eA==", ...overrides });
     expect(found?.http).toBe(http);
     expect(found?.text).toContain(text);
   });

@@ -36,6 +36,6 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
 
 const actions: ReadonlySet<string> = new Set(
   ["KILL", "KILL_PROCESS", "KILL_THREAD", "TRAP", "ERRNO", "TRACE", "ALLOW", "LOG", "NOTIFY"].map(
-    (word) => `SCMP_ACT_${word}`,
+    (suffix) => `SCMP_ACT_${suffix}`,
   ),
 );

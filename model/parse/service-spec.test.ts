@@ -20,13 +20,14 @@ function getRejection(json: unknown): Failure | undefined {
 }
 
 type Loose = Record<string, unknown>;
-const service = (more: Loose): Loose => ({
+const service = (overrides: Loose): Loose => ({
   Name: "web",
   TaskTemplate: { ContainerSpec: { Image: "busybox" } },
-  ...more,
+  ...overrides,
 });
-const task = (more: Loose): Loose => service({ TaskTemplate: { ContainerSpec: { Image: "busybox" }, ...more } });
-const container = (more: Loose): Loose => task({ ContainerSpec: { Image: "busybox", ...more } });
+const task = (overrides: Loose): Loose =>
+  service({ TaskTemplate: { ContainerSpec: { Image: "busybox" }, ...overrides } });
+const container = (overrides: Loose): Loose => task({ ContainerSpec: { Image: "busybox", ...overrides } });
 const ports = (Mode: string, ...Ports: Loose[]): Loose => service({ EndpointSpec: { Mode, Ports } });
 const file = (Name: string): Loose => ({ Name, UID: "0", GID: "0", Mode: 292 });
 
@@ -380,10 +381,14 @@ describe("specs sent by real clients", () => {
 
 test("ignores the order of keys and labels", () => {
   const container = { Image: "busybox", Healthcheck: { Retries: 3, Timeout: 2 }, StopGracePeriod: 5 };
-  const turned = { StopGracePeriod: 5, Healthcheck: { Timeout: 2, Retries: 3 }, Image: "busybox" };
-  const one = parseServiceSpec({ Name: "a", Labels: { x: "1", y: "2" }, TaskTemplate: { ContainerSpec: container } });
-  const other = parseServiceSpec({ TaskTemplate: { ContainerSpec: turned }, Labels: { y: "2", x: "1" }, Name: "a" });
-  expect(JSON.stringify(other)).toBe(JSON.stringify(one));
+  const reordered = { StopGracePeriod: 5, Healthcheck: { Timeout: 2, Retries: 3 }, Image: "busybox" };
+  const original = parseServiceSpec({
+    Name: "a",
+    Labels: { x: "1", y: "2" },
+    TaskTemplate: { ContainerSpec: container },
+  });
+  const other = parseServiceSpec({ TaskTemplate: { ContainerSpec: reordered }, Labels: { y: "2", x: "1" }, Name: "a" });
+  expect(JSON.stringify(other)).toBe(JSON.stringify(original));
 });
 
 test("rejects an empty mode that bypassed the parser", () => {

@@ -5,12 +5,13 @@ import type { ServiceSpec } from "./spec.ts";
 
 type Loose = Record<string, unknown>;
 
-const spec = (more: Loose): ServiceSpec =>
-  parseServiceSpec({ Name: "web", TaskTemplate: { ContainerSpec: { Image: "nginx:1" } }, ...more });
-const task = (more: Loose): ServiceSpec => spec({ TaskTemplate: { ContainerSpec: { Image: "nginx:1" }, ...more } });
-const container = (more: Loose): ServiceSpec => task({ ContainerSpec: { Image: "nginx:1", ...more } });
+const spec = (overrides: Loose): ServiceSpec =>
+  parseServiceSpec({ Name: "web", TaskTemplate: { ContainerSpec: { Image: "nginx:1" } }, ...overrides });
+const task = (overrides: Loose): ServiceSpec =>
+  spec({ TaskTemplate: { ContainerSpec: { Image: "nginx:1" }, ...overrides } });
+const container = (overrides: Loose): ServiceSpec => task({ ContainerSpec: { Image: "nginx:1", ...overrides } });
 const ports = (...Ports: Loose[]): ServiceSpec => spec({ EndpointSpec: { Mode: "vip", Ports } });
-const image = (Image: string, more: Loose = {}): ServiceSpec => task({ ContainerSpec: { Image }, ...more });
+const image = (Image: string, overrides: Loose = {}): ServiceSpec => task({ ContainerSpec: { Image }, ...overrides });
 
 const digest = `sha256:${"ab".repeat(32)}`;
 const mounts = ["/a", "/b"].map((Target) => ({ Type: "volume", Source: `v${Target}`, Target }));

@@ -6,8 +6,8 @@ const container: ContainerSpec = { Image: "web:1", Env: ["A=1", "B=2"] };
 const template: TaskSpec = { ContainerSpec: container, ForceUpdate: 0, Runtime: "container" };
 const spec: ServiceSpec = { Name: "web", Labels: {}, TaskTemplate: template, Mode: { Replicated: { Replicas: 2 } } };
 
-function withContainer(more: Partial<ContainerSpec>): ServiceSpec {
-  return { ...spec, TaskTemplate: { ...template, ContainerSpec: { ...container, ...more } } };
+function withContainer(overrides: Partial<ContainerSpec>): ServiceSpec {
+  return { ...spec, TaskTemplate: { ...template, ContainerSpec: { ...container, ...overrides } } };
 }
 
 test.each<[ServiceSpec, readonly string[]]>([

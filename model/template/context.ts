@@ -15,7 +15,7 @@ export interface TemplateNode {
 export type TemplateTask = Pick<TaskItem, "id" | "serviceId" | "serviceName" | "serviceLabels" | "slot">;
 
 /** Builds the value of `.` in every template, with the fields Service, Node and Task. */
-export function templateContext(task: TemplateTask, node: TemplateNode): Struct {
+export function createTemplateContext(task: TemplateTask, node: TemplateNode): Struct {
   const labels = Object.entries(task.serviceLabels).sort(([left], [right]) => (left < right ? -1 : 1));
   return {
     Service: { ID: task.serviceId, Name: task.serviceName, Labels: new Map(labels) },

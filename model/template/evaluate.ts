@@ -4,7 +4,7 @@ import type { TokenBudget } from "../../base/template/lex.ts";
 import { parseTemplate } from "../../base/template/parse.ts";
 import { TemplateError } from "../../base/template/problem.ts";
 import { builtins, type Functions, isTrue } from "./functions.ts";
-import { textOf, tooLong, type Value } from "./value.ts";
+import { formatValue, outputTooLong, type Value } from "./value.ts";
 
 /**
  * The remaining budget for one or more templates. Without limits, a short template could exhaust CPU time or memory.
@@ -15,11 +15,11 @@ export interface Budget extends TokenBudget {
   length: number;
 }
 
-export function wholeBudget(): Budget {
+export function createBudget(): Budget {
   return { words: limits.templateTokensMax, steps: limits.templateStepsMax, length: limits.expandedLengthMax };
 }
 
-export interface Surroundings {
+export interface EvaluationContext {
   readonly root: Value;
   /** Functions in addition to the built-in ones. */
   readonly functions: Functions;
@@ -27,7 +27,7 @@ export interface Surroundings {
 }
 
 /** Evaluates a template of a service spec, secret or config, with `root` as its `.`. Throws TemplateError. */
-export function evaluateTemplate(source: string, { root, functions, budget }: Surroundings): string {
+export function evaluateTemplate(source: string, { root, functions, budget }: EvaluationContext): string {
   return evaluateParts(parseTemplate(source, budget), root, createDialect({ ...builtins, ...functions }, budget));
 }
 
@@ -43,11 +43,11 @@ function createDialect(functions: Functions, budget: Budget): Dialect<Value> {
     isTrue,
     getField,
     getEntries,
-    format: textOf,
+    format: formatValue,
     countSteps,
     countOutput: (length) => {
       budget.length -= length;
-      if (budget.length < 0) throw tooLong();
+      if (budget.length < 0) throw outputTooLong();
     },
     callMethod: (value, args) => {
       if (args.length > 0) throw new TemplateError("can't give argument to non-function");
@@ -60,7 +60,7 @@ function createDialect(functions: Functions, budget: Budget): Dialect<Value> {
       const values = args.map(({ value }) => value);
       for (const value of values) countSteps(getStringCost(value));
       const result = callee(...values);
-      if (typeof result === "string" && result.length > limits.expandedLengthMax) throw tooLong();
+      if (typeof result === "string" && result.length > limits.expandedLengthMax) throw outputTooLong();
       countSteps(getStringCost(result));
       return result;
     },

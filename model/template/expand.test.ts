@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
 import { sampleTask, taskWith } from "../../worker/test/sample.ts";
-import { type TemplateNode, templateContext } from "./context.ts";
+import { createTemplateContext, type TemplateNode } from "./context.ts";
 import { expandTemplates, expandText } from "./expand.ts";
 
 const node: TemplateNode = { id: asId("node1"), hostname: "alpha", architecture: "x86_64", os: "linux" };
@@ -49,13 +49,13 @@ test.each([
   ["{{.Node}}", "{node1 alpha {x86_64 linux}}"],
   ['{{"}}"}}', "}}"],
 ])("expands %s to %s", (text, expanded) => {
-  expect(expandText("Env A", text, templateContext(task, node))).toBe(expanded);
+  expect(expandText("Env A", text, createTemplateContext(task, node))).toBe(expanded);
 });
 
 test("uses the node id as the slot of a global service's task", () => {
-  expect(expandText("", "{{.Task.Slot}} {{.Task.Name}}", templateContext(sampleTask("t2", { slot: 0 }), node))).toBe(
-    "node1 web.node1.t2",
-  );
+  expect(
+    expandText("", "{{.Task.Slot}} {{.Task.Name}}", createTemplateContext(sampleTask("t2", { slot: 0 }), node)),
+  ).toBe("node1 web.node1.t2");
 });
 
 test.each([
@@ -89,7 +89,7 @@ test.each([
   ['{{template "x"}}', "{{template}} is not supported"],
   ["{{.Task.ID ! }}", 'unexpected "!" in an action'],
 ])("rejects %s", (text, reason) => {
-  expect(() => expandText("Env A", text, templateContext(task, node))).toThrow(
+  expect(() => expandText("Env A", text, createTemplateContext(task, node))).toThrow(
     `expanding Env A failed: template: ${reason}`,
   );
 });
@@ -121,7 +121,7 @@ test("expands or rejects arbitrary templates without crashing", () => {
   fc.assert(
     fc.property(texts, (words) => {
       try {
-        expandText("Env A", words.join(""), templateContext(task, node));
+        expandText("Env A", words.join(""), createTemplateContext(task, node));
       } catch (error) {
         expect(error).toBeInstanceOf(SkeinError);
       }

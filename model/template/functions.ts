@@ -1,21 +1,21 @@
 import { limits } from "../../base/limit.ts";
 import { TemplateError } from "../../base/template/problem.ts";
-import { formatted } from "./printf.ts";
-import { textOf, tooLong, type Value } from "./value.ts";
+import { sprintf } from "./printf.ts";
+import { formatValue, outputTooLong, type Value } from "./value.ts";
 
 type TemplateFunction = (...operands: readonly Value[]) => Value;
 export type Functions = Readonly<Record<string, TemplateFunction>>;
 
 /** The functions available in every template: Go's built-ins except the escaping functions, and swarmkit's `join`. */
 export const builtins: Functions = {
-  index: (subject, ...keys) => keys.reduce(indexed, subject),
-  len: (subject) => lengthOf(subject),
-  print: (...operands) => printed(operands),
-  println: (...operands) => `${operands.map(textOf).join(" ")}\n`,
-  printf: (format, ...operands) => formatted(stringOf("printf", format), operands),
+  index: (subject, ...keys) => keys.reduce(indexMap, subject),
+  len: (subject) => getLength(subject),
+  print: (...operands) => printOperands(operands),
+  println: (...operands) => `${operands.map(formatValue).join(" ")}\n`,
+  printf: (format, ...operands) => sprintf(requireString("printf", format), operands),
   join: (separator, ...parts) => {
-    const texts = parts.map((part) => stringOf("join", part));
-    return joined(stringOf("join", separator), texts);
+    const strings = parts.map((part) => requireString("join", part));
+    return joinStrings(requireString("join", separator), strings);
   },
   not: (operand) => !isTrue(operand),
   // If no operand is false, the index is -1, which selects the last operand.
@@ -30,10 +30,10 @@ export const builtins: Functions = {
 };
 
 /** Checks the length first, so that an oversized string is never allocated. */
-function joined(separator: string, texts: readonly string[]): string {
-  const length = texts.reduce((sum, text) => sum + text.length + separator.length, 0);
-  if (length - separator.length > limits.expandedLengthMax) throw tooLong();
-  return texts.join(separator);
+function joinStrings(separator: string, strings: readonly string[]): string {
+  const length = strings.reduce((sum, text) => sum + text.length + separator.length, 0);
+  if (length - separator.length > limits.expandedLengthMax) throw outputTooLong();
+  return strings.join(separator);
 }
 
 /** Go template truthiness: a value is true unless it is zero or empty. */
@@ -42,27 +42,27 @@ export function isTrue(value: Value): boolean {
 }
 
 /** Checks an operand of a function that accepts only strings. */
-export function stringOf(name: string, value: Value): string {
+export function requireString(name: string, value: Value): string {
   if (typeof value !== "string") throw new TemplateError(`wrong type of value for ${name}: a string is expected`);
   return value;
 }
 
-function indexed(subject: Value, key: Value): Value {
+function indexMap(subject: Value, key: Value): Value {
   if (!(subject instanceof Map)) throw new TemplateError("index can only be used on a map");
-  return subject.get(stringOf("index", key)) ?? "";
+  return subject.get(requireString("index", key)) ?? "";
 }
 
-function lengthOf(subject: Value): number {
+function getLength(subject: Value): number {
   if (subject instanceof Map) return subject.size;
-  return stringOf("len", subject).length;
+  return requireString("len", subject).length;
 }
 
 /** Go puts a space between two operands when neither is a string. */
-function printed(operands: readonly Value[]): string {
+function printOperands(operands: readonly Value[]): string {
   return operands.reduce<string>((text, operand, position) => {
     const before = operands[position - 1];
-    const apart = position > 0 && typeof operand !== "string" && typeof before !== "string";
-    return `${text}${apart ? " " : ""}${textOf(operand)}`;
+    const needsSpace = position > 0 && typeof operand !== "string" && typeof before !== "string";
+    return `${text}${needsSpace ? " " : ""}${formatValue(operand)}`;
   }, "");
 }
 

@@ -1,21 +1,25 @@
 import { limits } from "../../base/limit.ts";
 import { TemplateError } from "../../base/template/problem.ts";
-import { textOf, tooLong, type Value } from "./value.ts";
+import { formatValue, outputTooLong, type Value } from "./value.ts";
 
 /** Implements Go's fmt.Sprintf for strings, integers and booleans. Throws TemplateError for other types. */
-export function formatted(format: string, operands: readonly Value[]): string {
+export function sprintf(format: string, operands: readonly Value[]): string {
   let [used, length] = [0, 0];
   const text = format.replace(
     /%([-+# 0]*)((?:[1-9]\d*)?)(?:\.(\d*))?([a-zA-Z%])/g,
     (_, flags: string, width: string, precision: string | undefined, verb: string) => {
       if (verb === "%") return "%";
       if (used === operands.length) throw new TemplateError("printf: an operand is missing");
-      const how = { verb, flags, ...(precision === undefined ? {} : { precision: sizeOf(precision) }) };
+      const spec = { verb, flags, ...(precision === undefined ? {} : { precision: parseSize(precision) }) };
       const operand = operands[used];
       used += 1;
-      const text = padded(verbed(how, operand), { flags, width: sizeOf(width), hasSign: typeof operand === "number" });
+      const text = pad(formatOperand(spec, operand), {
+        flags,
+        width: parseSize(width),
+        hasSign: typeof operand === "number",
+      });
       length += text.length;
-      if (length > limits.expandedLengthMax) throw tooLong();
+      if (length > limits.expandedLengthMax) throw outputTooLong();
       return text;
     },
   );
@@ -24,24 +28,24 @@ export function formatted(format: string, operands: readonly Value[]): string {
 }
 
 /** Parses a width or precision. It is capped, because a large value could exhaust memory. */
-function sizeOf(digits: string): number {
+function parseSize(digits: string): number {
   return Math.min(Number(digits), limits.printfSizeMax);
 }
 
-interface How {
+interface FormatSpec {
   readonly verb: string;
   readonly flags: string;
   readonly precision?: number;
 }
 
-function verbed(how: How, operand: Value): string {
-  const text = typeof operand === "number" ? numbered(how, operand) : texted(how, operand);
-  if (text === undefined) throw new TemplateError(`printf: %${how.verb} is not supported for that operand`);
+function formatOperand(spec: FormatSpec, operand: Value): string {
+  const text = typeof operand === "number" ? formatNumber(spec, operand) : formatNonNumber(spec, operand);
+  if (text === undefined) throw new TemplateError(`printf: %${spec.verb} is not supported for that operand`);
   return text;
 }
 
-function numbered({ verb, flags, precision }: How, number: number): string | undefined {
-  if (!Number.isInteger(number)) return verb === "v" ? textOf(number) : undefined;
+function formatNumber({ verb, flags, precision }: FormatSpec, number: number): string | undefined {
+  if (!Number.isInteger(number)) return verb === "v" ? formatValue(number) : undefined;
   if (verb === "c") return String.fromCodePoint(number);
   const base = bases[verb];
   if (base === undefined) return undefined;
@@ -63,30 +67,30 @@ const bases: Readonly<Record<string, { readonly radix: number; readonly prefix: 
   X: { radix: 16, prefix: "0x" },
 };
 
-function texted({ verb, precision }: How, operand: Value): string | undefined {
+function formatNonNumber({ verb, precision }: FormatSpec, operand: Value): string | undefined {
   if (typeof operand === "boolean") return verb === "t" || verb === "v" ? String(operand) : undefined;
-  const text = shortened(textOf(operand), precision);
+  const text = truncate(formatValue(operand), precision);
   switch (verb) {
     case "s":
     case "v":
       return text;
     case "q":
-      return quoted(text);
+      return quote(text);
     case "x":
-      return typeof operand === "string" ? hexOf(text) : undefined;
+      return typeof operand === "string" ? toHex(text) : undefined;
     case "X":
-      return typeof operand === "string" ? hexOf(text).toUpperCase() : undefined;
+      return typeof operand === "string" ? toHex(text).toUpperCase() : undefined;
     default:
       return undefined;
   }
 }
 
 /** Returns the first `count` code points, each of which is one or two UTF-16 units. */
-function shortened(text: string, count = text.length): string {
+function truncate(text: string, count = text.length): string {
   return count >= text.length ? text : [...text.slice(0, 2 * count)].slice(0, count).join("");
 }
 
-function hexOf(text: string): string {
+function toHex(text: string): string {
   let hex = "";
   for (const byte of new TextEncoder().encode(text)) hex += hexBytes[byte];
   return hex;
@@ -95,7 +99,7 @@ function hexOf(text: string): string {
 const hexBytes = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
 
 /** Quotes a string as Go does: like JSON, except for control characters. */
-function quoted(text: string): string {
+function quote(text: string): string {
   return JSON.stringify(text)
     .replaceAll("\u007f", "\\x7f")
     .replaceAll(/\\(?:\\|u00[01][0-9a-f])/g, (found) => escapes[found] ?? `\\x${found.slice(-2)}`);
@@ -103,14 +107,14 @@ function quoted(text: string): string {
 
 const escapes: Readonly<Record<string, string>> = { "\\\\": "\\\\", "\\u0007": "\\a", "\\u000b": "\\v" };
 
-function padded(
+function pad(
   text: string,
   { flags, width, hasSign }: { readonly flags: string; readonly width: number; readonly hasSign: boolean },
 ): string {
-  const lacking = width - [...text.slice(0, 2 * width)].length;
-  if (lacking <= 0) return text;
-  if (flags.includes("-")) return text + " ".repeat(lacking);
-  if (!flags.includes("0")) return " ".repeat(lacking) + text;
+  const padding = width - [...text.slice(0, 2 * width)].length;
+  if (padding <= 0) return text;
+  if (flags.includes("-")) return text + " ".repeat(padding);
+  if (!flags.includes("0")) return " ".repeat(padding) + text;
   const signs = hasSign && /^[-+ ]/.test(text) ? 1 : 0;
-  return text.slice(0, signs) + "0".repeat(lacking) + text.slice(signs);
+  return text.slice(0, signs) + "0".repeat(padding) + text.slice(signs);
 }

@@ -8,13 +8,13 @@ export interface Struct {
 }
 
 /** Formats the value as Go prints it. */
-export function textOf(value: Value): string {
+export function formatValue(value: Value): string {
   if (value === undefined) return "<no value>";
-  if (value instanceof Map) return `map[${[...value].map(([key, member]) => `${key}:${textOf(member)}`).join(" ")}]`;
-  return typeof value === "object" ? `{${Object.values(value).map(textOf).join(" ")}}` : String(value);
+  if (value instanceof Map) return `map[${[...value].map(([key, entry]) => `${key}:${formatValue(entry)}`).join(" ")}]`;
+  return typeof value === "object" ? `{${Object.values(value).map(formatValue).join(" ")}}` : String(value);
 }
 
 /** Returns the error for template or function output that exceeds the length limit. */
-export function tooLong(): TemplateError {
+export function outputTooLong(): TemplateError {
   return new TemplateError(`the result has more than ${limits.expandedLengthMax} characters`);
 }

@@ -58,12 +58,12 @@ describe("DNS responses", () => {
   ])("have the TC flag and the records that fit when the EDNS size is %s", (udpPayloadSize, length) => {
     const edns = { type: "OPT", name: ".", udpPayloadSize } as OptAnswer;
     const additionals = udpPayloadSize === undefined ? [] : [edns];
-    const question = assertPresent(
+    const query = assertPresent(
       parseQuery(encode({ questions: [{ name: "many", type: "A" }], additionals })),
       "a query",
     );
-    const answer = assertPresent(resolveClusterName(zone, "10.200.1.10", question), "an answer");
-    const message = encodeResponse(question, answer, { protocol: "udp", rotation: 0 });
+    const answer = assertPresent(resolveClusterName(zone, "10.200.1.10", query), "an answer");
+    const message = encodeResponse(query, answer, { protocol: "udp", rotation: 0 });
     expect(message.length).toBeLessThanOrEqual(udpPayloadSize ?? 512);
     expect(decode(Buffer.from(message))).toMatchObject({ flag_tc: true, answers: { length } });
   });
@@ -72,7 +72,9 @@ describe("DNS responses", () => {
     const answers = Array.from({ length: 50 }, (_, at) =>
       respond("many", "A", { protocol: "udp", rotation: at * stride }),
     );
-    expect(new Set(answers.flatMap(({ answers = [] }) => answers.map((one) => JSON.stringify(one)))).size).toBe(1_500);
+    expect(new Set(answers.flatMap(({ answers = [] }) => answers.map((record) => JSON.stringify(record)))).size).toBe(
+      1_500,
+    );
   });
 
   test("contain as many records as fit in a TCP message", () => {
@@ -101,8 +103,8 @@ describe("external names", () => {
   });
 
   test("resolves cluster names but no external names on internal networks", () => {
-    const ask = (client: string) => resolveClusterName(zone, client, { name: "web", type: 1 });
-    expect([ask("10.200.1.11")?.addresses, ask("10.200.1.99")]).toEqual([["10.0.1.100"], undefined]);
+    const lookUp = (client: string) => resolveClusterName(zone, client, { name: "web", type: 1 });
+    expect([lookUp("10.200.1.11")?.addresses, lookUp("10.200.1.99")]).toEqual([["10.0.1.100"], undefined]);
   });
 });
 
@@ -111,7 +113,7 @@ function respond(
   type: "A" | "AAAA" | "PTR",
   options: ResponseOptions = { protocol: "udp", rotation: 0 },
 ): DecodedPacket {
-  const question = assertPresent(parseQuery(encode({ id: 7, questions: [{ name, type }] })), "a question");
-  const answer = assertPresent(resolveClusterName(zone, "10.200.1.10", question), name);
-  return decode(Buffer.from(encodeResponse(question, answer, options)));
+  const query = assertPresent(parseQuery(encode({ id: 7, questions: [{ name, type }] })), "a question");
+  const answer = assertPresent(resolveClusterName(zone, "10.200.1.10", query), name);
+  return decode(Buffer.from(encodeResponse(query, answer, options)));
 }

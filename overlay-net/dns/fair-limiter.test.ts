@@ -4,22 +4,22 @@ import { FairLimiter } from "./fair-limiter.ts";
 
 test("enforces the per-client slot limit", () => {
   const limiter = new FairLimiter({ perClientMax: 2, totalMax: 10 });
-  const [first] = [take(limiter, "a"), take(limiter, "a")];
-  expect(take(limiter, "a")).toBeUndefined();
+  const [first] = [acquire(limiter, "a"), acquire(limiter, "a")];
+  expect(acquire(limiter, "a")).toBeUndefined();
   first?.leave();
   first?.leave(); // Releasing twice has no further effect.
   expect(limiter.count).toBe(1);
-  expect(take(limiter, "a")).toBeDefined();
+  expect(acquire(limiter, "a")).toBeDefined();
 });
 
 test("evicts the busiest client's oldest slot when full, but only if that makes the shares more equal", () => {
   const limiter = new FairLimiter({ perClientMax: 10, totalMax: 4 });
-  const greedy = ["a", "a", "a", "b"].map((client) => take(limiter, client));
+  const greedy = ["a", "a", "a", "b"].map((client) => acquire(limiter, client));
   const lost = (): (boolean | undefined)[] => greedy.map((slot) => slot?.isLost);
-  expect(take(limiter, "b")).toBeDefined();
+  expect(acquire(limiter, "b")).toBeDefined();
   expect(lost()).toEqual([true, false, false, false]);
-  expect(take(limiter, "b")).toBeUndefined();
-  expect(take(limiter, "c")).toBeDefined();
+  expect(acquire(limiter, "b")).toBeUndefined();
+  expect(acquire(limiter, "c")).toBeDefined();
   expect(limiter.count).toBe(4);
 });
 
@@ -28,37 +28,37 @@ test("never exceeds a limit and always admits a client that has no slot", () => 
   fc.assert(
     fc.property(fc.array(move, { maxLength: 60 }), (moves) => {
       const limiter = new FairLimiter({ perClientMax: 5, totalMax: 8 });
-      const taken: Taken[] = [];
-      const held = (client: string): Taken[] =>
-        taken.filter((one) => one.client === client && !one.isLost && !one.hasLeft);
+      const taken: TestSlot[] = [];
+      const held = (client: string): TestSlot[] =>
+        taken.filter((entry) => entry.client === client && !entry.isLost && !entry.hasLeft);
       for (const { client, leaves } of moves) {
-        const own = held(client);
-        if (leaves) own[0]?.leave();
+        const clientSlots = held(client);
+        if (leaves) clientSlots[0]?.leave();
         else {
-          const slot = take(limiter, client);
+          const slot = acquire(limiter, client);
           if (slot !== undefined) taken.push(slot);
-          expect(slot === undefined && own.length === 0).toBe(false);
+          expect(slot === undefined && clientSlots.length === 0).toBe(false);
         }
-        const counts = ["a", "b", "c", "d"].map((one) => held(one).length);
+        const counts = ["a", "b", "c", "d"].map((entry) => held(entry).length);
         expect(Math.max(...counts)).toBeLessThanOrEqual(5);
         expect(counts.reduce((sum, count) => sum + count)).toBe(limiter.count);
         expect(limiter.count).toBeLessThanOrEqual(8);
       }
       limiter.clear();
-      expect([limiter.count, taken.every((one) => one.isLost || one.hasLeft)]).toEqual([0, true]);
+      expect([limiter.count, taken.every((entry) => entry.isLost || entry.hasLeft)]).toEqual([0, true]);
     }),
   );
 });
 
-interface Taken {
+interface TestSlot {
   readonly client: string;
   isLost: boolean;
   hasLeft: boolean;
   leave(): void;
 }
 
-function take(limiter: FairLimiter, client: string): Taken | undefined {
-  const taken: Taken = {
+function acquire(limiter: FairLimiter, client: string): TestSlot | undefined {
+  const taken: TestSlot = {
     client,
     isLost: false,
     hasLeft: false,

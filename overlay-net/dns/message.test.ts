@@ -32,12 +32,12 @@ test("parses queries encoded by dns-packet", () => {
       expect(parseQuery(message)).toMatchObject({ name: question.name, datagramMax: 1_232 });
     }),
   );
-  expect(parseQuery(respondTo({ name: "ünd.web", type: "A" }))).toMatchObject({
+  expect(parseQuery(encodeQuery({ name: "ünd.web", type: "A" }))).toMatchObject({
     name: "ünd.web",
     type: 1,
     datagramMax: 512,
   });
-  expect(parseQuery(respondTo({ name: ".", type: "A" }))).toMatchObject({ name: "" });
+  expect(parseQuery(encodeQuery({ name: ".", type: "A" }))).toMatchObject({ name: "" });
 });
 
 test("handles arbitrary input with a matching response, a FORMERR with the same id, or no response", () => {
@@ -63,11 +63,11 @@ test("handles arbitrary input with a matching response, a FORMERR with the same 
 });
 
 test.each([
-  ["a dot within a label", [7, ..."web.app".split("").map(getResponseCode), 0]],
+  ["a dot within a label", [7, ..."web.app".split("").map(toCharCode), 0]],
   ["invalid UTF-8", [3, 0xff, 0xc3, 0x28, 0]],
   ["a NUL byte within a label", [3, 0x77, 0, 0x62, 0]],
 ])("treats a name with %s as unknown and echoes it exactly", (_, labels) => {
-  const question = expectPresent(Uint8Array.from([...header, ...labels, 0, 1, 0, 1]));
+  const question = parseOrThrow(Uint8Array.from([...header, ...labels, 0, 1, 0, 1]));
   expect(["web.app", "web", "w"]).not.toContain(question.name);
   const answer = encodeResponse(question, { code: "unknownName" }, { protocol: "udp", rotation: 0 });
   expect([...answer.subarray(12)]).toEqual([...labels, 0, 1, 0, 1]);
@@ -103,7 +103,7 @@ test("parses long compression pointer chains with thousands of records quickly",
 });
 
 describe("upstream response matching", () => {
-  const question = expectPresent(respondTo({ name: "Web.example", type: "TXT" }));
+  const question = parseOrThrow(encodeQuery({ name: "Web.example", type: "TXT" }));
   const answer = (change: Partial<Packet>): Buffer =>
     encode({ type: "response", id: 7, questions: [{ name: "web.EXAMPLE", type: "TXT" }], ...change });
 
@@ -115,18 +115,18 @@ describe("upstream response matching", () => {
     ["a different name", { questions: [{ name: "wab.example", type: "TXT" }] }, false],
     ["a different type", { questions: [{ name: "web.example", type: "A" }] }, false],
     ["a question", { type: "query" }, false],
-  ] as const)("checks %s with %j", (_, change, isOne) => {
-    expect(isResponseTo(question, answer(change as Partial<Packet>))).toBe(isOne);
+  ] as const)("checks %s with %j", (_, change, matches) => {
+    expect(isResponseTo(question, answer(change as Partial<Packet>))).toBe(matches);
   });
 
   test("ignores case only in names, so record types 65 and 97 differ", () => {
-    const [own, other] = [respondTo({ name: "web.example", type: "TXT" }), answer({})];
-    own.writeUInt16BE(65, own.length - 4);
-    expect(isResponseTo(expectPresent(own), other)).toBe(false);
-    other.writeUInt16BE(97, own.length - 4);
-    expect(isResponseTo(expectPresent(own), other)).toBe(false);
-    other.writeUInt16BE(65, own.length - 4);
-    expect(isResponseTo(expectPresent(own), other)).toBe(true);
+    const [sent, other] = [encodeQuery({ name: "web.example", type: "TXT" }), answer({})];
+    sent.writeUInt16BE(65, sent.length - 4);
+    expect(isResponseTo(parseOrThrow(sent), other)).toBe(false);
+    other.writeUInt16BE(97, sent.length - 4);
+    expect(isResponseTo(parseOrThrow(sent), other)).toBe(false);
+    other.writeUInt16BE(65, sent.length - 4);
+    expect(isResponseTo(parseOrThrow(sent), other)).toBe(true);
   });
 
   test("classifies arbitrary input without throwing", () => {
@@ -145,30 +145,30 @@ test("reassembles TCP messages regardless of chunk boundaries", () => {
       const stream = Buffer.concat(sent.map(frameMessage));
       const frames = new FrameReader();
       const received: Uint8Array[] = [];
-      for (let [at, rotation] = [0, 0]; at < stream.length; rotation += 1) {
-        const end = at + (cuts[rotation % cuts.length] ?? 1);
+      for (let [at, chunkIndex] = [0, 0]; at < stream.length; chunkIndex += 1) {
+        const end = at + (cuts[chunkIndex % cuts.length] ?? 1);
         received.push(...frames.push(stream.subarray(at, end)));
         at = end;
       }
       expect(received.map((bytes) => [...bytes])).toEqual(sent.map((bytes) => [...bytes]));
     }),
   );
-  expect(frameMessage(respondTo({ name: "a", type: "A" }))).toEqual(
+  expect(frameMessage(encodeQuery({ name: "a", type: "A" }))).toEqual(
     Uint8Array.from(streamEncode({ type: "query", id: 7, questions: [{ name: "a", type: "A" }] })),
   );
 });
 
 const header = [0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0];
 
-function getResponseCode(letter: string): number {
+function toCharCode(letter: string): number {
   return letter.charCodeAt(0);
 }
 
-function respondTo(question: { name: string; type: "A" | "TXT" }): Buffer {
+function encodeQuery(question: { name: string; type: "A" | "TXT" }): Buffer {
   return encode({ type: "query", id: 7, questions: [question] });
 }
 
-function expectPresent(message: Uint8Array): DnsQuery {
+function parseOrThrow(message: Uint8Array): DnsQuery {
   const question = parseQuery(message);
   if (question === undefined) throw new Error("failed to parse the test query");
   return question;

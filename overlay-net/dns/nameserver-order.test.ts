@@ -6,17 +6,17 @@ type Servers = Readonly<Record<string, readonly [afterMs: number, verdict: DnsOu
 const timeoutMs = 3_800;
 
 /** Simulates one query with a fake clock. Returns when each nameserver was queried, and the outcome. */
-function simulateQuery(servers: Servers, memory = new NameserverHealth(), start = 0) {
-  const inquiry = new QueryScheduler(Object.keys(servers), memory);
+function simulateQuery(servers: Servers, health = new NameserverHealth(), start = 0) {
+  const scheduler = new QueryScheduler(Object.keys(servers), health);
   const asked: Record<string, number> = {};
-  const verdicts: Record<string, DnsOutcome> = {};
+  const outcomes: Record<string, DnsOutcome> = {};
   let now = start;
   for (;;) {
-    const step = inquiry.next(now);
+    const step = scheduler.next(now);
     for (const server of step.ask) asked[server] = now - start;
     const replies = Object.entries(asked).flatMap(([server, at]) => {
       const reply = servers[server];
-      return reply === undefined || server in verdicts
+      return reply === undefined || server in outcomes
         ? []
         : [{ server, at: start + at + reply[0], verdict: reply[1] }];
     });
@@ -25,12 +25,12 @@ function simulateQuery(servers: Servers, memory = new NameserverHealth(), start 
     if (step.isOver || (now === start + timeoutMs && (next?.at ?? Infinity) > now)) break;
     now = Math.min(wakeAt, next?.at ?? Infinity);
     if (next?.at === now) {
-      verdicts[next.server] = next.verdict;
-      inquiry.recordOutcome(next.server, next.verdict, now);
+      outcomes[next.server] = next.verdict;
+      scheduler.recordOutcome(next.server, next.verdict, now);
     }
   }
-  inquiry.end(now);
-  const found = Object.values(verdicts);
+  scheduler.end(now);
+  const found = Object.values(outcomes);
   const best = (["answer", "denial", "failure"] as const).find((verdict) => found.includes(verdict));
   return { asked, best, tookMs: now - start };
 }
@@ -78,23 +78,23 @@ describe("nameserver selection", () => {
       { asked: { a: 0, b: 1_000 }, best: undefined, tookMs: timeoutMs },
     ],
     ["finishes immediately if there is no nameserver", {}, { asked: {}, best: undefined, tookMs: 0 }],
-  ])("%s", (_, servers, course) => {
-    expect(simulateQuery(servers)).toEqual(course);
+  ])("%s", (_, servers, expected) => {
+    expect(simulateQuery(servers)).toEqual(expected);
   });
 
   test("terminates, queries no server twice, and finds any answer that a fast nameserver has", () => {
     const reply = fc.option(
       fc.tuple(fc.integer({ min: 0, max: 5_000 }), fc.constantFrom<DnsOutcome>("answer", "denial", "failure")),
     );
-    const world = fc
+    const scenario = fc
       .array(reply, { maxLength: 4 })
-      .map((all) => Object.fromEntries(all.map((one, at) => [`s${at}`, one ?? undefined])));
+      .map((all) => Object.fromEntries(all.map((entry, at) => [`s${at}`, entry ?? undefined])));
     fc.assert(
-      fc.property(fc.array(world, { minLength: 1, maxLength: 6 }), (worlds) => {
-        for (const servers of worlds) {
+      fc.property(fc.array(scenario, { minLength: 1, maxLength: 6 }), (scenarios) => {
+        for (const servers of scenarios) {
           const { best, tookMs } = simulateQuery(servers);
           expect(tookMs).toBeLessThanOrEqual(timeoutMs);
-          const isKnown = Object.values(servers).some((one) => one?.[1] === "answer" && one[0] < 500);
+          const isKnown = Object.values(servers).some((entry) => entry?.[1] === "answer" && entry[0] < 500);
           expect(isKnown && best !== "answer").toBe(false);
         }
       }),
@@ -106,28 +106,28 @@ describe("nameserver health", () => {
   const dead: Servers = { a: undefined, b: [5, "answer"] };
 
   test("deprioritizes a nameserver for a minute after others answered three queries first", () => {
-    const memory = new NameserverHealth();
-    const took = [0, 2_000, 4_000, 6_000, 64_000, 66_000].map((start) => simulateQuery(dead, memory, start).tookMs);
+    const health = new NameserverHealth();
+    const took = [0, 2_000, 4_000, 6_000, 64_000, 66_000].map((start) => simulateQuery(dead, health, start).tookMs);
     expect(took).toEqual([1_005, 1_005, 1_005, 5, 5, 1_005]);
   });
 
   test("does not penalize a nameserver for a single slow query", () => {
-    const memory = new NameserverHealth();
+    const health = new NameserverHealth();
     for (let round = 0; round < 5; round += 1) {
-      expect(simulateQuery({ a: [2_000, "answer"], b: [5, "answer"] }, memory).tookMs).toBe(1_005);
-      expect(simulateQuery({ a: [20, "answer"], b: [5, "answer"] }, memory).asked).toEqual({ a: 0 });
+      expect(simulateQuery({ a: [2_000, "answer"], b: [5, "answer"] }, health).tookMs).toBe(1_005);
+      expect(simulateQuery({ a: [20, "answer"], b: [5, "answer"] }, health).asked).toEqual({ a: 0 });
     }
   });
 
   test("delays NXDOMAIN for an unresponsive nameserver only once", () => {
-    const memory = new NameserverHealth();
+    const health = new NameserverHealth();
     const denied: Servers = { a: undefined, b: [5, "denial"] };
-    expect([0, 5_000, 10_000].map((start) => simulateQuery(denied, memory, start).tookMs)).toEqual([timeoutMs, 5, 5]);
+    expect([0, 5_000, 10_000].map((start) => simulateQuery(denied, health, start).tookMs)).toEqual([timeoutMs, 5, 5]);
   });
 
   test("penalizes no nameserver when none responds", () => {
-    const memory = new NameserverHealth();
-    for (let count = 0; count < 5; count += 1) simulateQuery({ a: undefined, b: undefined }, memory);
-    expect(["a", "b"].some((server) => memory.isSlow(server, timeoutMs))).toBe(false);
+    const health = new NameserverHealth();
+    for (let count = 0; count < 5; count += 1) simulateQuery({ a: undefined, b: undefined }, health);
+    expect(["a", "b"].some((server) => health.isSlow(server, timeoutMs))).toBe(false);
   });
 });

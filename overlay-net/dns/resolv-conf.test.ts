@@ -47,7 +47,7 @@ describe("upstream nameservers", () => {
 
   test("exclude Skein's own resolvers and are limited to three", () => {
     const text = ["10.200.1.1", "192.0.2.1", "192.0.2.1", "fd00::1", "192.0.2.2", "192.0.2.3"].map(
-      (one) => `nameserver ${one}\n`,
+      (address) => `nameserver ${address}\n`,
     );
     expect(choose(text.join(""))).toEqual(["192.0.2.1", "fd00::1", "192.0.2.2"]);
     expect(choose("nameserver 10.200.1.1")).toEqual([]);

@@ -25,28 +25,28 @@ test.each([
 });
 
 describe("truncating an oversized upstream response", () => {
-  const question = parseQuery(encode({ type: "query", id: 7, questions: [...questions] })) as DnsQuery;
+  const query = parseQuery(encode({ type: "query", id: 7, questions: [...questions] })) as DnsQuery;
 
   test("keeps the records that fit and sets the TC flag", () => {
     const long = reply({ answers: Array.from({ length: 200 }, (_, index) => a(index)), additionals: [a(201)] });
-    const cut = truncateResponse(long, question);
+    const cut = truncateResponse(long, query);
     expect(cut.length).toBeLessThanOrEqual(512);
     const { flag_tc, answers = [], additionals } = decode(Buffer.from(cut)) as Packet & { flag_tc: boolean };
     expect({ flag_tc, additionals }).toEqual({ flag_tc: true, additionals: [] });
     expect(answers.length).toBeGreaterThan(15);
-    expect(truncateResponse(long, { ...question, datagramMax: 60_000 })).toBe(long);
+    expect(truncateResponse(long, { ...query, datagramMax: 60_000 })).toBe(long);
   });
 
   test("leaves the TC flag clear when only additional records are dropped", () => {
     const long = reply({ answers: [a(1)], additionals: Array.from({ length: 200 }, (_, index) => a(index)) });
-    expect(decode(Buffer.from(truncateResponse(long, question)))).toMatchObject({
+    expect(decode(Buffer.from(truncateResponse(long, query)))).toMatchObject({
       flag_tc: false,
       answers: [{ data: "192.0.2.1" }],
     });
   });
 
   test("handles arbitrary content", () => {
-    const head = reply({}).subarray(0, question.head.length);
+    const head = reply({}).subarray(0, query.head.length);
     fc.assert(
       fc.property(
         fc.uint8Array({ minLength: 600, maxLength: 2_000 }),
@@ -54,7 +54,7 @@ describe("truncating an oversized upstream response", () => {
         (rest, counts) => {
           const message = Buffer.concat([head, rest]);
           message.set(counts, 6);
-          expect(truncateResponse(message, question).length).toBeLessThanOrEqual(512);
+          expect(truncateResponse(message, query).length).toBeLessThanOrEqual(512);
         },
       ),
     );

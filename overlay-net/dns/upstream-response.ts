@@ -33,7 +33,7 @@ export function truncateResponse(
   let end = head.length;
   const view = toDataView(reply);
   sections: for (const section of counts.keys()) {
-    for (let left = view.getUint16(6 + 2 * section); left > 0; left -= 1) {
+    for (let remaining = view.getUint16(6 + 2 * section); remaining > 0; remaining -= 1) {
       const next = skipRecord(reply, end);
       if (next === undefined || next > datagramMax) break sections;
       counts[section] = (counts[section] ?? 0) + 1;

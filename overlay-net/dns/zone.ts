@@ -50,8 +50,8 @@ export function lookUpAddresses(
   const addressesOn = (network: NetworkNames, key: string, version: IpFamily): readonly string[] => {
     const listed = (version === 6 ? network.ipv6 : network)?.addresses.get(key) ?? [];
     const record = zone.tasks.get(client)?.ownRecord;
-    const own = record && network.source && findOwnAddress(record, network.source, { name: key, family: version });
-    return own === undefined || listed.includes(own) ? listed : [...listed, own];
+    const entry = record && network.source && findOwnAddress(record, network.source, { name: key, family: version });
+    return entry === undefined || listed.includes(entry) ? listed : [...listed, entry];
   };
   // Docker also resolves the NAME.NETWORK form.
   const qualified = visible.filter((network) => name.endsWith(`.${network.name.toLowerCase()}`));
@@ -103,12 +103,12 @@ function buildNames({ name, services }: DesiredNetwork): NetworkNames {
   for (const service of services) {
     const tasks = getStartedTasks(service);
     const started = tasks.map((task) => task.address);
-    for (const own of service.names) {
-      add(own, service.virtualIp === undefined ? started : [service.virtualIp]);
-      add(`tasks.${own}`, started);
+    for (const entry of service.names) {
+      add(entry, service.virtualIp === undefined ? started : [service.virtualIp]);
+      add(`tasks.${entry}`, started);
     }
-    for (const task of tasks) for (const own of task.names) add(own, [task.address]);
-    for (const [address, own] of getPointers(service)) pointers.set(address, `${own}.${name}`);
+    for (const task of tasks) for (const entry of task.names) add(entry, [task.address]);
+    for (const [address, entry] of getPointers(service)) pointers.set(address, `${entry}.${name}`);
   }
   return { name, addresses: new Map([...records].map(([key, addresses]) => [key, [...addresses]])), pointers };
 }
@@ -119,9 +119,9 @@ function getStartedTasks({ backends, starting = [] }: ServiceItem): readonly Nam
 
 function getPointers(service: ServiceItem): readonly (readonly [string, string])[] {
   const [name] = service.names;
-  const own = service.virtualIp === undefined || name === undefined ? [] : [[service.virtualIp, name] as const];
+  const entry = service.virtualIp === undefined || name === undefined ? [] : [[service.virtualIp, name] as const];
   const tasks = getStartedTasks(service).flatMap(({ address, names: [first] }) =>
     first === undefined ? [] : [[address, first] as const],
   );
-  return [...own, ...tasks];
+  return [...entry, ...tasks];
 }

@@ -82,27 +82,27 @@ test("connects containers on different hosts, including with full-size frames", 
 });
 
 test("balances a service name across all ready tasks and preserves the client address", async () => {
-  const answers = splitLines(await cluster.inTask("rr1", requestCommand("web", 80, 30)));
-  expect(tally(answers)).toEqual(["web1 10.0.1.12", "web2 10.0.1.12"]);
-  expect(answers).toHaveLength(30);
+  const responses = splitLines(await cluster.inTask("rr1", requestCommand("web", 80, 30)));
+  expect(tally(responses)).toEqual(["web1 10.0.1.12", "web2 10.0.1.12"]);
+  expect(responses).toHaveLength(30);
 });
 
 test("lets a task reach itself through its own service and published port", async () => {
-  const own = splitLines(await cluster.inTask("web1", requestCommand("web", 80, 20)));
-  expect(tally(own)).toEqual(["web1 10.0.1.10", "web2 10.0.1.10"]);
+  const viaVip = splitLines(await cluster.inTask("web1", requestCommand("web", 80, 20)));
+  expect(tally(viaVip)).toEqual(["web1 10.0.1.10", "web2 10.0.1.10"]);
   const published = splitLines(await cluster.inTask("web1", requestCommand(hostAddresses.w1, web, 20)));
   expect(tally(published.map(getServer))).toEqual(["web1", "web2"]);
 });
 
 test.each(hosts)("serves the published port on %s and preserves the client address", async (host) => {
-  const answers = splitLines(await cluster.onHost("client", requestCommand(hostAddresses[host], web, 30)));
-  expect(tally(answers)).toEqual([`web1 ${client}`, `web2 ${client}`]);
-  expect(answers).toHaveLength(30);
+  const responses = splitLines(await cluster.onHost("client", requestCommand(hostAddresses[host], web, 30)));
+  expect(tally(responses)).toEqual([`web1 ${client}`, `web2 ${client}`]);
+  expect(responses).toHaveLength(30);
 });
 
 test("serves published UDP ports", async () => {
   await Promise.all(["web1", "web2"].map((name) => startUdpEcho(cluster, name)));
-  const asker = `
+  const udpClientScript = `
     const answers = [];
     for (let count = 0; count < 20; count += 1) {
       const socket = require("dgram").createSocket("udp4");
@@ -111,20 +111,20 @@ test("serves published UDP ports", async () => {
       setTimeout(() => socket.close(), 5000).unref();
     }
     process.on("exit", () => console.log(answers.join("\\n")));`;
-  const answers = await until({ what: "UDP answers", timeoutMs: 20_000 }, async () => {
-    const output = await cluster.lab.exec("client", ["node", "-e", asker]);
+  const responses = await until({ what: "UDP answers", timeoutMs: 20_000 }, async () => {
+    const output = await cluster.lab.exec("client", ["node", "-e", udpClientScript]);
     const lines = splitLines(output.stdout.trim());
     return new Set(lines).size === 2 && lines.length === 20 ? lines : undefined;
   });
-  expect(tally(answers)).toEqual([`web1 ${client}`, `web2 ${client}`]);
+  expect(tally(responses)).toEqual([`web1 ${client}`, `web2 ${client}`]);
 });
 
 test("lets a node reach published ports on its own address, on loopback and on other nodes", async () => {
   const targets = ["127.0.0.1", hostAddresses.w1, hostAddresses.w2, hostAddresses.w3];
   for (const target of targets) {
-    const answers = splitLines(await cluster.onHost("w1", requestCommand(target, web, 20)));
-    expect({ target, servers: tally(answers.map(getServer)) }).toEqual({ target, servers: ["web1", "web2"] });
-    expect(answers).toHaveLength(20);
+    const responses = splitLines(await cluster.onHost("w1", requestCommand(target, web, 20)));
+    expect({ target, servers: tally(responses.map(getServer)) }).toEqual({ target, servers: ["web1", "web2"] });
+    expect(responses).toHaveLength(20);
   }
 });
 
@@ -283,10 +283,10 @@ test("fails no requests when the agents restart under load, even if one loses it
   const { requests, failures } = await load.stop();
   expect(requests).toBeGreaterThan(20);
   expect(failures).toBe(0);
-  const answers = await answered(31);
+  const responses = await answered(31);
   await cluster.inTask("rr1", "touch /stop");
   await named;
-  expect(tally(answers)).toEqual(["got web1 10.0.1.12", "got web2 10.0.1.12"]); // A bare "got" would indicate a failed request.
+  expect(tally(responses)).toEqual(["got web1 10.0.1.12", "got web2 10.0.1.12"]); // A bare "got" would indicate a failed request.
   // Containers started before the restart still receive updates.
   const tasks = base.tasks.map((task): PlannedTask => (task.name === "web2" ? { ...task, ready: false } : task));
   await cluster.apply({ ...base, tasks });
@@ -382,7 +382,7 @@ test("removes all state when the node leaves the swarm", async () => {
   for (const task of base.tasks) await cluster.docker(task.host, "rm", "-f", task.name);
   for (const host of hosts) expect(await cluster.agent(host).send({ kind: "teardown" })).not.toHaveProperty("error");
   for (const host of hosts) {
-    const look = [
+    const checks = [
       "ip -br link | grep -E 'mesh0|sk[gcp]'",
       "ip rule | grep fwmark",
       "ip route show table all | grep -E '10\\.200|5077'",
@@ -393,7 +393,7 @@ test("removes all state when the node leaves the swarm", async () => {
       "ls /run/docker/plugins",
       `ls -A ${cluster.lab.host(host).stateDirectory}/skein/network 2>/dev/null`,
     ];
-    expect({ host, left: await cluster.onHost(host, look.join("; ")) }).toEqual({ host, left: "" });
+    expect({ host, left: await cluster.onHost(host, checks.join("; ")) }).toEqual({ host, left: "" });
   }
 });
 

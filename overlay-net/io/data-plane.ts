@@ -168,7 +168,7 @@ class KernelDataPlane implements DataPlane {
       wireguard,
       host: this.#host,
       source: this.#source,
-      listen: (namespace, meshOf) => this.#resolver.listenIn(namespace, meshOf),
+      listen: (namespace, getMeshAddress) => this.#resolver.listenIn(namespace, getMeshAddress),
     });
     this.#mesh = new Mesh({ host: this.#host, wireguard, attached: () => this.#getAttachedVnis() });
     this.#ipv6 = new HostIpv6(this.#host, options);

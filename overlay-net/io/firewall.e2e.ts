@@ -54,8 +54,8 @@ const everywhere = async (): Promise<readonly (readonly string[])[]> =>
   Promise.all(hosts.map((host) => servers("client", `${address[host]}:${web}`)));
 const all = hosts.map(() => ["web1", "web2"]);
 
-async function waitForRecovery(what: string): Promise<void> {
-  await until({ what: `published ports after ${what}`, timeoutMs: 10_000 }, async () =>
+async function waitForRecovery(cause: string): Promise<void> {
+  await until({ what: `published ports after ${cause}`, timeoutMs: 10_000 }, async () =>
     (await everywhere()).every((names) => names.join() === "web1,web2"),
   );
 }
@@ -95,14 +95,14 @@ test("keeps default bridge containers working while Docker's rules are flushed",
   const ping = (): Promise<string> =>
     cluster.docker("w1", "run", "--rm", "busybox", "sh", "-c", `ping -c 1 -W 2 ${allowedClient} || :`);
   await cluster.docker("w1", "run", "-d", "--name", "plain", "-p", "8082:80", "busybox", "httpd", "-f", "-p", "80");
-  const asked = (): Promise<string> =>
+  const request = (): Promise<string> =>
     cluster.onHost("client", `curl -s -m 2 -o /dev/null http://${address.w1}:8082/; echo $?`);
-  expect(await asked()).toBe("0");
+  expect(await request()).toBe("0");
   await cluster.onHost("w1", "iptables -F");
   await until({ what: "outbound connectivity", timeoutMs: 10_000 }, async () =>
     (await ping()).includes("1 packets received"),
   );
-  expect(await asked()).toBe("0");
+  expect(await request()).toBe("0");
   await cluster.docker("w1", "rm", "-f", "plain");
 });
 

@@ -2,17 +2,17 @@ import { expect, test } from "vitest";
 import { awaitAll, runInParallel } from "./parallel.ts";
 
 test("runs all jobs within the concurrency limit and reports the first failure at the end", async () => {
-  let [now, most, done] = [0, 0, 0];
+  let [running, peak, done] = [0, 0, 0];
   const work = runInParallel([1, 2, 3, 4, 5], 2, async (item) => {
-    now += 1;
-    most = Math.max(most, now);
+    running += 1;
+    peak = Math.max(peak, running);
     await nextTick();
-    now -= 1;
+    running -= 1;
     done += 1;
     if (item === 2) throw new Error("two");
   });
   await expect(work).rejects.toThrow("two");
-  expect([most, done]).toEqual([2, 5]);
+  expect([peak, done]).toEqual([2, 5]);
   await expect(awaitAll([Promise.resolve(), Promise.reject(new Error("late"))])).rejects.toThrow("late");
 });
 

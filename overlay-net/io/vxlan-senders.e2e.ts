@@ -75,9 +75,9 @@ test("drops VXLAN frames from non-nodes even while the agent is down, and accept
 });
 
 test("does not filter another program's VXLAN on the same port", async () => {
-  const end = (own: string, local: string, remote: string): readonly string[] => [
+  const end = (address: string, local: string, remote: string): readonly string[] => [
     `link add vx9 type vxlan id 42 dstport 4789 local ${local} remote ${remote}`,
-    ...[`address add ${own}/24 dev vx9`, "link set vx9 up"],
+    ...[`address add ${address}/24 dev vx9`, "link set vx9 up"],
   ];
   await ip("w1", end("172.31.0.1", w1, client));
   await ip("client", end("172.31.0.2", client, w1));

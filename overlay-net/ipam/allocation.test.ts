@@ -25,12 +25,12 @@ describe("node indexes", () => {
     expect([0, 1, 2, 3, 7, 254, 255, 300, 8_000].map((last) => allocate(upTo(last)))).toEqual([
       1, 2, 3, 4, 8, 255, 256, 301, 8_001,
     ]);
-    let looks = 0;
+    let lookups = 0;
     allocateNodeIndex((slice) => {
-      looks += 1;
+      lookups += 1;
       return slice <= 5_000;
     });
-    expect(looks).toBeLessThan(30);
+    expect(lookups).toBeLessThan(30);
   });
 
   test("reuses freed indexes, at the latest when no others are left", () => {

@@ -79,7 +79,9 @@ test("routes IPv6 on a node only when it is needed", () => {
 
 test("keeps an MTU of 1280 on IPv6 interfaces when the path MTU is smaller", () => {
   expect(desired([network], 1_280).networks.get(network.id)?.mtu).toBe(1_280);
-  expect([desired([network]), desired([port])].map((one) => raiseMeshMtuForIpv6(one, 1_230))).toEqual([1_280, 1_230]);
+  expect([desired([network]), desired([port])].map((state) => raiseMeshMtuForIpv6(state, 1_230))).toEqual([
+    1_280, 1_230,
+  ]);
 });
 
 test("sends IPv6 clients only to the updated tasks while a service moves to a dual-stack network", () => {
@@ -99,11 +101,11 @@ test.each<[Partial<PortItem>, string, readonly string[]]>([
   [{ ipv6: "relay", on: ["127.0.0.1"] }, "fd99::1", []],
   [{ ipv6: "relay", backends: [] }, "fd99::1", []],
   [{ ipv6: "relay", protocol: "sctp" }, "fd99::1", []],
-])("for a port with %j on node %s, relays on %j", (more, dataPathAddress, addresses) => {
+])("for a port with %j on node %s, relays on %j", (overrides, dataPathAddress, addresses) => {
   const relayed = getRelayedPorts(
     desired([
       { ...self, dataPathAddress },
-      { ...port, ...more },
+      { ...port, ...overrides },
     ]),
     () => [...all, toMesh6("10.200.1.1")],
   );

@@ -94,13 +94,13 @@ describe("allocateAddress", () => {
   });
 
   test("checks only addresses in the IP range, regardless of the subnet size", () => {
-    const asked: string[] = [];
+    const checked: string[] = [];
     const request = { subnet: "10.0.0.0/8", gateway: "10.0.0.1", range: "10.9.2.0/30", nextHost: 2 };
     const search = (isTaken: boolean) =>
-      allocateAddress({ ...request, taken: (address) => asked.push(address) > 0 && isTaken });
+      allocateAddress({ ...request, taken: (address) => checked.push(address) > 0 && isTaken });
     expect(search(false)).toEqual({ address: "10.9.2.0/8", nextHost: 0x090201 });
     expect(search(true)).toBeUndefined();
-    expect(new Set(asked)).toEqual(new Set(["10.9.2.0", "10.9.2.1", "10.9.2.2", "10.9.2.3"]));
+    expect(new Set(checked)).toEqual(new Set(["10.9.2.0", "10.9.2.1", "10.9.2.2", "10.9.2.3"]));
   });
 
   test("returns a host address in the subnet for any start offset", () => {

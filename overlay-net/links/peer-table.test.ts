@@ -3,14 +3,14 @@ import { expect, test } from "vitest";
 import { getOverlayPeers, overlayLinks, planOverlaySetup } from "./overlay.ts";
 import { buildPeerTable, diffPeerTable, observePeerTable, type PeerTable } from "./peer-table.ts";
 
-const nothing: PeerTable = { neighbours: new Map(), tunnels: new Map(), bridged: new Set() };
+const emptyTable: PeerTable = { neighbours: new Map(), tunnels: new Map(), bridged: new Set() };
 const [one, other] = [
   { address: "10.0.1.3", mac: "02:42:0a:00:01:03", tunnel: "192.0.2.2" },
   { address: "10.0.1.4", mac: "02:42:0a:00:01:04", tunnel: "192.0.2.3" },
 ];
 
 test("adds a bridge neighbour entry and two VXLAN forwarding entries for a remote task", () => {
-  expect(diffPeerTable(nothing, [one], overlayLinks)).toEqual([
+  expect(diffPeerTable(emptyTable, [one], overlayLinks)).toEqual([
     { do: "replaceNeighbour", link: "br0", address: one.address, mac: one.mac },
     { do: "replaceTunnel", link: "vx0", mac: one.mac, to: one.tunnel },
     { do: "replaceForwarding", link: "vx0", mac: one.mac },
@@ -94,8 +94,8 @@ test("sets up an overlay once, and recreates its VXLAN when the node's address c
     dataPathPort: 4_789,
     wantedRole: "worker",
   } as unknown as Parameters<typeof planOverlaySetup>[1]; // Cast because ids are branded types.
-  const shape = { vni: 4_097, mtu: 1_450 };
-  const fresh = planOverlaySetup(shape, self, { namespace: "/x/n-app", links: [] });
+  const settings = { vni: 4_097, mtu: 1_450 };
+  const fresh = planOverlaySetup(settings, self, { namespace: "/x/n-app", links: [] });
   expect(fresh.before[1]).toEqual({ do: "addBridge", link: "br0", mac: "02:ff:00:10:01:03", mtu: 1_450 });
   const vxlan = { vni: 4_097, local: "192.0.2.1", port: 4_789 };
   expect(fresh.host).toEqual([{ do: "addVxlan", link: "vx0", mtu: 1_450, namespace: "/x/n-app", ...vxlan }]);
@@ -104,8 +104,12 @@ test("sets up an overlay once, and recreates its VXLAN when the node's address c
     { ...link, name: "br0" },
     { ...link, name: "vx0", vxlan },
   ];
-  expect(planOverlaySetup(shape, self, { namespace: "/x/n-app", links })).toEqual({ before: [], host: [], after: [] });
-  const moved = planOverlaySetup(shape, { ...self, dataPathAddress: "192.0.2.9" }, { namespace: "/x/n-app", links });
+  expect(planOverlaySetup(settings, self, { namespace: "/x/n-app", links })).toEqual({
+    before: [],
+    host: [],
+    after: [],
+  });
+  const moved = planOverlaySetup(settings, { ...self, dataPathAddress: "192.0.2.9" }, { namespace: "/x/n-app", links });
   expect(moved.before).toEqual([{ do: "deleteLink", link: "vx0" }]);
   expect(moved.host).toHaveLength(1);
 });

@@ -13,7 +13,7 @@ const hourMs = 3_600_000;
 function run(
   nodes: LivenessTracker,
   span: readonly [number, number],
-  answers: (slice: number, now: number) => boolean,
+  responds: (slice: number, now: number) => boolean,
 ) {
   const changes: string[] = [];
   const open: { readonly slice: number; readonly at: number; readonly result: "answered" | "missed" }[] = [];
@@ -22,7 +22,7 @@ function run(
   for (let now = span[0]; now < span[1]; ) {
     for (const slice of nodes.takeDueProbes(now)) {
       questions += 1;
-      const isAnswered = answers(slice, now);
+      const isAnswered = responds(slice, now);
       open.push({ slice, at: isAnswered ? now + 1 : now + probeTimeoutMs, result: isAnswered ? "answered" : "missed" });
     }
     open.sort((left, right) => left.at - right.at);
@@ -122,7 +122,7 @@ describe("backend filtering", () => {
       ],
     ]),
   };
-  const ways = ({ ports, networks }: DesiredDataPlane) => [
+  const listBackends = ({ ports, networks }: DesiredDataPlane) => [
     ...ports.map((port) => port.backends.map(({ taskId }) => taskId).join()),
     networks
       .get(network)
@@ -134,8 +134,8 @@ describe("backend filtering", () => {
     expect(withoutUnresponsive(desired, new Set())).toBe(desired);
   });
   test("skips tasks on unresponsive nodes unless no other task is left", () => {
-    expect(ways(withoutUnresponsive(desired, new Set([2])))).toEqual(["t1,t3", "t2", "t1,t3"]);
-    expect(ways(withoutUnresponsive(desired, new Set([2, 3])))).toEqual(["t1", "t2", "t1"]);
+    expect(listBackends(withoutUnresponsive(desired, new Set([2])))).toEqual(["t1,t3", "t2", "t1,t3"]);
+    expect(listBackends(withoutUnresponsive(desired, new Set([2, 3])))).toEqual(["t1", "t2", "t1"]);
   });
   test("keeps the forwarding entries for tasks on unresponsive nodes", () => {
     const { networks } = withoutUnresponsive(desired, new Set([2]));

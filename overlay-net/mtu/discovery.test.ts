@@ -2,8 +2,8 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { getClusterMtu, searchMtu, selectProbePeers } from "./discovery.ts";
 
-function found(arrives: (size: number) => boolean, most: number, before?: number) {
-  const search = searchMtu(most, before);
+function runSearch(arrives: (size: number) => boolean, maxMtu: number, before?: number) {
+  const search = searchMtu(maxMtu, before);
   let [burst, packets] = [search.next(), 0];
   for (; burst.done !== true; burst = search.next(burst.value.filter(arrives))) packets += burst.value.length;
   return { mtu: burst.value, packets };
@@ -16,20 +16,21 @@ test("finds the exact path MTU regardless of the previous value", () => {
       size,
       size,
       size,
-      (path, most, before) => found((one) => one <= path, most, before).mtu === Math.min(path, most),
+      (path, maxMtu, before) =>
+        runSearch((candidate) => candidate <= path, maxMtu, before).mtu === Math.min(path, maxMtu),
     ),
   );
 });
 
 test("needs one packet for an unchanged path, and three if its MTU is below the interface's", () => {
-  expect(found(() => true, 1_500)).toEqual({ mtu: 1_500, packets: 1 });
-  expect(found((size) => size <= 1_420, 1_500, 1_420)).toEqual({ mtu: 1_420, packets: 3 });
+  expect(runSearch(() => true, 1_500)).toEqual({ mtu: 1_500, packets: 1 });
+  expect(runSearch((size) => size <= 1_420, 1_500, 1_420)).toEqual({ mtu: 1_420, packets: 3 });
 });
 
 test("does not mistake an unresponsive peer or 33% packet loss for a low MTU", () => {
-  expect(found(() => false, 1_500).mtu).toBeUndefined();
+  expect(runSearch(() => false, 1_500).mtu).toBeUndefined();
   const randoms = fc.sample(fc.noBias(fc.nat(2)), { seed: 1, numRuns: 20_000 });
-  const results = Array.from({ length: 1_000 }, () => found(() => randoms.pop() !== 0, 1_500).mtu);
+  const results = Array.from({ length: 1_000 }, () => runSearch(() => randoms.pop() !== 0, 1_500).mtu);
   expect(new Set(results)).toEqual(new Set([1_500]));
 });
 

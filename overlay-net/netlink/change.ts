@@ -371,8 +371,12 @@ const kernelProtocol = 2;
 function buildRuleParts(change: MarkRule & { readonly do: string }): MessageParts {
   const { do: action, priority, mark, mask, from, table = 0, isBlackhole, unmarkedGoto, family = 4 } = change;
   const bytes = new Uint8Array(12);
-  const verdict = isBlackhole ? ruleAction.blackhole : unmarkedGoto === undefined ? ruleAction.lookup : ruleAction.goto;
-  bytes.set([kernelFamily[family], 0, 0, 0, table < 256 ? table : 0, 0, 0, verdict]);
+  const ruleType = isBlackhole
+    ? ruleAction.blackhole
+    : unmarkedGoto === undefined
+      ? ruleAction.lookup
+      : ruleAction.goto;
+  bytes.set([kernelFamily[family], 0, 0, 0, table < 256 ? table : 0, 0, 0, ruleType]);
   if (unmarkedGoto !== undefined) toDataView(bytes).setUint32(8, invertMatch, true);
   return {
     type: action === "addRule" ? types.newRule : types.deleteRule,

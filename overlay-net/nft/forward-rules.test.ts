@@ -8,9 +8,9 @@ const accepts = [
   "-A SKEIN-FORWARD -m devgroup --dst-group 0x4d -j ACCEPT",
 ];
 const docker = ["-P FORWARD DROP", "-N DOCKER-USER", "-A FORWARD -j DOCKER-USER"];
-const ours = "-A FORWARD -j SKEIN-FORWARD";
-const dockers = "-A FORWARD -j DOCKER-FORWARD";
-const own = ["-N SKEIN-FORWARD", ...accepts];
+const skeinJump = "-A FORWARD -j SKEIN-FORWARD";
+const dockerJump = "-A FORWARD -j DOCKER-FORWARD";
+const skeinChain = ["-N SKEIN-FORWARD", ...accepts];
 
 /** Applies the change as iptables-restore does, and returns the FORWARD chain. */
 function forwardAfter(rules: readonly string[]): readonly string[] {
@@ -24,35 +24,35 @@ function forwardAfter(rules: readonly string[]): readonly string[] {
 }
 
 test("accepts Skein's packets right after the administrator's rules", () => {
-  const rules = [...docker, dockers, "-A FORWARD -j REJECT"];
+  const rules = [...docker, dockerJump, "-A FORWARD -j REJECT"];
   expect(forwardAfter(rules)).toEqual(["-j DOCKER-USER", "-j SKEIN-FORWARD", "-j DOCKER-FORWARD", "-j REJECT"]);
   expect(planForwardRules(rules)).toContain([":SKEIN-FORWARD - [0:0]", ...accepts].join("\n"));
 });
 
 test("changes nothing when the rules are already correct", () => {
-  expect(planForwardRules([...docker, ours, dockers, ...own])).toBeUndefined();
+  expect(planForwardRules([...docker, skeinJump, dockerJump, ...skeinChain])).toBeUndefined();
 });
 
 test("moves Skein's jump back after DOCKER-USER when the engine inserts its rules first", () => {
   const [policy = "", chain = "", jump = ""] = docker;
-  expect(forwardAfter([policy, chain, ours, jump, ...own])).toEqual(["-j DOCKER-USER", "-j SKEIN-FORWARD"]);
-  const far = [policy, chain, jump, "-A FORWARD -j REJECT", ours, ours, ...own];
+  expect(forwardAfter([policy, chain, skeinJump, jump, ...skeinChain])).toEqual(["-j DOCKER-USER", "-j SKEIN-FORWARD"]);
+  const far = [policy, chain, jump, "-A FORWARD -j REJECT", skeinJump, skeinJump, ...skeinChain];
   expect(forwardAfter(far)).toEqual(["-j DOCKER-USER", "-j SKEIN-FORWARD", "-j REJECT"]);
 });
 
 test("restores the jump to DOCKER-USER after a flush", () => {
   const flushed = ["-P FORWARD DROP", "-N DOCKER-USER", "-N SKEIN-FORWARD"];
   expect(forwardAfter(flushed)).toEqual(["-j DOCKER-USER", "-j SKEIN-FORWARD"]);
-  expect(forwardAfter([...flushed, ours, ...accepts])[0]).toBe("-j DOCKER-USER");
+  expect(forwardAfter([...flushed, skeinJump, ...accepts])[0]).toBe("-j DOCKER-USER");
 });
 
 test("accepts default bridge traffic only while Docker's rules are missing", () => {
   const bridge = "-A SKEIN-FORWARD -i docker0 ! -o br-+ -j ACCEPT";
-  expect(planForwardRules([...docker, ours, ...own])).toContain(bridge);
-  const filled = (planForwardRules([...docker, ours, ...own]) ?? "").split("\n");
+  expect(planForwardRules([...docker, skeinJump, ...skeinChain])).toContain(bridge);
+  const filled = (planForwardRules([...docker, skeinJump, ...skeinChain]) ?? "").split("\n");
   const served = filled.filter((line) => line.startsWith("-A SKEIN-FORWARD "));
-  expect(planForwardRules([...docker, ours, ...served])).toBeUndefined();
-  expect(planForwardRules([...docker, ours, dockers, ...served])).not.toContain("docker0");
+  expect(planForwardRules([...docker, skeinJump, ...served])).toBeUndefined();
+  expect(planForwardRules([...docker, skeinJump, dockerJump, ...served])).not.toContain("docker0");
 });
 
 test("overrides only the policy when Docker's chains do not exist", () => {
@@ -64,9 +64,9 @@ test("overrides only the policy when Docker's chains do not exist", () => {
 });
 
 test("removes rules that an older version left in DOCKER-USER", () => {
-  const former = "-A DOCKER-USER -m devgroup --src-group 0x4d -j ACCEPT";
-  const users = "-A DOCKER-USER -i mesh0 -s 192.0.2.1/32 -j ACCEPT";
-  const rules = [...docker, ours, ...own, former, users];
+  const legacyRule = "-A DOCKER-USER -m devgroup --src-group 0x4d -j ACCEPT";
+  const userRule = "-A DOCKER-USER -i mesh0 -s 192.0.2.1/32 -j ACCEPT";
+  const rules = [...docker, skeinJump, ...skeinChain, legacyRule, userRule];
   expect(planForwardRules(rules)).toContain("\n-D DOCKER-USER -m devgroup --src-group 0x4d -j ACCEPT\n");
   expect(planForwardRules(rules)).not.toContain("192.0.2.1");
   expect(planForwardRulesRemoval(rules)).toContain("\n-D DOCKER-USER -m devgroup --src-group 0x4d -j ACCEPT\n");
@@ -74,6 +74,6 @@ test("removes rules that an older version left in DOCKER-USER", () => {
 
 test("keeps other programs' rules on removal", () => {
   const lines = ["*filter", "-D FORWARD -j SKEIN-FORWARD", "-F SKEIN-FORWARD", "-X SKEIN-FORWARD", "COMMIT", ""];
-  expect(planForwardRulesRemoval([...docker, ours, ...own])).toBe(lines.join("\n"));
+  expect(planForwardRulesRemoval([...docker, skeinJump, ...skeinChain])).toBe(lines.join("\n"));
   expect(planForwardRulesRemoval(docker)).toBeUndefined();
 });

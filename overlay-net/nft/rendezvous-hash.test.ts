@@ -12,8 +12,10 @@ test("distributes clients about evenly across backends", () => {
 
 test("keeps the clients of all other backends in place when one backend is removed, regardless of its position", () => {
   const owners = assignBuckets(backends).map((owner) => backends[owner]);
-  const gone = backends[3];
-  const left = backends.filter((backend) => backend !== gone).reverse();
-  const moved = assignBuckets(left).filter((owner, share) => left[owner] !== owners[share] && owners[share] !== gone);
+  const removed = backends[3];
+  const remaining = backends.filter((backend) => backend !== removed).reverse();
+  const moved = assignBuckets(remaining).filter(
+    (owner, bucket) => remaining[owner] !== owners[bucket] && owners[bucket] !== removed,
+  );
   expect(moved).toEqual([]);
 });

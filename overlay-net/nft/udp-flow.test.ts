@@ -13,7 +13,7 @@ const self: SelfItem = {
   dataPathPort: 4_789,
   wantedRole: "worker",
 };
-const syslog = portOf(514, ["10.200.1.5", "10.200.2.5"]);
+const syslog = makePort(514, ["10.200.1.5", "10.200.2.5"]);
 
 test.each([
   ["to a ready task is not stale", 514, "10.200.2.5:5140", false],
@@ -35,7 +35,7 @@ test("ignores outbound flows that only pass through the host, regardless of port
 });
 
 test("considers only flows to virtual IPs inside a container", () => {
-  const isStale = isStaleInContainer([serviceOf("10.0.1.100", ["10.0.1.10"]), serviceOf("10.0.1.101", [])]);
+  const isStale = isStaleInContainer([makeService("10.0.1.100", ["10.0.1.10"]), makeService("10.0.1.101", [])]);
   expect(isStale({ address: "10.0.1.100", backend: "10.0.1.10" })).toBe(false);
   expect(isStale({ address: "10.0.1.100", backend: "10.0.1.11" })).toBe(true);
   expect(isStale({ address: "10.0.1.101", backend: "10.0.1.11" })).toBe(true);
@@ -43,8 +43,8 @@ test("considers only flows to virtual IPs inside a container", () => {
 });
 
 test("reports possible stale flows in a container only when a backend is removed", () => {
-  const [one, two] = [serviceOf("10.0.1.100", ["10.0.1.10"]), serviceOf("10.0.1.100", ["10.0.1.10", "10.0.1.11"])];
-  expect(removesBackend([one], [two, serviceOf("10.0.1.101", ["10.0.1.12"])])).toBe(false);
+  const [one, two] = [makeService("10.0.1.100", ["10.0.1.10"]), makeService("10.0.1.100", ["10.0.1.10", "10.0.1.11"])];
+  expect(removesBackend([one], [two, makeService("10.0.1.101", ["10.0.1.12"])])).toBe(false);
   expect(removesBackend([two], [one])).toBe(true);
 });
 
@@ -66,15 +66,15 @@ test.each([
 ])("decides whether a container's rule update can be deferred for %s: %j, %j", (_, before, after, expected) => {
   const addresses = ["10.0.1.10", "10.0.1.11"];
   const services = (list: typeof before) =>
-    list.map(([address, count]) => serviceOf(String(address), addresses.slice(0, Number(count))));
+    list.map(([address, count]) => makeService(String(address), addresses.slice(0, Number(count))));
   expect(onlyAddsBackends(services(before), services(after))).toBe(expected);
 });
 
-function portOf(publishedPort: number, addresses: readonly string[]): PortItem {
+function makePort(publishedPort: number, addresses: readonly string[]): PortItem {
   const backends = addresses.map((address) => ({ taskId: asId<"task">(address), address, port: 5_140 }));
   return { kind: "port", protocol: "udp", publishedPort, mode: "ingress", serviceId: asId("s-log"), backends };
 }
 
-function serviceOf(address: string, addresses: readonly string[]) {
+function makeService(address: string, addresses: readonly string[]) {
   return { address, backends: addresses.map((backend) => ({ address: backend })) };
 }

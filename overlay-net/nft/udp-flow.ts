@@ -26,7 +26,7 @@ export function isStaleOnHost(
   hostAddresses: ReadonlySet<string>,
 ): (flow: UdpFlow) => boolean {
   const mesh = getMeshSubnets(desired).map(parseSubnet);
-  return isStaleFor(desired.ports, hostAddresses, (backend) =>
+  return createStalePredicate(desired.ports, hostAddresses, (backend) =>
     mesh.some((subnet) => contains(subnet, parseAddress(backend))),
   );
 }
@@ -36,10 +36,10 @@ export function isStaleOnHost6(
   ports: DesiredDataPlane["ports"],
   hostAddresses: ReadonlySet<string>,
 ): (flow: UdpFlow) => boolean {
-  return isStaleFor(ports, hostAddresses, isOnMesh6);
+  return createStalePredicate(ports, hostAddresses, isOnMesh6);
 }
 
-function isStaleFor(
+function createStalePredicate(
   ports: DesiredDataPlane["ports"],
   hostAddresses: ReadonlySet<string>,
   isMesh: (address: string) => boolean,

@@ -5,14 +5,14 @@ import type { PeerItem, SelfItem } from "../../model/task/assignment.ts";
 import { buildWireguardPeers, diffConfig, parseDump, type WireguardConfig } from "./config.ts";
 import { isNextToRotate, withKnownEncryption } from "./tunnel.ts";
 
-function node(slice: number, more: Partial<PeerEncryption> = {}, dataPathAddress = `192.0.2.${slice}`): PeerItem {
-  const wireguard = { publicKey: `key${slice}`, ...more };
+function node(slice: number, overrides: Partial<PeerEncryption> = {}, dataPathAddress = `192.0.2.${slice}`): PeerItem {
+  const wireguard = { publicKey: `key${slice}`, ...overrides };
   return { kind: "peer", nodeId: asId(`n${slice}`), slice, dataPathAddress, wireguard };
 }
 
 function buildConfig(...nodes: PeerItem[]): WireguardConfig {
-  const own = { port: 4790, translatedTo: "203.0.113.1", presharedKeyWith: () => "shared" };
-  return { privateKey: "private", port: 4790, peers: buildWireguardPeers(nodes, own) };
+  const local = { port: 4790, translatedTo: "203.0.113.1", presharedKeyWith: () => "shared" };
+  return { privateKey: "private", port: 4790, peers: buildWireguardPeers(nodes, local) };
 }
 
 const learned = parseDump("private\tpublic\t4790\toff\nkey2\tshared\t203.0.113.9:61000\t240.0.0.2/32\t17\t0\t0\t25\n");

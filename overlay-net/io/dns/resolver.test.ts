@@ -23,8 +23,8 @@ const isRoot = process.getuid?.() === 0;
 const directory = mkdtempSync(join(tmpdir(), "skein-resolver-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-const [own, upstream] = ["127.0.0.61", "127.0.0.62"];
-const [task, neighbour, confined, stranger] = ["127.0.0.63", "127.0.0.64", "127.0.0.65", "127.0.0.66"];
+const [resolverAddress, upstream] = ["127.0.0.61", "127.0.0.62"];
+const [task, neighbour, confined, unknownClient] = ["127.0.0.63", "127.0.0.64", "127.0.0.65", "127.0.0.66"];
 const app = asId<"network">("n-app");
 const makeTask = (gatewayAddress: string) => ({
   id: asId<"task">(gatewayAddress),
@@ -39,7 +39,7 @@ const addresses = new Map([
   ["tasks.web", many],
 ]);
 const zone: Zone = {
-  self: own,
+  self: resolverAddress,
   tasks: new Map([task, neighbour, confined].map((address) => [address, makeTask(address)])),
   networks: new Map([[app, { name: "app", addresses, pointers: new Map() }]]),
 };
@@ -55,9 +55,9 @@ beforeEach(async () => {
   assigned = Promise.withResolvers();
   const resolvConf = join(directory, "resolv.conf");
   writeFileSync(resolvConf, `nameserver ${upstream}\n`);
-  const nothing = { isSkeinResolver: () => false, ready: () => Promise.resolve(), hasOtherEgress: () => false };
-  resolver = new Resolver({ resolvConf, zone: () => assigned.promise, ...nothing });
-  await resolver.listen(own, [53]);
+  const stubs = { isSkeinResolver: () => false, ready: () => Promise.resolve(), hasOtherEgress: () => false };
+  resolver = new Resolver({ resolvConf, zone: () => assigned.promise, ...stubs });
+  await resolver.listen(resolverAddress, [53]);
   server = await udp(upstream);
 });
 afterEach(async () => {
@@ -69,12 +69,12 @@ afterEach(async () => {
 describe.runIf(isRoot)("name resolution", () => {
   test("forwards external queries only for tasks and the node itself", async () => {
     assigned.resolve(zone);
-    const asked: string[] = [];
+    const forwarded: string[] = [];
     server.on("message", (message, { port, address }) => {
-      asked.push(nameIn(message));
+      forwarded.push(getQueryName(message));
       server.send(encode({ ...decode(message), type: "response" }), port, address);
     });
-    const codes = [task, own, confined, stranger].map(async (from, index) => {
+    const codes = [task, resolverAddress, confined, unknownClient].map(async (from, index) => {
       const client = await udp(from);
       return [await queryResponseCode(client, `x${index}.example`), await queryResponseCode(client, "web")];
     });
@@ -84,16 +84,16 @@ describe.runIf(isRoot)("name resolution", () => {
       ["NXDOMAIN", "NOERROR"],
       ["REFUSED", "REFUSED"],
     ]);
-    expect(asked.sort()).toEqual(["web", "x0.example", "x1.example"]);
+    expect(forwarded.sort()).toEqual(["web", "x0.example", "x1.example"]);
   });
 
   test("holds a query until the first assignments arrive", async () => {
-    const asked = queryResponseCode(await udp(task), "web");
-    const complaint = await udp(neighbour);
-    complaint.send(Buffer.alloc(12), 53, own);
-    await once(complaint, "message"); // Both queries have arrived.
+    const forwarded = queryResponseCode(await udp(task), "web");
+    const malformedClient = await udp(neighbour);
+    malformedClient.send(Buffer.alloc(12), 53, resolverAddress);
+    await once(malformedClient, "message"); // Both queries have arrived.
     assigned.resolve(zone);
-    expect(await asked).toBe("NOERROR");
+    expect(await forwarded).toBe("NOERROR");
   });
 });
 
@@ -101,36 +101,36 @@ describe.runIf(isRoot)("with an unresponsive nameserver", () => {
   test("refuses a task's queries over the per-task limit and still forwards another task's queries", async () => {
     assigned.resolve(zone);
     const client = await udp(task);
-    const asked: string[] = [];
+    const forwarded: string[] = [];
     const responses: string[] = [];
     let arrived = Promise.withResolvers<void>();
     const note = (names: string[]) => (message: Buffer) => {
-      names.push(nameIn(message));
+      names.push(getQueryName(message));
       arrived.resolve();
     };
-    server.on("message", note(asked));
+    server.on("message", note(forwarded));
     client.on("message", note(responses));
     // Sends queries one at a time, because a burst of datagrams could be dropped.
     for (let count = 0; responses.length < 20; count += 1) {
       arrived = Promise.withResolvers();
-      client.send(sendQuery(`x${count}.example`), 53, own);
+      client.send(encodeQuery(`x${count}.example`), 53, resolverAddress);
       await arrived.promise;
     }
     const sockets = process.getActiveResourcesInfo().filter((name) => name === "UDPWrap");
     expect(sockets.length).toBeLessThanOrEqual(limits.dnsQueriesPerTaskMax + 5);
-    const beside = await udp(neighbour);
-    beside.send(sendQuery("beside.example"), 53, own);
-    while (asked.at(-1) !== "beside.example") await once(server, "message");
-    expect(await queryResponseCode(beside, "web")).toBe("NOERROR");
+    const otherClient = await udp(neighbour);
+    otherClient.send(encodeQuery("beside.example"), 53, resolverAddress);
+    while (forwarded.at(-1) !== "beside.example") await once(server, "message");
+    expect(await queryResponseCode(otherClient, "web")).toBe("NOERROR");
   });
 
   test("aborts in-flight queries on close", async () => {
     assigned.resolve(zone);
     const client = await udp(task);
-    client.send(sendQuery("x.example"), 53, own);
+    client.send(encodeQuery("x.example"), 53, resolverAddress);
     await once(server, "message");
     await resolver.close();
-    await resolver.listen(own, [53]);
+    await resolver.listen(resolverAddress, [53]);
     expect(await queryResponseCode(client, "web")).toBe("NOERROR");
   });
 });
@@ -138,13 +138,13 @@ describe.runIf(isRoot)("with an unresponsive nameserver", () => {
 describe.runIf(isRoot)("over TCP", () => {
   test("stops reading from a client that does not read its responses", async () => {
     assigned.resolve(zone);
-    const question = frameMessage(sendQuery("tasks.web"));
-    const questions = Buffer.concat(Array<Uint8Array>(200_000).fill(question)); // The responses would total 3 GB.
+    const query = frameMessage(encodeQuery("tasks.web"));
+    const questions = Buffer.concat(Array<Uint8Array>(200_000).fill(query)); // The responses would total 3 GB.
     const before = process.memoryUsage().rss;
     const streams = [await tcp(task), await tcp(task), await tcp(task)];
     for (const stream of streams) stream.write(questions);
-    const beside = await udp(neighbour);
-    for (let count = 0; count < 2_000; count += 1) await queryResponseCode(beside, "web"); // Long enough for the resolver to stop reading.
+    const otherClient = await udp(neighbour);
+    for (let count = 0; count < 2_000; count += 1) await queryResponseCode(otherClient, "web"); // Long enough for the resolver to stop reading.
     expect(process.memoryUsage().rss - before).toBeLessThan(100_000_000);
     for (const stream of streams) {
       const sizes: number[] = [];
@@ -159,7 +159,7 @@ describe.runIf(isRoot)("over TCP", () => {
     assigned.resolve(zone);
     const stream = await tcp(task);
     const names = Array.from({ length: 50 }, (_, index) => (index % 2 === 0 ? "web" : "tasks.web"));
-    stream.end(Buffer.concat(names.map((name) => frameMessage(sendQuery(name)))));
+    stream.end(Buffer.concat(names.map((name) => frameMessage(encodeQuery(name)))));
     const frames = new FrameReader();
     const answers: Packet[] = [];
     for await (const chunk of stream as AsyncIterable<Buffer>) {
@@ -176,9 +176,9 @@ describe.runIf(isRoot)("over TCP", () => {
     const next = await tcp(task);
     next.resume();
     await once(next, "end");
-    const beside = await tcp(neighbour);
-    beside.write(frameMessage(sendQuery("web")));
-    expect(await once(beside, "data")).toBeDefined();
+    const otherClient = await tcp(neighbour);
+    otherClient.write(frameMessage(encodeQuery("web")));
+    expect(await once(otherClient, "data")).toBeDefined();
   });
 });
 
@@ -191,7 +191,7 @@ describe.runIf(isRoot)("malformed input", () => {
       fc.asyncProperty(broken, async (messages) => {
         const stream = await tcp(confined);
         for (const message of messages) {
-          client.send(message, 53, own);
+          client.send(message, 53, resolverAddress);
           stream.write(frameMessage(message));
         }
         stream.end();
@@ -207,8 +207,8 @@ describe.runIf(isRoot)("malformed input", () => {
     // Perl can send raw packets and is installed on every Debian system. This is a UDP header from port 0 to port 53,
     // without a checksum.
     const script = `use Socket; socket(my $s, PF_INET, SOCK_RAW, 17) or die $!;
-      bind($s, sockaddr_in(0, inet_aton("${task}"))) or die $!; my $m = pack("H*", "${sendQuery("web").toString("hex")}");
-      send($s, pack("n4", 0, 53, 8 + length($m), 0) . $m, 0, sockaddr_in(0, inet_aton("${own}"))) or die $!;`;
+      bind($s, sockaddr_in(0, inet_aton("${task}"))) or die $!; my $m = pack("H*", "${encodeQuery("web").toString("hex")}");
+      send($s, pack("n4", 0, 53, 8 + length($m), 0) . $m, 0, sockaddr_in(0, inet_aton("${resolverAddress}"))) or die $!;`;
     await run(["perl", "-e", script]);
     expect(await queryResponseCode(await udp(task), "web")).toBe("NOERROR");
   });
@@ -222,26 +222,26 @@ async function udp(address: string): Promise<Socket> {
 }
 
 async function tcp(localAddress: string): Promise<Stream> {
-  const stream = connect({ host: own, port: 53, localAddress, allowHalfOpen: true });
+  const stream = connect({ host: resolverAddress, port: 53, localAddress, allowHalfOpen: true });
   clients.push(stream);
   stream.on("error", () => {}); // The resolver eventually destroys the connection.
   await once(stream, "connect");
   return stream;
 }
 
-function sendQuery(name: string): Buffer {
+function encodeQuery(name: string): Buffer {
   return encode({ type: "query", id: 7, questions: [{ name, type: "A" }] });
 }
 
-function nameIn(message: Buffer): string {
+function getQueryName(message: Buffer): string {
   return decode(message).questions?.[0]?.name ?? "";
 }
 
 /** Sends a query and returns its response code, skipping responses to other queries. */
 async function queryResponseCode(client: Socket, name: string): Promise<unknown> {
-  client.send(sendQuery(name), 53, own);
+  client.send(encodeQuery(name), 53, resolverAddress);
   for (;;) {
     const [message] = (await once(client, "message")) as [Buffer];
-    if (message.length > 12 && nameIn(message) === name) return (decode(message) as { rcode?: string }).rcode;
+    if (message.length > 12 && getQueryName(message) === name) return (decode(message) as { rcode?: string }).rcode;
   }
 }

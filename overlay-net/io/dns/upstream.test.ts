@@ -51,18 +51,18 @@ describe.runIf(isRoot)("in an isolated network namespace", () => {
       both.slice(0, 1),
       "127.0.0.53",
     ],
-  ])("%s", async (_, setup, host, answering, from) => {
+  ])("%s", async (_, setup, host, responders, from) => {
     const [resolvConf, systemd] = [join(directory, "host.conf"), join(directory, "systemd.conf")];
     writeFileSync(resolvConf, host);
     writeFileSync(systemd, "nameserver 127.0.0.9");
-    const program = [
+    const command = [
       process.execPath,
       fileURLToPath(new URL("../test/isolated-query.ts", import.meta.url)),
       resolvConf,
       systemd,
-      ...answering,
+      ...responders,
     ];
-    expect(await run(["unshare", "--net", "sh", "-c", `${setup} && exec "$@"`, "sh", ...program])).toBe(from);
+    expect(await run(["unshare", "--net", "sh", "-c", `${setup} && exec "$@"`, "sh", ...command])).toBe(from);
   });
 });
 
@@ -77,24 +77,24 @@ describe.runIf(isRoot)("with multiple nameservers", () => {
       await nameserver("127.0.0.76", () => errorResponse(code)),
       await nameserver("127.0.0.77", () => response),
     ];
-    expect(await ask(["127.0.0.76", "127.0.0.77"], "udp")).toEqual(response);
-    expect(await ask(["127.0.0.76"], "udp")).toEqual(errorResponse(code)); // The client receives this response if there is no better one.
+    expect(await sendQuery(["127.0.0.76", "127.0.0.77"], "udp")).toEqual(response);
+    expect(await sendQuery(["127.0.0.76"], "udp")).toEqual(errorResponse(code)); // The client receives this response if there is no better one.
     for (const socket of [first, second]) socket.close();
   });
 
   test("moves a nameserver to the end once it is known to be unresponsive", async () => {
-    const asked: string[] = [];
+    const queried: string[] = [];
     const noted = (address: string, reply?: Buffer) =>
       nameserver(address, () => {
-        asked.push(address);
+        queried.push(address);
         return reply;
       });
     const sockets = [await noted("127.0.0.76"), await noted("127.0.0.77", response)];
-    const memory = new NameserverHealth();
+    const health = new NameserverHealth();
     for (let count = 0; count < 4; count += 1) {
-      expect(await ask(["127.0.0.76", "127.0.0.77"], "udp", { health: memory })).toBeDefined();
+      expect(await sendQuery(["127.0.0.76", "127.0.0.77"], "udp", { health })).toBeDefined();
     }
-    expect(asked).toEqual([...Array(3).fill(["127.0.0.76", "127.0.0.77"]).flat(), "127.0.0.77"]);
+    expect(queried).toEqual([...Array(3).fill(["127.0.0.76", "127.0.0.77"]).flat(), "127.0.0.77"]);
     for (const socket of sockets) socket.close();
   });
 
@@ -103,9 +103,9 @@ describe.runIf(isRoot)("with multiple nameservers", () => {
       await nameserver("127.0.0.76", () => errorResponse(5)),
       await nameserver("127.0.0.77", () => response),
     ];
-    const memory = new NameserverHealth();
-    expect(await ask(["127.0.0.76"], "udp", { health: memory })).toEqual(errorResponse(5));
-    expect(await ask(["127.0.0.77"], "udp", { health: memory })).toEqual(response);
+    const health = new NameserverHealth();
+    expect(await sendQuery(["127.0.0.76"], "udp", { health })).toEqual(errorResponse(5));
+    expect(await sendQuery(["127.0.0.77"], "udp", { health })).toEqual(response);
     for (const socket of sockets) socket.close();
   });
 });
@@ -113,13 +113,13 @@ describe.runIf(isRoot)("with multiple nameservers", () => {
 test.runIf(isRoot)("resends a lost datagram", async () => {
   let count = 0;
   const socket = await nameserver("127.0.0.78", () => (++count === 2 ? response : undefined));
-  expect(await ask("127.0.0.78", "udp")).toEqual(response);
+  expect(await sendQuery("127.0.0.78", "udp")).toEqual(response);
   socket.close();
 });
 
 test.runIf(isRoot)("falls back to UDP when a nameserver does not support TCP", async () => {
   const socket = await nameserver("127.0.0.79", () => response);
-  expect(await ask("127.0.0.79", "tcp")).toEqual(response);
+  expect(await sendQuery("127.0.0.79", "tcp")).toEqual(response);
   socket.close();
 });
 
@@ -131,7 +131,9 @@ test.runIf(isRoot)("ignores responses that do not match the query or come from a
         server.send(reply, port, address);
     });
   });
-  expect(Buffer.from((await ask("127.0.0.71", "udp")) ?? []).subarray(response.length)).toEqual(Buffer.from("own"));
+  expect(Buffer.from((await sendQuery("127.0.0.71", "udp")) ?? []).subarray(response.length)).toEqual(
+    Buffer.from("own"),
+  );
   for (const socket of [server, other]) socket.close();
 });
 
@@ -148,29 +150,29 @@ test.runIf(isRoot)(
     server.listen(53, "127.0.0.73");
     await once(server, "listening");
     const closed = once(server, "close");
-    expect(Buffer.from((await ask("127.0.0.73", "tcp")) ?? [])).toEqual(response);
+    expect(Buffer.from((await sendQuery("127.0.0.73", "tcp")) ?? [])).toEqual(response);
     await closed;
   },
 );
 
 test.runIf(isRoot).each(["udp", "tcp"] as const)(
   "stops waiting and closes its sockets when aborted (%s)",
-  async (how) => {
+  async (protocol) => {
     const silent = await listen("127.0.0.74");
     const server = createServer().listen(53, "127.0.0.74");
     await once(server, "listening");
-    const given = new AbortController();
-    const asked = ask("127.0.0.74", how, { signal: given.signal });
-    await (how === "udp" ? once(silent, "message") : once(server, "connection"));
-    given.abort(new Error("aborted by the test"));
-    await expect(asked).rejects.toThrow("aborted by the test");
+    const controller = new AbortController();
+    const queried = sendQuery("127.0.0.74", protocol, { signal: controller.signal });
+    await (protocol === "udp" ? once(silent, "message") : once(server, "connection"));
+    controller.abort(new Error("aborted by the test"));
+    await expect(queried).rejects.toThrow("aborted by the test");
     silent.close();
     server.close();
     await Promise.all([once(silent, "close"), once(server, "close")]); // The server does not close while a connection is open.
   },
 );
 
-function ask(
+function sendQuery(
   servers: string | readonly string[],
   protocol: DnsRequest["protocol"],
   { signal = new AbortController().signal, ...more }: Partial<UpstreamOptions> & { signal?: AbortSignal } = {},

@@ -10,8 +10,16 @@ test.each<[Pick<DesiredNetwork, "mtu" | "ipv6">, number]>([
   [{ mtu: 1_280 }, 1],
   [{ mtu: 1_280, ipv6 }, 0],
   [{ mtu: 1_300, ipv6 }, 1],
-])("with a path MTU of 1400, reports an encrypted network with %j as oversized %i times", (own, count) => {
-  const network = { id: asId<"network">("n"), name: "n", vni: 1, isEncrypted: true, remotes: [], services: [], ...own };
+])("with a path MTU of 1400, reports an encrypted network with %j as oversized %i times", (overrides, count) => {
+  const network = {
+    id: asId<"network">("n"),
+    name: "n",
+    vni: 1,
+    isEncrypted: true,
+    remotes: [],
+    services: [],
+    ...overrides,
+  };
   const desired = { self: {}, networks: new Map([[network.id, network]]) } as unknown as DesiredDataPlane; // No other fields are read.
   expect(findOversizedNetworks(desired, 1_350)).toHaveLength(count);
 });

@@ -76,10 +76,10 @@ export async function exchange(
     namespace === undefined ? createSocket(host.includes(":") ? "udp6" : "udp4") : openUdpSocket(namespace, 0);
   const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
   let timer: NodeJS.Timeout | undefined;
-  const send = (left: number): void => {
+  const send = (triesLeft: number): void => {
     socket.send(message, (error) => error && reject(error));
     timer = setTimeout(
-      () => (left > 1 ? send(left - 1) : reject(new Error(probeFailures.silent))),
+      () => (triesLeft > 1 ? send(triesLeft - 1) : reject(new Error(probeFailures.silent))),
       withinMs / datagramTries,
     );
   };

@@ -9,7 +9,7 @@ const directory = mkdtempSync(join(tmpdir(), "skein-networks-"));
 const socket = join(directory, "engine.sock");
 let oldest = 24;
 let newest: number | undefined = 41;
-let asked: string[] = [];
+let requests: string[] = [];
 let networks: readonly { readonly Id: string; readonly Driver: string; readonly labels: readonly string[] }[] = [];
 
 type Filters = Readonly<Record<string, readonly string[]>>;
@@ -19,7 +19,7 @@ const engine = createServer(({ method, url = "" }, response) => {
   if (newest !== undefined) response.setHeader("Api-Version", `1.${newest}`);
   if (url === "/_ping") return void response.end("OK");
   const [, minor, path = ""] = /^\/v1\.(\d+)([^?]*)/.exec(url) ?? [];
-  asked.push(`${method} ${url.replace(/\?.*/, "")}`);
+  requests.push(`${method} ${url.replace(/\?.*/, "")}`);
   if (Number(minor) < oldest || Number(minor) > (newest ?? 0)) {
     return void response.writeHead(400).end(`{"message":"client version 1.${minor} is not supported"}`);
   }
@@ -29,7 +29,7 @@ const engine = createServer(({ method, url = "" }, response) => {
     new URLSearchParams(url.split("?")[1]).get("filters") ?? "{}",
   );
   const listed = networks.filter(
-    ({ Driver, labels }) => driver.every((one) => one === Driver) && label.every((one) => labels.includes(one)),
+    ({ Driver, labels }) => driver.every((value) => value === Driver) && label.every((value) => labels.includes(value)),
   );
   const Containers = { c1: { EndpointID: "e1", IPv4Address: "10.0.1.2/24" } };
   response.end(JSON.stringify(path === "/networks" ? listed : { Containers }));
@@ -37,7 +37,7 @@ const engine = createServer(({ method, url = "" }, response) => {
 
 beforeAll(() => new Promise<void>((resolve) => engine.listen(socket, resolve)));
 beforeEach(() => {
-  asked = [];
+  requests = [];
   networks = [{ Id: "n1", Driver: "skein", labels: ["skein.managed", "skein.network"] }];
 });
 afterAll(() => {
@@ -51,7 +51,7 @@ test.each([
 ])("removes networks from an engine that supports API 1.%i to 1.%i", async (min, max) => {
   [oldest, newest] = [min, max];
   await removeEngineNetworks(socket);
-  expect(asked).toEqual([
+  expect(requests).toEqual([
     `GET /v1.${max}/networks`,
     `GET /v1.${max}/networks/n1`,
     `POST /v1.${max}/networks/n1/disconnect`,
@@ -73,5 +73,5 @@ test("removes swarm networks with built-in drivers, but not the user's networks"
 test("fails when the engine does not report its API version", async () => {
   newest = undefined;
   await expect(removeEngineNetworks(socket)).rejects.toThrow("is not ready");
-  expect(asked).toEqual([]);
+  expect(requests).toEqual([]);
 });

@@ -14,15 +14,18 @@ interface EngineNetworkRow {
 }
 
 const timeoutMs = 20_000;
-const ofDriver = { driver: [driverName] };
+const driverFilter = { driver: [driverName] };
 /** Also finds the swarm's macvlan, ipvlan and bridge networks. */
-const ofSwarm = { label: [managedLabel, networkOption.network] };
+const swarmFilter = { label: [managedLabel, networkOption.network] };
 
 /**
  * Yields the engine networks that match the filter (by default, networks with the `skein` driver). A network that is
  * being removed may have only its id set.
  */
-export async function* engineNetworks(socketPath: string, filter: object = ofDriver): AsyncGenerator<EngineNetworkRow> {
+export async function* listEngineNetworks(
+  socketPath: string,
+  filter: object = driverFilter,
+): AsyncGenerator<EngineNetworkRow> {
   using engine = connect(socketPath);
   const query = { filters: JSON.stringify(filter) };
   const rows = (await engine.call({ path: "/networks", query })) as readonly EngineNetworkRow[]; // Engine API schema.
@@ -40,16 +43,19 @@ export interface EngineContainer {
 }
 
 /** Returns undefined if the container is no longer running. */
-export async function engineContainer(socketPath: string, containerId: string): Promise<EngineContainer | undefined> {
+export async function inspectEngineContainer(
+  socketPath: string,
+  containerId: string,
+): Promise<EngineContainer | undefined> {
   using engine = connect(socketPath);
-  const { NetworkSettings } = (await engine.call({ path: `/containers/${containerId}/json` })) as ContainerAnswer;
+  const { NetworkSettings } = (await engine.call({ path: `/containers/${containerId}/json` })) as ContainerResponse;
   const sandbox = NetworkSettings?.SandboxKey ?? "";
   if (sandbox === "") return undefined;
   const networks = Object.values(NetworkSettings?.Networks ?? {});
   return { sandbox, options: new Map(networks.map(({ EndpointID, DriverOpts }) => [EndpointID, DriverOpts ?? {}])) };
 }
 
-interface ContainerAnswer {
+interface ContainerResponse {
   readonly NetworkSettings?: {
     readonly SandboxKey: string;
     readonly Networks?: Readonly<
@@ -61,8 +67,8 @@ interface ContainerAnswer {
 /** Disconnects all containers from Skein's networks and removes those networks from the engine. */
 export async function removeEngineNetworks(socketPath: string): Promise<void> {
   using engine = connect(socketPath);
-  for (const filter of [ofDriver, ofSwarm]) {
-    for await (const { Id, Containers = {} } of engineNetworks(socketPath, filter)) {
+  for (const filter of [driverFilter, swarmFilter]) {
+    for await (const { Id, Containers = {} } of listEngineNetworks(socketPath, filter)) {
       for (const Container of Object.keys(Containers)) {
         await engine.call({ method: "POST", path: `/networks/${Id}/disconnect`, body: { Container, Force: true } });
       }

@@ -37,14 +37,14 @@ const items: readonly AssignmentItem[] = [
 const assignments: Assignments = new Map(items.map((item) => [getItemKey(item), item]));
 
 const store = new AttachmentStore(directory);
-const nothing = async (): Promise<void> => {};
+const noop = async (): Promise<void> => {};
 /** The recorded containers at each call of `added`. */
 const recorded: string[][] = [];
 const methods = createNetworkDriver(store, {
-  add: nothing,
+  add: noop,
   added: async () => void recorded.push([...store.endpoints.values()].flatMap(({ sandbox }) => sandbox ?? [])),
-  remove: nothing,
-  networkRemoved: nothing,
+  remove: noop,
+  networkRemoved: noop,
   networkAt: (address) => findEngineNetwork(address, assignments),
   gatewayOf: ({ gateway = "10.0.9.1/24" }) => gateway,
   resolver: () => "10.200.3.1",
@@ -91,8 +91,8 @@ test.each([
       StaticRoutes: [{ Destination: "10.200.3.1/32", RouteType: 0, NextHop: "10.0.1.1" }],
     },
   ],
-])("joins a container to an overlay: %s", async (_, wishes, routes) => {
-  const Options = { "skein.mesh-address": "10.200.3.20", "skein.interface": "eth", ...wishes };
+])("joins a container to an overlay: %s", async (_, extraOptions, routes) => {
+  const Options = { "skein.mesh-address": "10.200.3.20", "skein.interface": "eth", ...extraOptions };
   const call = { NetworkID: "engine-app", EndpointID: "joining", SandboxKey: "/run/docker/netns/x" };
   await methods["/NetworkDriver.CreateEndpoint"]?.({ ...call, Interface: { Address: "10.0.1.20/24" }, Options });
   expect(await methods["/NetworkDriver.Join"]?.(call)).toEqual({
@@ -116,10 +116,10 @@ test("routes egress through the mesh after a default bridge container publishes 
   const call = { NetworkID: "engine-gateway", EndpointID: "later", SandboxKey: "/run/docker/netns/x" };
   const Options = { "skein.default-route": "override" };
   await methods["/NetworkDriver.CreateEndpoint"]?.({ ...call, Interface: { Address: "10.200.3.21/32" }, Options });
-  const through = (Destination: string) => ({ Destination, RouteType: 0, NextHop: "10.200.3.1" });
+  const routeVia = (Destination: string) => ({ Destination, RouteType: 0, NextHop: "10.200.3.1" });
   expect(await methods["/NetworkDriver.Join"]?.(call)).toMatchObject({
     DisableGatewayService: true,
-    StaticRoutes: [{ Destination: "10.200.3.1/32", RouteType: 1 }, through("0.0.0.0/1"), through("128.0.0.0/1")],
+    StaticRoutes: [{ Destination: "10.200.3.1/32", RouteType: 1 }, routeVia("0.0.0.0/1"), routeVia("128.0.0.0/1")],
   });
 });
 

@@ -72,20 +72,20 @@ test("completes in-flight calls while closing", async () => {
     begun.resolve();
     return result.promise;
   });
-  const answer = engine.call(joinCall, { EndpointID: "e1" });
+  const reply = engine.call(joinCall, { EndpointID: "e1" });
   await begun.promise;
   const closed = once(server.close(), "close");
   result.resolve({ InterfaceName: "eth" });
-  expect(await answer).toEqual({ status: 200, body: { InterfaceName: "eth" } });
+  expect(await reply).toEqual({ status: 200, body: { InterfaceName: "eth" } });
   await closed;
 });
 
 test("serves connections that are not yet accepted while closing", async () => {
   const { server, engine } = await serve("waiting", (call) => call);
   const calls = Array.from({ length: 50 }, (_, number) => ({ number }));
-  const answers = calls.map((call) => engine.call(joinCall, call));
+  const replies = calls.map((call) => engine.call(joinCall, call));
   const closed = once(server.close(), "close");
-  expect((await Promise.all(answers)).map(({ body }) => body)).toEqual(calls);
+  expect((await Promise.all(replies)).map(({ body }) => body)).toEqual(calls);
   await closed;
 });
 
@@ -94,10 +94,10 @@ test("delivers a complete call to the next process if it was made during a resta
   await first.engine.call(joinCall, { EndpointID: "e0" });
   await once(first.server.close(), "close");
   const next = Promise.withResolvers<typeof first>();
-  const answer = await first.engine.call(joinCall, { EndpointID: "e1" }, async () => {
+  const reply = await first.engine.call(joinCall, { EndpointID: "e1" }, async () => {
     next.resolve(await serve("restart", (call) => call));
   });
-  expect(answer).toEqual({ status: 200, body: { EndpointID: "e1" } });
+  expect(reply).toEqual({ status: 200, body: { EndpointID: "e1" } });
   const second = await next.promise;
   await once(second.server.close(), "close");
 });
@@ -108,8 +108,8 @@ test("rejects a retried call with a missing body, but serves calls that take no 
     calls.push(call);
     server.closeAllConnections(); // Simulates the process being killed.
   });
-  const answer = await engine.call(joinCall, { EndpointID: "e1" }, async () => undefined);
-  expect(answer).toEqual({ status: 500, body: { Err: retryableDriverError } });
+  const reply = await engine.call(joinCall, { EndpointID: "e1" }, async () => undefined);
+  expect(reply).toEqual({ status: 500, body: { Err: retryableDriverError } });
   expect(calls).toEqual([{ EndpointID: "e1" }]);
   expect(await engine.call("/NetworkDriver.GetCapabilities")).toEqual({ status: 200, body: { Scope: "local" } });
   await once(server.close(), "close");
@@ -129,7 +129,7 @@ test.each([
 ])("responds to a request that arrives %s", async (_, pieces) => {
   const { server } = await serve("pieces", (call) => call);
   const socket = connect(join(directory, "pieces.sock")).setEncoding("utf8");
-  const heard = new Promise<string>((resolve) => {
+  const received = new Promise<string>((resolve) => {
     let all = "";
     socket.on("data", (part: string) => {
       all += part;
@@ -140,7 +140,7 @@ test.each([
     socket.write(piece);
     await setImmediate();
   }
-  expect(await heard).toMatch(/^HTTP\/1\.1 200 OK\r\n.*connection: close\r\n.*{"id":".ne"}/is);
+  expect(await received).toMatch(/^HTTP\/1\.1 200 OK\r\n.*connection: close\r\n.*{"id":".ne"}/is);
   socket.end();
   await once(server.close(), "close");
 });

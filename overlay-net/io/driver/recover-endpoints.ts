@@ -1,7 +1,7 @@
 import { bareAddress } from "../../../base/ip/ipv4.ts";
 import { linkNames } from "../../links/names.ts";
 import type { AttachmentStore } from "./attachment-store.ts";
-import { engineContainer, engineNetworks } from "./engine-networks.ts";
+import { inspectEngineContainer, listEngineNetworks } from "./engine-networks.ts";
 import { buildNetworkRecord, groupPoolsByFamily, parseEndpointOptions } from "./network-driver.ts";
 
 /**
@@ -19,11 +19,11 @@ export async function recoverEndpoints(
   if (!links.some((link) => kinds.some((toLinkName) => link.startsWith(toLinkName(""))) && !known.has(link)))
     return false;
   let found = false;
-  for await (const { Id, Options = {}, IPAM, Containers = {} } of engineNetworks(engineSocket)) {
+  for await (const { Id, Options = {}, IPAM, Containers = {} } of listEngineNetworks(engineSocket)) {
     const pools = (IPAM?.Config ?? []).map(({ Subnet: subnet = "", Gateway: gateway = "" }) => ({ subnet, gateway }));
     for (const [containerId, { EndpointID, IPv4Address, IPv6Address }] of Object.entries(Containers)) {
       if (store.endpoint(EndpointID) !== undefined) continue;
-      const container = await engineContainer(engineSocket, containerId);
+      const container = await inspectEngineContainer(engineSocket, containerId);
       if (container === undefined) continue;
       if (store.network(Id) === undefined)
         await store.setNetwork(Id, buildNetworkRecord({ options: Options, ...groupPoolsByFamily(pools) }));

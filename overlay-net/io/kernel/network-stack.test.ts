@@ -10,36 +10,36 @@ import { NetworkStack } from "./network-stack.ts";
 
 const isRoot = process.getuid?.() === 0;
 const names = ["a", "b"].map((end) => `skein-test-${process.pid}-${end}`);
-const [hostPath = "", ownPath = ""] = names.map((name) => `/run/netns/${name}`);
-const within = (name: string | undefined, program: string, ...rest: string[]): string =>
+const [hostPath = "", overlayPath = ""] = names.map((name) => `/run/netns/${name}`);
+const runIn = (name: string | undefined, program: string, ...rest: string[]): string =>
   execFileSync("ip", ["netns", "exec", name ?? "", program, ...rest], { encoding: "utf8" });
 
 let host: NetworkStack;
-let own: NetworkStack;
+let overlay: NetworkStack;
 beforeEach(() => {
   if (!isRoot) return;
   for (const name of names) execFileSync("ip", ["netns", "add", name]);
-  [host, own] = [new NetworkStack(hostPath), new NetworkStack(ownPath)];
+  [host, overlay] = [new NetworkStack(hostPath), new NetworkStack(overlayPath)];
 });
 afterEach(async () => {
   if (!isRoot) return;
-  await Promise.all([host.close(), own.close()]);
+  await Promise.all([host.close(), overlay.close()]);
   for (const name of names) execFileSync("ip", ["netns", "del", name]);
 });
 
 const mac = "02:42:0a:00:01:0b";
 
 test.runIf(isRoot)("creates a bridge with a port, peers and a VXLAN from another namespace", async () => {
-  await own.change([
+  await overlay.change([
     { do: "addBridge", link: "br0", mac: "02:ff:00:10:01:01", mtu: 1_450 },
     { do: "up", link: "br0" },
   ]);
   const vxlan = { vni: 4_097, local: "10.99.0.1", port: 4_789 };
   await host.change([
-    { do: "addVxlan", link: "vx0", mtu: 1_450, namespace: ownPath, ...vxlan },
-    { do: "addVeth", link: "skc1", mac, mtu: 1_450, peer: { link: "skp1", mtu: 1_450, namespace: ownPath } },
+    { do: "addVxlan", link: "vx0", mtu: 1_450, namespace: overlayPath, ...vxlan },
+    { do: "addVeth", link: "skc1", mac, mtu: 1_450, peer: { link: "skp1", mtu: 1_450, namespace: overlayPath } },
   ]);
-  await own.change([
+  await overlay.change([
     { do: "up", link: "vx0", master: "br0" },
     { do: "suppressPort", link: "vx0" },
     { do: "up", link: "skp1", master: "br0" },
@@ -47,21 +47,21 @@ test.runIf(isRoot)("creates a bridge with a port, peers and a VXLAN from another
     { do: "replaceForwarding", link: "vx0", mac },
     { do: "replaceNeighbour", link: "br0", address: "10.0.1.11", mac },
   ]);
-  expect(within(names[1], "ip", "-d", "link", "show", "vx0")).toMatch(
+  expect(runIn(names[1], "ip", "-d", "link", "show", "vx0")).toMatch(
     /master br0 .*vxlan id 4097 local 10\.99\.0\.1 .*dstport 4789 nolearning.* learning off .*neigh_suppress on/s,
   );
-  expect(within(names[1], "bridge", "fdb", "show", "dev", "vx0")).toContain(`${mac} dst 10.99.0.2`);
+  expect(runIn(names[1], "bridge", "fdb", "show", "dev", "vx0")).toContain(`${mac} dst 10.99.0.2`);
   const table = { neighbours: new Map([["10.0.1.11", mac]]), tunnels: new Map([[mac, "10.99.0.2"]]) };
   const links = { vxlan: "vx0", bridge: "br0" };
-  expect(observePeerTable(await own.peers(), links)).toEqual({ ...table, bridged: new Set([mac]) });
-  expect(await own.links()).toContainEqual(expect.objectContaining({ name: "vx0", mtu: 1_450, isUp: true, vxlan }));
-  await own.change([
+  expect(observePeerTable(await overlay.peers(), links)).toEqual({ ...table, bridged: new Set([mac]) });
+  expect(await overlay.links()).toContainEqual(expect.objectContaining({ name: "vx0", mtu: 1_450, isUp: true, vxlan }));
+  await overlay.change([
     { do: "deleteTunnel", link: "vx0", mac, to: "10.99.0.2" },
     { do: "deleteForwarding", link: "vx0", mac },
     { do: "deleteNeighbour", link: "br0", address: "10.0.1.11" },
   ]);
   const empty = { neighbours: new Map(), tunnels: new Map(), bridged: new Set() };
-  expect(observePeerTable(await own.peers(), links)).toEqual(empty);
+  expect(observePeerTable(await overlay.peers(), links)).toEqual(empty);
 });
 
 test.runIf(isRoot)("adds and removes routes and rules", async () => {
@@ -77,10 +77,10 @@ test.runIf(isRoot)("adds and removes routes and rules", async () => {
     { do: "addBlackhole", to: "10.200.1.0/24" },
     { do: "addRule", ...rule },
   ]);
-  const routes = (): string => within(names[0], "ip", "route", "show", "table", "all", "type", "unicast");
+  const routes = (): string => runIn(names[0], "ip", "route", "show", "table", "all", "type", "unicast");
   expect(routes()).toMatch(/default via 10\.200\.0\.0 dev skg1 table 5077 onlink/);
   expect(routes()).toMatch(/10\.200\.2\.0\/24 via 10\.200\.2\.1 dev skg1 onlink/);
-  expect(within(names[0], "ip", "rule")).toContain("fwmark 0x40000000/0xe0000000 lookup 5077");
+  expect(runIn(names[0], "ip", "rule")).toContain("fwmark 0x40000000/0xe0000000 lookup 5077");
   expect(await host.rules()).toContainEqual({ priority: 5_077, mask: 0xe0000000, table: 5_077 });
   expect((await host.routes()).filter(({ isBlackhole }) => isBlackhole)).toMatchObject([{ to: "10.200.1.0/24" }]);
   await host.change([
@@ -96,10 +96,10 @@ test.runIf(isRoot)("adds and removes routes and rules", async () => {
 test.runIf(isRoot)("finds an interface that another process deleted and recreated", async () => {
   const route = { do: "replaceRoute", to: "10.200.1.2/32", link: "skg1" } as const;
   for (const _ of ["first", "second"]) {
-    within(names[0], "ip", "link", "add", "skg1", "up", "type", "veth", "peer", "name", "other");
+    runIn(names[0], "ip", "link", "add", "skg1", "up", "type", "veth", "peer", "name", "other");
     await host.change([route]);
-    expect(within(names[0], "ip", "route")).toContain("10.200.1.2 dev skg1");
-    within(names[0], "ip", "link", "del", "skg1");
+    expect(runIn(names[0], "ip", "route")).toContain("10.200.1.2 dev skg1");
+    runIn(names[0], "ip", "link", "del", "skg1");
   }
   await expect(host.change([route])).rejects.toThrow("link skg1: ENODEV");
 });
@@ -122,53 +122,53 @@ test.runIf(isRoot)("updates nftables rules in place without leaving the process'
     { mesh: "10.200.1.4", address: "10.0.1.5" },
   ];
   const before = readlinkSync("/proc/self/ns/net");
-  await own.nft(buildNatRules([one]));
-  await own.nft(diffNatRules([one], [other]));
-  expect(within(names[1], "nft", "list", "map", "ip", "skein", "inward")).toContain("{ 10.200.1.4 : 10.0.1.5 }");
-  expect(await own.hasTables(["ip skein"])).toBe(true);
-  expect(await own.hasTables(["ip skein", "netdev skein"])).toBe(false);
+  await overlay.nft(buildNatRules([one]));
+  await overlay.nft(diffNatRules([one], [other]));
+  expect(runIn(names[1], "nft", "list", "map", "ip", "skein", "inward")).toContain("{ 10.200.1.4 : 10.0.1.5 }");
+  expect(await overlay.hasTables(["ip skein"])).toBe(true);
+  expect(await overlay.hasTables(["ip skein", "netdev skein"])).toBe(false);
   expect(await host.hasTables(["ip skein"])).toBe(false);
   expect(readlinkSync("/proc/self/ns/net")).toBe(before);
 });
 
 test.runIf(isRoot)("drops DNS queries to a closed port silently but rejects other traffic", async () => {
   await host.change([
-    { do: "addVeth", link: "near", mtu: 1_450, peer: { link: "far", mtu: 1_450, namespace: ownPath } },
+    { do: "addVeth", link: "near", mtu: 1_450, peer: { link: "far", mtu: 1_450, namespace: overlayPath } },
   ]);
   await host.change([{ do: "up", link: "near" }]);
   await host.change([{ do: "addAddress", link: "near", address: "10.0.1.10/24" }]);
-  await own.change([{ do: "up", link: "far" }]);
-  await own.change([{ do: "addAddress", link: "far", address: "10.0.1.1/24" }]);
-  await own.nft(buildNatRules([]));
+  await overlay.change([{ do: "up", link: "far" }]);
+  await overlay.change([{ do: "addAddress", link: "far", address: "10.0.1.1/24" }]);
+  await overlay.nft(buildNatRules([]));
   const refused = `for (const port of [53, 54]) {
     const socket = require("dgram").createSocket("udp4");
     socket.on("error", () => { console.log(port); process.exit(); });
     socket.connect(port, "10.0.1.1", () => socket.send("x"));
   }`;
-  expect(within(names[0], "node", "-e", refused).trim()).toBe("54");
+  expect(runIn(names[0], "node", "-e", refused).trim()).toBe("54");
 });
 
 test.runIf(isRoot)("lists a UDP flow with its reply source and deletes it", async () => {
-  await own.change([{ do: "up", link: "lo" }]);
+  await overlay.change([{ do: "up", link: "lo" }]);
   const rules = [
     "table ip t {",
     "chain out { type nat hook output priority -100; udp dport 53 dnat to 127.0.0.9:5353; }",
     "}",
   ];
-  within(names[1], "nft", rules.join("\n"));
-  within(
+  runIn(names[1], "nft", rules.join("\n"));
+  runIn(
     names[1],
     "node",
     "-e",
     'const s = require("dgram").createSocket("udp4"); s.send("x", 53, "127.0.0.1", () => s.close())',
   );
-  const [flow, ...others] = await own.udpFlows();
+  const [flow, ...otherFlows] = await overlay.udpFlows();
   expect(flow).toMatchObject({ address: "127.0.0.1", port: 53, backend: "127.0.0.9", backendPort: 5_353 });
-  expect(others).toEqual([]);
+  expect(otherFlows).toEqual([]);
   if (flow === undefined) return;
-  await own.deleteFlow(flow);
-  expect(await own.udpFlows()).toEqual([]);
-  await own.deleteFlow(flow); // The flow was already deleted.
+  await overlay.deleteFlow(flow);
+  expect(await overlay.udpFlows()).toEqual([]);
+  await overlay.deleteFlow(flow); // The flow was already deleted.
 });
 
 test.runIf(isRoot)("adds and removes IPv6 tunnels, addresses, routes, rules and neighbours", async () => {
@@ -188,7 +188,7 @@ test.runIf(isRoot)("adds and removes IPv6 tunnels, addresses, routes, rules and 
     { do: "addBlackhole", to: "fd00:1::/64" },
     { do: "addRule", ...rule },
   ]);
-  const shown = (): string => within(names[0], "sh", "-c", "ip addr; ip -6 route; ip -6 rule; ip neigh; bridge fdb");
+  const shown = (): string => runIn(names[0], "sh", "-c", "ip addr; ip -6 route; ip -6 rule; ip neigh; bridge fdb");
   expect(shown()).toContain("fd00:1::1/128 scope global nodad");
   expect(shown()).toContain("fd00:2::/64 via fd00:2::1 dev vx0");
   expect(await host.links()).toContainEqual(expect.objectContaining({ mtu: 8_930, vxlan }));
@@ -212,16 +212,16 @@ test.runIf(isRoot)("adds and removes IPv6 tunnels, addresses, routes, rules and 
 });
 
 test.runIf(isRoot)("lists IPv6 UDP flows separately and deletes them", async () => {
-  await own.change([{ do: "up", link: "lo" }]);
-  within(
+  await overlay.change([{ do: "up", link: "lo" }]);
+  runIn(
     names[1],
     "nft",
     "table ip6 t { chain out { type nat hook output priority -100; udp dport 53 dnat to [::1]:5353; }; }",
   );
-  within(names[1], "bash", "--norc", "-c", "echo >/dev/udp/::1/53");
-  const flows = await own.udpFlows(6);
+  runIn(names[1], "bash", "--norc", "-c", "echo >/dev/udp/::1/53");
+  const flows = await overlay.udpFlows(6);
   expect(flows).toMatchObject([{ address: "::1", port: 53, backend: "::1", backendPort: 5_353 }]);
-  expect(await own.udpFlows()).toEqual([]);
-  for (const flow of flows) await own.deleteFlow(flow);
-  expect(await own.udpFlows(6)).toEqual([]);
+  expect(await overlay.udpFlows()).toEqual([]);
+  for (const flow of flows) await overlay.deleteFlow(flow);
+  expect(await overlay.udpFlows(6)).toEqual([]);
 });

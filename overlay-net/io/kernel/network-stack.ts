@@ -52,8 +52,8 @@ import { requestSync } from "./sync-request.ts";
 class KernelError extends Error {
   override readonly name = "KernelError";
   readonly code: string;
-  constructor(what: string, code: string, explanation = "") {
-    super(`${what}: ${code}${explanation === "" ? "" : `: ${explanation}`}`);
+  constructor(operation: string, code: string, explanation = "") {
+    super(`${operation}: ${code}${explanation === "" ? "" : `: ${explanation}`}`);
     this.code = code;
   }
 }
@@ -279,7 +279,7 @@ export class NetworkStack {
   async #request(
     socket: number,
     request: (sequence: number) => Uint8Array,
-    { what = "netlink", isList = false }: { readonly what?: string; readonly isList?: boolean } = {},
+    { what: operation = "netlink", isList = false }: { readonly what?: string; readonly isList?: boolean } = {},
   ): Promise<readonly Uint8Array[]> {
     const sequence = this.#sequences.take();
     await send(socket, request(sequence));
@@ -292,7 +292,7 @@ export class NetworkStack {
         if (message.type === doneType) return bodies;
         if (message.type === errorType) {
           const error = parseError(message);
-          if (error.number !== 0) throw toKernelError(what, error);
+          if (error.number !== 0) throw toKernelError(operation, error);
           return bodies;
         }
         bodies.push(message.body);
@@ -318,10 +318,10 @@ function isMultipart({ flags }: Message): boolean {
 }
 
 function toKernelError(
-  what: string,
+  operation: string,
   { number, text }: { readonly number: number; readonly text: string },
 ): KernelError {
-  return new KernelError(what, getSystemErrorName(number), text);
+  return new KernelError(operation, getSystemErrorName(number), text);
 }
 
 function describe({ do: action, ...values }: KernelChange): string {

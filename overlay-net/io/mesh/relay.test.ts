@@ -27,7 +27,7 @@ async function startUdpTask(name: string): Promise<Backend> {
 }
 
 /** Starts a relay with a limit of two clients. It listens on ::1, on the same port as the first backend. */
-async function startRelay(backends: readonly Backend[], more: Partial<RelayedPort> = {}) {
+async function startRelay(backends: readonly Backend[], overrides: Partial<RelayedPort> = {}) {
   const relay = new Relay(2);
   onTestFinished(() => relay.close());
   const port: RelayedPort = {
@@ -35,7 +35,7 @@ async function startRelay(backends: readonly Backend[], more: Partial<RelayedPor
     protocol: "tcp",
     publishedPort: backends[0]?.port ?? 0,
     backends,
-    ...more,
+    ...overrides,
   };
   await relay.set([port]);
   return { relay, port, dial: () => connect(port.publishedPort, "::1") };
@@ -72,14 +72,14 @@ describe.runIf(kernelHasIpv6() && listHostAddresses6().includes("::1"))("IPv6 re
       ["127.0.0.1", "127.0.0.2"].map((address) => startTcpTask((socket) => socket.resume().end(address), address)),
     );
     const { dial, relay, port } = await startRelay(tasks);
-    const answering = async (): Promise<number> => {
+    const countResponders = async (): Promise<number> => {
       const seen = new Set<string>();
       for (let count = 0; count < 40; count += 1) seen.add(await text(dial().end()));
       return seen.size;
     };
-    expect(await answering()).toBe(2);
+    expect(await countResponders()).toBe(2);
     await relay.set([{ ...port, isSticky: true }]);
-    expect(await answering()).toBe(1);
+    expect(await countResponders()).toBe(1);
   });
 
   test("reports a port that is in use and still opens the other ports", async () => {
@@ -97,17 +97,17 @@ describe.runIf(kernelHasIpv6() && listHostAddresses6().includes("::1"))("IPv6 re
       onTestFinished(() => void socket.close());
       return socket;
     };
-    const ask = async (socket: UdpSocket): Promise<string> => {
+    const sendProbe = async (socket: UdpSocket): Promise<string> => {
       socket.send("?", port.publishedPort, "::1");
       return String((await once(socket, "message"))[0]);
     };
     const client = open();
-    const first = await ask(client);
+    const first = await sendProbe(client);
     for (let count = 0; count < 4; count += 1) {
-      expect(await ask(open())).not.toBe(first);
-      expect(await ask(client)).toBe(first);
+      expect(await sendProbe(open())).not.toBe(first);
+      expect(await sendProbe(client)).toBe(first);
     }
     await relay.set([{ ...port, backends: [await startUdpTask("b")] }]);
-    expect(await ask(client)).toMatch(/^b /);
+    expect(await sendProbe(client)).toMatch(/^b /);
   });
 });

@@ -8,8 +8,8 @@ test("logs an error instead of crashing when a measurement cannot list the inter
   vi.spyOn(underlay.link, "getMtu").mockImplementation(() => {
     throw new Error("too many open files");
   });
-  const place = { slice: 1, dataPathAddress: "127.0.0.1", meshPool: "127.200.0.0/16", dataPathPort: 4789 };
-  const self = { kind: "self", nodeId: asId<"node">("n1"), hostname: "", wantedRole: "worker", ...place } as const;
+  const meshFields = { slice: 1, dataPathAddress: "127.0.0.1", meshPool: "127.200.0.0/16", dataPathPort: 4789 };
+  const self = { kind: "self", nodeId: asId<"node">("n1"), hostname: "", wantedRole: "worker", ...meshFields } as const;
   underlay.check({ self, peers: [], networks: new Map(), ports: [], tasks: [] }, true);
   await underlay.idle();
   expect(log).toHaveBeenCalledWith("failed to measure the path MTU: too many open files");

@@ -13,12 +13,12 @@ const on = (line: string): string =>
 
 // The rules read no other fields.
 const self = { slice: 1, dataPathAddress: "10.99.0.1", meshPool: "10.200.0.0/16", dataPathPort: 4_789 } as SelfItem;
-const buildDesired = (ports: readonly PortItem[]) =>
+const buildRules = (ports: readonly PortItem[]) =>
   buildHostRules({ self, peers: [], networks: new Map(), ports, tasks: [] });
 
-function port(publishedPort: number, tasks: readonly number[], more: Partial<PortItem> = {}): PortItem {
+function port(publishedPort: number, tasks: readonly number[], overrides: Partial<PortItem> = {}): PortItem {
   const backends = tasks.map((task) => ({ taskId: asId<"task">(`t${task}`), address: `10.200.2.${task}`, port: 80 }));
-  return { kind: "port", protocol: "tcp", publishedPort, serviceId: asId("s"), backends, ...more };
+  return { kind: "port", protocol: "tcp", publishedPort, serviceId: asId("s"), backends, ...overrides };
 }
 
 /** Lists the kernel's chains, sets and maps, independent of creation order. */
@@ -27,14 +27,14 @@ function listRuleset(): readonly string[] {
   return blocks.toSorted();
 }
 
-const only = { on: ["10.99.0.0/24"] };
+const restricted = { on: ["10.99.0.0/24"] };
 
 test("generates no change when the ports are unchanged", () => {
   expect(diffPortRules([port(80, [2, 3]), port(81, [])], [port(80, [2, 3])])).toBe("");
 });
 
 test("replaces the tables when a port's address restriction is removed", () => {
-  expect(diffPortRules([port(80, [2], only)], [port(80, [2])])).toBeUndefined();
+  expect(diffPortRules([port(80, [2], restricted)], [port(80, [2])])).toBeUndefined();
 });
 
 describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
@@ -50,21 +50,21 @@ describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
 
   test.each([
     ["add a first task", [port(80, []), port(81, [4])], [port(80, [2]), port(81, [4])]],
-    ["remove a port", [port(80, [2]), port(81, [3, 4], only)], [port(80, [2])]],
+    ["remove a port", [port(80, [2]), port(81, [3, 4], restricted)], [port(80, [2])]],
     ["remove all tasks", [port(80, [2, 3])], [port(80, [])]],
     ["add tasks", [port(80, [2])], [port(80, [2, 3, 4])]],
     ["remove a task", [port(80, [2, 3, 4])], [port(80, [3, 4])]],
     ["enable sticky sessions", [port(80, [2, 3])], [port(80, [2, 3], { isSticky: true })]],
     ["add a second protocol", [port(80, [2])], [port(80, [2]), port(80, [3, 4], { protocol: "udp" })]],
-    ["add an address-restricted port", [], [port(80, [2], only)]],
-    ["change tasks and addresses", [port(80, [2], only)], [port(80, [3, 4], { on: ["10.98.0.1/32"] })]],
+    ["add an address-restricted port", [], [port(80, [2], restricted)]],
+    ["change tasks and addresses", [port(80, [2], restricted)], [port(80, [3, 4], { on: ["10.98.0.1/32"] })]],
   ])("an incremental change to %s matches a full table replacement", async (_, before, next) => {
-    await stack.nft(buildDesired(next));
-    const wanted = listRuleset();
-    await stack.nft(buildDesired(before));
-    expect(listRuleset()).not.toEqual(wanted);
+    await stack.nft(buildRules(next));
+    const expected = listRuleset();
+    await stack.nft(buildRules(before));
+    expect(listRuleset()).not.toEqual(expected);
     await stack.nft(diffPortRules(before, next) ?? script`no change`);
-    expect(listRuleset()).toEqual(wanted);
+    expect(listRuleset()).toEqual(expected);
   });
 
   test("changes only set elements when local tasks are replaced", async () => {
@@ -83,16 +83,16 @@ describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
     };
     const [before, next] = [withTasks(2, 3), withTasks(3, 4, 5)];
     expect(buildFixedHostRules(before, [])).toBe(buildFixedHostRules(next, []));
-    const words = (): readonly string[] =>
+    const listTokens = (): readonly string[] =>
       listRuleset()
         .join()
         .split(/[\s,]+/)
         .sort(); // Sets have no order.
     await stack.nft(buildHostRules(next));
-    const wanted = words();
+    const expected = listTokens();
     await stack.nft(buildHostRules(before));
     await stack.nft(diffTaskSets(before, next));
-    expect(words()).toEqual(wanted);
+    expect(listTokens()).toEqual(expected);
   });
 
   test.each([[[]], [[port(80, [2])]]])(

@@ -96,7 +96,7 @@ test("replaces the table of an older version, and keeps sticky clients on their 
   expect(exec("nft", "list", "ruleset")).not.toContain("chain to-");
   expect(call(...addresses)).toEqual(before);
   await apply(
-    ...sticky.map((one) => ({ ...one, backends: one.backends.filter(({ address }) => address !== before[0]) })),
+    ...sticky.map((entry) => ({ ...entry, backends: entry.backends.filter(({ address }) => address !== before[0]) })),
   );
   const after = call(...addresses);
   expect(after).toEqual([expect.stringMatching(/^10\.1\.0\.\d$/), ...before.slice(1)]);
@@ -118,11 +118,11 @@ test.each([
   const address = (at: number, task: number): string => `10.${1 + (at >> 8)}.${at & 255}.${task}`;
   const create = (at: number, first: number): VirtualService =>
     service(address(at, 0), ...Array.from({ length: tasks }, (_, task) => address(at, first + task)));
-  const others = Array.from({ length: count - 1 }, (_, at) => create(at + 1, 1));
-  await apply(create(0, 1), ...others);
+  const otherServices = Array.from({ length: count - 1 }, (_, at) => create(at + 1, 1));
+  await apply(create(0, 1), ...otherServices);
   const nft = vi.spyOn(NetworkStack.prototype, "nft");
-  await apply(create(0, 2), ...others);
-  await apply(create(0, 2), ...others);
+  await apply(create(0, 2), ...otherServices);
+  await apply(create(0, 2), ...otherServices);
   const key = "10.1.0.0 . 0";
   expect(nft.mock.calls).toEqual([
     [`delete element ip skein backends { ${key} }\nadd element ip skein backends { ${key} : 10.1.0.${tasks + 1} }`],

@@ -131,8 +131,8 @@ function networkItems(lab: Lab, plan: Plan, { network, host }: NetworkOnHost): r
   return [
     { kind: "network", id: networkId, name: network.name, vni: 4_097 + number, ...range, labels: {}, options: {} },
     ...tasks.map((task): AssignmentItem => {
-      const place = { nodeId: asId<"node">(task.host), dataPathAddress: lab.host(task.host).address };
-      return { kind: "endpoint", networkId, taskId: asId(task.name), address: getAddress(task), ...place };
+      const location = { nodeId: asId<"node">(task.host), dataPathAddress: lab.host(task.host).address };
+      return { kind: "endpoint", networkId, taskId: asId(task.name), address: getAddress(task), ...location };
     }),
     ...services.map((service): AssignmentItem => {
       const ready = tasks.filter((task) => task.service === service.name && task.ready);

@@ -1,5 +1,5 @@
 import type * as answer from "../../../../model/api/responses.ts";
-import type { NodeVerdict } from "../../../../model/node/node-verdict.ts";
+import type { NodeFit } from "../../../../model/node/node-verdict.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
 import { findService } from "../../rows.ts";
@@ -19,6 +19,6 @@ async function explainService(manager: ManagerBackend, { params }: Call): Promis
   return json(200, explanation);
 }
 
-function convertNodeResult({ nodeId, hostname, tasks, reasons }: NodeVerdict): answer.NodeEligibility {
+function convertNodeResult({ nodeId, hostname, tasks, reasons }: NodeFit): answer.NodeEligibility {
   return { NodeID: nodeId, Hostname: hostname, Fits: reasons.length === 0, Tasks: tasks, Reasons: reasons };
 }
