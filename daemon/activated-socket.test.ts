@@ -16,7 +16,7 @@ const directory = mkdtempSync(join(tmpdir(), "skein-socket-"));
 const socket = join(directory, "api.sock");
 afterAll(() => rmSync(directory, { recursive: true }));
 
-test("a socket that systemd holds outlives skeind: whoever calls meanwhile is answered by the next one", async () => {
+test("keeps a systemd socket open across a restart, and serves waiting clients afterwards", async () => {
   const systemd = await holdSocket(socket);
   const { ino } = statSync(socket);
   for (const signal of ["SIGKILL", "SIGTERM"] as const) {
@@ -55,11 +55,11 @@ test.each([
 
 test.each([
   [
-    "a setting is wrong",
+    "a setting is invalid",
     { SKEIND_LOG_LEVEL: "loud" },
     /SKEIND_LOG_LEVEL: "loud" must be one of .* systemctl restart skeind/,
   ],
-  ["its parts do not start", { SKEIND_PLUGIN_DIR: "/dev/null" }, /skeind failed to start: .*\/dev\/null/],
+  ["a component fails to start", { SKEIND_PLUGIN_DIR: "/dev/null" }, /skeind failed to start: .*\/dev\/null/],
 ])("returns the cause to clients when %s", expectStartupError);
 
 test.runIf(process.getuid?.() === 0)("names the missing command to clients when the host lacks one", async () => {

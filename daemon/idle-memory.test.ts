@@ -19,19 +19,19 @@ function actions(checks: string): string {
 }
 
 test.each([
-  ["a busy process is left alone", "busy150 busy200", "- -"],
-  ["an idle one saves once", "idle130 idle110 idle100 idle100 idle104", "on - off+trim - -"],
+  ["does not reduce the memory of a busy process", "busy150 busy200", "- -"],
+  ["reduces the memory of an idle process once", "idle130 idle110 idle100 idle100 idle104", "on - off+trim - -"],
   [
-    "and again a minute after it has grown",
+    "reduces memory again a minute after it has grown",
     "idle130 idle110 idle100 busy140 idle140 idle140 idle140 idle140",
     "on - off+trim - - - - on",
   ],
   [
-    "but not between changes that follow each other",
+    "does not reduce memory between closely spaced changes",
     "idle130 idle110 idle100 busy140 idle140 idle140 busy140 idle140 idle140",
     "on - off+trim - - - - - -",
   ],
-  ["work ends the saving, which is made up for", "idle130 busy130 idle130", "on off on"],
+  ["interrupts a reduction when the process is busy, and repeats it later", "idle130 busy130 idle130", "on off on"],
 ])("%s", (_, checks, expected) => {
   expect(actions(checks)).toBe(expected);
 });

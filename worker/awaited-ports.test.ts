@@ -12,14 +12,14 @@ const attached = (address: string) => [{ networkId: "n1", address, aliases: [] }
 describe("awaitedPorts", () => {
   const web = { attachments: attached("10.0.1.5/24") };
   const cases: readonly [string, Partial<TaskItem>, readonly number[], ReturnType<typeof awaitedPorts>][] = [
-    ["all that are published", { ports: [port(80), port(443)] }, [9000], { ports: [80, 443], all: true }],
-    ["published on the node itself", { ports: [port(80, { PublishMode: "host" })] }, [], { ports: [80], all: true }],
+    ["waits for all published ports", { ports: [port(80), port(443)] }, [9000], { ports: [80, 443], all: true }],
+    ["waits for a host-mode port", { ports: [port(80, { PublishMode: "host" })] }, [], { ports: [80], all: true }],
     ["UDP is not waited for", { ports: [port(53, { Protocol: "udp" })] }, [], undefined],
-    ["one that the image exposes, for callers on a network", web, [80, 443], { ports: [80, 443], all: false }],
-    ["nothing published or exposed", web, [], undefined],
-    ["exposed, and on no network with callers", {}, [80], undefined],
+    ["waits for any exposed port when the task is on a network", web, [80, 443], { ports: [80, 443], all: false }],
+    ["waits for nothing without published or exposed ports", web, [], undefined],
+    ["ignores exposed ports when the task has no network", {}, [80], undefined],
     [
-      "published from a network of the engine's own",
+      "handles a port published from a local engine network",
       { ports: [port(80)], attachments: attached("") },
       [80],
       { ports: [80], all: true },
@@ -39,12 +39,12 @@ describe("detecting listening ports", () => {
   const cases: readonly [string, string, boolean][] = [
     ["on all addresses", row("00000000:0050"), true],
     ["on one address of the container", row("0501000A:0050"), true],
-    ["on IPv6, and so on IPv4", row(`${zeros}00000000:0050`, "0A", `${zeros}00000000:0000`), true],
+    ["on the dual-stack wildcard address", row(`${zeros}00000000:0050`, "0A", `${zeros}00000000:0000`), true],
     ["on loopback", row("0100007F:0050"), false],
-    ["on loopback of IPv6", row(`${zeros}01000000:0050`, "0A", `${zeros}00000000:0000`), false],
-    ["on loopback, as IPv6 writes it", row("0000000000000000FFFF00000100007F:0050"), false],
+    ["on IPv6 loopback", row(`${zeros}01000000:0050`, "0A", `${zeros}00000000:0000`), false],
+    ["on IPv4-mapped loopback", row("0000000000000000FFFF00000100007F:0050"), false],
     ["on another port", row("00000000:0051"), false],
-    ["no longer: a connection", row("0501000A:0050", "01", "0601000A:A000"), false],
+    ["in an established connection only", row("0501000A:0050", "01", "0601000A:A000"), false],
     ["nothing", title, false],
   ];
   test.each(cases)("%s", (_, table, expected) => {

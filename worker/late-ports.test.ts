@@ -9,7 +9,7 @@ test("selects only tasks without a network whose service publishes a port", () =
     ...taskWith(id, {}),
     attachments: [],
   }));
-  if (alone === undefined || silent === undefined || connected === undefined) throw new Error("three were made");
+  if (alone === undefined || silent === undefined || connected === undefined) throw new Error("expected three sockets");
   const attachments = [{ networkId: asId<"network">("n1"), address: "10.0.1.3/24", aliases: [] }];
   const backends = [alone, connected].map(({ id }) => ({ taskId: id, address: "10.200.1.2", port: 80 }));
   const port = {

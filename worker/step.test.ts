@@ -74,12 +74,12 @@ describe("standalone container", () => {
     return { ...task, spec: { ...task.spec, Runtime: "attachment" } } as const;
   };
   const cases: readonly [string, Case, string][] = [
-    ["has no place before the data path is ready", { path: { ready: false, since: now } }, "rest"],
-    ["has its place then, without being there", {}, "running: attached"],
-    ["is waited for a while", { state: "running" }, "wait 29999"],
-    ["is told once it is there", { state: "running", container: created }, "running: attached"],
+    ["waits until the data plane is ready", { path: { ready: false, since: now } }, "rest"],
+    ["is reported as attached before the container exists", {}, "running: attached"],
+    ["waits for the container to be created, up to a timeout", { state: "running" }, "wait 29999"],
+    ["is reported again once the container exists", { state: "running", container: created }, "running: attached"],
     [
-      "is left alone, also when it has ended",
+      "is not touched, even after the container has exited",
       { report: reported("running", { containerId: created.id, isStopped: true }), container: exited(1) },
       "rest",
     ],
@@ -89,12 +89,16 @@ describe("standalone container", () => {
       "running: attached",
     ],
     [
-      "gives its place back when it is gone",
+      "releases its attachment when the container is removed",
       { report: reported("running", { containerId: "c" }) },
       "complete: detached",
     ],
-    ["is never removed by us", { state: "running", container: running, gone: true }, "forget"],
-    ["is never stopped by us", { state: "running", container: running, desired: "shutdown" }, "shutdown: shutdown"],
+    ["is never removed by the worker", { state: "running", container: running, gone: true }, "forget"],
+    [
+      "is never stopped by the worker",
+      { state: "running", container: running, desired: "shutdown" },
+      "shutdown: shutdown",
+    ],
   ];
   test.each(cases)("%s", (_, { desired = "running", ...given }, expected) => {
     expect(formatStep(nextStep({ ...context(given), item: item(desired) }, now))).toBe(expected);
@@ -109,53 +113,85 @@ describe("standalone container", () => {
 describe("from assignment to running", () => {
   const published = sampleTask("t1", { ports: [{ Protocol: "tcp", TargetPort: 80, PublishMode: "ingress" }] });
   const cases: readonly [string, Case, string][] = [
-    ["nothing said yet", {}, "accepted: accepted"],
+    ["accepts a new task", {}, "accepted: accepted"],
     ["accepted", { state: "accepted" }, "preparing: preparing"],
-    ["no image", { state: "preparing", imageReady: false }, "pull"],
-    ["image there", { state: "preparing" }, "create"],
-    ["data path behind", { state: "preparing", path: { ready: false, since: now } }, "rest"],
-    ["created, to wait", { state: "preparing", container: created, desired: "ready" }, "ready: prepared"],
+    ["pulls a missing image", { state: "preparing", imageReady: false }, "pull"],
+    ["creates the container when the image is present", { state: "preparing" }, "create"],
     [
-      "found as created, perhaps not whole",
+      "delays the create until the data plane is ready",
+      { state: "preparing", path: { ready: false, since: now } },
+      "rest",
+    ],
+    [
+      "reports ready when the desired state is ready",
+      { state: "preparing", container: created, desired: "ready" },
+      "ready: prepared",
+    ],
+    [
+      "repeats the create for a container that may be incomplete",
       { state: "preparing", container: created, containerReady: false },
       "create",
     ],
-    ["found running", { state: "preparing", container: running, containerReady: false }, "starting: starting"],
-    ["found after it was ready", { state: "ready", container: created, containerReady: false }, "starting: starting"],
-    ["created, to run", { state: "preparing", container: created }, "starting: starting"],
-    ["ready, to wait", { state: "ready", container: created, desired: "ready" }, "rest"],
-    ["ready, to run", { state: "ready", container: created }, "starting: starting"],
-    ["ready, a job", { state: "ready", container: created, desired: "complete" }, "starting: starting"],
+    [
+      "adopts a container that is already running",
+      { state: "preparing", container: running, containerReady: false },
+      "starting: starting",
+    ],
+    [
+      "adopts a created container of a ready task",
+      { state: "ready", container: created, containerReady: false },
+      "starting: starting",
+    ],
+    [
+      "skips the ready state when the desired state is running",
+      { state: "preparing", container: created },
+      "starting: starting",
+    ],
+    ["stays ready while the desired state is ready", { state: "ready", container: created, desired: "ready" }, "rest"],
+    [
+      "starts a ready task when the desired state is running",
+      { state: "ready", container: created },
+      "starting: starting",
+    ],
+    ["starts a ready job task", { state: "ready", container: created, desired: "complete" }, "starting: starting"],
     ["starting", { state: "starting", container: created }, "start"],
     [
-      "starting, data path behind",
+      "delays the start until the data plane is ready",
       { state: "starting", container: created, path: { ready: false, since: now } },
       "rest",
     ],
     ["runs", { state: "starting", container: running }, "running: started"],
-    ["runs, not yet healthy", { state: "starting", container: sampleContainer({ health: "starting" }) }, "rest"],
-    ["runs, healthy", { state: "starting", container: sampleContainer({ health: "healthy" }) }, "running: started"],
     [
-      "runs, its start not yet reported",
+      "waits for the health check to pass",
+      { state: "starting", container: sampleContainer({ health: "starting" }) },
+      "rest",
+    ],
+    [
+      "reports running once the container is healthy",
+      { state: "starting", container: sampleContainer({ health: "healthy" }) },
+      "running: started",
+    ],
+    [
+      "reports the start before waiting for ports",
       { item: published, state: "starting", container: running },
       "starting: starting",
     ],
     [
-      "runs, its port not yet open",
+      "waits for the port to open",
       { item: published, report: reported("starting", { isStarted: true }), container: running },
       "listen",
     ],
     [
-      "runs, its port open or waited for",
+      "reports running once the port is open or the wait has timed out",
       { item: published, state: "starting", container: running, listens: true },
       "running: started",
     ],
     [
-      "runs, healthy, whatever its port",
+      "ignores ports when the health check has passed",
       { item: published, state: "starting", container: sampleContainer({ health: "healthy" }) },
       "running: started",
     ],
-    ["goes on", { state: "running", container: running }, "rest"],
+    ["does nothing while the container is running", { state: "running", container: running }, "rest"],
   ];
   test.each(cases)("%s", (_, given, expected) => {
     expect(formatStep(nextStep(context(given), now))).toBe(expected);
@@ -165,58 +201,82 @@ describe("from assignment to running", () => {
 describe("termination", () => {
   const unhealthy: StopProgress = { because: "unhealthy", since: now, signalAt: now, signaledAt: now };
   const cases: readonly [string, Case, string][] = [
-    ["exit 0", { state: "running", container: exited(0) }, "complete: finished"],
-    ["exit 3", { state: "running", container: exited(3) }, "failed: started (task: non-zero exit (3))"],
+    ["completes on exit code 0", { state: "running", container: exited(0) }, "complete: finished"],
+    ["fails on exit code 3", { state: "running", container: exited(3) }, "failed: started (task: non-zero exit (3))"],
     [
       "out of memory",
       { state: "running", container: exited(137, { outOfMemory: true }) },
       "failed: started (task: non-zero exit (137): out of memory)",
     ],
     [
-      "exit 0, though a process in it ran out of memory",
+      "completes on exit code 0 even if a child process was OOM-killed",
       { state: "running", container: exited(0, { outOfMemory: true }) },
       "complete: finished",
     ],
-    ["exit before it was seen running", { state: "starting", container: exited(0) }, "complete: finished"],
-    ["exit 3 at once", { state: "starting", container: exited(3) }, "failed: started (task: non-zero exit (3))"],
     [
-      "unhealthy, stopped",
+      "completes when the container exits before it was reported as running",
+      { state: "starting", container: exited(0) },
+      "complete: finished",
+    ],
+    [
+      "fails when the container exits immediately with code 3",
+      { state: "starting", container: exited(3) },
+      "failed: started (task: non-zero exit (3))",
+    ],
+    [
+      "fails after an unhealthy container has been stopped",
       { state: "running", container: exited(143), stop: unhealthy },
       "failed: started (task: non-zero exit (143): dockerexec: unhealthy container)",
     ],
     [
-      "unhealthy, went with 0",
+      "fails when an unhealthy container exits with code 0",
       { state: "running", container: exited(0), stop: unhealthy },
       "failed: started (dockerexec: unhealthy container)",
     ],
     [
-      "container taken away",
+      "fails when the container is removed externally",
       { state: "running" },
-      "failed: started (No such container: it was removed by somebody else)",
+      "failed: started (No such container: it was removed outside of Skein)",
     ],
     [
-      "taken away before it started",
+      "is rejected when the container is removed before the start",
       { report: reported("ready", { containerId: "c1" }) },
       "rejected: prepared (No such container: c1)",
     ],
-    ["shutdown wanted, none there", { state: "preparing", desired: "shutdown" }, "shutdown: shutdown"],
+    ["shuts down a task without a container", { state: "preparing", desired: "shutdown" }, "shutdown: shutdown"],
     [
-      "shutdown wanted, only created",
+      "shuts down a task whose container was never started",
       { state: "ready", container: created, desired: "shutdown" },
       "shutdown: shutdown",
     ],
     [
-      "shutdown wanted, stopped",
+      "reports shutdown once the container has stopped",
       { state: "running", container: exited(143), desired: "shutdown" },
       "shutdown: shutdown",
     ],
-    ["remove wanted, stopped", { state: "running", container: exited(0), desired: "remove" }, "shutdown: shutdown"],
-    ["dead stays dead", { state: "failed", container: exited(1) }, "rest"],
-    ["dead without a container stays dead", { state: "complete" }, "rest"],
-    ["dead and wanted gone", { state: "failed", container: exited(1), desired: "shutdown" }, "rest"],
-    ["row gone, dead", { state: "failed", container: exited(1), gone: true }, "remove"],
-    ["row gone, never started", { state: "ready", container: created, gone: true }, "remove"],
-    ["row gone, nothing left", { state: "failed", gone: true }, "forget"],
+    [
+      "reports shutdown for a stopped task that is being removed",
+      { state: "running", container: exited(0), desired: "remove" },
+      "shutdown: shutdown",
+    ],
+    ["does not restart a failed task", { state: "failed", container: exited(1) }, "rest"],
+    ["does nothing for a completed task without a container", { state: "complete" }, "rest"],
+    [
+      "keeps a failed task's state when shutdown is requested",
+      { state: "failed", container: exited(1), desired: "shutdown" },
+      "rest",
+    ],
+    [
+      "removes the exited container of an unassigned task",
+      { state: "failed", container: exited(1), gone: true },
+      "remove",
+    ],
+    [
+      "removes the unstarted container of an unassigned task",
+      { state: "ready", container: created, gone: true },
+      "remove",
+    ],
+    ["forgets an unassigned task without a container", { state: "failed", gone: true }, "forget"],
   ];
   test.each(cases)("%s", (_, given, expected) => {
     expect(formatStep(nextStep(context(given), now))).toBe(expected);

@@ -16,18 +16,18 @@ test("accepts any existing volume for a mount without options", () => {
 });
 
 test.each([
-  ["the same in another order", { o: "nfsvers=4,addr=192.0.2.7", device: ":/data", type: "nfs" }],
-  ["what is so anyway", { ...nfs, o: "addr=192.0.2.7, vers=4,defaults", device: ":/data/" }],
-  ["no options, but the driver", {}],
+  ["the same options in a different order", { o: "nfsvers=4,addr=192.0.2.7", device: ":/data", type: "nfs" }],
+  ["explicit defaults and aliases", { ...nfs, o: "addr=192.0.2.7, vers=4,defaults", device: ":/data/" }],
+  ["a driver without options", {}],
 ])("matches: %s", (_, asked) => {
   expect(matchesRequest(volume(nfs), volume(asked))).toBe(true);
 });
 
 test.each([
   ["another server", nfs, { ...nfs, o: "addr=192.0.2.8,nfsvers=4" }],
-  ["another folder", nfs, { ...nfs, device: ":/other" }],
-  ["only to be read", nfs, { ...nfs, o: `${nfs.o},ro` }],
-  ["a file system instead of a folder of the node", {}, nfs],
+  ["another directory", nfs, { ...nfs, device: ":/other" }],
+  ["a read-only mount", nfs, { ...nfs, o: `${nfs.o},ro` }],
+  ["a remote file system instead of a local directory", {}, nfs],
 ])("does not match: %s", (_, has, asked) => {
   expect(matchesRequest(volume(has), volume(asked))).toBe(false);
 });

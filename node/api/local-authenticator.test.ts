@@ -89,12 +89,12 @@ describe("peerName", () => {
     { who: "a user of a directory service", pid: 1, uid: 70_001, name: "uid 70001" },
     { who: "root", pid: 1, uid: 0, name: "root" },
     { who: "a user with sudo", pid: 2, uid: 0, name: "root (alice)" },
-    { who: "a user with sudo whom this machine does not list", pid: 3, uid: 0, name: "root (uid 1001)" },
+    { who: "a sudo user who is not in /etc/passwd", pid: 3, uid: 0, name: "root (uid 1001)" },
     { who: "a service's container", pid: 4, uid: 0, name: "service shop_proxy" },
-    { who: "a container that nobody knows, inside of this one", pid: 5, uid: 0, name: "container cccccccccccc" },
-    { who: "a process beside this one in its container", pid: 6, uid: 1_000, name: "alice" },
-    { who: "a container that was started by hand", pid: 7, uid: 0, name: "container dddddddddddd" },
-    { who: "a process that cannot be seen", pid: 0, uid: 0, name: "root" },
+    { who: "an unknown container nested in skeind's container", pid: 5, uid: 0, name: "container cccccccccccc" },
+    { who: "a process in the same container as skeind", pid: 6, uid: 1_000, name: "alice" },
+    { who: "a standalone container", pid: 7, uid: 0, name: "container dddddddddddd" },
+    { who: "a process in another PID namespace", pid: 0, uid: 0, name: "root" },
   ])("$who: $name", ({ pid, uid, name }) => {
     expect(peerName({ pid, uid }, { node, read: (path) => files[path] ?? "" })).toBe(name);
   });

@@ -11,8 +11,8 @@ beforeEach(async () => {
 afterEach(() => endpoint.stop());
 
 test.each([
-  ["whose access is looked up", "skein_1"],
-  ["who is refused", "skein_2"],
+  ["whose grant is being looked up", "skein_1"],
+  ["that is being rejected", "skein_2"],
 ])("survives a connection reset by a client %s", async (_, token) => {
   const port = await endpoint.listen();
   endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });

@@ -190,11 +190,11 @@ describe("on loopback without TLS", () => {
   });
 
   test.each([
-    ["of another site", { origin: "https://example.com" }],
-    ["that is a file", { origin: "null" }],
-    ["that shows it as a picture", { "sec-fetch-site": "cross-site" }],
-    ["whose name leads here", { host: "example.com:2375" }],
-    ["whose name looks like an address", { host: "127.0.0.1.example.com" }],
+    ["from another site", { origin: "https://example.com" }],
+    ["from a local file", { origin: "null" }],
+    ["that loads the API as an image", { "sec-fetch-site": "cross-site" }],
+    ["whose hostname resolves to this host", { host: "example.com:2375" }],
+    ["whose hostname looks like an IP address", { host: "127.0.0.1.example.com" }],
   ])("rejects a web page %s unless it sends a token", async (_, headers) => {
     const port = await endpoint.listen();
     endpoint.grant("page", { kind: "token", digest: sha256("skein_1") });

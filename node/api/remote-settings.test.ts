@@ -4,7 +4,7 @@ import { extraSocketPaths, urlOf } from "./hosts.ts";
 
 function settingsOf(argv: readonly string[], environment: Record<string, string> = {}): Settings {
   const parsed = parseFlags(argv, environment);
-  if (parsed.kind !== "run") throw new Error("the flags ask for something else");
+  if (parsed.kind !== "run") throw new Error("unexpected kind of parsed flags");
   return parsed.settings;
 }
 
@@ -50,7 +50,9 @@ describe("--host accepts dockerd's formats", () => {
       "://",
     ],
   ])("rejects %s with the flag name and an example", (host) => {
-    expect(() => hostsOf(["--host", host])).toThrow(/^--host: ".*" (must be like tcp:|has a port that is not)/);
+    expect(() => hostsOf(["--host", host])).toThrow(
+      /^--host: ".*" (must have a form such as tcp:|must have a port between)/,
+    );
   });
 
   test("rejects the engine's own socket", () => {

@@ -25,7 +25,7 @@ async function openConnection(port: number, more: tls.ConnectionOptions = {}): P
   const socket = tls.connect({ host: "127.0.0.1", port, ca: endpoint.root.certificate, ...more });
   await once(socket, "secureConnect");
   const certificate = socket.getPeerX509Certificate();
-  if (certificate === undefined) throw new Error("the server shows no certificate");
+  if (certificate === undefined) throw new Error("the server presented no certificate");
   return { socket, certificate };
 }
 

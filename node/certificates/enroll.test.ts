@@ -125,10 +125,13 @@ test("follows the cross-signed certificate from the token's root CA during a CA 
 });
 
 const impostors = {
-  "an authority with another root": [{ root: forged, by: forged }, "remote CA does not match fingerprint. Expected: "],
-  "one that shows the genuine root without having its key": [{ root: genuine, by: forged }, "not signed by"],
-  "a worker of the genuine swarm": [{ root: genuine, by: genuine, role: "worker" }, "not a manager's"],
-  "one whose certificate is over": [
+  "a server with a different root CA": [
+    { root: forged, by: forged },
+    "remote CA does not match fingerprint. Expected: ",
+  ],
+  "a server that presents the genuine root CA without its key": [{ root: genuine, by: forged }, "not signed by"],
+  "a worker of the genuine swarm": [{ root: genuine, by: genuine, role: "worker" }, "not a manager certificate"],
+  "a server with an expired certificate": [
     { root: genuine, by: genuine, until: now - 1_000 },
     "has expired or is not yet valid",
   ],

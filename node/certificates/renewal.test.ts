@@ -94,11 +94,11 @@ test("does not renew again when a manager rejects a newly issued certificate", a
 
 test("retries a failed renewal and reports the cause", async () => {
   respond = () => {
-    throw new Error("no manager answers");
+    throw new Error("no manager responded");
   };
   renewal.onCertificateRejected();
   await vi.advanceTimersByTimeAsync(100);
-  expect(renewal.lastError).toBe("no manager answers");
+  expect(renewal.lastError).toBe("no manager responded");
   await vi.advanceTimersByTimeAsync(16_000);
   expect(requests).toHaveLength(3);
   respond = gets("first");

@@ -24,12 +24,12 @@ test("reports a missing kernel feature with the kernel version and config option
   const remedy = "or install its missing modules; if the kernel was just upgraded, reboot the host";
   expect(parseProbeOutput(output.join("\n"))).toEqual([
     {
-      text: `this host is missing VXLAN in the kernel; found: Linux 5.4.0-200-generic; fix: start a kernel with CONFIG_VXLAN, ${remedy}`,
+      text: `this host is missing VXLAN in the kernel; found: Linux 5.4.0-200-generic; fix: boot a kernel with CONFIG_VXLAN, ${remedy}`,
       isVital: true,
     },
     {
       text:
-        "this host is missing the reject statement in the prerouting hook in the kernel; found: Linux 5.4.0-200-generic; fix: start a kernel with " +
+        "this host is missing the reject statement in the prerouting hook in the kernel; found: Linux 5.4.0-200-generic; fix: boot a kernel with " +
         `CONFIG_NFT_REJECT on Linux 5.10 or newer, ${remedy}`,
       isVital: true,
     },

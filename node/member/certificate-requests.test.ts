@@ -98,7 +98,7 @@ async function startMember(identity: Identity): Promise<WorkerContext> {
     log: createLogger({ level: "error", now: realClock.now, print: () => undefined }),
     startWorker: async (context) => {
       resolve(context);
-      const noTask = () => Promise.reject(new Error("it has no containers"));
+      const noTask = () => Promise.reject(new Error("this fake has no containers"));
       return {
         managers: () => [],
         attachedTask: noTask,
@@ -110,7 +110,7 @@ async function startMember(identity: Identity): Promise<WorkerContext> {
         leave: nothing,
       };
     },
-    handle: () => Promise.reject(new Error("nobody asks")),
+    handle: () => Promise.reject(new Error("unexpected request")),
     onFatal: () => undefined,
   });
   await member.run();

@@ -77,7 +77,7 @@ test("keeps a role update that arrives while a certificate for the previous role
     startWorker: ({ onDesiredRole }) => {
       say = onDesiredRole;
       const nothing = () => Promise.resolve();
-      const noTask = () => Promise.reject(new Error("it has no containers"));
+      const noTask = () => Promise.reject(new Error("this fake has no containers"));
       return Promise.resolve({
         managers: () => [],
         attachedTask: noTask,
@@ -89,7 +89,7 @@ test("keeps a role update that arrives while a certificate for the previous role
         leave: nothing,
       });
     },
-    handle: () => Promise.reject(new Error("nobody asks")),
+    handle: () => Promise.reject(new Error("unexpected request")),
     onFatal: () => undefined,
   });
   try {

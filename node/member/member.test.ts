@@ -21,8 +21,8 @@ test("serializes concurrent identity writes, and finishes them before stop() res
     clock: realClock,
     random: realRandom,
     log: createLogger({ level: "error", now: realClock.now, print: () => undefined }),
-    startWorker: () => Promise.reject(new Error("it does not run")),
-    handle: () => Promise.reject(new Error("nobody asks")),
+    startWorker: () => Promise.reject(new Error("unexpected worker start")),
+    handle: () => Promise.reject(new Error("unexpected request")),
     onFatal: () => undefined,
   });
   const saved = Promise.all([member.save(), member.save(), member.save()]);

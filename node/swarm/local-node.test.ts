@@ -63,7 +63,7 @@ function createNode(startWorker: StartWorker): SwarmNode {
     clock: realClock,
     random: realRandom,
     log: createLogger({ level: "error", now: realClock.now, print: () => undefined }),
-    handle: () => Promise.reject(new Error("nobody asks")),
+    handle: () => Promise.reject(new Error("unexpected request")),
     onFatal: () => undefined,
     engineSocket: join(stateDir, "none"),
     defaults: { advertise: "", dataPath: "", listen: "" },
@@ -80,7 +80,7 @@ async function writeWorkerIdentity(): Promise<void> {
 function fakeWorker(): { readonly part: WorkerHandle; readonly calls: readonly string[] } {
   const calls: string[] = [];
   const noted = (call: string) => async (): Promise<void> => void calls.push(call);
-  const noTask = () => Promise.reject(new Error("it has no tasks"));
+  const noTask = () => Promise.reject(new Error("this fake has no tasks"));
   const part = {
     managers: () => [],
     switchLeader: () => undefined,

@@ -104,7 +104,7 @@ test.each([-3_600_000, 3_600_000])("keeps the stop grace period when the clock i
   await harness.untilState("t1", "running");
   await harness.untilState("t2", "running");
   harness.leader.change([{ ...stubborn, desiredState: "shutdown" }]);
-  await until("it is asked", () => engine.calls.includes("signal web.1.t1 SIGTERM"));
+  await until("the stop signal", () => engine.calls.includes("signal web.1.t1 SIGTERM"));
   harness.clock.setByMs = ms;
   engine.setHealth("web.1.t1", "none"); // Makes the worker inspect the container again.
   engine.exit("web.2.t2", 0);
@@ -115,7 +115,7 @@ test.each([-3_600_000, 3_600_000])("keeps the stop grace period when the clock i
   await harness.untilState("t1", "shutdown");
 });
 
-test("keeps a prepared task ready until it is told to run", async () => {
+test("keeps a prepared task ready until its desired state is running", async () => {
   harness.leader.assign(sampleTask("t1", { desiredState: "ready" }));
   await harness.start();
   await harness.untilState("t1", "ready");
@@ -155,7 +155,7 @@ describe("a task that publishes a port", () => {
     await writeFile(join(sockets, "tcp"), "");
     harness.leader.assign(sampleTask("t1", { ports }));
     await harness.start();
-    await until("it has started", () => engine.calls.includes("start web.1.t1"));
+    await until("the container to start", () => engine.calls.includes("start web.1.t1"));
   });
 
   test("is reported as running once it listens on the port", async () => {
@@ -206,7 +206,7 @@ test("reports a healthy task as running, and an unhealthy task as failed", async
   harness.leader.assign(taskWith("t1", { Healthcheck: { Test: ["CMD", "true"] } }));
   await harness.start();
   await harness.untilState("t1", "starting");
-  await until("it runs", () => engine.containers.get("web.1.t1")?.state === "running");
+  await until("the task to run", () => engine.containers.get("web.1.t1")?.state === "running");
   engine.setHealth("web.1.t1", "healthy");
   await harness.untilState("t1", "running");
   engine.setHealth("web.1.t1", "unhealthy");
@@ -354,8 +354,8 @@ test("returns a standalone container's networks once its attachment has been ass
   expect(engine.containers.size).toBe(0);
   const givenUp = new AbortController();
   const other = worker.attachedTask(asId("t2"), undefined, givenUp.signal);
-  givenUp.abort(new Error("nobody waits for it"));
-  await expect(other).rejects.toThrow("nobody waits for it");
+  givenUp.abort(new Error("canceled by the caller"));
+  await expect(other).rejects.toThrow("canceled by the caller");
 });
 
 test("removes a network that no task needs", async () => {
@@ -383,7 +383,7 @@ test("hides a terminated task from the data plane, even after a restart, because
   await first.stop();
   await harness.start();
   const applied = (): readonly string[] => engine.calls.filter((call) => call.startsWith("apply"));
-  await until("the data path is told", () => applied().length === 3);
+  await until("the data plane update", () => applied().length === 3);
   expect(applied()).toEqual(["apply t1=running", "apply t2=running", "apply t2=running"]);
 });
 

@@ -26,7 +26,7 @@ async function serveOverTls(testNode: TestNode): Promise<number> {
 async function grant({ node }: TestNode, token: string): Promise<void> {
   const signal = AbortSignal.timeout(15_000);
   const access = await node.access(signal);
-  if (access.kind !== "leader") throw new Error("the first manager leads");
+  if (access.kind !== "leader") throw new Error("expected the first manager to be the leader");
   const row = { name: "ci", role: "view", credential: { kind: "token", digest: sha256(token) } } as const;
   await access.manager.submit({ kind: "putGrant", grant: row }, signal);
 }

@@ -149,7 +149,7 @@ async function threeManagers(): Promise<TestNode[]> {
     await testNode.request("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: JoinTokens.Manager });
     testNodes.push(testNode);
   }
-  await until("all to be ready", async () => {
+  await until("all nodes to be ready", async () => {
     const { body } = await first.request("GET", "/nodes");
     return body.length === 3 && body.every(({ Status }) => Status.State === "ready");
   });

@@ -68,7 +68,7 @@ describe("swarm lifecycle", () => {
     const left = testNodes.filter((testNode) => testNode !== leader);
     const successor = await leaderOf(left);
     // Each worker gets the new leader from its local Raft node before it detects that the old leader is down.
-    await until("both workers told", async () =>
+    await until("both workers to receive the new leader", async () =>
       left.every(({ announcedLeaders: told }) => told.at(-1) === successor.address),
     );
     const listed = await Promise.all(left.map((testNode) => testNode.request("GET", "/services")));
@@ -91,7 +91,7 @@ test("opens the first session directly with the leader when a node joins through
   const worker = await cluster.start("w1");
   const wish = { RemoteAddrs: [follower?.address], JoinToken: JoinTokens.Worker };
   expect((await worker.request("POST", "/swarm/join", wish)).status).toBe(200);
-  await until("it to be ready", async () => (await nodeNamed(leader, worker))?.Status.State === "ready");
+  await until("the node to be ready", async () => (await nodeNamed(leader, worker))?.Status.State === "ready");
   const sessions = cluster.logs
     .split("\n")
     .filter((line) => line.startsWith("w1 ") && line.includes("session with the leader"));
@@ -136,7 +136,7 @@ describe("nodes and tasks", () => {
     worker.engine.setUnavailable(true);
     await until("skeind to notice", async () => cluster.logs.includes("the engine is unavailable"));
     await worker.stop();
-    await until("it to be down", async () => (await nodeNamed(manager, worker))?.Status.State === "down");
+    await until("the node to be marked down", async () => (await nodeNamed(manager, worker))?.Status.State === "down");
     expect((await nodeNamed(manager, worker))?.Status.Message).toBe("heartbeat failure");
     const self = manager.node.state().nodeId;
     await until("both tasks on the manager", async () => {
@@ -170,7 +170,7 @@ describe("nodes and tasks", () => {
     expect(worker.node.state().role).toBe("manager");
     expect((await worker.request("GET", "/nodes")).body).toHaveLength(2);
     await until(
-      "it to be reachable",
+      "the manager to be reachable",
       async () => (await nodeNamed(manager, worker))?.ManagerStatus?.Reachability === "reachable",
     );
     await setRole(manager, worker, "worker");
@@ -210,7 +210,7 @@ describe("nodes and tasks", () => {
     await until("a third", async () => (await certificate()) !== second);
     // The first certificate has expired or is about to, so a working node must have renewed it.
     await until(
-      "the first to have expired",
+      "the first certificate to expire",
       async () => Date.now() > Date.parse(new X509Certificate(first ?? "").validTo),
     );
     await until("a new session", async () => (await nodeNamed(manager, manager))?.Status.State === "ready");
@@ -225,7 +225,7 @@ describe("nodes and tasks", () => {
       "is not down and can't be removed",
     );
     expect((await manager.request("DELETE", `/nodes/${row?.ID}?force=1`)).status).toBe(200);
-    await until("its certificate to be refused", async () => cluster.logs.includes("was removed from this swarm"));
+    await until("the certificate to be rejected", async () => cluster.logs.includes("was removed from this swarm"));
     expect((await manager.request("GET", "/nodes")).body).toHaveLength(1);
   });
 });
@@ -297,7 +297,7 @@ async function nodeNamed(manager: TestNode, testNode: TestNode): Promise<Row | u
 
 describe("rejects a join and leaves no state on disk", () => {
   test.each([
-    ["a text that is no token", () => "SWMTKN-1-no", 500, "invalid join token"],
+    ["a malformed token", () => "SWMTKN-1-no", 500, "invalid join token"],
     [
       "a wrong secret",
       (token: string) => `${token.slice(0, -25)}${"0".repeat(25)}`,
@@ -305,7 +305,7 @@ describe("rejects a join and leaves no state on disk", () => {
       "A valid join token is necessary",
     ],
     [
-      "another root's digest",
+      "the digest of another root CA",
       (token: string) => token.replace(/-[0-9a-z]{50}-/, `-${"1".repeat(50)}-`),
       500,
       "remote CA does not match",

@@ -101,7 +101,7 @@ test("rejoins with a new Raft ID when a manager has lost its Raft log", async ()
   await lost.stop();
   rmSync(statePaths(lost.stateDir).raft, { recursive: true });
   const back = await cluster.start("m2");
-  await until("it to know the swarm", async () => back.node.state().controlAvailable);
+  await until("the manager to receive the cluster state", async () => back.node.state().controlAvailable);
   expect((await back.request("POST", "/services/create", service("web"))).status).toBe(201);
   await until("three managers again", async () => {
     const { body }: { body: readonly Row[] } = await first.request("GET", "/nodes");

@@ -51,7 +51,7 @@ test("uses a new Raft ID for a manager that was demoted and promoted while offli
   const before = first.node.raftMembers.map((member) => member.id);
   await away.stop();
   await setRole(first, id, "worker");
-  await until("it to be a manager no more", async () => {
+  await until("the node to be demoted", async () => {
     return (await first.request("GET", `/nodes/${id}`)).body.ManagerStatus === undefined;
   });
   expect(first.node.raftMembers).toHaveLength(2);
@@ -79,7 +79,7 @@ test("rejoins a manager that was demoted and promoted while offline, even if all
   }
   await setRole(first, id, "manager");
   const back = await cluster.start("m3");
-  await until("it to know the swarm", async () => back.node.state().controlAvailable);
+  await until("the manager to receive the cluster state", async () => back.node.state().controlAvailable);
 }, 60_000);
 
 /** Checks that the swarm is back to one manager, which can commit changes. */
@@ -105,7 +105,7 @@ test("keeps quorum when a manager aborts its join", async () => {
   const second = await cluster.start("m2");
   const JoinToken = (await first.request("GET", "/swarm")).body.JoinTokens.Manager;
   const joining = second.request("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken });
-  await until("its first word in Raft", async () => cluster.logs.includes("connected to a peer"));
+  await until("the manager's first Raft message", async () => cluster.logs.includes("connected to a peer"));
   expect((await second.request("POST", "/swarm/leave?force=1")).status).toBe(200);
   await joining;
   await expectSingleManager(first);
@@ -132,13 +132,13 @@ async function prepareReplacement(): Promise<{
 
 test("sends new manager addresses to an idle worker", async () => {
   const { idle } = await prepareReplacement();
-  await until("the news to arrive", async () => idle.node.state().remoteManagers.length === 2);
+  await until("the new manager addresses", async () => idle.node.state().remoteManagers.length === 2);
 });
 
 test("lets a worker find the new manager when the only manager is replaced quickly", async () => {
   const { first, heir } = await prepareReplacement();
   await until(
-    "it to be dispensable",
+    "quorum to no longer depend on the manager",
     async () => (await requestRole(first, first.node.state().nodeId, "worker")) === 200,
   );
   const session = `"established session with the leader","manager":"${heir.address}"`;

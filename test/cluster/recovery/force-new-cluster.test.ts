@@ -40,7 +40,7 @@ async function swarm(...names: readonly string[]): Promise<readonly TestNode[]> 
     expect((await testNode.request("POST", "/swarm/join", wish)).status).toBe(200);
     testNodes.push(testNode);
   }
-  await until("everybody to be ready", async () =>
+  await until("all nodes to be ready", async () =>
     (await nodes(first)).every(({ Status }) => Status.State === "ready"),
   );
   return testNodes;
@@ -77,8 +77,8 @@ test("keeps services and workers after loss of quorum, and accepts new managers"
 
   // A failed manager returns. It must become a worker of the recovered swarm, and not remain a manager of the old one.
   const back = await cluster.start("m2");
-  await until("it to be a worker", async () => back.node.state().role === "worker");
-  await until("it to be ready", async () => (await rowOf(first, back))?.Status.State === "ready");
+  await until("the node to become a worker", async () => back.node.state().role === "worker");
+  await until("the node to be ready", async () => (await rowOf(first, back))?.Status.State === "ready");
   expect((await back.request("GET", "/services")).body.message).toContain("Worker nodes can't be used");
 
   const { Manager } = (await first.request("GET", "/swarm")).body.JoinTokens;
@@ -116,7 +116,9 @@ test("ends with a single swarm when all failed managers return together", async 
   expect((await first.request("POST", "/swarm/init", force)).status).toBe(200);
   const back = await Promise.all([cluster.start("m2"), cluster.start("m3")]);
   await until("both to be workers", async () => back.every(({ node }) => node.state().role === "worker"));
-  await until("all to be ready", async () => (await nodes(first)).every(({ Status }) => Status.State === "ready"));
+  await until("all nodes to be ready", async () =>
+    (await nodes(first)).every(({ Status }) => Status.State === "ready"),
+  );
   expect(back.map(({ node }) => node.isLeader)).toEqual([false, false]);
 });
 
@@ -134,7 +136,7 @@ test("restores a failed manager as a manager when it has been promoted again", a
   });
   expect(promoted.status).toBe(200);
   const back = await cluster.start("m2");
-  await until("it to be a manager", async () => {
+  await until("the node to become a manager", async () => {
     const row = (await nodes(first)).find(({ ID }) => ID === id);
     return row?.ManagerStatus !== undefined && back.node.state().controlAvailable;
   });
@@ -149,7 +151,7 @@ test("remains the only manager after a restart", async () => {
   expect((await first.request("POST", "/swarm/init", force)).status).toBe(200);
   await first.stop();
   const again = await cluster.start("m1");
-  await until("it to lead", async () => (await again.request("GET", "/services")).status === 200);
+  await until("the node to become the leader", async () => (await again.request("GET", "/services")).status === 200);
   expect((await rowOf(again, again))?.ManagerStatus?.Leader).toBe(true);
 });
 

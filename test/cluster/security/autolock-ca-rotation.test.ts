@@ -70,7 +70,7 @@ async function waitUntilLocked(key: string, testNodes: readonly TestNode[]): Pro
 async function expire({ stateDir }: TestNode, unlockKey: string): Promise<void> {
   const identity = await readIdentity(stateDir);
   const open = identity && isLocked(identity) ? unlockIdentity(identity, unlockKey) : undefined;
-  if (open === undefined) throw new Error("it is locked with this key");
+  if (open === undefined) throw new Error("expected the key to unlock the identity");
   const validity = { notBefore: realClock.now() - 190 * dayMs, notAfter: realClock.now() - 100 * dayMs };
   const certificate = signNode(firstRoot, { ...open, publicKey: getPublicKey(open.key), validity }, realRandom);
   await writeIdentity(stateDir, { ...open, certificate });
@@ -78,14 +78,14 @@ async function expire({ stateDir }: TestNode, unlockKey: string): Promise<void> 
 
 test("unlocks with the new key and rejoins the quorum when the root CA and key were rotated while it was locked", async () => {
   const [first, second, third] = await lockedSwarm("m2", "m3");
-  if (second === undefined || third === undefined) throw new Error("three managers");
+  if (second === undefined || third === undefined) throw new Error("expected three managers");
   const former = await trustRoot(first);
   const formerKey = await keyOf(first);
   await third.stop();
   expect((await rotate(first)).status).toBe(200);
   const key = await newKey(second); // The CA rotation is still in progress.
   await waitUntilLocked(key, [first, second]);
-  await until("the third to count as down", async () => !(await areReady(first)));
+  await until("the third manager to be marked down", async () => !(await areReady(first)));
   await until("the end of the rotation", async () => (await trustRoot(first)) !== former);
   const root = await trustRoot(first);
   await until("the second to trust the new root alone", () => usesRoot(second, root));
@@ -96,7 +96,7 @@ test("unlocks with the new key and rejoins the quorum when the root CA and key w
   // The first manager is down, so quorum requires both of the others.
   const back = [await cluster.start("m2"), await cluster.start("m3")] as const;
   for (const testNode of back) expect(await unlock(testNode, key)).toEqual({ status: 200, body: "" });
-  await until("it to move", () => usesRoot(back[1], root));
+  await until("the node to finish the CA rotation", () => usesRoot(back[1], root));
   for (const testNode of back) expect((await testNode.request("GET", "/nodes")).body).toHaveLength(3);
   await waitUntilLocked(key, back);
 }, 60_000); // It takes a while for a node to be marked down.
@@ -113,7 +113,7 @@ test("records the first manager's key at init, so that a stolen previous root CA
 
 test("records the key of a manager that forced a new cluster, so that it can miss a CA rotation", async () => {
   const [lost, survivor] = await lockedSwarm("m2");
-  if (survivor === undefined) throw new Error("two managers");
+  if (survivor === undefined) throw new Error("expected two managers");
   await lost.stop();
   await until("the loss to be noticed", async () => !survivor.node.hasLeader);
   expect((await survivor.request("POST", "/swarm/init", { ForceNewCluster: true })).status).toBe(200);
@@ -132,7 +132,7 @@ test("keeps a manager locked and its log readable when autolock is enabled durin
     const signs = Promise.withResolvers<void>();
     server.pause = signs.promise;
     const forced = first.request("POST", "/swarm/init", { ForceNewCluster: true });
-    await until("the question for its certificate", async () => server.requests.length > length);
+    await until("the certificate request", async () => server.requests.length > length);
     const { Version, Spec } = (await first.request("GET", "/swarm")).body;
     const locks = { ...Spec, EncryptionConfig: { AutoLockManagers: true } };
     expect((await first.request("POST", `/swarm/update?version=${Version.Index}`, locks)).status).toBe(200);

@@ -89,13 +89,13 @@ async function serviceNames(testNode: TestNode): Promise<readonly string[]> {
 
 async function identityOf({ stateDir }: TestNode): Promise<Identity | LockedIdentity> {
   const identity = await readIdentity(stateDir);
-  if (identity === undefined) throw new Error("it is not part of a swarm");
+  if (identity === undefined) throw new Error("expected the node to be in a swarm");
   return identity;
 }
 
 async function openIdentityOf(testNode: TestNode): Promise<Identity> {
   const identity = await identityOf(testNode);
-  if (isLocked(identity)) throw new Error("it is locked");
+  if (isLocked(identity)) throw new Error("expected a locked identity");
   return identity;
 }
 
@@ -184,7 +184,7 @@ test("leaves no secrets on disk when autolock is enabled on an existing swarm", 
   // The previous Raft key was stored unencrypted, so it must not decrypt any remaining file.
   const formerKey = Buffer.from(nameOfKey(Buffer.from(identity.raft?.key ?? "", "base64")), "hex").toString("latin1");
   await first.request("POST", "/services/create", service("later"));
-  await until("Raft's former key to be of no use", async () => found(first, [formerKey]).length === 0);
+  await until("the previous Raft key to be unused", async () => found(first, [formerKey]).length === 0);
   await until("the node to have a new key", async () => {
     const now = await identityOf(first);
     return isLocked(now) && unlockIdentity(now, key)?.key !== identity.key;
@@ -300,11 +300,14 @@ test("locks a node's disk only while it is a manager", async () => {
     const changed = await first.request("POST", `/nodes/${id}/update?version=${Version.Index}`, { ...Spec, Role });
     expect(changed.status).toBe(200);
     await until(`a ${Role}`, async () => other.node.state().role === Role);
-    await until("its disk to follow", async () => isLocked(await identityOf(other)) === (Role === "manager"));
+    await until(
+      "the disk lock to match the role",
+      async () => isLocked(await identityOf(other)) === (Role === "manager"),
+    );
     // The directory is briefly absent while it is being moved.
     const isInMemory = (): boolean | undefined =>
       lstatSync(statePaths(other.stateDir).worker, { throwIfNoEntry: false })?.isSymbolicLink();
-    await until("its worker's folder to follow", async () => isInMemory() === (Role === "manager"));
+    await until("the worker directory to move", async () => isInMemory() === (Role === "manager"));
   }
 });
 

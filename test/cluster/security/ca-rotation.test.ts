@@ -16,13 +16,13 @@ const provideRoot = ({ certificate, key }: Root) => ({ SigningCACert: certificat
 
 async function machinesOf(managers: number, workers: number): Promise<[TestNode, TestNode, ...TestNode[]]> {
   const [first, second, ...others] = await startSwarm(cluster, managers, workers);
-  if (first === undefined || second === undefined) throw new Error("a swarm of at least two");
+  if (first === undefined || second === undefined) throw new Error("expected at least two nodes");
   return [first, second, ...others];
 }
 
 async function expectAllTrust(root: string, testNodes: readonly TestNode[]): Promise<void> {
   const via = testNodes[0];
-  await until("the end of docker's command", async () => via !== undefined && (await hasRotated(via)));
+  await until("the CA rotation to finish", async () => via !== undefined && (await hasRotated(via)));
   for (const testNode of testNodes) await until(`${testNode.name} to trust it`, () => usesRoot(testNode, root));
 }
 
@@ -32,7 +32,7 @@ test("rotates all nodes to a new root CA without dropping a session", async () =
   const before = (await first.request("GET", "/swarm")).body;
   cluster.note("rotate");
   expect(await rotate(second)).toEqual({ status: 200, body: "" });
-  await until("the end of docker's command", () => hasRotated(second));
+  await until("the CA rotation to finish", () => hasRotated(second));
   const after = (await first.request("GET", "/swarm")).body;
   expect(after.TLSInfo.TrustRoot).not.toBe(before.TLSInfo.TrustRoot);
   await expectAllTrust(after.TLSInfo.TrustRoot, testNodes);
@@ -51,18 +51,18 @@ test("continues a rotation under a new leader, and rotates the old leader when i
   const testNodes = await machinesOf(3, 0);
   const leader = await until("a leader", async () => testNodes.find(({ node }) => node.isLeader));
   const [left] = testNodes.filter((testNode) => testNode !== leader);
-  if (left === undefined) throw new Error("two others");
+  if (left === undefined) throw new Error("expected two other nodes");
   const root = newRoot();
   expect((await rotate(left, provideRoot(root))).status).toBe(200);
   const { nodeId } = leader.node.state();
   await leader.stop();
   const stateOf = async () => (await left.request("GET", `/nodes/${nodeId}`)).body.Status?.State;
-  await until("it to count as down", async () => (await stateOf()) === "down");
-  await until("the end of docker's command", () => hasRotated(left));
+  await until("the node to be marked down", async () => (await stateOf()) === "down");
+  await until("the CA rotation to finish", () => hasRotated(left));
   expect(await trustRoot(left)).toBe(root.certificate);
   const back = await cluster.start(leader.name);
-  await until("it to have moved", () => usesRoot(back, root.certificate));
-  await until("it to be ready", async () => (await stateOf()) === "ready");
+  await until("the node to finish the CA rotation", () => usesRoot(back, root.certificate));
+  await until("the node to be ready", async () => (await stateOf()) === "ready");
 });
 
 test("supersedes a rotation with another rotation, or with a return to the current root CA", async () => {
@@ -91,7 +91,7 @@ test("rotates a worker that is promoted during the rotation", async () => {
   ]);
   expect([rotated.status, promoted.status]).toEqual([200, 200]);
   await expectAllTrust(root.certificate, testNodes);
-  await until("it to be a manager", async () => worker.node.state().controlAvailable);
+  await until("the node to become a manager", async () => worker.node.state().controlAvailable);
 });
 
 async function withExternalCa(root: Root, work: (server: ExternalCaServer) => Promise<void>): Promise<void> {
@@ -120,7 +120,7 @@ test("rotates to an external CA and back to the built-in CA", async () => {
     server.error = undefined;
     await joinSwarm(late, via, JoinTokens.Worker);
     expect((await rotate(via)).status).toBe(200);
-    await until("the end of docker's command", () => hasRotated(via));
+    await until("the CA rotation to finish", () => hasRotated(via));
     expect(await trustRoot(via)).not.toBe(root.certificate);
   });
 });

@@ -34,7 +34,7 @@ async function swarm(names: readonly string[]): Promise<TestNode[]> {
 async function stopAndExpire(testNode: TestNode, days: number): Promise<void> {
   await testNode.stop();
   const identity = await readIdentity(testNode.stateDir);
-  if (identity === undefined) throw new Error("it is in a swarm");
+  if (identity === undefined) throw new Error("expected the node to be in a swarm");
   const now = realClock.now();
   const validity = { notBefore: now - (days + 90) * dayMs, notAfter: now - days * dayMs };
   const certificate = signNode(root, { ...identity, publicKey: getPublicKey(identity.key), validity }, realRandom);

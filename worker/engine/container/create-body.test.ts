@@ -44,8 +44,8 @@ test("has a test case for every container spec field", () => {
 });
 
 test.each([
-  ["below what the engine takes", 1_000_000, undefined],
-  ["above the limit, which the engine would refuse", 32_000_000, 16_000_000],
+  ["below the engine's minimum", 1_000_000, undefined],
+  ["above the memory limit", 32_000_000, 16_000_000],
 ])("does not pass a reservation %s to the engine", (_, reserved, limit) => {
   const Limits = limit === undefined ? {} : { MemoryBytes: limit };
   const plan = planOf({}, { Resources: { Limits, Reservations: { MemoryBytes: reserved } } });
@@ -53,9 +53,9 @@ test.each([
 });
 
 test.each([
-  ["of more than any machine has end where the engine's do", 2 ** 62, { CpuQuota: 1e11, PidsLimit: 4_194_304 }],
-  ["of 64 processors need no such machine", 64e9, { CpuQuota: 6_400_000, PidsLimit: 4_194_304 }],
-  ["may be so small", 1e7, { CpuQuota: 1_000, PidsLimit: 4_194_304 }],
+  ["above the engine's maximum are capped", 2 ** 62, { CpuQuota: 1e11, PidsLimit: 4_194_304 }],
+  ["of 64 CPUs are accepted on a smaller host", 64e9, { CpuQuota: 6_400_000, PidsLimit: 4_194_304 }],
+  ["of 0.01 CPUs are accepted", 1e7, { CpuQuota: 1_000, PidsLimit: 4_194_304 }],
 ])("limits %s", (_, NanoCPUs, body) => {
   const plan = planOf({}, { Resources: { Limits: { NanoCPUs, Pids: 2 ** 40 } } });
   expect(createBody(plan)["HostConfig"]).toMatchObject({ CpuPeriod: 100_000, ...body });

@@ -19,8 +19,8 @@ test("maps the hostname to the first network's address when the container has se
 test.each([
   ["several networks", {}, undefined, true],
   ["one network", {}, attachments.slice(0, 1), false],
-  ["a file of the user's", { Mounts: [{ Type: "bind", Source: "/x", Target: "/etc/hosts" }] }, undefined, false],
-  ["a name that only the engine knows the address of", { Hosts: ["host-gateway host"] }, undefined, false],
+  ["a user-mounted /etc/hosts", { Mounts: [{ Type: "bind", Source: "/x", Target: "/etc/hosts" }] }, undefined, false],
+  ["a host-gateway entry", { Hosts: ["host-gateway host"] }, undefined, false],
 ])("leaves /etc/hosts to the engine with %s", (_, container, on, expected) => {
   expect(needsHostsFile(planOf(container, on))).toBe(expected);
 });

@@ -17,7 +17,7 @@ function frame(stream: number, text: string): Uint8Array {
 
 const two = Uint8Array.from([...frame(1, "T1 one line\n"), ...frame(2, "T2 ä\n")]);
 
-test.each([1, 3, 7, 8, 9, two.length])("frames in pieces of %i bytes", (size) => {
+test.each([1, 3, 7, 8, 9, two.length])("decodes frames that arrive in chunks of %i bytes", (size) => {
   const frames = new LogFrames(false);
   const lines: LogLine[] = [];
   for (let at = 0; at < two.length; at += size) lines.push(...frames.push(two.subarray(at, at + size)));
@@ -27,7 +27,7 @@ test.each([1, 3, 7, 8, 9, two.length])("frames in pieces of %i bytes", (size) =>
   ]);
 });
 
-test("a terminal's log is lines without frames", () => {
+test("splits a TTY log into lines without frames", () => {
   const frames = new LogFrames(true);
   expect(frames.push(encode("T1 a b")).map(plain)).toEqual([]);
   expect(frames.push(encode("c\r\nT2 d\r\n")).map(plain)).toEqual([
@@ -36,7 +36,7 @@ test("a terminal's log is lines without frames", () => {
   ]);
 });
 
-test("a terminal's line that does not end comes in pieces, which have its time", () => {
+test("splits an unterminated TTY line into parts with the same timestamp", () => {
   const frames = new LogFrames(true);
   const drawn = encode(`T1 ${"x".repeat(limits.logLineBytesMax)}`);
   const [first, ...others] = frames.push(drawn);
@@ -48,7 +48,7 @@ test("a terminal's line that does not end comes in pieces, which have its time",
   ]);
 });
 
-test("a frame that is longer than any line is an error, not a wait for its end", () => {
+test("rejects an oversized frame without waiting for its end", () => {
   const head = Uint8Array.from([1, 0, 0, 0, 255, 255, 255, 255]);
   expect(() => new LogFrames(false).push(head)).toThrow("a log line of 4294967295 bytes");
 });

@@ -100,7 +100,7 @@ test("logs a failing engine operation once, and retries it until it succeeds", a
   await until("many tries", () => remove.mock.calls.length > 5);
   expect(harness.warnings).toEqual(["remove operation keeps failing: device or resource busy"]);
   remove.mockRestore();
-  await until("it is gone", () => engine.containers.size === 0);
+  await until("the removal", () => engine.containers.size === 0);
 });
 
 test("reports a container that the engine cannot kill, so that the managers stop waiting for it", async () => {

@@ -33,8 +33,8 @@ test("removes containers with limited concurrency", async () => {
 });
 
 test.each([
-  ["takes longer than a call may", new EngineError("away", "the engine did not respond")],
-  ["is under way already", new EngineError("conflict", "removal of container web.1 is already in progress")],
+  ["times out", new EngineError("away", "the engine did not respond")],
+  ["is already in progress", new EngineError("conflict", "removal of container web.1 is already in progress")],
 ])("retries a removal that %s", async (_, error) => {
   engine.failNext("remove", error);
   const removed = removeContainers(engine, () => undefined);

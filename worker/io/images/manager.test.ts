@@ -25,12 +25,12 @@ const app = (more: Partial<TaskItem> = {}): TaskItem => ({ ...taskWith("t1", { I
 const forced = { ...app().spec, ForceUpdate: 1 };
 
 test.each([
-  ["every task of one version", 1, [app(), app(), app()]],
-  ["each version", 2, [app(), app(), app({ spec: forced }), app({ spec: forced })]],
-  ["each start with skein.pull=always", 2, [app(), app()].map((task) => labelled(task, "always"))],
-  ["no start with skein.pull=missing", 0, [app(), app()].map((task) => labelled(task, "missing"))],
-  ["no start with a digest", 0, [taskWith("t1", { Image: "app@sha256:1" })]],
-])("checks the registry once for a moved tag with %s", async (_, pulls, tasks) => {
+  ["several tasks of one service version", 1, [app(), app(), app()]],
+  ["each new service version", 2, [app(), app(), app({ spec: forced }), app({ spec: forced })]],
+  ["skein.pull=always", 2, [app(), app()].map((task) => labelled(task, "always"))],
+  ["skein.pull=missing", 0, [app(), app()].map((task) => labelled(task, "missing"))],
+  ["an image pinned by digest", 0, [taskWith("t1", { Image: "app@sha256:1" })]],
+])("pulls a cached tag only as often as needed with %s", async (_, pulls, tasks) => {
   expect(await pullsFor(...tasks)).toBe(pulls);
 });
 

@@ -16,7 +16,7 @@ export interface DataPathOptions {
   readonly log: Log;
   readonly signal: AbortSignal;
   /**
-   * Called when the data path may have become ready, or failed, for tasks whose assignments are newer than `version`.
+   * Called when the data plane may have become ready, or may have failed, for tasks whose assignments are newer than `version`.
    */
   readonly onChange: (version: number) => void;
 }
@@ -34,10 +34,10 @@ export class DataPath {
   #loop: Promise<void> | undefined;
   /** Resolves when assignments are set or applied, and is then replaced. */
   #progress = Promise.withResolvers<void>();
-  /** The leader's requests that the data path answers. */
+  /** Handlers for the leader's drain requests. */
   readonly topics: Topics = {
     [drainTopic]: (body) => {
-      const tasks = new Set((body as DrainRequest).taskIds); // The leader has written it.
+      const tasks = new Set((body as DrainRequest).taskIds); // The leader serialized the same type.
       return withTimeout(drainTimeoutMs, this.#options.signal, (signal) => this.#untilUnused(tasks, signal));
     },
   };
@@ -48,7 +48,7 @@ export class DataPath {
     options.dataplane.onApplied?.(() => this.#notify());
   }
 
-  /** Sets the assignments to apply. Each call has a higher version than the one before. */
+  /** Sets the assignments to apply. Each call must pass a higher version than the previous call. */
   set(assignments: Assignments, version: number): void {
     if (this.#loop === undefined) this.#since = this.#options.clock.monotonic();
     this.#wanted = { version, assignments };
@@ -56,18 +56,18 @@ export class DataPath {
     this.#notify();
   }
 
-  /** Whether the data path has applied the assignments of that version or newer ones. */
+  /** Reports whether the data plane has applied this version of the assignments, or a newer version. */
   context(version: number): DataPlaneStatus {
     const ready = this.#applied >= version;
     return { ready, since: this.#since, ...(!ready && this.#error !== undefined && { error: this.#error }) };
   }
 
-  /** Resolves when no run is in progress. */
+  /** Resolves when no apply call is in progress. */
   async idle(): Promise<void> {
     await this.#loop;
   }
 
-  /** Resolves when no load balancer of this node uses the tasks. The request may arrive before the assignments that remove them. */
+  /** Resolves when no load balancer on this node uses the tasks. The request may arrive before the assignments that remove them. */
   async #untilUnused(tasks: ReadonlySet<TaskId>, signal: AbortSignal): Promise<void> {
     while (this.#wanted === undefined || hasBackend(this.#wanted.assignments, tasks))
       await abortable(this.#progress.promise, signal);
@@ -85,7 +85,7 @@ export class DataPath {
     while (!signal.aborted) {
       const wanted = this.#wanted;
       if (wanted === undefined || wanted.version <= this.#applied) {
-        this.#loop = undefined; // No await since the check, so the next `set` starts a new loop.
+        this.#loop = undefined; // There is no await after the check, so no `set` call is missed.
         return;
       }
       const progress = this.#progress.promise;

@@ -60,7 +60,7 @@ test("does not report a saved task as running before checking the engine", async
     return await list(owned);
   });
   await harness.start();
-  await until("a session, and signs of life in it", () => harness.leader.heartbeats > 2);
+  await until("a session with heartbeats", () => harness.leader.heartbeats > 2);
   expect(harness.leader.reports).toEqual([]);
   mayLook();
   await harness.untilState("t1", "running");
@@ -209,7 +209,7 @@ describe("when a manager's host disappears", () => {
     await until("both are known", () => worker.managers().includes(next.address));
     engine.calls.length = 0;
     wire.dropTraffic();
-    await until("the other is asked, and knows no better yet", () => next.rejections > 2);
+    await until("the other manager to reject a dial", () => next.rejections > 2);
     next.redirect = undefined;
     await harness.untilState("t1", "running", next);
     expect(worker.leader()).toBe(next.address);
@@ -247,7 +247,7 @@ test("closes the session with a reason during a long engine outage, and reconnec
   engine.setUnavailable(true);
   engine.exit("web.1.t1", 137);
   harness.clock.passedMs = 20_000;
-  await until("the farewell", () => harness.leader.leaveReasons.length > 0);
+  await until("the final message", () => harness.leader.leaveReasons.length > 0);
   expect(harness.leader.leaveReasons).toEqual(["the node cannot run tasks: the engine is unavailable"]);
   expect([worker.leader(), harness.leader.sessions]).toEqual([undefined, 1]);
   harness.leader.reports.length = 0;
@@ -262,7 +262,7 @@ test("closes the session with a reason when the network is down, and reconnects 
   const worker = await harness.start();
   await harness.untilState("t1", "running");
   path.cutOff("mesh0 cannot be created");
-  await until("the farewell", () => harness.leader.leaveReasons.length > 0);
+  await until("the final message", () => harness.leader.leaveReasons.length > 0);
   expect(harness.leader.leaveReasons).toEqual(["the node cannot run tasks: mesh0 cannot be created"]);
   expect([worker.leader(), harness.leader.sessions]).toEqual([undefined, 1]);
   path.cutOff(undefined);
@@ -271,8 +271,8 @@ test("closes the session with a reason when the network is down, and reconnects 
 });
 
 test.each([
-  ["that stops, with its containers running, says that it comes back", "stop", "restarts"],
-  ["that leaves says so", "leave", "the node has left the swarm"],
+  ["announces a restart when it stops with its containers running", "stop", "restarts"],
+  ["notifies the leader when it leaves the swarm", "leave", "the node has left the swarm"],
 ] as const)("a worker %s", async (_, how, farewell) => {
   const worker = await harness.start();
   await until("a session", () => worker.leader() !== undefined);
@@ -317,7 +317,7 @@ test("keeps the session with a slow leader while dialing other managers", async 
   });
   await until("both are known", () => worker.managers().includes(follower.address));
   harness.leader.respondsToHeartbeats = false;
-  await until("the doubt", () => follower.rejections > 0);
+  await until("the leader to become suspect", () => follower.rejections > 0);
   harness.leader.respondsToHeartbeats = true;
   harness.leader.heartbeatMs = 20;
   harness.leader.send({ heartbeat: { heartbeatMs: 20 } });
@@ -331,7 +331,7 @@ test("reuses one connection for repeated dials while there is no leader", async 
   const wire = await BlackholeProxy.open(harness.leader.address);
   harness.leader.redirect = {};
   const worker = await harness.start([wire.address]);
-  await until("many refusals", () => harness.leader.rejections > 5);
+  await until("many rejected sessions", () => harness.leader.rejections > 5);
   expect(wire.passed).toBe(1);
   harness.leader.redirect = undefined;
   await until("a session", () => worker.leader() === wire.address);
@@ -396,9 +396,9 @@ test("does not receive shared assignments that it already has, even after a rest
   await before.stop();
   expect(harness.leader.kept).toEqual([]);
   const after = await harness.start();
-  await until("the leader's word", () => harness.leader.kept.length > 0);
+  await until("the leader's message", () => harness.leader.kept.length > 0);
   harness.leader.change([peer("b")]);
-  await until("the news", () => after.assignments().size === 3);
+  await until("the new assignments", () => after.assignments().size === 3);
   expect([...after.assignments().keys()]).toEqual(["peer/a", "task/t1", "peer/b"]);
   expect(harness.leader.kept).toEqual(["peer/a"]);
 });

@@ -67,12 +67,12 @@ test("recreates an unused volume, and reuses it for a mount without options", as
   harness.leader.assign(mounting("t1", nfs("192.0.2.7")));
   await harness.untilState("t1", "running");
   harness.leader.assign();
-  await until("it is gone", () => engine.containers.size === 0);
+  await until("the removal", () => engine.containers.size === 0);
   harness.leader.assign(mounting("t2"));
   await harness.untilState("t2", "running");
   expect(await optionsNow()).toEqual(nfs("192.0.2.7"));
   harness.leader.assign();
-  await until("it is gone, too", () => engine.containers.size === 0);
+  await until("the second removal", () => engine.containers.size === 0);
   harness.leader.assign(mounting("t3", nfs("192.0.2.8")));
   await harness.untilState("t3", "running");
   expect(await optionsNow()).toEqual(nfs("192.0.2.8"));
@@ -98,7 +98,7 @@ test("never recreates a volume that may hold data", async () => {
   harness.leader.assign(mounting("t1"));
   await harness.untilState("t1", "running");
   harness.leader.assign();
-  await until("it is gone", () => engine.containers.size === 0);
+  await until("the removal", () => engine.containers.size === 0);
   harness.leader.assign(mounting("t2", nfs("192.0.2.8")));
   await harness.untilState("t2", "rejected");
   expect(harness.leader.lastOf("t2")?.error).toBe(
@@ -113,7 +113,7 @@ test("does not remove a volume while its directory is still a mount point", asyn
   harness.leader.assign(mounting("t1", nfs("192.0.2.7")));
   await harness.untilState("t1", "running");
   harness.leader.assign();
-  await until("it is gone", () => engine.containers.size === 0);
+  await until("the removal", () => engine.containers.size === 0);
   engine.volumeDirectory = "/proc";
   harness.leader.assign(mounting("t2", nfs("192.0.2.8")));
   await harness.untilState("t2", "preparing");
