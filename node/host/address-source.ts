@@ -1,7 +1,7 @@
 import { createSocket } from "node:dgram";
 import { existsSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
-import { canonicalAddress, type IpFamily, isHostAddress, parseIpv6Groups } from "../../base/ip/address.ts";
+import { canonicalAddress, type IpFamily, isHostAddress, isIpv6, parseIpv6Groups } from "../../base/ip/address.ts";
 
 export interface InterfaceAddress {
   readonly name: string;
@@ -25,7 +25,7 @@ export function interfaceAddresses(): readonly InterfaceAddress[] {
 export async function findSourceAddress(host: string, family: IpFamily): Promise<string> {
   const source = await lookUpRouteSource(host, family);
   const name = expiringAddresses().get(source);
-  const stable = interfaceAddresses().filter((candidate) => candidate.name === name);
+  const stable = interfaceAddresses().filter((candidate) => candidate.name === name && isIpv6(candidate.address));
   return stable.find(({ address }) => subnetOf(address) === subnetOf(source))?.address ?? source;
 }
 

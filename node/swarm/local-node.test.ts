@@ -59,7 +59,7 @@ function createNode(startWorker: StartWorker): SwarmNode {
   return new SwarmNode({
     stateDir,
     startWorker,
-    keepContainers: () => Promise.reject(new Error("it is not locked")),
+    keepContainers: () => Promise.reject(new Error("unexpected locked manager")),
     clock: realClock,
     random: realRandom,
     log: createLogger({ level: "error", now: realClock.now, print: () => undefined }),

@@ -95,7 +95,7 @@ async function identityOf({ stateDir }: TestNode): Promise<Identity | LockedIden
 
 async function openIdentityOf(testNode: TestNode): Promise<Identity> {
   const identity = await identityOf(testNode);
-  if (isLocked(identity)) throw new Error("expected a locked identity");
+  if (isLocked(identity)) throw new Error("expected an unlocked identity");
   return identity;
 }
 
