@@ -1,10 +1,10 @@
 import type { Labels } from "../../model/cluster/meta.ts";
+import type { ReportedVolume, VolumeUsage } from "../../model/cluster/volume.ts";
 import type { EngineAttachment, EngineNetwork } from "../../model/network/container-networking.ts";
 import type { GenericResource } from "../../model/service/spec.ts";
 import type { LimitName } from "../../model/service/unsupported-limits.ts";
 import type { ContainerState, ContainerStatus, Health } from "../container.ts";
 import type { ContainerPlan } from "./plan.ts";
-import type { VolumeStore } from "./volume-store.ts";
 
 /** A host's container engine, with only the methods that a worker needs. They throw only EngineError. */
 export interface Engine {
@@ -161,4 +161,25 @@ export interface LogLine {
   readonly timestamp: string;
   /** Includes the trailing newline, if any. */
   readonly text: Uint8Array;
+}
+
+/** Whether the engine responds to a ping. Callers use this after another request has timed out. */
+export function respondsToPing(engine: Pick<Engine, "ping">): Promise<boolean> {
+  return engine.ping().then(
+    () => true,
+    () => false,
+  );
+}
+
+/** An engine's named volumes, for the node's inventory. The methods throw EngineError. */
+export interface VolumeStore {
+  /** See `VolumeInventory.storeId`. */
+  id(): Promise<string>;
+  /**
+   * Yields the list of named volumes immediately, and again whenever it may have changed. Stops when the signal aborts,
+   * and throws when the engine is unavailable.
+   */
+  watch(signal: AbortSignal): AsyncIterable<readonly ReportedVolume[]>;
+  /** Returns the size of the volume's files, or undefined if they are not stored locally or the signal aborts first. */
+  measure(name: string, signal: AbortSignal): Promise<VolumeUsage["bytes"]>;
 }

@@ -26,8 +26,8 @@ import { type AwaitedChange, ConnectedContainerWatcher, hasChange, isTaskOf } fr
 import { DataPath } from "./network/data-plane-sync.ts";
 import { EndpointMonitor, type ReadSandbox } from "./network/endpoint-monitor.ts";
 import { buildInventory } from "./session/bucket-digests.ts";
-import { doctorTopics } from "./session/doctor-topics.ts";
 import { NodeHealth } from "./session/node-health.ts";
+import { doctorTopics } from "./session/reply.ts";
 import { Session } from "./session/session.ts";
 import { TunnelRequestHandler } from "./session/tunnel-handler.ts";
 import { type SavedState, StateStore } from "./state/store.ts";

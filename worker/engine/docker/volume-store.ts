@@ -7,7 +7,7 @@ import type { Labels } from "../../../model/cluster/meta.ts";
 import { isAnonymousName, type ReportedVolume, type VolumeContent } from "../../../model/cluster/volume.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isLocalVolume } from "../../../model/labels/volume-affinity.ts";
-import type { VolumeStore } from "../volume-store.ts";
+import type { VolumeStore } from "../engine.ts";
 import { jsonLines } from "./json-lines.ts";
 import type { EventResponse, VolumeResponse } from "./responses.ts";
 

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { abortable } from "../../../base/io/abortable.ts";
 import type { ReportedVolume, VolumeContent } from "../../../model/cluster/volume.ts";
-import type { VolumeStore } from "../volume-store.ts";
+import type { VolumeStore } from "../engine.ts";
 
 /** An in-memory volume store for tests. */
 export class MemoryVolumeStore implements VolumeStore {

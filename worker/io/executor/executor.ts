@@ -7,6 +7,7 @@ import { limits } from "../../../base/limit.ts";
 import type { TaskItem, TaskReport } from "../../../model/task/assignment.ts";
 import type { AwaitedPorts } from "../../awaited-ports.ts";
 import type { Engine } from "../../engine/engine.ts";
+import { respondsToPing } from "../../engine/engine.ts";
 import {
   afterFailedSignal,
   dataPlaneTimeoutMs,
@@ -16,7 +17,6 @@ import {
   type Step,
   type TaskFacts,
 } from "../../step.ts";
-import { respondsToPing } from "../answers.ts";
 import { pullReport } from "../images/report.ts";
 import type { Log } from "../log.ts";
 import type { DataPath } from "../network/data-plane-sync.ts";

@@ -7,7 +7,7 @@ import { wait } from "../../../base/io/wait.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { dispatcher } from "../../../proto/rpc.ts";
 import type { Engine, LogLine, LogRequest } from "../../engine/engine.ts";
-import { respondsToPing } from "../answers.ts";
+import { respondsToPing } from "../../engine/engine.ts";
 import { splitLogLines } from "./split-lines.ts";
 
 /** Returns the ID of the task's container, or undefined if there is none. */

@@ -1,6 +1,9 @@
+import type { Clock } from "../../../base/clock.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import { limits } from "../../../base/limit.ts";
+import type { DoctorStep } from "../../../model/network/doctor.ts";
 import type { skein } from "../../../proto/gen/skein.js";
+import type { DataPlane } from "../../data-plane.ts";
 
 /** Handlers for the leader's requests, by topic. Each takes the request's JSON and returns the reply's JSON. */
 export type Topics = Readonly<Record<string, (body: unknown) => Promise<unknown>>>;
@@ -24,4 +27,13 @@ export async function replyTo(
   } catch (error) {
     return { id, error: getErrorMessage(error) };
   }
+}
+
+/** Handles the leader's requests for `skein doctor`. */
+export function doctorTopics({ dataplane, clock }: { readonly dataplane: DataPlane; readonly clock: Clock }): Topics {
+  return {
+    clock: async () => ({ now: clock.now() }),
+    // The cast is safe because the leader serialized the same type.
+    doctor: async (step) => ({ results: await dataplane.diagnose?.(step as DoctorStep) }),
+  };
 }

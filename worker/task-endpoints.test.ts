@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
 import { type AssignmentItem, getItemKey } from "../model/task/assignment.ts";
-import { publishedWithoutNetwork } from "./late-ports.ts";
+import { publishedWithoutNetwork } from "./task-endpoints.ts";
 import { taskWith } from "./test/sample.ts";
 
 test("selects only tasks without a network whose service publishes a port", () => {
