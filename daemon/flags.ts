@@ -29,7 +29,7 @@ export type ParsedFlags =
 
 interface Flag {
   readonly name: string;
-  readonly standard: string;
+  readonly defaultValue: string;
   readonly description: string;
 }
 
@@ -39,74 +39,74 @@ const metricsExample = "127.0.0.1:9324";
 const flags = {
   stateDir: {
     name: "state-dir",
-    standard: "/var/lib/skein",
+    defaultValue: "/var/lib/skein",
     description: "Directory for the node's identity, certificate,\nRaft log and worker state",
   },
   socket: {
     name: "socket",
-    standard: "/run/skein/skein.sock",
+    defaultValue: "/run/skein/skein.sock",
     description: "Unix socket to serve the API on",
   },
   engineSocket: {
     name: "engine-socket",
-    standard: "/var/run/docker.sock",
+    defaultValue: "/var/run/docker.sock",
     description: "Unix socket of the local Docker Engine",
   },
   advertiseAddress: {
     name: "advertise-addr",
-    standard: "",
+    defaultValue: "",
     description: "Address or interface to advertise to other nodes,\nunless `swarm init` or `swarm join` specifies one",
   },
   listenAddress: {
     name: "listen-addr",
-    standard: "0.0.0.0:2377",
+    defaultValue: "0.0.0.0:2377",
     description: "Listen address for cluster traffic on managers",
   },
   dataPathAddress: {
     name: "data-path-addr",
-    standard: "",
+    defaultValue: "",
     description: "Address or interface for container traffic\n(default: the advertised address)",
   },
   pluginDir: {
     name: "plugin-dir",
-    standard: "/run/docker/plugins",
+    defaultValue: "/run/docker/plugins",
     description: "Docker Engine's plugin directory",
   },
   metricsAddress: {
     name: "metrics-addr",
-    standard: "",
+    defaultValue: "",
     description: `Address to serve Prometheus metrics on, such as ${metricsExample}\n(default: disabled)`,
   },
-  logLevel: { name: "log-level", standard: "info", description: `Log level: ${logLevels.join(", ")}` },
+  logLevel: { name: "log-level", defaultValue: "info", description: `Log level: ${logLevels.join(", ")}` },
 } as const satisfies Record<Exclude<keyof Settings, keyof RemoteSettings>, Flag>;
 
 /** These flags have the same names and meanings as in dockerd. */
 const remoteFlags = {
   host: {
     name: "host",
-    standard: "",
+    defaultValue: "",
     description:
       "Additional API address, in dockerd's format: tcp://0.0.0.0:2376,\nunix:///run/x.sock or fd:// (short form: -H; repeatable)",
   },
   tlsverify: {
     name: "tlsverify",
-    standard: "",
+    defaultValue: "",
     description: "Use TLS on tcp:// addresses and authenticate clients;\nrequired for all but loopback addresses",
   },
   tlscacert: {
     name: "tlscacert",
-    standard: "",
+    defaultValue: "",
     description: "CA certificate; clients with a certificate signed by this CA\nget the admin role",
   },
   tlscert: {
     name: "tlscert",
-    standard: "",
+    defaultValue: "",
     description: "Path to the TLS server certificate\n(default: a certificate issued by the swarm's CA)",
   },
-  tlskey: { name: "tlskey", standard: "", description: "Path to the private key for --tlscert" },
+  tlskey: { name: "tlskey", defaultValue: "", description: "Path to the private key for --tlscert" },
   dashboard: {
     name: "dashboard",
-    standard: "",
+    defaultValue: "",
     description: "Also serve the dashboard on tcp:// addresses,\nfor example at https://HOST:2376",
   },
 } as const satisfies Record<keyof RemoteFlags, Flag>;
@@ -169,11 +169,11 @@ interface ResolvedFlag {
   readonly example: string;
 }
 
-function resolveFlag({ name, standard }: Flag, given: Value, environment: Environment): ResolvedFlag {
-  const example = standard || metricsExample;
+function resolveFlag({ name, defaultValue }: Flag, given: Value, environment: Environment): ResolvedFlag {
+  const example = defaultValue || metricsExample;
   if (typeof given === "string") return { source: `--${name}`, value: given, example };
   const variable = toEnvironmentName(name);
-  return { source: variable, value: environment[variable] ?? standard, example };
+  return { source: variable, value: environment[variable] ?? defaultValue, example };
 }
 
 type Value = string | boolean | (string | boolean)[] | undefined;
@@ -226,9 +226,9 @@ function badRequest(reason: string): SkeinError {
 }
 
 function helpText(): string {
-  const rows = allFlags.flatMap(({ name, standard, description }: Flag) => {
+  const rows = allFlags.flatMap(({ name, defaultValue, description }: Flag) => {
     const [first = "", ...more] = description.split("\n");
-    const defaultSuffix = standard === "" ? "" : ` (default ${standard})`;
+    const defaultSuffix = defaultValue === "" ? "" : ` (default ${defaultValue})`;
     const lines = [`  --${name.padEnd(16)} ${first}`, ...more.map((line) => `${" ".repeat(21)}${line}`)];
     return lines.map((line, at) => (at === lines.length - 1 ? line + defaultSuffix : line));
   });
@@ -250,7 +250,7 @@ DOCKER_TLS_VERIFY and DOCKER_CERT_PATH apply to --host as they do in dockerd.
 Start skeind before Docker Engine, because skeind provides the engine's network driver.
 Then create a swarm on the first host:
 
-  export DOCKER_HOST=unix://${flags.socket.standard}
+  export DOCKER_HOST=unix://${flags.socket.defaultValue}
   skein swarm init --advertise-addr 192.0.2.10
   skein swarm join-token worker                      # prints the join command for other hosts
 

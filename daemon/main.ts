@@ -39,8 +39,8 @@ async function main(): Promise<void> {
   enableCompileCache(join(settings.stateDir, "cache"));
   // Imported dynamically, because static imports are compiled before the cache is enabled.
   if (parsed.kind === "clear") {
-    const { clearHost: clearMachine } = await import("./clear.ts");
-    await clearMachine(settings, log);
+    const { clearHost } = await import("./clear.ts");
+    await clearHost(settings, log);
     return;
   }
   const starting = import("./start.ts").then(({ startDaemon }) =>

@@ -134,8 +134,8 @@ export function createTlsReader(): (root: string) => Promise<Tls> {
   return async (root) => {
     if (known?.root === root) return known.tls;
     // Imported lazily, because it loads the DER parser.
-    const { describeTls: tlsOf } = await import("../manager/ca/io/certificate.ts");
-    known = { root, tls: tlsOf(root) };
+    const { describeTls } = await import("../manager/ca/io/certificate.ts");
+    known = { root, tls: describeTls(root) };
     return known.tls;
   };
 }

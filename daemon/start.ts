@@ -100,8 +100,8 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   if (tcp.length > 0) {
     // Runs before the local socket is taken, so that its clients receive any startup error. Imported lazily, because
     // few nodes need it.
-    const { serveRemoteApi: serveRemotely } = await import("../node/api/remote-server.ts");
-    await serveRemotely({ ...common, hosts: tcp, tls: settings.tls, hasDashboard: settings.hasDashboard, api, node });
+    const { serveRemoteApi } = await import("../node/api/remote-server.ts");
+    await serveRemoteApi({ ...common, hosts: tcp, tls: settings.tls, hasDashboard: settings.hasDashboard, api, node });
   }
   mkdirSync(dirname(socket), { recursive: true, mode: 0o755 });
   const systemdSocket = activatedSocket.take();

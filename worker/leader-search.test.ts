@@ -65,7 +65,7 @@ describe("dial order", () => {
   });
 
   test("staggers dials further apart when thousands of workers are reconnecting", () => {
-    for (const [spreadMs, aloneMs, patienceMs] of [
+    for (const [spreadMs, staggerMs, timeoutMs] of [
       [0, 200, 8_000],
       [300, 200, 8_000],
       [1_000, 500, 8_000],
@@ -74,8 +74,8 @@ describe("dial order", () => {
     ] as const) {
       const candidates = new LeaderSearch(["a", "b"], randomOf(0));
       candidates.begin(0, spreadMs);
-      expect(candidates.next(0).dial).toEqual({ address: "a", patienceMs });
-      expect([aloneMs - 1, aloneMs].map((now) => dialedAt(candidates, now))).toEqual([[], ["b"]]);
+      expect(candidates.next(0).dial).toEqual({ address: "a", timeoutMs });
+      expect([staggerMs - 1, staggerMs].map((now) => dialedAt(candidates, now))).toEqual([[], ["b"]]);
     }
   });
 
@@ -187,12 +187,12 @@ describe("backoff", () => {
 
   test("increases the timeout for a manager that timed out", () => {
     const candidates = searching(["a"], 0.5);
-    const patience = [0, 10_000, 40_000, 80_000].map((now) => {
+    const timeouts = [0, 10_000, 40_000, 80_000].map((now) => {
       const { dial } = candidates.next(now);
       candidates.markTimedOut("a", now + (dial?.timeoutMs ?? 0));
       return dial?.timeoutMs;
     });
-    expect(patience).toEqual([8_000, 16_000, 32_000, 32_000]);
+    expect(timeouts).toEqual([8_000, 16_000, 32_000, 32_000]);
   });
 });
 
@@ -202,10 +202,10 @@ type Host = (now: number) => { readonly afterMs: number; readonly says: "welcome
 /** Runs the search in virtual time, and returns the time at which a manager sent its welcome. */
 function search(candidates: LeaderSearch, hosts: Readonly<Record<string, Host>>, from: number): number {
   const coming: { readonly at: number; readonly happen: () => "welcome" | undefined }[] = [];
-  const start = (address: string, patienceMs: number, now: number): void => {
+  const start = (address: string, timeoutMs: number, now: number): void => {
     const answer = hosts[address]?.(now);
-    const isInTime = answer !== undefined && answer.afterMs < patienceMs;
-    const at = now + (isInTime ? answer.afterMs : patienceMs);
+    const isInTime = answer !== undefined && answer.afterMs < timeoutMs;
+    const at = now + (isInTime ? answer.afterMs : timeoutMs);
     const happen = (): "welcome" | undefined => {
       if (!isInTime) candidates.markTimedOut(address, at);
       else if (answer.says === "welcome") return "welcome";

@@ -14,20 +14,20 @@ export interface DialStep {
   readonly wakeAt: number;
 }
 
-interface Standing {
+interface DialState {
   /** Whether there is an attempt or a session with this manager, which prevents another dial. */
   busy: boolean;
   /** While this manager is busy, no other manager is dialed before this time. */
-  aloneUntil: number;
+  exclusiveUntil: number;
   endedAt: number;
   /**
    * A random tie-breaker for each search, so that workers that lost the same leader do not all dial the same follower
    * first.
    */
-  turn: number;
+  tieBreaker: number;
   readyAt: number;
   failures: number;
-  silences: number;
+  timeouts: number;
 }
 
 /**
@@ -36,7 +36,7 @@ interface Standing {
  */
 export class LeaderSearch {
   readonly #random: Pick<Random, "fraction">;
-  readonly #states = new Map<string, Standing>();
+  readonly #states = new Map<string, DialState>();
   #known: readonly string[];
   #hint: string | undefined;
   #confirmedLeader: string | undefined;
@@ -69,9 +69,9 @@ export class LeaderSearch {
     this.#timeoutMs = Math.max(timeoutMs.first, spreadMs * 2);
     const keepsBackoff = this.#foundAt !== undefined && now - this.#foundAt < stableSessionMs;
     for (const state of this.#states.values()) {
-      state.turn = this.#random.fraction();
+      state.tieBreaker = this.#random.fraction();
       if (keepsBackoff) state.readyAt = Math.max(state.readyAt, readyAt);
-      else Object.assign(state, { failures: 0, silences: 0, readyAt });
+      else Object.assign(state, { failures: 0, timeouts: 0, readyAt });
     }
     if (keepsBackoff) return;
     this.#foundAt = undefined;
@@ -85,13 +85,13 @@ export class LeaderSearch {
     const wakeAt = Math.max(readyAt, this.#nextDialAt());
     if (wakeAt > now) return { wakeAt };
     const ready = free.filter(([, state]) => state.readyAt <= now);
-    const [address, standing] = ready.reduce((left, right) => (this.#isBefore(right, left) ? right : left));
+    const [address, state] = ready.reduce((left, right) => (this.#isBefore(right, left) ? right : left));
     const delayMs = address === this.#confirmedLeader ? staggerMs.certain : this.#staggerMs;
-    Object.assign(standing, { busy: true, aloneUntil: now + delayMs });
+    Object.assign(state, { busy: true, exclusiveUntil: now + delayMs });
     if (address === this.#hint) this.#hint = undefined;
     this.#confirmedLeader = undefined;
     return {
-      dial: { address, timeoutMs: backoffDelay({ first: this.#timeoutMs, max: timeoutMs.most }, standing.silences) },
+      dial: { address, timeoutMs: backoffDelay({ first: this.#timeoutMs, max: timeoutMs.most }, state.timeouts) },
       wakeAt: now,
     };
   }
@@ -132,7 +132,7 @@ export class LeaderSearch {
   /** Records that the manager did not respond within the dial's timeout. */
   markTimedOut(address: string, now: number): void {
     this.markFailed(address, now);
-    this.#getState(address).silences += 1;
+    this.#getState(address).timeouts += 1;
   }
 
   /** Records that this worker canceled the attempt, which is not a failure of the manager. */
@@ -155,7 +155,7 @@ export class LeaderSearch {
 
   /** Returns the earliest time for the next dial, which gives the most recently dialed manager time to respond. */
   #nextDialAt(): number {
-    const deadlines = this.#candidates().flatMap(([, { busy, aloneUntil }]) => (busy ? [aloneUntil] : []));
+    const deadlines = this.#candidates().flatMap(([, { busy, exclusiveUntil }]) => (busy ? [exclusiveUntil] : []));
     return Math.max(Number.NEGATIVE_INFINITY, ...deadlines);
   }
 
@@ -163,30 +163,32 @@ export class LeaderSearch {
    * The hinted leader comes first, then the manager whose last attempt or session ended longest ago. A lost leader
    * therefore comes last.
    */
-  #isBefore(left: readonly [string, Standing], right: readonly [string, Standing]): boolean {
+  #isBefore(left: readonly [string, DialState], right: readonly [string, DialState]): boolean {
     if (left[0] === this.#hint) return true;
     if (right[0] === this.#hint) return false;
-    return left[1].endedAt === right[1].endedAt ? left[1].turn < right[1].turn : left[1].endedAt < right[1].endedAt;
+    return left[1].endedAt === right[1].endedAt
+      ? left[1].tieBreaker < right[1].tieBreaker
+      : left[1].endedAt < right[1].endedAt;
   }
 
   /** Returns the managers to choose from, in the order in which they were added. */
-  #candidates(): readonly (readonly [string, Standing])[] {
+  #candidates(): readonly (readonly [string, DialState])[] {
     const eligible = new Set([...this.#known, ...(this.#hint === undefined ? [] : [this.#hint])]);
     return [...this.#states].filter(([address, { busy }]) => busy || eligible.has(address));
   }
 
-  #getState(address: string): Standing {
+  #getState(address: string): DialState {
     const known = this.#states.get(address);
     if (known !== undefined) return known;
     const distantPast = Number.NEGATIVE_INFINITY;
     const state = {
       busy: false,
-      aloneUntil: distantPast,
+      exclusiveUntil: distantPast,
       endedAt: distantPast,
-      turn: 0,
+      tieBreaker: 0,
       readyAt: distantPast,
       failures: 0,
-      silences: 0,
+      timeouts: 0,
     };
     this.#states.set(address, state);
     return state;

@@ -41,7 +41,7 @@ function reportsOf(item: TaskItem, container: Partial<ContainerStatus>, last: Pa
     item,
     container: sampleContainer(container),
     path,
-    gone: false,
+    isUnassigned: false,
     imageReady: true,
     containerReady: true,
   };

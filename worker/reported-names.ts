@@ -1,5 +1,5 @@
 import { shortContainerId } from "../model/task/dns-names.ts";
-import type { TaskFacts } from "./step.ts";
+import type { TaskContext } from "./step.ts";
 
 interface ReportedNames {
   readonly hostname?: string;
@@ -7,7 +7,7 @@ interface ReportedNames {
 }
 
 /** Returns the container's DNS names that managers cannot derive from the task and the container ID. */
-export function findReportedNames({ item, container, report }: TaskFacts): ReportedNames {
+export function findReportedNames({ item, container, report }: TaskContext): ReportedNames {
   const isStandalone = item?.spec.Runtime === "attachment";
   if (!isStandalone && item?.attachments.some(({ address }) => address !== "") !== true) return {};
   // The hostname is missing while the engine cannot inspect the container. The last reported names still apply then.
@@ -22,7 +22,7 @@ export function findReportedNames({ item, container, report }: TaskFacts): Repor
 }
 
 /** True after a rename, and for a container whose last report was made by a version that reported no names. */
-export function hasUnreportedNames(context: TaskFacts): boolean {
+export function hasUnreportedNames(context: TaskContext): boolean {
   const { hostname, containerName } = findReportedNames(context);
   return hostname !== context.report?.hostname || containerName !== context.report?.containerName;
 }

@@ -13,7 +13,7 @@ import {
   nextStep,
   type Step,
   type StopProgress,
-  type TaskFacts,
+  type TaskContext,
   unkillableError,
 } from "./step.ts";
 import { sampleContainer, sampleTask } from "./test/sample.ts";
@@ -34,15 +34,15 @@ function reported(state: TaskState, more: Partial<TaskReport> = {}): TaskReport 
   return { taskId: asId("t1"), state, timestamp: now - 1, message: messages[state] ?? state, ...more };
 }
 
-interface Case extends Partial<TaskFacts> {
+interface Case extends Partial<TaskContext> {
   readonly desired?: DesiredState;
   readonly state?: TaskState;
 }
 
-function context({ desired = "running", state, ...more }: Case): TaskFacts {
+function context({ desired = "running", state, ...more }: Case): TaskContext {
   return {
     item: sampleTask("t1", { desiredState: desired }),
-    gone: false,
+    isUnassigned: false,
     ...(state !== undefined && { report: reported(state) }),
     reportedAt: now - 1,
     imageReady: true,
@@ -93,7 +93,7 @@ describe("standalone container", () => {
       { report: reported("running", { containerId: "c" }) },
       "complete: detached",
     ],
-    ["is never removed by the worker", { state: "running", container: running, gone: true }, "forget"],
+    ["is never removed by the worker", { state: "running", container: running, isUnassigned: true }, "forget"],
     [
       "is never stopped by the worker",
       { state: "running", container: running, desired: "shutdown" },
@@ -268,15 +268,15 @@ describe("termination", () => {
     ],
     [
       "removes the exited container of an unassigned task",
-      { state: "failed", container: exited(1), gone: true },
+      { state: "failed", container: exited(1), isUnassigned: true },
       "remove",
     ],
     [
       "removes the unstarted container of an unassigned task",
-      { state: "ready", container: created, gone: true },
+      { state: "ready", container: created, isUnassigned: true },
       "remove",
     ],
-    ["forgets an unassigned task without a container", { state: "failed", gone: true }, "forget"],
+    ["forgets an unassigned task without a container", { state: "failed", isUnassigned: true }, "forget"],
   ];
   test.each(cases)("%s", (_, given, expected) => {
     expect(formatStep(nextStep(context(given), now))).toBe(expected);
@@ -287,7 +287,7 @@ describe("termination", () => {
  * Calls nextStep() repeatedly, as the executor does, and returns each action with its time in milliseconds. `ends`
  * selects the signals that stop the container.
  */
-function timeline(start: TaskFacts, ends: (signal: string) => boolean): string[] {
+function timeline(start: TaskContext, ends: (signal: string) => boolean): string[] {
   const lines: string[] = [];
   let current = start;
   let at = now;
@@ -344,14 +344,14 @@ describe("stopping", () => {
   });
 
   test("reports an unkillable container when the engine keeps rejecting the stop signal", () => {
-    const stop = { because: "wanted", since: now, askAt: now } as const;
+    const stop = { because: "wanted", since: now, signalAt: now } as const;
     const refused = { ...stopping, stop: afterFailedSignal(stopping, stop, now) };
     const dueAt = now + times.stopGraceMs + times.unkillableMs;
     expect(formatStep(nextStep(refused, dueAt - 1))).toBe("signal SIGTERM");
     expect(formatStep(nextStep(refused, dueAt))).toBe(`running: started (${unkillableError})`);
     // Once the signal is finally sent, the container gets its full grace period.
     const asked = nextStep(refused, now + 1);
-    expect(asked).toMatchObject({ do: "signal", stop: { askedAt: now + 1 } });
+    expect(asked).toMatchObject({ do: "signal", stop: { signaledAt: now + 1 } });
     expect(asked).not.toHaveProperty("stop.overdueSince");
   });
 
@@ -387,7 +387,7 @@ describe("stopping", () => {
   });
 
   test("stops and removes the container of an unknown task", () => {
-    const { item: _, ...stray } = context({ gone: true, container: running });
+    const { item: _, ...stray } = context({ isUnassigned: true, container: running });
     expect(timeline(stray, () => true).slice(0, 2)).toEqual(["+0 signal SIGTERM", "+0 remove"]);
   });
 });

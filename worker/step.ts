@@ -9,11 +9,11 @@ import type { ContainerStatus } from "./container.ts";
 import { findReportedNames, hasUnreportedNames } from "./reported-names.ts";
 
 /** The worker's complete state for one task. */
-export interface TaskFacts {
+export interface TaskContext {
   /** The task as last assigned. Absent for a container whose task is unknown. */
   readonly item?: TaskItem;
   /** Whether the task has been unassigned, so that its container must be removed. */
-  readonly gone: boolean;
+  readonly isUnassigned: boolean;
   /** The last report about the task, if there is one. */
   readonly report?: TaskReport;
   /** When this process made that report, or loaded it after a restart. */
@@ -85,9 +85,9 @@ const idle: Step = { do: "wait", until: never };
  * Decides the next action for a task. It is a pure function of the task's state, so a restarted worker resumes where it
  * left off.
  */
-export function nextStep(context: TaskFacts, now: MonotonicTime): Step {
+export function nextStep(context: TaskContext, now: MonotonicTime): Step {
   if (context.item?.spec.Runtime === "attachment") return stepStandalone(context, context.item, now);
-  if (context.gone || context.item === undefined) return stepRemove(context, now);
+  if (context.isUnassigned || context.item === undefined) return stepRemove(context, now);
   const { desiredState } = context.item;
   const state = stateOf(context);
   // A terminated task stays terminated. If a user restarts its container, the container is stopped again.
@@ -115,8 +115,8 @@ export function nextStep(context: TaskFacts, now: MonotonicTime): Step {
  * Handles a standalone container once its address has been assigned. The worker only reports whether the container
  * exists and is running.
  */
-function stepStandalone(context: TaskFacts, { desiredState }: TaskItem, now: MonotonicTime): Step {
-  if (context.gone) return { do: "forget" };
+function stepStandalone(context: TaskContext, { desiredState }: TaskItem, now: MonotonicTime): Step {
+  if (context.isUnassigned) return { do: "forget" };
   const state = stateOf(context);
   if (taskStates[state] > taskStates.running) return idle;
   if (desiredState === "shutdown" || desiredState === "remove")
@@ -133,12 +133,12 @@ function stepStandalone(context: TaskFacts, { desiredState }: TaskItem, now: Mon
 }
 
 /** Returns the report for a task that cannot continue: "rejected" if it never started, and otherwise "failed". */
-export function failureReport(context: TaskFacts, error: string): NewReport {
+export function failureReport(context: TaskContext, error: string): NewReport {
   const state = taskStates[stateOf(context)] < taskStates.starting ? "rejected" : "failed";
   return buildReport(context, { state, message: context.report?.message ?? "", error });
 }
 
-function stepPreparing(context: TaskFacts, now: MonotonicTime): Step {
+function stepPreparing(context: TaskContext, now: MonotonicTime): Step {
   const { container } = context;
   // A container from before this process started may lack networks if its creation was interrupted.
   if (container !== undefined && (context.containerReady || container.state !== "created")) {
@@ -154,12 +154,12 @@ function stepPreparing(context: TaskFacts, now: MonotonicTime): Step {
   return stepCreate(context, now);
 }
 
-function stepCreate(context: TaskFacts, now: MonotonicTime): Step {
+function stepCreate(context: TaskContext, now: MonotonicTime): Step {
   if (!context.imageReady) return { do: "pull" };
   return context.path.ready ? { do: "create" } : waitForDataPlane(context, now);
 }
 
-function stepStarting(context: TaskFacts, now: MonotonicTime): Step {
+function stepStarting(context: TaskContext, now: MonotonicTime): Step {
   const { container } = context;
   // A task that waited for a volume creates its container only now. An existing container may lack networks.
   if (!hadContainer(context) && !context.containerReady && (container?.state ?? "created") === "created")
@@ -180,7 +180,7 @@ function stepStarting(context: TaskFacts, now: MonotonicTime): Step {
   return reportStatus(context, { state: "running", message: "started" });
 }
 
-function stepRunning(context: TaskFacts, now: MonotonicTime): Step {
+function stepRunning(context: TaskContext, now: MonotonicTime): Step {
   const { container } = context;
   if (container === undefined) return reportMissingContainer(context);
   if (container.state !== "running") return reportExit(context, container);
@@ -190,19 +190,19 @@ function stepRunning(context: TaskFacts, now: MonotonicTime): Step {
   return hasUnreportedNames(context) ? reportStatus(context, { state: "running", message: "started" }) : idle;
 }
 
-function stepShutdown(context: TaskFacts, now: MonotonicTime): Step {
+function stepShutdown(context: TaskContext, now: MonotonicTime): Step {
   return isContainerRunning(context)
     ? stepStop(context, now, "wanted")
     : reportStatus(context, { state: "shutdown", message: "shutdown" });
 }
 
-function stepRemove(context: TaskFacts, now: MonotonicTime): Step {
+function stepRemove(context: TaskContext, now: MonotonicTime): Step {
   if (context.container === undefined) return { do: "forget" };
   return isContainerRunning(context) ? stepStop(context, now, "wanted") : { do: "remove" };
 }
 
 /** Takes the container out of the load balancers, then sends its stop signal, and SIGKILL after the grace period. */
-function stepStop(context: TaskFacts, now: MonotonicTime, because: StopProgress["because"]): Step {
+function stepStop(context: TaskContext, now: MonotonicTime, because: StopProgress["because"]): Step {
   const { stop, container } = context;
   if (stop === undefined) return { do: "note", stop: { because, since: now } };
   if (stop.signalAt === undefined) return drain(context, stop, now);
@@ -219,34 +219,39 @@ function stepStop(context: TaskFacts, now: MonotonicTime, because: StopProgress[
 }
 
 /** Waits until no load balancer uses the container, then schedules the stop signal so that requests in flight can finish. */
-function drain(context: TaskFacts, stop: StopProgress, now: MonotonicTime): Step {
+function drain(context: TaskContext, stop: StopProgress, now: MonotonicTime): Step {
   const isServing = stop.because === "wanted" && stateOf(context) === "running";
-  const isStillBalanced = isServing && !context.gone && context.item?.isDraining === true;
+  const isStillBalanced = isServing && !context.isUnassigned && context.item?.isDraining === true;
   const deadline = stop.since + (isStillBalanced ? drainWaitMs : dataPlaneStopWaitMs);
   if ((isStillBalanced || !context.path.ready) && now < deadline) return { do: "wait", until: deadline };
   return { do: "note", stop: { ...stop, signalAt: now + (isServing ? times.drainMs : 0) } };
 }
 
 /** Returns the stop progress after the engine has responded but failed to send the signal. */
-export function afterFailedSignal(context: TaskFacts, stop: StopProgress, now: MonotonicTime): StopProgress {
+export function afterFailedSignal(context: TaskContext, stop: StopProgress, now: MonotonicTime): StopProgress {
   const graceLeftMs = stop.signaledAt === undefined ? graceMs(context) : 0;
   return { ...stop, overdueSince: stop.overdueSince ?? now + graceLeftMs };
 }
 
 /** Whether to report the container as unkillable, so that the managers stop waiting for it. */
-function isUnkillable({ gone, item, report }: TaskFacts, { overdueSince }: StopProgress, now: MonotonicTime): boolean {
-  if (gone || item === undefined || overdueSince === undefined || now < overdueSince + times.unkillableMs) return false;
+function isUnkillable(
+  { isUnassigned, item, report }: TaskContext,
+  { overdueSince }: StopProgress,
+  now: MonotonicTime,
+): boolean {
+  if (isUnassigned || item === undefined || overdueSince === undefined || now < overdueSince + times.unkillableMs)
+    return false;
   return report === undefined || (taskStates[report.state] <= taskStates.running && report.error === undefined);
 }
 
-function waitForDataPlane(context: TaskFacts, now: MonotonicTime): Step {
+function waitForDataPlane(context: TaskContext, now: MonotonicTime): Step {
   const { error, since } = context.path;
   if (error === undefined) return idle;
   if (now < since + dataPlaneTimeoutMs) return { do: "wait", until: since + dataPlaneTimeoutMs };
   return { do: "report", report: failureReport(context, `the data plane on this node is not ready: ${error}`) };
 }
 
-function reportExit(context: TaskFacts, container: ContainerStatus): Step {
+function reportExit(context: TaskContext, container: ContainerStatus): Step {
   const cause = causeOf(context, container);
   if (container.exitCode === 0 && cause === "")
     return reportStatus(context, { state: "complete", message: "finished" });
@@ -257,32 +262,32 @@ function reportExit(context: TaskFacts, container: ContainerStatus): Step {
   return reportStatus(context, { state: "failed", message, error });
 }
 
-function causeOf(context: TaskFacts, container: ContainerStatus): string {
+function causeOf(context: TaskContext, container: ContainerStatus): string {
   if (context.stop?.because === "unhealthy") return context.stop.cause ?? "dockerexec: unhealthy container";
   // The engine sets this flag if any process in the container was OOM-killed. Exit code 0 means that the container
   // recovered.
   return container.outOfMemory && container.exitCode !== 0 ? "out of memory" : container.error;
 }
 
-function reportMissingContainer(context: TaskFacts): Step {
+function reportMissingContainer(context: TaskContext): Step {
   const error = `No such container: ${context.report?.containerId ?? "it was removed outside of Skein"}`;
   return { do: "report", report: failureReport(context, error) };
 }
 
 /** Whether a container has been reported. Every prepared task has a container, unless it is waiting for a volume. */
-function hadContainer({ report }: TaskFacts): boolean {
+function hadContainer({ report }: TaskContext): boolean {
   return report?.containerId !== undefined;
 }
 
-function isContainerRunning(context: TaskFacts): boolean {
+function isContainerRunning(context: TaskContext): boolean {
   return context.container?.state === "running";
 }
 
-function stateOf(context: TaskFacts): TaskState {
+function stateOf(context: TaskContext): TaskState {
   return context.report?.state ?? "assigned";
 }
 
-function graceMs(context: TaskFacts): number {
+function graceMs(context: TaskContext): number {
   const nanos = context.item?.spec.ContainerSpec.StopGracePeriod;
   return nanos === undefined ? times.stopGraceMs : nanos / nanosPerMs;
 }
@@ -295,11 +300,11 @@ export const unkillableError = "failed to stop the container: it is still runnin
 /** Reported when the task may start. */
 const starting: StatusUpdate = { state: "starting", message: "starting" };
 
-function reportStatus(context: TaskFacts, update: StatusUpdate): Step {
+function reportStatus(context: TaskContext, update: StatusUpdate): Step {
   return { do: "report", report: buildReport(context, update) };
 }
 
-function buildReport(context: TaskFacts, update: StatusUpdate): NewReport {
+function buildReport(context: TaskContext, update: StatusUpdate): NewReport {
   const { item, container, report } = context;
   const hostPorts = item?.ports.filter((port) => port.PublishMode === "host") ?? [];
   const containerId = container?.id ?? report?.containerId;

@@ -9,8 +9,8 @@ import { parseProbeOutput, probeScript, type UnmetRequirement } from "./requirem
  */
 export async function checkHost(log: Logger, isInSwarm: boolean): Promise<void> {
   const unmet = await probeHost();
-  for (const { text, isVital } of unmet) log.write(isVital ? "error" : "warn", text);
-  const fatal = unmet.filter(({ isVital }) => isVital);
+  for (const { text, isFatal } of unmet) log.write(isFatal ? "error" : "warn", text);
+  const fatal = unmet.filter(({ isFatal }) => isFatal);
   if (fatal.length === 0 || isInSwarm) return;
   throw new SkeinError("UNAVAILABLE", { reason: fatal.map(({ text }) => text).join("\n") });
 }
@@ -21,6 +21,6 @@ async function probeHost(): Promise<readonly UnmetRequirement[]> {
   } catch (error) {
     // Not fatal, because a manager does not need network namespaces.
     const text = `failed to create a network namespace, which tasks require: run skeind as root, and install util-linux`;
-    return [{ text: `${text} (${getErrorMessage(error).slice(-200)})`, isVital: false }];
+    return [{ text: `${text} (${getErrorMessage(error).slice(-200)})`, isFatal: false }];
   }
 }

@@ -21,17 +21,17 @@ test("reports a missing kernel feature with the kernel version and config option
     "kernel\tLinux 5.4.0-200-generic",
     "nft-version\tnftables v1.0.6 (Lester Gooch #5)",
   ];
-  const remedy = "or install its missing modules; if the kernel was just upgraded, reboot the host";
+  const hint = "or install its missing modules; if the kernel was just upgraded, reboot the host";
   expect(parseProbeOutput(output.join("\n"))).toEqual([
     {
-      text: `this host is missing VXLAN in the kernel; found: Linux 5.4.0-200-generic; fix: boot a kernel with CONFIG_VXLAN, ${remedy}`,
-      isVital: true,
+      text: `this host is missing VXLAN in the kernel; found: Linux 5.4.0-200-generic; fix: boot a kernel with CONFIG_VXLAN, ${hint}`,
+      isFatal: true,
     },
     {
       text:
         "this host is missing the reject statement in the prerouting hook in the kernel; found: Linux 5.4.0-200-generic; fix: boot a kernel with " +
-        `CONFIG_NFT_REJECT on Linux 5.10 or newer, ${remedy}`,
-      isVital: true,
+        `CONFIG_NFT_REJECT on Linux 5.10 or newer, ${hint}`,
+      isFatal: true,
     },
   ]);
 });

@@ -2,48 +2,48 @@
 export interface UnmetRequirement {
   readonly text: string;
   /** Whether task networking is impossible without it. */
-  readonly isVital: boolean;
+  readonly isFatal: boolean;
 }
 
 interface Requirement {
   /** A command that fails if the requirement is not met. It runs in a separate network namespace. */
   readonly probe: string;
-  readonly lacks: string;
-  readonly remedy: string;
-  readonly isVital: boolean;
+  readonly description: string;
+  readonly hint: string;
+  readonly isFatal: boolean;
 }
 
 /** The commands that configure the data plane. `versionCommand` prints each command's version. */
 const commands = {
   ip: {
     probe: "ip -j link show lo",
-    found: "ip -V",
-    lacks: "the ip command from iproute2 (BusyBox's ip is not sufficient)",
-    remedy: "install iproute2",
-    isVital: true,
+    versionCommand: "ip -V",
+    description: "the ip command from iproute2 (BusyBox's ip is not sufficient)",
+    hint: "install iproute2",
+    isFatal: true,
   },
   nft: {
     probe: "nft --version",
-    found: "nft --version",
-    lacks: "the nft command, version 0.9.8 or newer",
-    remedy: "install or upgrade nftables",
-    isVital: true,
+    versionCommand: "nft --version",
+    description: "the nft command, version 0.9.8 or newer",
+    hint: "install or upgrade nftables",
+    isFatal: true,
   },
   iptables: {
     probe: "iptables --version",
-    found: "iptables --version",
-    lacks: "the iptables command (without it, the engine's firewall may drop task traffic)",
-    remedy: "install iptables",
-    isVital: false,
+    versionCommand: "iptables --version",
+    description: "the iptables command (without it, the engine's firewall may drop task traffic)",
+    hint: "install iptables",
+    isFatal: false,
   },
   library: {
     probe: `sh -c 'test -z "$(LD_PRELOAD=libnftables.so.1 sh -c : 2>&1)"'`,
-    found: "nft --version",
-    lacks: "the library libnftables.so.1",
-    remedy: "install libnftables1 (Debian, Ubuntu) or nftables",
-    isVital: true,
+    versionCommand: "nft --version",
+    description: "the library libnftables.so.1",
+    hint: "install libnftables1 (Debian, Ubuntu) or nftables",
+    isFatal: true,
   },
-} as const satisfies Record<string, Requirement & { readonly found: string }>;
+} as const satisfies Record<string, Requirement & { readonly versionCommand: string }>;
 
 const links = {
   veth: requireLink("veth pairs", "CONFIG_VETH", "lack0 type veth peer name lack1"),
@@ -101,7 +101,9 @@ export const probeScript = [
   "}",
   '[ -z "$lacks" ] || {',
   `  echo "kernel${tab}Linux $(uname -r)"`,
-  ...Object.entries(commands).map(([name, { found }]) => `  echo "${name}-version${tab}"$(${found} 2>/dev/null)`),
+  ...Object.entries(commands).map(
+    ([name, { versionCommand }]) => `  echo "${name}-version${tab}"$(${versionCommand} 2>/dev/null)`,
+  ),
   "}",
 ].join("\n");
 
@@ -118,22 +120,22 @@ export function parseProbeOutput(output: string): readonly UnmetRequirement[] {
   ]);
   return Object.entries(requirements)
     .filter(([name]) => missing.has(name) && !untested.has(name))
-    .map(([name, { lacks, remedy, isVital }]) => {
+    .map(([name, { description, hint, isFatal }]) => {
       const found = name in commands ? results.get(`${name}-version`) || "none" : results.get("kernel");
-      return { text: `this host is missing ${lacks}; found: ${found}; fix: ${remedy}`, isVital };
+      return { text: `this host is missing ${description}; found: ${found}; fix: ${hint}`, isFatal };
     });
 }
 
-function requireLink(lacks: string, option: string, linkArguments: string): Requirement {
-  return requireKernelOption(lacks, option, `ip link add ${linkArguments}`);
+function requireLink(description: string, option: string, linkArguments: string): Requirement {
+  return requireKernelOption(description, option, `ip link add ${linkArguments}`);
 }
 
-function requireRule(lacks: string, option: string, chain: string): Requirement & { table: string } {
+function requireRule(description: string, option: string, chain: string): Requirement & { table: string } {
   const table = `table ip lack { chain lack { ${chain} }; }; delete table ip lack`;
-  return { ...requireKernelOption(lacks, option, `nft '${table}'`), table };
+  return { ...requireKernelOption(description, option, `nft '${table}'`), table };
 }
 
-function requireKernelOption(lacks: string, option: string, probe: string): Requirement {
-  const remedy = `boot a kernel with ${option}, or install its missing modules; if the kernel was just upgraded, reboot the host`;
-  return { probe, lacks: `${lacks} in the kernel`, remedy, isVital: true };
+function requireKernelOption(description: string, option: string, probe: string): Requirement {
+  const hint = `boot a kernel with ${option}, or install its missing modules; if the kernel was just upgraded, reboot the host`;
+  return { probe, description: `${description} in the kernel`, hint, isFatal: true };
 }

@@ -18,8 +18,8 @@ const seedMs = 15_000;
 /** Creates a new swarm with this node as its only manager. */
 export async function createSwarm(request: InitRequest, addresses: Addresses, options: NodeOptions): Promise<Member> {
   const { clock, random } = options;
-  const { prepareFirstRoot: firstRoot } = await import("../../manager/ca/io/prepare-root.ts");
-  const { config, root } = await firstRoot(request.spec.CAConfig, { clock, random, credentials: () => ({}) });
+  const { prepareFirstRoot } = await import("../../manager/ca/io/prepare-root.ts");
+  const { config, root } = await prepareFirstRoot(request.spec.CAConfig, { clock, random, credentials: () => ({}) });
   const spec = { ...request.spec, CAConfig: config };
   const subject = { nodeId: newId<"node">(random), clusterId: newId<"cluster">(random), role: "manager" } as const;
   const raft = newRaftIdentity();

@@ -427,8 +427,8 @@ export class SwarmNode implements NodeBackend {
   async #recover(membership: Membership & { kind: "member" }, request: InitRequest): Promise<NodeId> {
     const { member } = membership;
     if (member.identity.role === "worker") throw new SkeinError("WORKER_ONLY", {});
-    const { previousAddresses: formerAddresses, prepareRecovery, recover } = await import("./recover.ts");
-    const addresses = await this.#chooseAddresses(request, formerAddresses(member.identity, request));
+    const { previousAddresses, prepareRecovery, recover } = await import("./recover.ts");
+    const addresses = await this.#chooseAddresses(request, previousAddresses(member.identity, request));
     const recovery = await prepareRecovery(member, { request, addresses }, this.#options);
     if (this.#membership !== membership) throw new SkeinError("ALREADY_IN_SWARM", {});
     const done = recover(member, recovery, this.#options);

@@ -189,7 +189,11 @@ class WorkerImpl implements Worker {
       onReport: (report) => this.#onReport(report),
       onForget: () => this.#save(),
     });
-    this.#connected = new ConnectedContainerWatcher(engine, (record) => this.#executor.look(record), signal);
+    this.#connected = new ConnectedContainerWatcher(
+      engine,
+      (record) => this.#executor.inspectAndAdvance(record),
+      signal,
+    );
     this.#watcher = new ContainerWatcher({ ...common, target: this.#watchTarget() });
     this.#endpointMonitor = new EndpointMonitor({
       ...common,
@@ -311,7 +315,7 @@ class WorkerImpl implements Worker {
     const signal = AbortSignal.timeout(reportWaitMs);
     try {
       record.containerId ??= container.id;
-      await abortable(this.#executor.look(record), signal);
+      await abortable(this.#executor.inspectAndAdvance(record), signal);
       // Sent even if nothing has changed, because the leader keeps the reservation for a start until the next report.
       if (record.context.report !== undefined) this.#session.report(record.context.report);
       await this.#session.untilCommitted(record.id, signal);
@@ -415,16 +419,16 @@ class WorkerImpl implements Worker {
   #onTaskChanged(item: TaskItem): void {
     const record = this.#executor.record(item.id);
     record.version = this.#version;
-    record.update({ item, gone: false });
+    record.update({ item, isUnassigned: false });
     this.#connected.watch(record);
     this.#executor.advance(record);
   }
 
   #onTaskDropped({ id }: TaskItem): void {
     const record = this.#executor.records.get(id);
-    if (record === undefined || record.context.gone) return;
+    if (record === undefined || record.context.isUnassigned) return;
     record.version = this.#version;
-    record.update({ gone: true });
+    record.update({ isUnassigned: true });
     this.#connected.unwatch(record);
     this.#executor.advance(record);
   }
@@ -432,9 +436,9 @@ class WorkerImpl implements Worker {
   #watchTarget(): ConstructorParameters<typeof ContainerWatcher>[0]["target"] {
     return {
       records: () => this.#executor.records.values(),
-      known: (id) => this.#executor.records.get(id),
-      recordOf: (id) => this.#recordOf(id),
-      look: (record) => this.#executor.look(record),
+      findRecord: (id) => this.#executor.records.get(id),
+      ensureRecord: (id) => this.#ensureRecord(id),
+      inspect: (record) => this.#executor.inspectAndAdvance(record),
       onSynced: () => {
         const isFirst = !this.#executor.isOpen;
         this.#executor.open();
@@ -447,11 +451,11 @@ class WorkerImpl implements Worker {
     };
   }
 
-  #recordOf(id: TaskId): TaskRecord | undefined {
+  #ensureRecord(id: TaskId): TaskRecord | undefined {
     const known = this.#executor.records.get(id);
     if (known !== undefined || !this.#hasCompleteSet) return known;
     const record = this.#executor.record(id);
-    record.update({ gone: true });
+    record.update({ isUnassigned: true });
     return record;
   }
 

@@ -7,11 +7,11 @@ import { type AssignmentItem, type Assignments, getItemKey, type TaskItem } from
 import { type EnrollRequest, enroll } from "../../../node/certificates/enroll.ts";
 import type { ContainerStatus } from "../../../worker/container.ts";
 import { Session } from "../../../worker/io/session/session.ts";
-import { nextStep, type TaskFacts } from "../../../worker/step.ts";
+import { nextStep, type TaskContext } from "../../../worker/step.ts";
 import type { SharedAssignments } from "./commons.ts";
 import { withDeadline } from "./in-time.ts";
 
-type Task = Omit<TaskFacts, "path" | "container"> & { container?: ContainerStatus; timer?: NodeJS.Timeout };
+type Task = Omit<TaskContext, "path" | "container"> & { container?: ContainerStatus; timer?: NodeJS.Timeout };
 
 /**
  * A worker that looks real to the managers: it has a real certificate, session and `step` function. Containers are only
@@ -70,8 +70,9 @@ export class LightWorker {
     for (const item of assignments.values()) item.kind === "task" ? items.push(item) : rest.push(item);
     this.#shared.learn(rest, !complete);
     this.#items = new Map(items.map((item) => [getItemKey(item), item]));
-    for (const item of items) if (before.get(getItemKey(item)) !== item) this.#learn(item.id, { item, gone: false });
-    for (const id of this.#tasks.keys()) if (!this.#items.has(`task/${id}`)) this.#learn(id, { gone: true });
+    for (const item of items)
+      if (before.get(getItemKey(item)) !== item) this.#learn(item.id, { item, isUnassigned: false });
+    for (const id of this.#tasks.keys()) if (!this.#items.has(`task/${id}`)) this.#learn(id, { isUnassigned: true });
   }
 
   #learn(id: string, changes: Partial<Task>): void {
@@ -124,7 +125,7 @@ export class LightWorker {
 
 const joinSeconds = 120;
 
-const unstarted: Task = { gone: false, imageReady: true, containerReady: true, listens: true, reportedAt: 0 };
+const unstarted: Task = { isUnassigned: false, imageReady: true, containerReady: true, listens: true, reportedAt: 0 };
 
 function containerOf({ container, item }: Task): ContainerStatus {
   return container ?? fresh(assertPresent(item, "the assignment of a new task"));

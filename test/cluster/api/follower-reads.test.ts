@@ -102,7 +102,7 @@ test("returns the same responses from a follower as from the leader", async () =
     }
   }
   // Repeats the check over the socket, for a service whose previous spec only the leader stores.
-  const shown = await Promise.all(testNodes.map(({ request: ask }) => ask("GET", `/services/${objects.same}`)));
+  const shown = await Promise.all(testNodes.map(({ request }) => request("GET", `/services/${objects.same}`)));
   for (const { body } of shown) expect(body.PreviousSpec).toEqual(body.Spec);
 });
 
@@ -110,7 +110,7 @@ test("shows an acknowledged write in the next read on every manager", async () =
   const testNodes = await threeManagers();
   for (let at = 0; at < 30; at += 1) {
     const objects = await testNodes[at % 3]?.request("POST", "/secrets/create", { Name: `s${at}`, Data: "YQ==" });
-    const asked = await Promise.all(testNodes.map(({ request: ask }) => ask("GET", `/secrets/${objects?.body.ID}`)));
+    const asked = await Promise.all(testNodes.map(({ request }) => request("GET", `/secrets/${objects?.body.ID}`)));
     expect(asked.map(({ body }) => body.Spec?.Name)).toEqual([`s${at}`, `s${at}`, `s${at}`]);
   }
 });
@@ -157,11 +157,11 @@ async function threeManagers(): Promise<TestNode[]> {
 }
 
 /** Creates one object of each readable type, and waits until the cluster state is stable. */
-async function createTestObjects({ request: ask, engineSocket }: TestNode): Promise<TestObjects> {
+async function createTestObjects({ request, engineSocket }: TestNode): Promise<TestObjects> {
   const engine = new FakeEngine();
   await engine.listen(engineSocket);
   const make = async (path: string, body: object): Promise<string> => {
-    const reply = await ask("POST", path, body);
+    const reply = await request("POST", path, body);
     expect(reply.status, JSON.stringify(reply.body)).toBe(201);
     return reply.body.ID ?? reply.body.Id;
   };
@@ -176,11 +176,11 @@ async function createTestObjects({ request: ask, engineSocket }: TestNode): Prom
   });
   const service = await make("/services/create", spec("web", 2));
   const same = await make("/services/create", spec("same", 1));
-  const { body } = await ask("GET", `/services/${same}`);
-  await ask("POST", `/services/${same}/update?version=${body.Version.Index}`, spec("same", 1));
-  expect((await ask("GET", `/services/${same}`)).body).toHaveProperty("PreviousSpec");
+  const { body } = await request("GET", `/services/${same}`);
+  await request("POST", `/services/${same}/update?version=${body.Version.Index}`, spec("same", 1));
+  expect((await request("GET", `/services/${same}`)).body).toHaveProperty("PreviousSpec");
   const tasks = await until("tasks to run", async () => {
-    const rows = (await ask("GET", "/tasks")).body;
+    const rows = (await request("GET", "/tasks")).body;
     return rows.length === 3 && rows.every(({ Status }) => Status.State === "running") && rows;
   });
   const [{ ID: task, NodeID: node, Status }] = tasks;

@@ -69,7 +69,7 @@ describe("swarm lifecycle", () => {
     const successor = await leaderOf(left);
     // Each worker gets the new leader from its local Raft node before it detects that the old leader is down.
     await until("both workers to receive the new leader", async () =>
-      left.every(({ announcedLeaders: told }) => told.at(-1) === successor.address),
+      left.every(({ announcedLeaders }) => announcedLeaders.at(-1) === successor.address),
     );
     const listed = await Promise.all(left.map((testNode) => testNode.request("GET", "/services")));
     for (const { body } of listed) {

@@ -28,7 +28,7 @@ type Path = "init" | "recovery" | "join as worker" | "join as manager" | "update
 
 interface Setup {
   /** The node that runs the command, and a manager of its swarm. They differ only when joining. */
-  readonly machine: TestNode;
+  readonly testNode: TestNode;
   readonly manager: TestNode;
   readonly port: number;
   readonly externalCa: string;
@@ -42,9 +42,9 @@ interface FlagCase {
 }
 
 const swarmOn = async ({ manager }: Setup) => (await manager.request("GET", "/swarm")).body;
-const nodeOn = ({ machine: testNode, manager }: Setup) =>
+const nodeOn = ({ testNode, manager }: Setup) =>
   [...(manager.node.appliedRows()?.nodes() ?? [])].find(({ id }) => id === testNode.node.state().nodeId);
-const identityOn = ({ machine: testNode }: Setup) => readIdentity(testNode.stateDir);
+const identityOn = ({ testNode }: Setup) => readIdentity(testNode.stateDir);
 
 /** A flag that sets a field of `GET /swarm`. */
 function swarmField(value: string | undefined, path: readonly string[], expected: unknown): FlagCase {
@@ -134,7 +134,7 @@ async function prepare(path: Path): Promise<Setup & { readonly command: readonly
   onTestFinished(() => ca.close());
   writeFileSync(`${cluster.directory}/root.pem`, root.certificate);
   const manager = await startNode("m1");
-  const setup = { machine: manager, manager, port: await freePort(), externalCa: ca.url };
+  const setup = { testNode: manager, manager, port: await freePort(), externalCa: ca.url };
   if (path === "init") return { ...setup, command: ["init"] };
   const CAConfig = { SigningCACert: root.certificate, SigningCAKey: root.key };
   await manager.request("POST", "/swarm/init", { Spec: { CAConfig } });
@@ -142,7 +142,7 @@ async function prepare(path: Path): Promise<Setup & { readonly command: readonly
   if (path === "recovery") return { ...setup, command: ["init", "--force-new-cluster"] };
   const { Worker, Manager } = (await swarmOn(setup)).JoinTokens;
   const token = path === "join as worker" ? Worker : Manager;
-  return { ...setup, machine: await startNode("new"), command: ["join", "--token", token, manager.address] };
+  return { ...setup, testNode: await startNode("new"), command: ["join", "--token", token, manager.address] };
 }
 
 function caseOf(name: string): FlagCase {
@@ -157,7 +157,7 @@ function runWith(
   names: readonly string[],
 ): Promise<Outcome> {
   const args = names.map((name) => [`--${name}`, ...[caseOf(name).value?.(setup) ?? []].flat()].join("="));
-  return run(cli, setup.machine.socket, ["swarm", ...setup.command, ...args]);
+  return run(cli, setup.testNode.socket, ["swarm", ...setup.command, ...args]);
 }
 
 async function expectEffects(cli: Cli, path: Path, names: readonly string[]): Promise<void> {
@@ -168,7 +168,7 @@ async function expectEffects(cli: Cli, path: Path, names: readonly string[]): Pr
   expect(outcome.exitCode, outcome.stderr).toBe(0);
   for (const name of names) await until(`the effect of --${name}`, () => caseOf(name).hasEffect(setup));
   const role = path === "join as worker" ? "worker" : "manager";
-  expect(setup.machine.node.state()).toMatchObject({ role, ...(clusterId !== undefined && { clusterId }) });
+  expect(setup.testNode.node.state()).toMatchObject({ role, ...(clusterId !== undefined && { clusterId }) });
 }
 
 const paths: readonly Path[] = ["init", "recovery", "join as worker", "join as manager", "update"];
@@ -202,7 +202,7 @@ describe.each<Cli>(["skein", "docker"])("%s CLI", (cli) => {
     expect(await runWith(cli, setup, names)).toMatchObject({ exitCode: 0 });
     const args = ["swarm", "init", "--force-new-cluster", "--advertise-addr", `127.0.0.2:${setup.port}`];
     const addresses = ["--listen-addr", `127.0.0.2:${setup.port}`, "--data-path-addr", "127.0.0.3"];
-    expect(await run(cli, setup.machine.socket, [...args, ...addresses])).toMatchObject({ exitCode: 0 });
+    expect(await run(cli, setup.testNode.socket, [...args, ...addresses])).toMatchObject({ exitCode: 0 });
     for (const name of names) expect(await caseOf(name).hasEffect(setup), name).toBe(true);
   });
 });
@@ -229,7 +229,7 @@ test("recovery applies its flags after a real loss of quorum", async () => {
   const [manager, lost] = (await startSwarm(cluster, 2, 0)) as [TestNode, TestNode];
   await lost.stop();
   await until("the loss of quorum", async () => !manager.node.hasLeader);
-  const setup = { machine: manager, manager, port: 0, externalCa: "", command: ["init", "--force-new-cluster"] };
+  const setup = { testNode: manager, manager, port: 0, externalCa: "", command: ["init", "--force-new-cluster"] };
   const names = ["autolock", "availability", "task-history-limit"];
   expect((await runWith("skein", setup, names)).stdout).toContain("SWMKEY-1-");
   for (const name of names) expect(await caseOf(name).hasEffect(setup), name).toBe(true);
@@ -238,14 +238,14 @@ test("recovery applies its flags after a real loss of quorum", async () => {
 test("recovery with the skein CLI does not mistake a flag with the default value for an absent flag", async () => {
   const setup = await prepare("init");
   await runWith("skein", setup, ["autolock", "default-addr-pool-mask-length"]);
-  const recover = (flag: string) => run("skein", setup.machine.socket, ["swarm", "init", "--force-new-cluster", flag]);
+  const recover = (flag: string) => run("skein", setup.testNode.socket, ["swarm", "init", "--force-new-cluster", flag]);
   expect((await recover("--default-addr-pool-mask-length=24")).stderr).toContain("keep the current value (26)");
   expect(await recover("--autolock=false")).toMatchObject({ exitCode: 0 });
   expect((await swarmOn(setup)).Spec.EncryptionConfig.AutoLockManagers).toBe(false);
 });
 
 test("joins through the second remote address when the first is unreachable", async () => {
-  const { machine: testNode, manager, port, command } = await prepare("join as worker");
+  const { testNode, manager, port, command } = await prepare("join as worker");
   const body = { RemoteAddrs: [`127.0.0.1:${port}`, manager.address], JoinToken: command[2] };
   expect((await testNode.request("POST", "/swarm/join", body)).status).toBe(200);
 });

@@ -19,11 +19,11 @@ import type { ContainerPlan } from "../plan.ts";
 import { AsyncQueue } from "./async-queue.ts";
 import { MemoryVolumeStore } from "./memory-volume-store.ts";
 
-interface Held {
+interface FakeContainer {
   readonly plan: ContainerPlan;
   readonly imageId: string;
   status: ContainerStatus;
-  readonly legs: EngineAttachment[];
+  readonly attachments: EngineAttachment[];
   readonly lines: LogLine[];
   readonly logFeed: AsyncQueue<LogLine>;
 }
@@ -62,8 +62,8 @@ export class MemoryEngine implements Engine {
   readonly volumeStore = new MemoryVolumeStore();
   /** A log of all mutating calls, such as "create web.1.t1". */
   readonly calls: string[] = [];
-  readonly #containers = new Map<string, Held>();
-  readonly #byName = new Map<string, Held>();
+  readonly #containers = new Map<string, FakeContainer>();
+  readonly #byName = new Map<string, FakeContainer>();
   readonly #networks = new Map<string, EngineNetwork & { readonly ownerLabel: string }>();
   readonly #volumes = new Map<string, Pick<EngineVolume, "driver" | "options">>();
   readonly #feeds = new Set<{ readonly label: string; readonly feed: AsyncQueue<ContainerEvent> }>();
@@ -197,8 +197,15 @@ export class MemoryEngine implements Engine {
       stopSignal: StopSignal ?? "SIGTERM",
       tty: TTY ?? false,
     };
-    const legs = plan.networking.attachments.slice(0, 1);
-    const fake = { plan, imageId: this.#idOf(Image), status, legs, lines: [], logFeed: new AsyncQueue<LogLine>() };
+    const attachments = plan.networking.attachments.slice(0, 1);
+    const fake = {
+      plan,
+      imageId: this.#idOf(Image),
+      status,
+      attachments,
+      lines: [],
+      logFeed: new AsyncQueue<LogLine>(),
+    };
     this.#containers.set(id, fake);
     this.#byName.set(plan.name, fake);
     this.calls.push(`create ${plan.name}`);
@@ -209,7 +216,8 @@ export class MemoryEngine implements Engine {
     this.#checkAvailable("connect");
     this.#requireNetwork(attachment.network);
     const fake = this.#require(containerId);
-    if (!fake.legs.some(({ network }) => network.name === attachment.network.name)) fake.legs.push(attachment);
+    if (!fake.attachments.some(({ network }) => network.name === attachment.network.name))
+      fake.attachments.push(attachment);
     this.calls.push(`connect ${fake.status.name} ${attachment.network.name}`);
   }
 
@@ -328,8 +336,8 @@ export class MemoryEngine implements Engine {
 
   async removeNetwork(name: string): Promise<void> {
     this.#checkAvailable();
-    const uses = ({ status, legs }: Held): boolean =>
-      status.state === "running" && legs.some(({ network }) => network.name === name);
+    const uses = ({ status, attachments }: FakeContainer): boolean =>
+      status.state === "running" && attachments.some(({ network }) => network.name === name);
     if ([...this.#containers.values()].some(uses)) {
       throw new EngineError("conflict", `network ${name} has active endpoints`);
     }
@@ -340,7 +348,7 @@ export class MemoryEngine implements Engine {
     for (const { feed } of this.#feeds) feed.end();
   }
 
-  #usersOf(volume: string): readonly Held[] {
+  #usersOf(volume: string): readonly FakeContainer[] {
     return [...this.#containers.values()].filter(({ plan }) => volumesOf(plan).some(({ Source }) => Source === volume));
   }
 
@@ -353,13 +361,13 @@ export class MemoryEngine implements Engine {
     }
   }
 
-  #terminate(fake: Held, exitCode: number): void {
+  #terminate(fake: FakeContainer, exitCode: number): void {
     fake.status = { ...fake.status, state: "exited", pid: 0, exitCode };
     fake.logFeed.end();
     this.#emit(fake, "die");
   }
 
-  #emit({ status }: Held, action: ContainerEvent["action"]): void {
+  #emit({ status }: FakeContainer, action: ContainerEvent["action"]): void {
     const event = { containerId: status.id, action, labels: status.labels };
     for (const { label, feed } of this.#feeds) if (label in status.labels) feed.push(event);
   }
@@ -380,17 +388,17 @@ export class MemoryEngine implements Engine {
     return this.#movedTags.here.get(image) ?? (image.startsWith("sha256:") ? image : `sha256:${image}`);
   }
 
-  #find(idOrName: string): Held | undefined {
+  #find(idOrName: string): FakeContainer | undefined {
     return this.#containers.get(idOrName) ?? this.#byName.get(idOrName);
   }
 
-  #require(idOrName: string): Held {
+  #require(idOrName: string): FakeContainer {
     const fake = this.#find(idOrName);
     if (fake === undefined) throw new EngineError("absent", `No such container: ${idOrName}`);
     return fake;
   }
 
-  #named(name: string): Held {
+  #named(name: string): FakeContainer {
     return this.#require(name);
   }
 }

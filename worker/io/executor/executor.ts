@@ -15,7 +15,7 @@ import {
   type NewReport,
   nextStep,
   type Step,
-  type TaskFacts,
+  type TaskContext,
 } from "../../step.ts";
 import { pullReport } from "../images/report.ts";
 import type { Log } from "../log.ts";
@@ -109,7 +109,7 @@ export class Executor {
     if (record.abortController !== undefined) {
       // Cancels a pull immediately, and a start that has been pending for a long time. The engine may still complete
       // that start.
-      if (record.context.gone || isShuttingDown(record.context.item))
+      if (record.context.isUnassigned || isShuttingDown(record.context.item))
         record.abortController.abort(new Error("the task is no longer desired"));
       return;
     }
@@ -138,7 +138,7 @@ export class Executor {
   }
 
   /** Inspects the task's container, then drives the task. */
-  async look(record: TaskRecord): Promise<void> {
+  async inspectAndAdvance(record: TaskRecord): Promise<void> {
     try {
       await record.refresh();
     } catch (error) {
@@ -158,7 +158,7 @@ export class Executor {
     return nextStep(this.#contextOf(record), this.#options.clock.monotonic());
   }
 
-  #contextOf(record: TaskRecord): TaskFacts {
+  #contextOf(record: TaskRecord): TaskContext {
     return { ...record.context, path: this.#options.dataPath.context(record.version) };
   }
 

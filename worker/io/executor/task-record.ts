@@ -9,15 +9,15 @@ import type { TaskItem } from "../../../model/task/assignment.ts";
 import type { ContainerStatus } from "../../container.ts";
 import type { ContainerEvent, ContainerListing, Engine } from "../../engine/engine.ts";
 import { label } from "../../naming.ts";
-import type { TaskFacts } from "../../step.ts";
+import type { TaskContext } from "../../step.ts";
 import type { Log } from "../log.ts";
 
-type RecordContext = Omit<TaskFacts, "path">;
+type RecordContext = Omit<TaskContext, "path">;
 
 /** The executor's record of one task: its state and the action in progress. */
 export class TaskRecord {
   readonly id: TaskId;
-  context: RecordContext = { gone: false, imageReady: false, containerReady: false, reportedAt: 0 };
+  context: RecordContext = { isUnassigned: false, imageReady: false, containerReady: false, reportedAt: 0 };
   /**
    * The version of the assignments that last changed the task. The data plane must have applied at least this version.
    */

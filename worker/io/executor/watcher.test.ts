@@ -22,9 +22,9 @@ beforeEach(async () => {
   sleptMs = 0;
   const watched = {
     records: () => [],
-    known: () => undefined,
-    recordOf: (id: TaskId) => new TaskRecord(id, engine, () => undefined),
-    look: ({ id }: TaskRecord) => {
+    findRecord: () => undefined,
+    ensureRecord: (id: TaskId) => new TaskRecord(id, engine, () => undefined),
+    inspect: ({ id }: TaskRecord) => {
       notifications.push(`looks at ${id}`);
       return new Promise<void>(() => undefined); // Busy containers do not respond.
     },

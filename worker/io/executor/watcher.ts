@@ -17,16 +17,16 @@ import { Semaphore } from "./semaphore.ts";
 import { statusFromListing, type TaskRecord } from "./task-record.ts";
 
 /** The worker's task records, and the callbacks for the watcher's findings. */
-interface Watched {
+interface WatchTarget {
   records(): Iterable<TaskRecord>;
   /** Returns the task's record, or undefined for an unknown task. */
-  known(id: TaskId): TaskRecord | undefined;
+  findRecord(id: TaskId): TaskRecord | undefined;
   /**
    * Returns the task's record. Once a leader has sent the complete assignments, creates a record for an unknown task,
    * so that its container is removed.
    */
-  recordOf(id: TaskId): TaskRecord | undefined;
-  look(record: TaskRecord): Promise<void>;
+  ensureRecord(id: TaskId): TaskRecord | undefined;
+  inspect(record: TaskRecord): Promise<void>;
   /** Called when all containers have been checked. */
   onSynced(): void;
   /** Called repeatedly while the engine has been unavailable for a long time, until `onSynced`. */
@@ -36,7 +36,7 @@ interface Watched {
 export interface WatcherOptions {
   readonly nodeId: NodeId;
   readonly engine: Engine;
-  readonly target: Watched;
+  readonly target: WatchTarget;
   readonly clock: Pick<Clock, "monotonic">;
   readonly random: Random;
   readonly log: Log;
@@ -148,7 +148,7 @@ export class ContainerWatcher {
         if (record === undefined || (record.containerId ?? containerId) !== containerId) continue;
         if (record.isExpected(action)) continue;
         record.containerId = containerId;
-        this.#inspections.run(() => this.#options.target.look(record)).catch(reject);
+        this.#inspections.run(() => this.#options.target.inspect(record)).catch(reject);
       }
     };
     await Promise.race([read(), failure]);
@@ -188,11 +188,11 @@ export class ContainerWatcher {
 
   #recordFor(labels: Labels, isGone = false): TaskRecord | undefined {
     const attachment = getAttachmentTaskId(labels);
-    if (attachment !== undefined) return this.#options.target.known(asId(attachment));
+    if (attachment !== undefined) return this.#options.target.findRecord(asId(attachment));
     const taskId = labels[label.taskId];
     if (taskId === undefined || labels[label.nodeId] !== this.#options.nodeId) return undefined;
     const { target } = this.#options;
-    return isGone ? target.known(asId(taskId)) : target.recordOf(asId(taskId));
+    return isGone ? target.findRecord(asId(taskId)) : target.ensureRecord(asId(taskId));
   }
 }
 

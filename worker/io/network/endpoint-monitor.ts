@@ -178,10 +178,12 @@ export class EndpointMonitor {
  * Returns undefined unless the task's container is running and should keep running. Users manage the networks of
  * standalone containers themselves.
  */
-function runningTaskOf({ context: { item, container, report, gone, stop } }: TaskRecord): RunningTask | undefined {
+function runningTaskOf({
+  context: { item, container, report, isUnassigned, stop },
+}: TaskRecord): RunningTask | undefined {
   // The tasks of jobs have the desired state "complete".
   if (item?.desiredState !== "running" && item?.desiredState !== "complete") return undefined;
-  if (item.spec.Runtime === "attachment" || gone || stop !== undefined) return undefined;
+  if (item.spec.Runtime === "attachment" || isUnassigned || stop !== undefined) return undefined;
   if (report?.state !== "running" && report?.state !== "starting") return undefined;
   if (container?.state !== "running" || container.network === undefined) return undefined;
   return { task: item, id: container.id, pid: container.pid, network: container.network };

@@ -108,7 +108,7 @@ test("dials the last known leader first, regardless of its position in the manag
   const firstOfAll: Random = { ...realRandom, fraction: () => 0 };
   await harness.start(managers, firstOfAll, harness.leader.address);
   await harness.untilState("t1", "running");
-  expect(followers.map(({ rejections: refusals }) => refusals)).toEqual([0, 0]);
+  expect(followers.map(({ rejections }) => rejections)).toEqual([0, 0]);
 });
 
 test("reports every task to a new leader without touching any container", async () => {

@@ -212,13 +212,13 @@ export class Session {
     }
   }
 
-  #startAttempt({ address, timeoutMs: patienceMs }: Dial): void {
+  #startAttempt({ address, timeoutMs }: Dial): void {
     const { credentials, dataPathAddress, assignments, bucketDigests } = this.#options;
     const client = this.#idleClients.get(address) ?? createLeaderClient(address, credentials());
     this.#idleClients.delete(address);
     const held = this.#reader?.withPartialSet(assignments()) ?? assignments();
     const listener = this.#listener(() => attempt, new AssignmentReader(held));
-    const stream = new LeaderStream({ address, client, timeoutMs: patienceMs, listener });
+    const stream = new LeaderStream({ address, client, timeoutMs, listener });
     const description = this.#suspension === undefined ? this.#lastDescription?.description : undefined;
     const attempt: Attempt = { address, client, stream, description, abortController: new AbortController() };
     this.#attempts.set(address, attempt);

@@ -141,12 +141,12 @@ export class UsageRecorder {
     const check = async (): Promise<void> => {
       const directories = [await engineDirectory(), stateDir];
       const disks = await Promise.all(
-        directories.map(async (directory) => ({ folder: directory, ...(await spaceOf(directory)) })),
+        directories.map(async (directory) => ({ directory, ...(await spaceOf(directory)) })),
       );
       [this.#engineDisk] = disks;
       this.#fullDisks = disks
-        .filter((disk) => isFull(disk, this.#fullDisks.includes(disk.folder)))
-        .map(({ folder: directory }) => directory);
+        .filter((disk) => isFull(disk, this.#fullDisks.includes(disk.directory)))
+        .map(({ directory }) => directory);
     };
     this.#disksChecked ??= check()
       .catch((error: unknown) => log("debug", "failed to measure disk usage", { reason: getErrorMessage(error) }))
