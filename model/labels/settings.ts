@@ -1,8 +1,8 @@
 import type { ServiceSpec } from "../service/spec.ts";
 import { type Affinity, parseAffinity } from "./affinity.ts";
 import { type Autoscale, parseAutoscale } from "./autoscale.ts";
+import { isRelayed, isSticky, parsePublishOn } from "./load-balancing.ts";
 import { getMinAvailable, requiresAllReplicas } from "./min-available.ts";
-import { isRelayed, isSticky, parsePublishOn } from "./publish-on.ts";
 import { parseSchedule, type Schedule } from "./schedule.ts";
 import { type BackOff, type NodeLossPolicy, parseBackOff, parseOnLost, rebalanceLabel } from "./service.ts";
 import { isStopped } from "./stopped.ts";

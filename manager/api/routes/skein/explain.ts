@@ -1,5 +1,5 @@
 import type * as answer from "../../../../model/api/responses.ts";
-import type { NodeFit } from "../../../../model/node/node-verdict.ts";
+import type { NodeFit } from "../../../../model/node/fit.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
 import { findService } from "../../rows.ts";
